@@ -46,8 +46,6 @@ Environment = dict[str, str]
 Row = tuple[str, str, float, str]  # entry, state, seconds, reason
 LISTS = {"classic": HERE / "required.txt", "consumer": HERE / "required-consumer.txt"}
 SETTINGS = {"num.partitions": 4}
-# Additional broker settings of each scenario. The first three are the suite's own scenarios, from its
-# tests/scenarios; for the suite, the others are its default scenario.
 # With several brokers. The suite reads from the replica in its rack, and has no time for a second replica.
 REPLICAS: Settings = {"replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector",
                       "min.insync.replicas": 1}
@@ -55,15 +53,18 @@ REPLICAS: Settings = {"replica.selector.class": "org.apache.kafka.common.replica
 ONE_REPLICA = {"barnabas.replication.factor.cap": "true"}
 # The suite expects brokers with this setting.
 SHARE_LOCKS = {"group.share.min.record.lock.duration.ms": 1000}
+ACLS = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "allow.everyone.if.no.acl.found": "true"}
+# Additional broker settings of each scenario. The first three are the suite's own scenarios, from its
+# tests/scenarios; for the suite, the others are its default scenario.
 SCENARIOS: dict[str, Settings] = {
     "default": {},
     "noautocreate": {"auto.create.topics.enable": "false", **ONE_REPLICA},
     "ak23": ONE_REPLICA,
     "one-replica": ONE_REPLICA,
     # 0081 needs ACLs, and creates 19 groups in 180 s: impossible if the broker waits 3 s for each.
-    "admin": {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-              "super.users": "User:ANONYMOUS;User:admin", "allow.everyone.if.no.acl.found": "true",
-              "group.initial.rebalance.delay.ms": 0},
+    "admin": {**ACLS, "super.users": "User:ANONYMOUS;User:admin", "group.initial.rebalance.delay.ms": 0},
+    "acls": ACLS,
     # 0113 has a limit of 30 s, but waits for the end of a session, which is 45 s by default.
     "prompt-sessions": {"group.consumer.min.heartbeat.interval.ms": 3000,
                         "group.consumer.heartbeat.interval.ms": 3000,
@@ -239,6 +240,8 @@ def parse_arguments() -> argparse.Namespace:
 def main() -> int:
     args = parse_arguments()
     listed = required(args.group_protocol)
+    if args.nodes == 3:
+        listed["0101"] = (6, True)  # reads from followers in three racks
     numbers = args.numbers or [n for n, (_, quick) in listed.items() if quick or not args.quick_part]
     name = "suite" if args.group_protocol == "classic" else f"suite-{args.group_protocol}"
     name += "-proxy" if args.proxy else ""
