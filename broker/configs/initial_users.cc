@@ -4,7 +4,6 @@
 #include <map>
 
 #include "common/base64.h"
-#include "common/random.h"
 #include "common/text.h"
 #include "controller/managers/scram.h"
 #include "security/sasl/scram.h"
@@ -12,7 +11,6 @@
 namespace barnabas::broker {
 namespace {
 
-constexpr std::size_t kSaltBytes = 20;
 constexpr std::int32_t kFewestIterations = 4096, kMostIterations = 16384;
 
 using Fields = std::map<std::string, std::string, std::less<>>;
@@ -32,13 +30,6 @@ Fields fields_of(std::string_view text) {
     text = comma == std::string_view::npos ? std::string_view() : text.substr(comma + 1);
   }
   return fields;
-}
-
-Buffer new_salt() {
-  const auto random = system_random();
-  Buffer salt(kSaltBytes);
-  std::ranges::generate(salt, [&] { return static_cast<std::uint8_t>(random->next()); });
-  return salt;
 }
 
 }  // namespace
@@ -79,7 +70,7 @@ Result<controller::MetadataRecord, std::string> parse_initial_user(std::string_v
     if (*number > kMostIterations) return refuse("The 'iterations' value must be <= 16384 for add-scram");
     user.iterations = *number;
   }
-  user.salt = new_salt();
+  user.salt = security::random_salt();
   if (const std::string* salt = field("salt")) {
     auto bytes = base64_decode(*salt, Base64::kStandard);
     if (!bytes) return refuse("The 'salt' value of add-scram is not in Base64");

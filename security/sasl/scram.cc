@@ -1,7 +1,6 @@
 #include "security/sasl/scram.h"
 
 #include <openssl/crypto.h>
-#include <openssl/evp.h>
 #include <openssl/rand.h>
 
 #include <algorithm>
@@ -10,7 +9,6 @@
 
 #include "common/base64.h"
 #include "common/letter_case.h"
-#include "common/sha2.h"
 #include "common/text.h"
 #include "security/sasl/message.h"
 
@@ -18,17 +16,7 @@ namespace barnabas::security {
 namespace {
 
 constexpr std::string_view kNoBinding = "n,,";  // the client's header: without channel binding
-constexpr std::int32_t kDefaultIterations = 4096;
 constexpr std::string_view kTokenExtension = "tokenauth";
-
-Buffer hashed(ScramHash hash, ByteView bytes) {
-  return hash == ScramHash::kSha256 ? sha256(bytes) : sha512(bytes);
-}
-
-Buffer keyed(ScramHash hash, ByteView key, std::string_view message) {
-  return hash == ScramHash::kSha256 ? hmac_sha256(key, as_bytes(message))
-                                    : hmac_sha512(key, as_bytes(message));
-}
 
 Buffer combined(Buffer left, ByteView right) {
   for (std::size_t i = 0; i < left.size() && i < right.size(); ++i) left[i] ^= right[i];
@@ -114,12 +102,9 @@ class ScramServer final : public SaslServer {
     if (!authorization.empty() && authorization != concat("a=", *name))
       return refuse("the client asks for another user's rights");
     find_keys();
-    nonce_ = concat(*client_nonce, nonce());
-    // The same answer each time, as for a user that exists.
-    const Buffer salt =
-        keys_ ? keys_->salt : hashed(hash_, as_bytes(concat("no such user ", user_, secret())));
-    server_first_ =
-        concat("r=", nonce_, ",s=", standard(salt), ",i=", keys_ ? keys_->iterations : kDefaultIterations);
+    client_nonce_ = *client_nonce;
+    nonce_ = concat(client_nonce_, nonce());
+    server_first_ = concat("r=", nonce_, ",s=", standard(keys_.salt), ",i=", keys_.iterations);
     return Step{message_of(server_first_), false};
   }
 
@@ -127,28 +112,36 @@ class ScramServer final : public SaslServer {
     const std::size_t proof_at = message.rfind(",p=");
     if (proof_at == std::string_view::npos) return refuse("the last message is malformed");
     const std::string_view without_proof = message.substr(0, proof_at);
-    if (attribute(without_proof, "r") != nonce_) return refuse("the last message has another nonce");
+    // librdkafka before 2.6.1 sends its own part twice. The server's part still prevents a replay.
+    const auto repeated = attribute(without_proof, "r");
+    if (repeated != nonce_ && repeated != concat(client_nonce_, nonce_))
+      return refuse("the last message has another nonce");
     if (attribute(without_proof, "c") != standard(as_bytes(header_)))
       return refuse("the last message has another header");
     const auto proof = base64_decode(message.substr(proof_at + 3), Base64::kStandard);
-    if (!keys_) return refuse("there is no such user");
     const std::string signed_text = concat(client_first_, ",", server_first_, ",", without_proof);
-    const Buffer signature = keyed(hash_, keys_->stored_key, signed_text);
+    const Buffer signature = scram_hmac(hash_, keys_.stored_key, signed_text);
     if (!proof || proof->size() != signature.size()) return refuse("the proof is malformed");
-    const Buffer stored = hashed(hash_, combined(signature, *proof));
-    if (stored.size() != keys_->stored_key.size() ||
-        CRYPTO_memcmp(stored.data(), keys_->stored_key.data(), stored.size()) != 0)
-      return refuse("the password is wrong");
-    return Step{message_of(concat("v=", standard(keyed(hash_, keys_->server_key, signed_text)))), true};
+    const Buffer stored = scram_digest(hash_, combined(signature, *proof));
+    const bool is_right = stored.size() == keys_.stored_key.size() &&
+                          CRYPTO_memcmp(stored.data(), keys_.stored_key.data(), stored.size()) == 0;
+    if (!is_right || !exists_) return refuse(exists_ ? "the password is wrong" : "there is no such user");
+    return Step{message_of(concat("v=", standard(scram_hmac(hash_, keys_.server_key, signed_text)))), true};
   }
 
+  // An unknown user gets invented keys, the same each time, and causes the same work as a known one.
   void find_keys() {
+    const Buffer invented = scram_hmac(hash_, as_bytes(secret()), user_);
+    keys_ = {salt_from(invented), invented, invented, kScramIterations};
+    std::optional<ScramKeys> found;
     if (lower_case(attribute(client_first_, kTokenExtension).value_or("")) != "true") {
-      keys_ = find_(user_);
+      found = find_(user_);
     } else if (find_token_) {
       token_ = find_token_(user_);
-      if (token_) keys_ = token_->keys;
+      if (token_) found = token_->keys;
     }
+    exists_ = found.has_value();
+    if (found) keys_ = std::move(*found);
   }
 
   // Differs between processes, so that nobody can compute the salt of an unknown user.
@@ -161,7 +154,7 @@ class ScramServer final : public SaslServer {
     return std::unexpected(Refusal{
         concat("Authentication failed during authentication due to invalid credentials with SASL mechanism ",
                mechanism_of(hash_)),
-        concat(reason, user_.empty() ? "" : concat(", user '", user_, "'"))});
+        concat(reason, user_.empty() ? "" : concat(", user '", user_.substr(0, 200), "'"))});
   }
 
   const ScramHash hash_;
@@ -169,10 +162,12 @@ class ScramServer final : public SaslServer {
   const FindTokenKeys find_token_;  // may be empty
   std::string user_;                // or the id of a token
   std::optional<TokenKeys> token_;
-  std::optional<ScramKeys> keys_;
+  ScramKeys keys_;
+  bool exists_ = false;
   std::string header_;
   std::string client_first_;  // without its header
   std::string server_first_;
+  std::string client_nonce_;
   std::string nonce_;  // of both sides
 };
 
@@ -199,11 +194,12 @@ class ScramClient final : public SaslClient {
         *iterations > kMostIterations)
       return unexpected(std::string("the server's SCRAM message is malformed"));
     const Buffer salted = salted_password(hash_, password_, *salt, *iterations);
-    const Buffer client_key = keyed(hash_, salted, "Client Key");
+    const Buffer client_key = scram_hmac(hash_, salted, "Client Key");
     const std::string last = concat("c=", standard(as_bytes(kNoBinding)), ",r=", *all);
     const std::string signed_text = concat(first_, ",", message, ",", last);
-    const Buffer signature = keyed(hash_, hashed(hash_, client_key), signed_text);
-    expected_ = concat("v=", standard(keyed(hash_, keyed(hash_, salted, "Server Key"), signed_text)));
+    const Buffer signature = scram_hmac(hash_, scram_digest(hash_, client_key), signed_text);
+    expected_ =
+        concat("v=", standard(scram_hmac(hash_, scram_hmac(hash_, salted, "Server Key"), signed_text)));
     return message_of(concat(last, ",p=", standard(combined(client_key, signature))));
   }
   // The server must know the keys of the password, too.
@@ -222,19 +218,6 @@ class ScramClient final : public SaslClient {
 };
 
 }  // namespace
-
-std::string_view mechanism_of(ScramHash hash) {
-  return hash == ScramHash::kSha256 ? "SCRAM-SHA-256" : "SCRAM-SHA-512";
-}
-
-Buffer salted_password(ScramHash hash, std::string_view password, ByteView salt, std::int32_t iterations) {
-  Buffer salted(hash == ScramHash::kSha256 ? 32 : 64);
-  PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), salt.data(),
-                    static_cast<int>(salt.size()), iterations,
-                    hash == ScramHash::kSha256 ? EVP_sha256() : EVP_sha512(), static_cast<int>(salted.size()),
-                    salted.data());
-  return salted;
-}
 
 std::unique_ptr<SaslServer> scram_server(ScramHash hash, FindScramKeys find, FindTokenKeys find_token) {
   return std::make_unique<ScramServer>(hash, std::move(find), std::move(find_token));

@@ -10,21 +10,11 @@
 
 #include "common/bytes.h"
 #include "security/client_security.h"
+#include "security/sasl/scram_keys.h"
 #include "security/sasl/server.h"
 
 namespace barnabas::security {
 
-enum class ScramHash : std::uint8_t { kSha256, kSha512 };
-
-std::string_view mechanism_of(ScramHash hash);
-
-// What a server keeps of a password.
-struct ScramKeys {
-  Buffer salt = {};
-  Buffer stored_key = {};
-  Buffer server_key = {};
-  std::int32_t iterations = 0;
-};
 // The keys of a user; nullopt without one. Any thread.
 using FindScramKeys = std::function<std::optional<ScramKeys>(const std::string& user)>;
 
@@ -37,9 +27,6 @@ struct TokenKeys {
 };
 // nullopt without a valid token. Any thread.
 using FindTokenKeys = std::function<std::optional<TokenKeys>(const std::string& id)>;
-
-// Hi() of RFC 5802: makes each attempt to guess a password expensive.
-Buffer salted_password(ScramHash hash, std::string_view password, ByteView salt, std::int32_t iterations);
 
 // An unknown user gets a salt, too, and fails in the last step, as with a wrong password.
 std::unique_ptr<SaslServer> scram_server(ScramHash hash, FindScramKeys find, FindTokenKeys find_token = {});

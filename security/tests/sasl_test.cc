@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include "common/base64.h"
-#include "common/sha2.h"
 #include "common/text.h"
 #include "security/oauth/token.h"
 #include "security/sasl/plain.h"
@@ -53,17 +52,12 @@ TEST(PlainTest, RefusesOtherMessages) {
             "Authentication failed: Client requested an authorization id that is different from username");
 }
 
-// What a server stores of a password.
-ScramKeys keys_of(ScramHash hash, std::string_view password) {
-  ScramKeys keys{.salt = {1, 2, 3, 4}, .iterations = 4096};
-  const auto client = scram_client(hash, "x", std::string(password));
-  static_cast<void>(client);
-  const Buffer salted = salted_password(hash, password, keys.salt, keys.iterations);
-  const bool is_short = hash == ScramHash::kSha256;
-  const auto keyed = is_short ? hmac_sha256 : hmac_sha512;
-  keys.stored_key = (is_short ? sha256 : sha512)(keyed(salted, as_bytes("Client Key")));
-  keys.server_key = keyed(salted, as_bytes("Server Key"));
-  return keys;
+TEST(ScramSalt, HasTheLowest130BitsInBase36) {
+  Buffer bits(17, 0);
+  EXPECT_EQ(as_text(salt_from(bits)), "0");
+  bits.back() = 71;
+  EXPECT_EQ(as_text(salt_from(bits)), "1z");
+  EXPECT_EQ(as_text(salt_from(Buffer(32, 0xff))), "1omfro7zwmumr3umxudzyj6scf");
 }
 
 class ScramTest : public ::testing::TestWithParam<ScramHash> {
@@ -73,7 +67,7 @@ class ScramTest : public ::testing::TestWithParam<ScramHash> {
       return user == "a,b=c" ? std::optional(keys) : std::nullopt;
     });
   }
-  const ScramKeys keys_ = keys_of(GetParam(), "secret");
+  const ScramKeys keys_ = make_scram_keys(GetParam(), "secret");
 };
 
 TEST_P(ScramTest, ProvesThePassword) {
@@ -107,6 +101,25 @@ TEST_P(ScramTest, ChecksTheNonceOfTheLastMessage) {
   ASSERT_FALSE(replayed.has_value());
   EXPECT_EQ(replayed.error().reason, "the last message has another nonce, user 'a,b=c'");
   EXPECT_TRUE(one->answer(last).has_value());
+}
+
+// librdkafka before 2.6.1 does that.
+TEST_P(ScramTest, AcceptsAClientThatRepeatsItsNonce) {
+  const auto accepts = [&](std::string_view prefix) {
+    const std::string first = "n=a=2Cb=3Dc,r=abc";
+    const auto one = server();
+    const std::string challenge(as_text(one->answer(as_bytes("n,," + first))->challenge));
+    const std::string last = concat("c=biws,r=", prefix, challenge.substr(2, challenge.find(',') - 2));
+    Buffer proof = scram_hmac(GetParam(), salted_password(GetParam(), "secret", keys_.salt, keys_.iterations),
+                              "Client Key");
+    const Buffer signature =
+        scram_hmac(GetParam(), keys_.stored_key, concat(first, ",", challenge, ",", last));
+    for (std::size_t i = 0; i < proof.size(); ++i) proof[i] ^= signature[i];
+    return one->answer(as_bytes(concat(last, ",p=", base64_encode(proof, Base64::kStandard)))).has_value();
+  };
+  EXPECT_TRUE(accepts(""));
+  EXPECT_TRUE(accepts("abc"));
+  EXPECT_FALSE(accepts("abd"));
 }
 
 TEST_P(ScramTest, RefusesOtherMessages) {

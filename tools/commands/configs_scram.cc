@@ -1,7 +1,6 @@
 // The SCRAM credentials of users.
 #include <algorithm>
 
-#include "common/random.h"
 #include "protocol/messages/alter_user_scram_credentials_request.h"
 #include "protocol/messages/alter_user_scram_credentials_response.h"
 #include "protocol/messages/describe_user_scram_credentials_request.h"
@@ -16,17 +15,9 @@ namespace {
 constexpr std::string_view kMechanisms[] = {"SCRAM-SHA-256", "SCRAM-SHA-512"};  // 1 and 2 in requests
 constexpr int kFewestIterations = 4096;
 constexpr int kMostIterations = 16384;
-constexpr std::size_t kSaltBytes = 20;
 
 std::int8_t number_of(std::string_view mechanism) {
   return mechanism == kMechanisms[0] ? 1 : 2;
-}
-
-Buffer random_salt() {
-  const auto random = system_random();
-  Buffer salt(kSaltBytes);
-  for (std::uint8_t& byte : salt) byte = static_cast<std::uint8_t>(random->next());
-  return salt;
 }
 
 struct Credential {
@@ -107,7 +98,7 @@ void alter_scram_credentials(AdminClient& admin, const std::string& user, const 
     upsertion.name = user;
     upsertion.mechanism = number_of(mechanism);
     upsertion.iterations = credential.iterations;
-    upsertion.salt = random_salt();
+    upsertion.salt = security::random_salt();
     upsertion.salted_password = security::salted_password(
         upsertion.mechanism == 1 ? security::ScramHash::kSha256 : security::ScramHash::kSha512,
         credential.password, upsertion.salt, credential.iterations);
