@@ -78,9 +78,9 @@ bool equal_in_constant_time(std::string_view left, std::string_view right) {
   return difference == 0;
 }
 
-Gate::Gate(std::string token, bool guards_reading, std::vector<std::string> allowed_hosts, bool has_users)
+Gate::Gate(std::string token, Readers readers, std::vector<std::string> allowed_hosts, bool has_users)
     : token_(std::move(token)),
-      guards_reading_(guards_reading),
+      readers_(readers),
       allowed_hosts_(std::move(allowed_hosts)),
       has_users_(has_users) {}
 
@@ -102,7 +102,9 @@ std::optional<Response> Gate::check(const RequestHead& head) const {
   if (!head.origin.empty() && !same_origin(head.origin, head.host))
     return error_response(403, concat("Requests from the origin '", head.origin, "' are not allowed."));
   const bool changes = changes_something(head.method);
-  const bool is_guarded = guards_reading_ && !head.peer_is_local && !is_open_to_all(head.path);
+  const bool may_read =
+      readers_ == Readers::kEverybody || (readers_ == Readers::kThisMachine && head.peer_is_local);
+  const bool is_guarded = !may_read && !is_open_to_all(head.path);
   if (!has_users_ && (changes || is_guarded)) {
     if (auto refusal = check_token(head)) return refusal;
   }

@@ -1,6 +1,7 @@
 // Access checks that run before any route.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -22,14 +23,15 @@ struct RequestHead {
   bool peer_is_local = false;  // a loopback address
 };
 
+// Who may read without the token.
+enum class Readers : std::uint8_t { kEverybody, kThisMachine, kNone };
+
 // Protects the operator's browser from foreign web pages: they must not reach the endpoint through a host
 // name that resolves to this machine (Host), by a cross-origin request (Origin) or by a form (content type).
-// The paths of is_open_to_all() need no token, every change does. Other reads from other machines need it if
-// `guards_reading`; otherwise they are as open as a Kafka port without authentication. Constant; thread-safe.
+// The paths of is_open_to_all() need no token, every change does. Constant; thread-safe.
 class Gate {
  public:
-  Gate(std::string token, bool guards_reading, std::vector<std::string> allowed_hosts,
-       bool has_users = false);
+  Gate(std::string token, Readers readers, std::vector<std::string> allowed_hosts, bool has_users = false);
 
   // Returns the error response, or nothing if the request is allowed.
   std::optional<Response> check(const RequestHead& head) const;
@@ -42,7 +44,7 @@ class Gate {
   std::optional<Response> check_token(const RequestHead& head) const;
 
   const std::string token_;
-  const bool guards_reading_;
+  const Readers readers_;
   const std::vector<std::string> allowed_hosts_;
   const bool has_users_;
 };

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "admin/gate.h"
 #include "admin/http.h"
 #include "common/result.h"
 
@@ -27,8 +28,8 @@ struct ServerOptions {
   std::vector<std::string> listeners = {"http://127.0.0.1:9080"};
   // Returns the certificate for new https connections. Called on the server's thread.
   std::function<std::shared_ptr<ssl_ctx_st>()> tls = {};
-  std::string token = {};       // required for every change; empty: no changes are possible
-  bool guards_reading = false;  // whether other machines need the token for reading, too
+  std::string token = {};  // required for every change; empty: no changes are possible
+  Readers readers = Readers::kEverybody;
   // Checks the Authorization header. If this is set, all requests need a user or the token, except those that
   // are open to all. Called on the server's thread; must not block.
   std::function<void(std::string authorization, UserAnswer answer)> check_user = {};

@@ -116,7 +116,8 @@ admin::ServerOptions admin_options(const broker::ConfigLayers& layers) {
   admin::ServerOptions options;
   options.listeners = layers.list("admin.listeners");
   options.token = text_or_empty(layers, "admin.token");
-  options.guards_reading = !options.token.empty();
+  if (!options.token.empty() || !layers.text("authorizer.class.name").empty())
+    options.readers = admin::Readers::kThisMachine;
   options.allowed_hosts = layers.list("admin.allowed.hosts");
   return options;
 }

@@ -53,6 +53,13 @@ Result<std::vector<std::string>, std::string> reload(proxy::Proxy& proxy,
   return report;
 }
 
+// HTTP must not show what TLS or SASL protects.
+admin::Readers readers_of(const proxy::ProxySettings& settings) {
+  for (const proxy::ClusterSettings& cluster : settings.clusters)
+    if (!cluster.client_security.empty()) return admin::Readers::kNone;
+  return settings.admin_token.empty() ? admin::Readers::kEverybody : admin::Readers::kThisMachine;
+}
+
 }  // namespace
 
 int run_proxy(std::span<const std::string> words) {
@@ -86,7 +93,7 @@ int run_proxy(std::span<const std::string> words) {
   if (!command->settings.admin_listeners.empty()) {
     auto started = admin::Server::start({.listeners = command->settings.admin_listeners,
                                          .token = command->settings.admin_token,
-                                         .guards_reading = !command->settings.admin_token.empty()},
+                                         .readers = readers_of(command->settings)},
                                         router);
     if (!started) {
       logger.fatal("The proxy cannot start: ", started.error(), ". The address is from admin_listeners");

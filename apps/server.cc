@@ -169,6 +169,10 @@ Result<void, std::string> Server::start_admin() {
       return std::shared_ptr<SSL_CTX>(std::move(context), native);
     };
   }
+  // HTTP must not show what a listener with TLS or SASL protects.
+  const auto is_secured = [](const broker::ListenerEndpoint& one) { return one.protocol != "PLAINTEXT"; };
+  if (std::ranges::any_of(is_broker() ? endpoints_.broker : endpoints_.controller, is_secured))
+    options.readers = admin::Readers::kNone;
   if (options.token.empty()) options.token = admin_token_.emplace(*random_).text();
   if (configs_.layers()->text("admin.authentication") == "basic") {
     http_users_ = std::make_unique<HttpUsers>(logins_, *threads_, clock_, *random_);

@@ -17,7 +17,7 @@ namespace barnabas::admin {
 namespace {
 
 void answer(const Router& router, const RequestHead& head, std::string_view target, std::string body) {
-  static const Gate gate("token", false, {});
+  static const Gate gate("token", Readers::kEverybody, {});
   if (gate.check(head)) return;
   const auto question = target.find('?');
   const std::string_view query =

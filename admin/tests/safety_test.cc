@@ -83,7 +83,7 @@ constexpr std::string_view kClosedPaths[] = {"/v3/clusters",
                                              ""};
 
 TEST(Gate, OtherMachinesNeedTheTokenExceptForHealthAndMetrics) {
-  const Gate gate("secret", true, {});
+  const Gate gate("secret", Readers::kThisMachine, {});
   for (const auto path : kOpenPaths) EXPECT_FALSE(gate.check(from_elsewhere(path))) << path;
   for (const auto path : kClosedPaths) {
     ASSERT_TRUE(gate.check(from_elsewhere(path))) << path;
@@ -93,8 +93,19 @@ TEST(Gate, OtherMachinesNeedTheTokenExceptForHealthAndMetrics) {
   }
 }
 
+TEST(Gate, ThisMachineCanNeedTheTokenForReading) {
+  RequestHead head = from_elsewhere("/v3/clusters");
+  head.peer_is_local = true;
+  EXPECT_FALSE(Gate("secret", Readers::kThisMachine, {}).check(head));
+  const Gate gate("secret", Readers::kNone, {});
+  EXPECT_TRUE(gate.check(head));
+  head.authorization = "Bearer secret";
+  EXPECT_FALSE(gate.check(head));
+  for (const auto path : kOpenPaths) EXPECT_FALSE(gate.check(from_elsewhere(path))) << path;
+}
+
 TEST(Gate, ReadingNeedsNoTokenUnlessGuarded) {
-  const Gate gate("secret", false, {});
+  const Gate gate("secret", Readers::kEverybody, {});
   for (const auto path : kOpenPaths) EXPECT_FALSE(gate.check(from_elsewhere(path))) << path;
   for (const auto path : kClosedPaths) EXPECT_FALSE(gate.check(from_elsewhere(path))) << path;
 }
@@ -109,12 +120,13 @@ TEST(Gate, ChangesNeedTheTokenFromEverywhere) {
                    .peer_is_local = false};
   for (const bool is_local : {false, true}) {
     head.peer_is_local = is_local;
-    EXPECT_EQ(Gate("secret", false, {}).check(head)->status, 401);
-    EXPECT_EQ(Gate("", false, {}).check(head)->status, 401) << "without a token, changes are not possible";
+    EXPECT_EQ(Gate("secret", Readers::kEverybody, {}).check(head)->status, 401);
+    EXPECT_EQ(Gate("", Readers::kEverybody, {}).check(head)->status, 401)
+        << "without a token, changes are not possible";
   }
   head.authorization = "Bearer ";
-  EXPECT_EQ(Gate("", false, {}).check(head)->status, 401);
-  const Gate open("t", false, {"*"});
+  EXPECT_EQ(Gate("", Readers::kEverybody, {}).check(head)->status, 401);
+  const Gate open("t", Readers::kEverybody, {"*"});
   head = {.method = "DELETE",
           .path = "/v3/clusters",
           .host = "any.name",
