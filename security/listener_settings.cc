@@ -118,6 +118,11 @@ Result<Begin, std::string> begin_oauthbearer(const Source& source) {
                 " accepts OAUTHBEARER tokens without a signature, which anybody can ",
                 "make. Set sasl.oauthbearer.jwks.endpoint.url for signed ones");
   } else {
+    if (auto allowed = check_allowed(url); !allowed) return unexpected(std::move(allowed.error()));
+    if (url.starts_with("http:"))
+      logger.warn("Listener ", source.listener,
+                  " gets the keys for tokens without TLS, so they can be forged on the way. ",
+                  "Use https in sasl.oauthbearer.jwks.endpoint.url");
     DocumentRequest request{.url = url};
     const auto tls = read_tls_settings(source.settings);
     if (tls && tls->trusted.is_set()) {

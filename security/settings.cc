@@ -40,11 +40,7 @@ Result<BeginLogin, std::string> begin_with(const std::string& mechanism, const J
   if (mechanism == "GSSAPI") return gssapi_logins(entry, setting_or(settings, "sasl.kerberos.service.name"));
   const std::string user = entry.option("username"), password = entry.option("password");
   const auto hash = mechanism == "SCRAM-SHA-256" ? ScramHash::kSha256 : ScramHash::kSha512;
-  if (mechanism == "OAUTHBEARER") {
-    auto tokens = token_source(settings, entry);
-    if (!tokens) return unexpected(std::move(tokens.error()));
-    return at_once([tokens = std::move(*tokens)] { return oauthbearer_client(tokens); });
-  }
+  if (mechanism == "OAUTHBEARER") return oauthbearer_logins(settings, entry);
   if (user.empty()) return unexpected(concat("the JAAS entry for ", mechanism, " has no username"));
   if (mechanism == "PLAIN") return at_once([=] { return plain_client(user, password); });
   const bool has_token = lower_case(entry.option("tokenauth")) == "true";

@@ -15,6 +15,7 @@
 #include "network/socket_address.h"
 #include "network/transport.h"
 #include "network/unique_socket.h"
+#include "security/java_properties.h"
 
 namespace barnabas::security {
 namespace {
@@ -186,6 +187,16 @@ std::string form_encoded(std::string_view text) {
       out += {'%', "0123456789ABCDEF"[byte >> 4], "0123456789ABCDEF"[byte & 15]};
   }
   return out;
+}
+
+Result<void, std::string> check_allowed(const std::string& url) {
+  constexpr const char* kProperty = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
+  const auto list = java_property(kProperty);
+  if (!list) return {};
+  for (const std::string& allowed : split(*list, ','))
+    if (allowed == url || allowed == "*") return {};
+  return unexpected(
+      concat("the identity provider's address is not allowed: add it to -D", kProperty, " in KAFKA_OPTS"));
 }
 
 Result<std::string, std::string> read_document(const DocumentRequest& request) {

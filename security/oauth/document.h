@@ -25,4 +25,8 @@ std::string form_encoded(std::string_view text);
 // Up to 1 MiB. Blocks. The error names the address, without a password in it.
 Result<std::string, std::string> read_document(const DocumentRequest& request);
 
+// Refuses an address that is missing from -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls in KAFKA_OPTS, if
+// that is set.
+Result<void, std::string> check_allowed(const std::string& url);
+
 }  // namespace barnabas::security

@@ -5,6 +5,7 @@
 #include <memory>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "common/base64.h"
 #include "common/logging.h"
@@ -47,47 +48,57 @@ Result<IssuedToken, std::string> ask_for_token(const DocumentRequest& request) {
   return token;
 }
 
-// Asks on a thread of its own while the last token is still good, so that logins do not wait.
+NewLogin login_with(const std::string& token) {
+  return oauthbearer_client([token] { return token; });
+}
+
+BeginLogin logins_with(GetToken get) {
+  return [get = std::move(get)](const std::string&, LoginBegun done) { done(oauthbearer_client(get)); };
+}
+
+// Asks for tokens on a thread of its own. Logins wait for it only if the last token has ended. Any thread.
 class Provider : public std::enable_shared_from_this<Provider> {
  public:
   Provider(DocumentRequest request, IssuedToken first)
       : request_(std::move(request)), token_(std::move(first)) {}
 
-  Result<std::string, std::string> token() {
+  void begin(LoginBegun done) {
     const Moment now = std::chrono::steady_clock::now();
+    std::string text;
     {
       const MutexLock lock(mutex_);
-      if (now < token_.renew_at || (now < token_.ends_at && asking_)) return token_.text;
-      if (now < token_.ends_at) {
-        asking_ = true;
-        std::thread([self = shared_from_this()] { static_cast<void>(self->renew()); }).detach();
-        return token_.text;
-      }
+      if (now >= token_.renew_at && !std::exchange(asking_, true))
+        std::thread([self = shared_from_this()] { self->renew(); }).detach();
+      if (now >= token_.ends_at) return waiting_.push_back(std::move(done));
+      text = token_.text;
     }
-    return renew();
+    done(login_with(text));
   }
 
  private:
-  Result<std::string, std::string> renew() {
-    auto token = ask_for_token(request_);
-    const MutexLock lock(mutex_);
-    asking_ = false;
-    if (!token) {
-      logger.warn(token.error());
-      return unexpected(std::move(token.error()));
+  void renew() {
+    const auto token = ask_for_token(request_);
+    if (!token) logger.warn(token.error());
+    std::vector<LoginBegun> waiting;
+    {
+      const MutexLock lock(mutex_);
+      asking_ = false;
+      if (token) token_ = *token;
+      waiting.swap(waiting_);
     }
-    token_ = std::move(*token);
-    return token_.text;
+    for (LoginBegun& done : waiting)
+      done(token ? login_with(token->text) : NewLogin(unexpected(token.error())));
   }
 
   const DocumentRequest request_;
   Mutex mutex_;
   IssuedToken token_ GUARDED_BY(mutex_);
   bool asking_ GUARDED_BY(mutex_) = false;
+  std::vector<LoginBegun> waiting_ GUARDED_BY(mutex_);
 };
 
-Result<GetToken, std::string> from_provider(const std::string& url, const SettingLookup& settings,
-                                            const JaasEntry& entry) {
+Result<BeginLogin, std::string> from_provider(const std::string& url, const SettingLookup& settings,
+                                              const JaasEntry& entry) {
   const auto setting = [&](std::string_view name, std::string_view option) {
     const std::string value = setting_or(settings, name);
     return value.empty() ? entry.option(option) : value;
@@ -109,7 +120,7 @@ Result<GetToken, std::string> from_provider(const std::string& url, const Settin
   auto first = ask_for_token(request);
   if (!first) return unexpected(std::move(first.error()));
   const auto provider = std::make_shared<Provider>(std::move(request), std::move(*first));
-  return GetToken([provider] { return provider->token(); });
+  return BeginLogin([provider](const std::string&, LoginBegun done) { provider->begin(std::move(done)); });
 }
 
 std::int64_t now_ms() {
@@ -118,7 +129,7 @@ std::int64_t now_ms() {
       .count();
 }
 
-Result<GetToken, std::string> unsecured(const JaasEntry& entry) {
+Result<BeginLogin, std::string> unsecured(const JaasEntry& entry) {
   constexpr std::string_view kClaim = "unsecuredLoginStringClaim_";
   std::map<std::string, std::string> claims;
   for (const auto& [name, value] : entry.options)
@@ -128,16 +139,17 @@ Result<GetToken, std::string> unsecured(const JaasEntry& entry) {
                              kClaim, "sub=\"USER\" in the JAAS entry"));
   const std::int64_t seconds =
       parse_number<std::int64_t>(entry.option("unsecuredLoginLifetimeSeconds")).value_or(3600);
-  return GetToken([claims, seconds] { return make_unsecured(claims, now_ms(), seconds * 1000); });
+  return logins_with([claims, seconds] { return make_unsecured(claims, now_ms(), seconds * 1000); });
 }
 
 }  // namespace
 
-Result<GetToken, std::string> token_source(const SettingLookup& settings, const JaasEntry& entry) {
+Result<BeginLogin, std::string> oauthbearer_logins(const SettingLookup& settings, const JaasEntry& entry) {
   const std::string url = setting_or(settings, "sasl.oauthbearer.token.endpoint.url");
   if (url.empty()) return unsecured(entry);
+  if (auto allowed = check_allowed(url); !allowed) return unexpected(std::move(allowed.error()));
   if (!url.starts_with("file:")) return from_provider(url, settings, entry);
-  return GetToken([url]() -> Result<std::string, std::string> {
+  return logins_with([url]() -> Result<std::string, std::string> {
     const auto text = read_document({.url = url});
     if (!text) return unexpected(text.error());
     return std::string(trim(*text));

@@ -13,6 +13,6 @@ namespace barnabas::security {
 // From sasl.oauthbearer.token.endpoint.url: a file with a token, which is read for each login, or an identity
 // provider, which is asked now and again before a token ends. Without that setting, the tokens have no
 // signature, and the options unsecuredLoginStringClaim_NAME="VALUE" of `entry` are their content.
-Result<GetToken, std::string> token_source(const SettingLookup& settings, const JaasEntry& entry);
+Result<BeginLogin, std::string> oauthbearer_logins(const SettingLookup& settings, const JaasEntry& entry);
 
 }  // namespace barnabas::security
