@@ -13,11 +13,29 @@ namespace {
 // A client that connects and then says nothing keeps its place only for so long.
 constexpr std::int64_t kLoginTimeoutMs = 60'000;
 
-// The setting that applies to a listener: listener.name.NAME.KEY before KEY.
+std::string prefix_of(std::string_view listener) {
+  return concat("listener.name.", lower_case(listener), ".");
+}
+
+// The setting that applies to a listener: listener.name.NAME.MECHANISM.KEY before listener.name.NAME.KEY
+// before KEY.
 std::optional<std::string> setting_in(const broker::ConfigLayers& layers, std::string_view listener,
                                       std::string_view name) {
-  const auto value = layers.find(concat("listener.name.", lower_case(listener), ".", name));
+  const std::string prefix = prefix_of(listener);
+  std::string key = concat(prefix, name.starts_with("sasl.oauthbearer.") ? "oauthbearer." : "", name);
+  if (!layers.is_set(key)) key = concat(prefix, without_listener_prefix(key));
+  const auto value = layers.find(key);
   return value ? std::optional(option_text(*value)) : std::nullopt;
+}
+
+// Clients with a password need a certificate only if the listener's own ssl.client.auth says so (KIP-684).
+Result<security::TlsSettings, std::string> tls_in(const broker::ConfigLayers& layers,
+                                                  const std::string& listener, bool has_passwords) {
+  auto tls =
+      security::read_tls_settings([&](std::string_view name) { return setting_in(layers, listener, name); });
+  if (tls && has_passwords && !layers.is_set(prefix_of(listener) + "ssl.client.auth"))
+    tls->client_auth = security::ClientAuth::kNone;
+  return tls;
 }
 
 // The settings that apply to a listener now.
@@ -28,16 +46,18 @@ security::SettingLookup settings_of(const broker::LiveConfigs& configs, const st
 
 Result<std::shared_ptr<security::ListenerTls>, std::string> open_tls(broker::LiveConfigs& configs,
                                                                      const std::string& listener,
+                                                                     bool has_passwords,
                                                                      Scheduler& scheduler) {
+  const security::AllowedChanges allowed{.subject = configs.layers()->flag("ssl.allow.dn.changes"),
+                                         .names = configs.layers()->flag("ssl.allow.san.changes")};
   auto tls = security::ListenerTls::open(
-      listener, [settings = settings_of(configs, listener)] { return security::read_tls_settings(settings); },
-      configs.layers()->flag("ssl.allow.dn.changes"), scheduler);
+      listener, [=, &configs] { return tls_in(*configs.layers(), listener, has_passwords); }, allowed,
+      scheduler);
   if (!tls) return tls;
   configs.observe(
       [tls = *tls](const broker::ConfigLayers&, const broker::ConfigLayers&) { tls->look_soon(); });
-  configs.add_check([tls = *tls, listener](const broker::ConfigLayers& wanted) {
-    const auto settings = [&](std::string_view name) { return setting_in(wanted, listener, name); };
-    return tls->objection(security::read_tls_settings(settings));
+  configs.add_check([tls = *tls, listener, has_passwords](const broker::ConfigLayers& wanted) {
+    return tls->objection(tls_in(wanted, listener, has_passwords));
   });
   return tls;
 }
@@ -76,7 +96,7 @@ Result<std::shared_ptr<const security::ListenerLogin>, std::string> secure_liste
     return unexpected(concat("Listener ", endpoint.name, " (", endpoint.protocol, "): ", error));
   };
   if (security::uses_tls(protocol)) {
-    const auto tls = open_tls(configs, endpoint.name, environment.scheduler);
+    const auto tls = open_tls(configs, endpoint.name, security::uses_sasl(protocol), environment.scheduler);
     if (!tls) return failed(tls.error());
     options.make_transport = (*tls)->transports();
   }
@@ -94,7 +114,7 @@ Result<std::shared_ptr<const security::ListenerLogin>, std::string> secure_liste
 
 Result<std::shared_ptr<security::ListenerTls>, std::string> secure_admin(broker::LiveConfigs& configs,
                                                                          Scheduler& scheduler) {
-  auto tls = open_tls(configs, "admin", scheduler);
+  auto tls = open_tls(configs, "admin", true, scheduler);
   if (!tls) return unexpected(concat("admin.listeners: ", tls.error()));
   return tls;
 }

@@ -350,6 +350,7 @@ std::string_view without_listener_prefix(std::string_view key) {
   const std::size_t dot = key.find('.', kPrefix.size());
   if (dot == std::string_view::npos) return key;
   const std::string_view rest = key.substr(dot + 1);
+  if (rest.starts_with("oauthbearer.sasl.oauthbearer.")) return rest.substr(rest.find('.') + 1);
   constexpr std::array<std::string_view, 5> kPerMechanism = {
       "sasl.jaas.config", "sasl.login.callback.handler.class", "sasl.login.class",
       "sasl.server.callback.handler.class", "connections.max.reauth.ms"};

@@ -32,7 +32,7 @@ Result<network::TransportFactory, std::string> read_client_tls(const ClusterSett
     return network::TransportFactory();
   }
   const auto tls =
-      security::ListenerTls::open(settings.name, [file] { return read_client_side(file); }, false, scheduler);
+      security::ListenerTls::open(settings.name, [file] { return read_client_side(file); }, {}, scheduler);
   if (!tls) return unexpected(tls.error());
   return (*tls)->transports();
 }

@@ -171,6 +171,11 @@ Result<std::shared_ptr<const ListenerLogin>, std::string> read_listener_login(co
                                                                               const SettingLookup& settings,
                                                                               const JaasContexts& contexts,
                                                                               LoginEnvironment environment) {
+  // With other names than the operator expects, ACLs that deny would not match.
+  const std::string builder = setting_or(settings, "principal.builder.class");
+  if (!builder.empty() && !builder.starts_with("org.apache.kafka."))
+    return unexpected(
+        concat("principal.builder.class is ", builder, ", a Java class, which cannot be loaded"));
   ListenerLogin login;
   login.message_bytes_max =
       static_cast<std::int32_t>(number_or(settings, "sasl.server.max.receive.size", login.message_bytes_max));

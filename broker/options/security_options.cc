@@ -128,7 +128,7 @@ constexpr Option kOptions[] = {
      "Java security providers; Barnabas loads no Java classes."},
     {"ssl.allow.dn.changes", kBoolean, "false", any_value(), kReadOnly, kActs,
      "Whether the subject may change when a certificate is replaced."},
-    {"ssl.allow.san.changes", kBoolean, "false", any_value(), kReadOnly, kAccepted,
+    {"ssl.allow.san.changes", kBoolean, "false", any_value(), kReadOnly, kActs,
      "Whether the subject alternative names may change when a certificate is replaced."},
     {"ssl.cipher.suites", kList, "", list_of(""), kPerBroker, kActs,
      "Enabled cipher suites; empty for the defaults of the TLS library."},

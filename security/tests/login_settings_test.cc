@@ -53,6 +53,8 @@ TEST(LoginSettings, ABrokerThatShallCheckSignaturesNeedsKeys) {
 }
 
 TEST(LoginSettings, JavaClassesThatCannotBeLoadedAreNamed) {
+  EXPECT_THAT(mechanisms_of({{"principal.builder.class", "com.example.Names"}}),
+              HasSubstr("com.example.Names, a Java class"));
   EXPECT_THAT(mechanisms_of({{"sasl.enabled.mechanisms", "PLAIN"},
                              {"plain.sasl.server.callback.handler.class", "com.example.Ldap"}}),
               HasSubstr("com.example.Ldap, a Java class, which cannot be loaded"));

@@ -244,6 +244,14 @@ TEST_F(TlsTest, ClosesConnectionsThatDoNotLogIn) {
   EXPECT_TRUE(slow.closed_within(std::chrono::seconds(10)));
 }
 
+TEST_F(TlsTest, SubjectAndNamesMayChangeSeparately) {
+  const auto old = *TlsContext::for_server(settings_of(broker_));
+  const auto renewed = *TlsContext::for_server(settings_of(authority_.issue("another", "DNS:another")));
+  EXPECT_TRUE(renewed->conflict_with(*old, {.names = true}).contains("DistinguishedName"));
+  EXPECT_TRUE(renewed->conflict_with(*old, {.subject = true}).contains("SubjectAltNames"));
+  EXPECT_EQ(renewed->conflict_with(*old, {.subject = true, .names = true}), "");
+}
+
 TEST_F(TlsTest, ListenersFollowTheirFiles) {
   const std::string path = ::testing::TempDir() + "renewed.pem";
   const auto write = [&](const TestCertificate& one) { std::ofstream(path) << one.key << one.certificate; };
@@ -252,7 +260,7 @@ TEST_F(TlsTest, ListenersFollowTheirFiles) {
   const auto read = [&]() -> Result<TlsSettings, std::string> {
     return TlsSettings{.own = {.location = path, .type = "PEM"}};
   };
-  const auto tls = ListenerTls::open("SSL", read, false, threads);
+  const auto tls = ListenerTls::open("SSL", read, {}, threads);
   ASSERT_TRUE(tls.has_value()) << tls.error();
   const auto first = (*tls)->current();
   const LogCapture log;

@@ -32,19 +32,19 @@ std::string stamp_of(const TlsSettings& settings) {
 
 }  // namespace
 
-ListenerTls::ListenerTls(std::string listener, ReadSettings settings, bool allows_changes,
+ListenerTls::ListenerTls(std::string listener, ReadSettings settings, AllowedChanges allowed,
                          Scheduler& scheduler)
     : listener_(std::move(listener)),
       settings_(std::move(settings)),
-      allows_changes_(allows_changes),
+      allowed_(allowed),
       scheduler_(scheduler) {}
 
 Result<std::shared_ptr<ListenerTls>, std::string> ListenerTls::open(std::string listener,
                                                                     ReadSettings settings,
-                                                                    bool allows_changes,
+                                                                    AllowedChanges allowed,
                                                                     Scheduler& scheduler) {
   const auto opened =
-      std::make_shared<ListenerTls>(std::move(listener), std::move(settings), allows_changes, scheduler);
+      std::make_shared<ListenerTls>(std::move(listener), std::move(settings), allowed, scheduler);
   const auto read = opened->settings_();
   if (!read) return unexpected(read.error());
   std::string stamp = stamp_of(*read);
@@ -68,7 +68,7 @@ std::string ListenerTls::objection(const Result<TlsSettings, std::string>& wante
   if (!wanted) return wanted.error();
   const auto context = TlsContext::for_server(*wanted);
   if (!context) return context.error();
-  return allows_changes_ ? std::string() : (*context)->conflict_with(*current());
+  return (*context)->conflict_with(*current(), allowed_);
 }
 
 network::TransportFactory ListenerTls::transports() {
@@ -80,7 +80,7 @@ network::TransportFactory ListenerTls::transports() {
 void ListenerTls::reload(const TlsSettings& settings) {
   auto context = TlsContext::for_server(settings);
   std::string wrong = context ? std::string() : context.error();
-  if (context && !allows_changes_) wrong = (*context)->conflict_with(*current());
+  if (context) wrong = (*context)->conflict_with(*current(), allowed_);
   if (!wrong.empty()) {
     logger.warn("Listener ", listener_,
                 " keeps its certificate, because the new one cannot be used: ", wrong);

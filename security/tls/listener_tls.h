@@ -18,11 +18,10 @@ class ListenerTls : public std::enable_shared_from_this<ListenerTls> {
  public:
   using ReadSettings = std::function<Result<TlsSettings, std::string>()>;
 
-  // `allows_changes`: a new certificate may have another subject and fewer names. `scheduler` outlives the
-  // object.
+  // `scheduler` outlives the object.
   static Result<std::shared_ptr<ListenerTls>, std::string> open(std::string listener, ReadSettings settings,
-                                                                bool allows_changes, Scheduler& scheduler);
-  ListenerTls(std::string listener, ReadSettings settings, bool allows_changes, Scheduler& scheduler);
+                                                                AllowedChanges allowed, Scheduler& scheduler);
+  ListenerTls(std::string listener, ReadSettings settings, AllowedChanges allowed, Scheduler& scheduler);
 
   std::shared_ptr<const TlsContext> current() const;
   // Why these settings cannot replace those in use; empty if they can. Reads the files that they name.
@@ -39,7 +38,7 @@ class ListenerTls : public std::enable_shared_from_this<ListenerTls> {
 
   const std::string listener_;
   const ReadSettings settings_;
-  const bool allows_changes_;
+  const AllowedChanges allowed_;
   Scheduler& scheduler_;
   mutable Mutex mutex_;
   std::shared_ptr<const TlsContext> context_ GUARDED_BY(mutex_);

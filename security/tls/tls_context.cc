@@ -182,13 +182,13 @@ std::unique_ptr<network::Transport> TlsContext::connect(int socket, const std::s
   return std::make_unique<TlsTransport>(std::move(ssl), socket);
 }
 
-std::string TlsContext::conflict_with(const TlsContext& old) const {
+std::string TlsContext::conflict_with(const TlsContext& old, AllowedChanges allowed) const {
   const X509* ours = SSL_CTX_get0_certificate(context_.get());
   const X509* before = SSL_CTX_get0_certificate(old.context_.get());
   const std::string name = subject_of(*ours), old_name = subject_of(*before);
-  if (name != old_name)
+  if (!allowed.subject && name != old_name)
     return concat("Keystore DistinguishedName does not match: existing=", old_name, ", new=", name);
-  if (!std::ranges::includes(names_in(ours), names_in(before)))
+  if (!allowed.names && !std::ranges::includes(names_in(ours), names_in(before)))
     return "Keystore SubjectAltNames do not match: the new certificate lacks a name of the existing one";
   return {};
 }

@@ -11,6 +11,12 @@
 
 namespace barnabas::security {
 
+// How a renewed certificate may differ from the one before.
+struct AllowedChanges {
+  bool subject = false;
+  bool names = false;  // it may lack alternative names
+};
+
 // Immutable; any thread.
 class TlsContext {
  public:
@@ -28,7 +34,7 @@ class TlsContext {
 
   // Why the server's certificate must not replace that of `old`, or an empty string. As Kafka, it keeps the
   // subject and the alternative names, so that clients go on trusting it.
-  std::string conflict_with(const TlsContext& old) const;
+  std::string conflict_with(const TlsContext& old, AllowedChanges allowed) const;
 
  private:
   explicit TlsContext(ContextPtr context, bool checks_host)
