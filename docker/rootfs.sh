@@ -30,6 +30,10 @@ ln -s /bin/busybox "$root/usr/bin/env"
 ln -sf /usr/bin/nc "$root/bin/nc" # see scripts/bin/nc
 ln -sf bash "$root/bin/sh" # the shell of busybox would run its own nc
 cp /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"
+# OpenSSL looks here for the public authorities, and loads the ciphers of older PKCS #12 stores from a module.
+mkdir -p "$root/usr/lib/ssl"
+ln -s /etc/ssl/certs/ca-certificates.crt "$root/usr/lib/ssl/cert.pem"
+cp --parents /usr/lib/*/ossl-modules/legacy.so "$root"
 printf '%s\n' 'root:x:0:0:root:/root:/bin/bash' 'barnabas:x:1000:1000:barnabas:/var/lib/barnabas:/bin/bash' \
   >"$root/etc/passwd"
 printf '%s\n' 'root:x:0:' 'barnabas:x:1000:' >"$root/etc/group"

@@ -28,6 +28,7 @@
 #include "broker/options/all_options.h"
 #include "common/logging.h"
 #include "common/text.h"
+#include "security/java_properties.h"
 
 namespace barnabas::apps {
 namespace {
@@ -124,7 +125,19 @@ Result<void, std::string> create_topics(Server& server, const std::vector<admin:
   return {};
 }
 
+// bitnami/kafka uses a JAAS file at these paths without KAFKA_OPTS.
+void use_mounted_jaas_file() {
+  constexpr const char* kProperty = "java.security.auth.login.config";
+  for (const char* path :
+       {"/bitnami/kafka/config/kafka_jaas.conf", "/opt/bitnami/kafka/config/kafka_jaas.conf"}) {
+    if (!exists(path) || security::java_property(kProperty)) continue;
+    const char* const given = std::getenv("KAFKA_OPTS");
+    ::setenv("KAFKA_OPTS", concat(given == nullptr ? "" : given, " -D", kProperty, "=", path).c_str(), 1);
+  }
+}
+
 int run(const CommandLine& line, const std::vector<admin::NewTopic>& topics) {
+  use_mounted_jaas_file();
   const auto config = read_server_config(line, broker::all_options());
   if (!config) return fail(config.error());
   const std::vector<std::string> directories = log_directory_paths(config->texts);

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base64.h"
 #include "common/letter_case.h"
 #include "common/text.h"
+#include "security/sasl/scram_keys.h"
 
 namespace barnabas::apps {
 namespace {
@@ -89,50 +91,79 @@ struct User {
   std::string name, password;
 };
 
+// `own` is the user with which this node connects to others; `accepted` counts for PLAIN only.
+std::string jaas_entry(bool is_plain, const User* own, const std::vector<User>& accepted) {
+  std::string entry = concat("org.apache.kafka.common.security.",
+                             is_plain ? "plain.PlainLoginModule" : "scram.ScramLoginModule", " required");
+  if (own != nullptr)
+    entry += concat(" username=", in_quotes(own->name), " password=", in_quotes(own->password));
+  if (is_plain)
+    for (const User& user : accepted) entry += concat(" user_", user.name, "=", in_quotes(user.password));
+  return entry + ";";
+}
+
+// With the salted password, because the setting cannot quote every character.
+void add_scram_user(broker::ConfigTexts& texts, security::ScramHash hash, const User& user) {
+  const Buffer salt = security::random_salt();
+  const Buffer salted = security::salted_password(hash, user.password, salt, security::kScramIterations);
+  std::string& all = texts["barnabas.initial.scram.users"];
+  all += concat(all.empty() ? "" : ";", security::mechanism_of(hash), "=[name=", user.name,
+                ",salt=", base64_encode(salt, Base64::kStandard),
+                ",saltedpassword=", base64_encode(salted, Base64::kStandard), "]");
+}
+
+struct ImageUsers {
+  std::vector<User> clients;
+  User broker, controller;
+};
+
+// The users of brokers and controllers have well-known default passwords, so they exist only where nodes log
+// in.
+void add_mechanism(broker::ConfigTexts& texts, const std::string& mechanism, const ImageUsers& users) {
+  const auto controllers = split(upper_case(text_or(texts, "controller.listener.names")), ',');
+  const std::string of_brokers = upper_case(
+      text_or(texts, "inter.broker.listener.name", text_or(texts, "security.inter.broker.protocol")));
+  std::vector<User> of_cluster = users.clients;
+  for (const std::string& listener : listeners_with(texts, "SASL")) {
+    const bool is_controller = std::ranges::count(controllers, upper_case(listener)) > 0;
+    const bool nodes_log_in = is_controller
+                                  ? text_or(texts, "sasl.mechanism.controller.protocol") == mechanism
+                                  : upper_case(listener) == of_brokers &&
+                                        text_or(texts, "sasl.mechanism.inter.broker.protocol") == mechanism;
+    const User& own = is_controller ? users.controller : users.broker;
+    std::vector<User> accepted = is_controller ? std::vector<User>() : users.clients;
+    for (std::vector<User>* list : {&accepted, &of_cluster})
+      if (nodes_log_in && std::ranges::count(*list, own.name, &User::name) == 0) list->push_back(own);
+    texts.try_emplace(
+        concat("listener.name.", lower_case(listener), ".", lower_case(mechanism), ".sasl.jaas.config"),
+        jaas_entry(mechanism == "PLAIN", nodes_log_in ? &own : nullptr, accepted));
+  }
+  for (const security::ScramHash hash : security::kScramHashes)
+    if (mechanism == security::mechanism_of(hash))
+      for (const User& user : of_cluster) add_scram_user(texts, hash, user);
+}
+
 // Users of bitnami/kafka: for clients, between brokers and for controllers.
 std::string add_users(broker::ConfigTexts& texts, const ImageSecurity& image) {
-  const std::vector<std::string> listeners = listeners_with(texts, "SASL");
   const bool is_set = !image.users.empty() || !image.broker_user.empty() || !image.controller_user.empty();
-  if (!is_set || listeners.empty()) return {};
+  if (!is_set || listeners_with(texts, "SASL").empty()) return {};
   const auto items = [](const std::string& list) { return split(list, list.contains(';') ? ';' : ','); };
   const std::vector<std::string> names = items(image.users), passwords = items(image.passwords);
   if (names.size() != passwords.size())
     return "KAFKA_CLIENT_USERS and KAFKA_CLIENT_PASSWORDS need the same number of items";
-  std::vector<User> users;
-  for (std::size_t i = 0; i < names.size(); ++i) users.push_back({names[i], passwords[i]});
-  const auto or_default = [](const std::string& text, const char* otherwise) {
-    return text.empty() ? std::string(otherwise) : text;
+  ImageUsers users;
+  for (std::size_t i = 0; i < names.size(); ++i) users.clients.push_back({names[i], passwords[i]});
+  // A name has one password, so that of a client with the same name applies.
+  const auto of_node = [&](const std::string& name, const std::string& password) {
+    const auto same = std::ranges::find(users.clients, name, &User::name);
+    return same != users.clients.end() ? *same : User{name, password.empty() ? "bitnami" : password};
   };
-  const User broker{or_default(image.broker_user, "user"), or_default(image.broker_password, "bitnami")};
-  const User controller{or_default(image.controller_user, "controller_user"),
-                        or_default(image.controller_password, "bitnami")};
-  for (const User& one : {broker, controller})
-    if (std::ranges::find(users, one.name, &User::name) == users.end()) users.push_back(one);
-
+  users.broker = of_node(image.broker_user.empty() ? "user" : image.broker_user, image.broker_password);
+  users.controller = of_node(image.controller_user.empty() ? "controller_user" : image.controller_user,
+                             image.controller_password);
   texts.try_emplace("sasl.enabled.mechanisms", kMechanisms);
-  const std::string controllers = text_or(texts, "controller.listener.names");
-  std::string initial = text_or(texts, "barnabas.initial.scram.users");
-  for (const std::string& mechanism : split(texts["sasl.enabled.mechanisms"], ',')) {
-    const bool is_plain = mechanism == "PLAIN";
-    if (!is_plain && !mechanism.starts_with("SCRAM-")) continue;
-    for (const std::string& listener : listeners) {
-      const User& own = controllers.contains(listener) ? controller : broker;
-      std::string entry =
-          concat(is_plain ? "org.apache.kafka.common.security.plain.PlainLoginModule"
-                          : "org.apache.kafka.common.security.scram.ScramLoginModule",
-                 " required username=", in_quotes(own.name), " password=", in_quotes(own.password));
-      for (const User& user : users)
-        if (is_plain) entry += concat(" user_", user.name, "=", in_quotes(user.password));
-      texts.try_emplace(
-          concat("listener.name.", lower_case(listener), ".", lower_case(mechanism), ".sasl.jaas.config"),
-          entry + ";");
-    }
-    for (const User& user : users)
-      if (!is_plain)
-        initial += concat(initial.empty() ? "" : ";", mechanism, "=[name=", user.name, ",password=\"",
-                          user.password, "\"]");
-  }
-  if (!initial.empty()) texts["barnabas.initial.scram.users"] = initial;
+  for (const std::string& mechanism : split(texts["sasl.enabled.mechanisms"], ','))
+    if (mechanism == "PLAIN" || mechanism.starts_with("SCRAM-")) add_mechanism(texts, mechanism, users);
   return {};
 }
 

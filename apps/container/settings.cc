@@ -7,6 +7,7 @@
 #include "apps/container/listeners.h"
 #include "apps/container/security.h"
 #include "apps/discovery/stack_settings.h"
+#include "broker/configs/acl_settings.h"
 #include "common/text.h"
 
 namespace barnabas::apps {
@@ -72,7 +73,8 @@ class Reader {
 
   void set(const std::string& variable, const std::string& key, const std::string& value) {
     if (is_of_clients(key)) return ignored_.push_back(variable);
-    if (options_.find(OptionScope::kBroker, without_listener_prefix(key)) == nullptr)
+    if (!broker::is_acl_setting(key) &&
+        options_.find(OptionScope::kBroker, without_listener_prefix(key)) == nullptr)
       return settings_.warnings.push_back(unknown(variable, key));
     // KAFKA_X takes precedence over KAFKA_CFG_X.
     const bool is_bitnami = variable.starts_with("KAFKA_CFG_");

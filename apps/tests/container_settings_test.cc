@@ -69,6 +69,8 @@ TEST(ContainerSettings, UsersOfBitnami) {
       settings({{"KAFKA_CFG_LISTENERS", "CLIENT://:9092,CONTROLLER://:9093"},
                 {"KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP", "CLIENT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT"},
                 {"KAFKA_CFG_SASL_ENABLED_MECHANISMS", "PLAIN,SCRAM-SHA-512"},
+                {"KAFKA_CFG_INTER_BROKER_LISTENER_NAME", "CLIENT"},
+                {"KAFKA_CFG_SASL_MECHANISM_INTER_BROKER_PROTOCOL", "PLAIN"},
                 {"KAFKA_CLIENT_USERS", "alice,bob"},
                 {"KAFKA_CLIENT_PASSWORDS", "one,t\"wo"},
                 {"KAFKA_INTER_BROKER_USER", "broker"},
@@ -76,14 +78,29 @@ TEST(ContainerSettings, UsersOfBitnami) {
   EXPECT_THAT(found.texts.at("listener.name.client.plain.sasl.jaas.config"),
               HasSubstr("username=\"broker\" password=\"three\" user_alice=\"one\" user_bob=\"t\\\"wo\" "
                         "user_broker=\"three\""));
-  EXPECT_THAT(found.texts.at("barnabas.initial.scram.users"),
-              HasSubstr("SCRAM-SHA-512=[name=alice,password=\"one\"]"));
+  EXPECT_THAT(found.texts.at("barnabas.initial.scram.users"), HasSubstr("SCRAM-SHA-512=[name=alice,salt="));
   EXPECT_THAT(settings_of({{"KAFKA_CFG_LISTENERS", "SASL_SSL://:9092"},
                            {"KAFKA_CLIENT_USERS", "a,b"},
                            {"KAFKA_CLIENT_PASSWORDS", "x"}},
                           {}, broker::all_options())
                   .error(),
               HasSubstr("the same number"));
+}
+
+TEST(ContainerSettings, DefaultUsersOfNodesDoNotExistForClients) {
+  const auto found = settings({{"KAFKA_CFG_LISTENERS", "SASL_SSL://:9092,PLAINTEXT://:9094"},
+                               {"KAFKA_CLIENT_USERS", "alice"},
+                               {"KAFKA_CLIENT_PASSWORDS", "one"}});
+  EXPECT_THAT(found.texts.at("listener.name.sasl_ssl.plain.sasl.jaas.config"),
+              ::testing::EndsWith(" required user_alice=\"one\";"));
+  EXPECT_FALSE(found.texts.at("barnabas.initial.scram.users").contains("user,"));
+}
+
+TEST(ContainerSettings, SettingsOfTheAuthorizer) {
+  const auto found =
+      settings({{"KAFKA_SUPER_USERS", "User:admin"}, {"KAFKA_CFG_ALLOW_EVERYONE_IF_NO_ACL_FOUND", "true"}});
+  EXPECT_EQ(found.texts.at("super.users"), "User:admin");
+  EXPECT_EQ(found.texts.at("allow.everyone.if.no.acl.found"), "true");
 }
 
 TEST(ContainerSettings, SeveralNodesKeepKafkasReplicationFactors) {

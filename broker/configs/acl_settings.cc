@@ -9,6 +9,9 @@ namespace barnabas::broker {
 namespace {
 
 constexpr std::string_view kAuthorizerClass = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+// Those of brokers with ZooKeeper, which decide by the same rules.
+constexpr std::string_view kOlderClasses[] = {"kafka.security.authorizer.AclAuthorizer",
+                                              "kafka.security.auth.SimpleAclAuthorizer"};
 constexpr std::string_view kSuperUsers = "super.users";
 constexpr std::string_view kAllowedWithoutAcl = "allow.everyone.if.no.acl.found";
 
@@ -32,7 +35,7 @@ bool is_acl_setting(std::string_view key) {
 Result<std::optional<security::AclSettings>, std::string> acl_settings(const ConfigLayers& layers) {
   const std::string authorizer = layers.text("authorizer.class.name");
   if (authorizer.empty()) return std::nullopt;
-  if (authorizer != kAuthorizerClass) {
+  if (authorizer != kAuthorizerClass && std::ranges::count(kOlderClasses, authorizer) == 0) {
     return unexpected(
         concat("authorizer.class.name is ", authorizer, ", but only ", kAuthorizerClass, " is known"));
   }
