@@ -12,6 +12,8 @@ constexpr Option kOptions[] = {
     {"authorizer.class.name", kString, "", any_value(), kReadOnly, kActs,
      "org.apache.kafka.metadata.authorizer.StandardAuthorizer enforces ACLs; empty: every client may do "
      "everything."},
+    {"barnabas.ssl.kernel.enable", kBoolean, "true", any_value(), kReadOnly, kActs,
+     "Whether listeners use the kernel's TLS, with sendfile, where the module tls is loaded."},
     {"delegation.token.expiry.check.interval.ms", kLong, "3600000", at_least(1), kReadOnly, kActs,
      "Time between two checks for expired delegation tokens."},
     {"delegation.token.expiry.time.ms", kLong, "86400000", at_least(1), kReadOnly, kActs,

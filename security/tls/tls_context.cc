@@ -149,6 +149,7 @@ Result<std::shared_ptr<const TlsContext>, std::string> TlsContext::for_server(co
     SSL_CTX_set_verify(context->get(), SSL_VERIFY_PEER | required, TlsTransport::check_certificate);
   }
   if (!wrong.empty()) return unexpected(std::move(wrong));
+  if (settings.uses_kernel) SSL_CTX_set_options(context->get(), SSL_OP_ENABLE_KTLS);
   SSL_CTX_set_client_hello_cb(context->get(), TlsTransport::note_server_name, nullptr);
   SSL_CTX_set_session_id_context(context->get(), as_bytes(kSessionContext).data(), kSessionContext.size());
   return std::shared_ptr<const TlsContext>(new TlsContext(std::move(*context), false));

@@ -30,6 +30,7 @@ Result<TlsSettings, std::string> read_tls_settings(const SettingLookup& settings
   tls.protocols = split(setting_or(settings, "ssl.enabled.protocols"), ',');
   tls.ciphers = split(setting_or(settings, "ssl.cipher.suites"), ',');
   tls.checks_host = !trim(setting_or(settings, "ssl.endpoint.identification.algorithm", "https")).empty();
+  tls.uses_kernel = setting_or(settings, "barnabas.ssl.kernel.enable") != "false";
   const std::string client_auth = setting_or(settings, "ssl.client.auth", "none");
   if (client_auth == "required")
     tls.client_auth = ClientAuth::kRequired;

@@ -31,6 +31,8 @@ struct TlsSettings {
   std::vector<std::string> protocols = {};  // ssl.enabled.protocols; empty: TLS 1.2 and 1.3
   std::vector<std::string> ciphers = {};    // ssl.cipher.suites; empty: the library's
   bool checks_host = true;                  // ssl.endpoint.identification.algorithm is https
+
+  bool uses_kernel = true;  // a server lets the kernel encrypt if it can
 };
 
 // The error names the setting.

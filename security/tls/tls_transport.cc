@@ -110,9 +110,19 @@ std::size_t TlsTransport::peek(std::span<std::uint8_t> into) {
   return code == 1 ? got : 0;
 }
 
+std::optional<IoResult> TlsTransport::prepare_sending() {
+  if (may_send_) return std::nullopt;
+  if (const int code = SSL_do_handshake(ssl_.get()); code != 1) return stopped(code, 0);
+  may_send_ = true;
+  if (BIO_get_ktls_send(SSL_get_wbio(ssl_.get()))) kernel_.emplace(SSL_get_fd(ssl_.get()));
+  return std::nullopt;
+}
+
 // Joins small pieces, because each record costs 22 bytes or more and a system call. After a blocked call, the
 // caller offers the same bytes again, as OpenSSL requires.
-IoResult TlsTransport::send(std::span<const iovec> from, bool /*more*/) {
+IoResult TlsTransport::send(std::span<const iovec> from, bool more) {
+  if (const auto waits = prepare_sending()) return *waits;
+  if (kernel_) return kernel_->send(from, more);
   std::array<std::uint8_t, kRecordBytes> joined;
   std::size_t total = 0, offset = 0;
   while (!from.empty()) {
@@ -146,6 +156,8 @@ IoResult TlsTransport::send(std::span<const iovec> from, bool /*more*/) {
 }
 
 IoResult TlsTransport::send_file(int file, std::int64_t position, std::size_t bytes) {
+  if (const auto waits = prepare_sending()) return *waits;
+  if (kernel_) return kernel_->send_file(file, position, bytes);
   const Cork cork(SSL_get_fd(ssl_.get()), bytes);
   std::array<std::uint8_t, kFileBytes> buffer;
   std::size_t total = 0;

@@ -1,6 +1,7 @@
 // TLS over a socket.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "network/transport.h"
@@ -31,9 +32,14 @@ class TlsTransport final : public network::Transport {
   static int check_certificate(int is_valid, X509_STORE_CTX* chain);
 
  private:
+  // Completes the handshake. Returns the result for the caller if that is not possible yet.
+  std::optional<network::IoResult> prepare_sending();
   network::IoResult stopped(int code, std::size_t transferred);
 
   const SslPtr ssl_;
+  // Set if the kernel encrypts what is sent. OpenSSL is bypassed then, which allows sendfile.
+  std::optional<network::PlainTransport> kernel_;
+  bool may_send_ = false;
   bool filled_ = false;  // the last receive() had no room for more
   std::string reason_;   // of the last failure
   std::string server_name_;
