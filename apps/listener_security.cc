@@ -38,6 +38,14 @@ Result<security::TlsSettings, std::string> tls_in(const broker::ConfigLayers& la
   return tls;
 }
 
+// The listener whose settings apply to this one.
+std::string model_of(const broker::LiveConfigs& configs, const std::string& listener) {
+  const auto layers = configs.layers();
+  const std::string model = layers->text("barnabas.controller.security.listener");
+  const auto controller = layers->find("controller.listener.names");
+  return !model.empty() && controller && upper_case(option_text(*controller)) == listener ? model : listener;
+}
+
 // The settings that apply to a listener now.
 security::SettingLookup settings_of(const broker::LiveConfigs& configs, const std::string& listener) {
   return
@@ -91,18 +99,19 @@ Result<std::shared_ptr<const security::ListenerLogin>, std::string> secure_liste
   const auto protocol =
       security::protocol_by_name(endpoint.protocol).value_or(security::Protocol::kPlaintext);
   if (protocol == security::Protocol::kPlaintext) return nullptr;
-  const security::SettingLookup settings = settings_of(configs, endpoint.name);
+  const std::string model = model_of(configs, endpoint.name);
+  const security::SettingLookup settings = settings_of(configs, model);
   const auto failed = [&](std::string_view error) {
     return unexpected(concat("Listener ", endpoint.name, " (", endpoint.protocol, "): ", error));
   };
   if (security::uses_tls(protocol)) {
-    const auto tls = open_tls(configs, endpoint.name, security::uses_sasl(protocol), environment.scheduler);
+    const auto tls = open_tls(configs, model, security::uses_sasl(protocol), environment.scheduler);
     if (!tls) return failed(tls.error());
     options.make_transport = (*tls)->transports();
   }
   const auto contexts = security::jaas_contexts_of_environment();
   if (!contexts) return failed(contexts.error());
-  auto login = security::read_listener_login(endpoint.name, protocol, settings, *contexts, environment);
+  auto login = security::read_listener_login(model, protocol, settings, *contexts, environment);
   if (!login) return failed(login.error());
   security::ListenerLogin rules = **login;
   rules.request_bytes_max = options.max_frame_bytes;
@@ -124,8 +133,8 @@ Result<NodeSecurity, std::string> secure_connections(const broker::LiveConfigs& 
   auto brokers = secure_client(configs, listeners.inter_broker_name, listeners.inter_broker_protocol,
                                "sasl.mechanism.inter.broker.protocol");
   if (!brokers) return unexpected(std::move(brokers.error()));
-  auto controllers = secure_client(configs, listeners.controller_name, listeners.controller_protocol,
-                                   "sasl.mechanism.controller.protocol");
+  auto controllers = secure_client(configs, model_of(configs, listeners.controller_name),
+                                   listeners.controller_protocol, "sasl.mechanism.controller.protocol");
   if (!controllers) return unexpected(std::move(controllers.error()));
   return NodeSecurity{std::move(*brokers), std::move(*controllers)};
 }

@@ -70,6 +70,25 @@ void append(broker::ConfigTexts& texts, const char* key, const std::string& item
   if (found != texts.end() && !trim(found->second).empty()) found->second += "," + item;
 }
 
+Result<broker::ListenerSettings, std::string> listeners_in(const broker::ConfigTexts& texts) {
+  const OptionRegistry options = broker::all_options();
+  return broker::parse_listeners(
+      {options, std::make_shared<const broker::ConfigTexts>(texts), nullptr, nullptr});
+}
+
+// Gives the controller listener the security of the inter-broker listener, and returns its name.
+std::string define_controller_listener(broker::ConfigTexts& texts, const broker::ListenerSettings& settings) {
+  constexpr const char* kMap = "listener.security.protocol.map";
+  std::string name = controller_listener(texts);
+  texts.try_emplace(kMap, "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL");
+  append(texts, kMap, concat(name, ":", settings.inter_broker_protocol));
+  texts["controller.listener.names"] = name;
+  texts["barnabas.controller.security.listener"] = settings.inter_broker_name;
+  if (const auto mechanism = texts.find("sasl.mechanism.inter.broker.protocol"); mechanism != texts.end())
+    texts["sasl.mechanism.controller.protocol"] = mechanism->second;
+  return name;
+}
+
 bool is_file(const fs::path& path) {
   std::error_code ignored;
   return fs::exists(path, ignored);
@@ -78,9 +97,7 @@ bool is_file(const fs::path& path) {
 }  // namespace
 
 Result<client::Address, std::string> make_founder(broker::ConfigTexts& texts, const std::string& host_name) {
-  const OptionRegistry options = broker::all_options();
-  const auto settings = broker::parse_listeners(
-      {options, std::make_shared<const broker::ConfigTexts>(texts), nullptr, nullptr});
+  const auto settings = listeners_in(texts);
   if (!settings) return unexpected(settings.error());
   const auto named = [&settings](const broker::ListenerEndpoint& one) {
     return one.name == settings->inter_broker_name;
@@ -92,18 +109,18 @@ Result<client::Address, std::string> make_founder(broker::ConfigTexts& texts, co
   if (!settings->controller.empty()) return client::Address{host, settings->controller.front().port};
 
   const std::uint16_t port = controller_port(*settings, inter);
-  const std::string name = controller_listener(texts);
+  const std::string name = define_controller_listener(texts, *settings);
   append(texts, "listeners", concat(name, "://", in_brackets(inter.host), ":", port));
   append(texts, "advertised.listeners", concat(name, "://", in_brackets(host), ":", port));
-  append(texts, "listener.security.protocol.map", name + ":PLAINTEXT");
-  texts["controller.listener.names"] = name;
   return client::Address{host, port};
 }
 
 void make_member(broker::ConfigTexts& texts, const client::Address& controller) {
+  if (const auto settings = listeners_in(texts); settings && settings->controller.empty())
+    define_controller_listener(texts, *settings);
   texts["process.roles"] = "broker";
   texts.erase("barnabas.cluster.id");  // that of the founder applies
-  const std::string name = texts.try_emplace("controller.listener.names", "CONTROLLER").first->second;
+  const std::string name = texts["controller.listener.names"];
   std::string listeners;
   for (const std::string& listener : split(texts["listeners"], ','))
     if (!listener.starts_with(name + "://")) listeners += concat(listeners.empty() ? "" : ",", listener);

@@ -89,6 +89,22 @@ TEST(RoleSettings, FounderGetsAControllerListenerForOthers) {
   EXPECT_EQ(listeners->broker.size(), 2u);
 }
 
+TEST(RoleSettings, ControllersHaveTheSecurityOfTheInterBrokerListener) {
+  broker::ConfigTexts founder = embedded_defaults();
+  founder["listeners"] = "SASL_SSL://127.0.0.1:0";
+  founder["security.inter.broker.protocol"] = "SASL_SSL";
+  founder["sasl.mechanism.inter.broker.protocol"] = "PLAIN";
+  founder.erase("controller.listener.names");
+  broker::ConfigTexts member = founder;
+  ASSERT_TRUE(make_founder(founder, "f00d"));
+  make_member(member, {"f00d", 10092});
+  for (const broker::ConfigTexts& texts : {founder, member}) {
+    EXPECT_THAT(texts.at("listener.security.protocol.map"), HasSubstr("CONTROLLER:SASL_SSL"));
+    EXPECT_EQ(texts.at("barnabas.controller.security.listener"), "SASL_SSL");
+    EXPECT_EQ(texts.at("sasl.mechanism.controller.protocol"), "PLAIN");
+  }
+}
+
 TEST(RoleSettings, MemberHasNoControllerListener) {
   broker::ConfigTexts texts = embedded_defaults();
   make_member(texts, {"::1", 10092});

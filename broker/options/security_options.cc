@@ -12,6 +12,8 @@ constexpr Option kOptions[] = {
     {"authorizer.class.name", kString, "", any_value(), kReadOnly, kActs,
      "org.apache.kafka.metadata.authorizer.StandardAuthorizer enforces ACLs; empty: every client may do "
      "everything."},
+    {"barnabas.controller.security.listener", kString, "", any_value(), kReadOnly, kActs,
+     "Listener whose TLS and SASL settings apply to the controller listener; empty: its own."},
     {"barnabas.ssl.kernel.enable", kBoolean, "true", any_value(), kReadOnly, kActs,
      "Whether listeners use the kernel's TLS, with sendfile, where the module tls is loaded."},
     {"delegation.token.expiry.check.interval.ms", kLong, "3600000", at_least(1), kReadOnly, kActs,
