@@ -47,8 +47,9 @@ std::string machine_name() {
   return name;
 }
 
-Server::Server(broker::ConfigTexts fixed)
-    : random_(system_random()),
+Server::Server(broker::ConfigTexts fixed, OtherUsers other_users)
+    : other_users_(std::move(other_users)),
+      random_(system_random()),
       files_(storage::posix_file_system()),
       options_(broker::all_options()),
       metrics_(clock_),
@@ -150,7 +151,7 @@ std::optional<security::ScramKeys> Server::scram_keys(security::ScramHash hash,
                                                       const std::string& user) const {
   const std::int8_t mechanism = hash == security::ScramHash::kSha256 ? 1 : 2;
   auto known = broker_->scram_credential({user, mechanism});
-  if (!known) return std::nullopt;
+  if (!known) return other_users_ ? other_users_(hash, user) : std::nullopt;
   return security::ScramKeys{std::move(known->salt), std::move(known->stored_key),
                              std::move(known->server_key), known->iterations};
 }

@@ -33,9 +33,12 @@ std::string machine_name();
 // Created, started and stopped by one thread.
 class Server {
  public:
+  // Finds users that the cluster's metadata does not have. Any thread.
+  using OtherUsers =
+      std::function<std::optional<security::ScramKeys>(security::ScramHash, const std::string&)>;
   // `fixed` is the validated static configuration: server.properties, overrides and the program's own
   // defaults.
-  explicit Server(broker::ConfigTexts fixed);
+  explicit Server(broker::ConfigTexts fixed, OtherUsers other_users = {});
   ~Server();
   Server(const Server&) = delete;
 
@@ -74,6 +77,7 @@ class Server {
 
   std::optional<security::ScramKeys> scram_keys(security::ScramHash hash, const std::string& user) const;
 
+  const OtherUsers other_users_;
   SystemClock clock_;
   std::unique_ptr<Random> random_;
   std::unique_ptr<storage::FileSystem> files_;

@@ -71,7 +71,9 @@ int run_server(const CommandLine& line, const Server::Prepare& prepare) {
       return EXIT_FAILURE;
     }
   }
-  Server server(std::move(config->texts));
+  Server server(std::move(config->texts), [&stack](security::ScramHash hash, const std::string& user) {
+    return stack ? stack->users().find(hash, user) : std::nullopt;
+  });
   const auto done = server.start([&](Server& started) -> Result<void, std::string> {
     // Before the topics of `prepare`, which may need the other brokers
     if (stack)

@@ -121,19 +121,4 @@ Result<void, Error> Founding::note_member(const Member& member, const std::strin
   return put_node(nodes_, concat(kMembersPath, "/", member.node_id), json.dump());
 }
 
-Result<void, Error> put_node(const client::zookeeper::Nodes& nodes, const std::string& path,
-                             std::string_view data) {
-  auto created = nodes.create(path, data, Lifetime::kPersistent);
-  if (!created && created.error().kind == Error::Kind::kNoNode && !path.empty()) {
-    const std::string parent = path.substr(0, path.rfind('/'));
-    if (auto made = put_node(nodes, parent, ""); !made) return made;
-    created = nodes.create(path, data, Lifetime::kPersistent);
-  }
-  if (created || created.error().kind != Error::Kind::kNodeExists) return created;
-  if (data.empty()) return {};  // of a parent, whose data does not matter
-  const auto node = nodes.get(path);
-  if (!node) return unexpected(node.error());
-  return node->data == data ? Result<void, Error>() : nodes.set(path, data);
-}
-
 }  // namespace barnabas::apps

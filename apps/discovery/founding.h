@@ -68,8 +68,4 @@ class Founding {
   const client::zookeeper::Nodes& nodes_;
 };
 
-// Creates a persistent node and its parents, or replaces its data if that differs.
-Result<void, client::zookeeper::Error> put_node(const client::zookeeper::Nodes& nodes,
-                                                const std::string& path, std::string_view data);
-
 }  // namespace barnabas::apps

@@ -35,6 +35,7 @@ constexpr milliseconds kBetweenLooks{50};
 constexpr milliseconds kTimeForFirst{10'000};
 // A member that knows its controller from an earlier start needs ZooKeeper only if the controller has moved.
 constexpr milliseconds kTimeForKnown{2'000};
+constexpr milliseconds kTimeForUsers{2'000};
 constexpr milliseconds kBetweenUpdates{1'000};
 constexpr milliseconds kGraceForEnd{1'000};
 
@@ -50,6 +51,12 @@ std::string orphans_text(const Founding::Outcome& outcome) {
       " and kept its metadata, but its log directories are empty, while these brokers still have data "
       "of that cluster: ",
       joined(outcome.members), ". Restore its volume; or empty theirs, too, for a new cluster");
+}
+
+bool offers_scram(const broker::ConfigTexts& texts) {
+  return std::ranges::any_of(texts, [](const auto& setting) {
+    return setting.first.ends_with("sasl.enabled.mechanisms") && setting.second.contains("SCRAM-");
+  });
 }
 
 std::optional<Founder> read_founder(const std::string& path) {
@@ -141,6 +148,10 @@ Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
     if (settings_.is_replicated) share_control(texts, controllers_);
   } else {
     make_member(texts, founder_.controller);
+  }
+  if (offers_scram(texts)) {
+    connect();
+    users_.follow(*nodes_, kTimeForUsers);
   }
   if (!founds_) {
     logger.info("Broker ", node_id_, " joins cluster ", founder_.cluster_id, ", which broker ",
@@ -320,6 +331,7 @@ void Stack::withdraw() {
     end.wait_for(kGraceForEnd);
   }
   if (publisher_.joinable()) publisher_.join();
+  users_.stop();
   nodes_.reset();
   client_.reset();
   if (threads_) stop_soon(std::move(threads_));

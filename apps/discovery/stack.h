@@ -13,6 +13,7 @@
 #include "apps/discovery/publication.h"
 #include "apps/discovery/role_settings.h"
 #include "apps/discovery/stack_settings.h"
+#include "apps/discovery/stack_users.h"
 #include "broker/configs/config_layers.h"
 #include "broker/metadata_cache.h"
 #include "client/zookeeper/client.h"
@@ -38,6 +39,8 @@ class Stack {
   Result<void, std::string> choose_role(broker::ConfigTexts& texts);
   // Where a member that cannot start has searched its controller; empty for a founder.
   std::string advice() const;
+  // Filled from choose_role() on, if a listener offers SCRAM.
+  const StackUsers& users() const { return users_; }
 
   struct Running {
     const broker::MetadataCache& metadata;  // outlives the publication
@@ -78,6 +81,7 @@ class Stack {
   std::unique_ptr<network::IoThreads> threads_;
   std::shared_ptr<client::zookeeper::Client> client_;
   std::unique_ptr<client::zookeeper::Nodes> nodes_;
+  StackUsers users_;
   std::unique_ptr<Publication> publication_;
   std::unique_ptr<Running> running_;
   std::shared_ptr<const controller::MetadataImage> published_;

@@ -41,4 +41,18 @@ Result<void, Error> Nodes::remove(const std::string& path, std::int32_t version)
   return outcome_of<void>([&](Client::Done<void> done) { client_->remove(path, version, std::move(done)); });
 }
 
+Result<void, Error> put_node(const Nodes& nodes, const std::string& path, std::string_view data) {
+  auto created = nodes.create(path, data, Nodes::Lifetime::kPersistent);
+  if (!created && created.error().kind == Error::Kind::kNoNode && !path.empty()) {
+    const std::string parent = path.substr(0, path.rfind('/'));
+    if (auto made = put_node(nodes, parent, ""); !made) return made;
+    created = nodes.create(path, data, Nodes::Lifetime::kPersistent);
+  }
+  if (created || created.error().kind != Error::Kind::kNodeExists) return created;
+  if (data.empty()) return {};  // of a parent, whose data does not matter
+  const auto node = nodes.get(path);
+  if (!node) return unexpected(node.error());
+  return node->data == data ? Result<void, Error>() : nodes.set(path, data);
+}
+
 }  // namespace barnabas::client::zookeeper

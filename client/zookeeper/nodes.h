@@ -30,4 +30,7 @@ class Nodes {
   const std::shared_ptr<Client> client_;
 };
 
+// Creates a persistent node and its parents, or replaces its data if that differs.
+Result<void, Error> put_node(const Nodes& nodes, const std::string& path, std::string_view data);
+
 }  // namespace barnabas::client::zookeeper

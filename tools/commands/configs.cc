@@ -228,6 +228,27 @@ void alter(AdminClient& admin, const Options& options, const Entities& entities)
     print_line("Completed updating config for ", singular(type), " ", name, ".");
 }
 
+// Returns false unless the call has --zookeeper and changes only the credentials of a user.
+bool alter_credentials_as_in_kafka_2(const Options& options, const Entities& entities) {
+  if (!options.has("zookeeper") || !options.has("alter") ||
+      entities.types != std::vector<std::string>{"users"} || entities.names.front().empty())
+    return false;
+  const ConfigChanges changes = read_changes(options);
+  if (!std::ranges::all_of(changes.removed, is_scram) ||
+      !std::ranges::all_of(changes.set, [](const auto& one) { return is_scram(one.first); }))
+    return false;
+  const std::string& user = entities.names.front();
+  if (!alter_scram_in_zookeeper(options.value("zookeeper"), user, changes)) {
+    // A broker takes only one change for a user in each request.
+    AdminClient admin(admin_settings(options));
+    for (const std::string& one : changes.removed)
+      alter_scram_credentials(admin, user, {.set = {}, .removed = {one}});
+    for (const auto& one : changes.set) alter_scram_credentials(admin, user, {.set = {one}, .removed = {}});
+  }
+  print_line("Completed updating config for entity: user-principal '", user, "'.");
+  return true;
+}
+
 void check_configs(const Options& options) {
   if (options.has("alter") == options.has("describe"))
     options.refuse("Command must include exactly one action: --describe, --alter");
@@ -247,6 +268,7 @@ int run_configs(Arguments arguments) {
     const Options options(configs_syntax(), arguments);
     check_configs(options);
     const Entities entities = read_entities(options);
+    if (alter_credentials_as_in_kafka_2(options, entities)) return 0;
     AdminClient admin(admin_settings(options));
     if (options.has("alter"))
       alter(admin, options, entities);

@@ -33,5 +33,11 @@ void alter_quotas(AdminClient& admin, const Entities& entities, const ConfigChan
 // All users without names.
 void print_scram_credentials(AdminClient& admin, const std::vector<std::string>& users);
 void alter_scram_credentials(AdminClient& admin, const std::string& user, const ConfigChanges& changes);
+// The keys for "password=secret", as ZooKeeper keeps them.
+std::string stored_credential(std::string_view mechanism, std::string_view text);
+// Changes the credentials of a user in ZooKeeper, where the brokers of older stacks find them. Returns false
+// if no ZooKeeper answers.
+bool alter_scram_in_zookeeper(const std::string& servers, const std::string& user,
+                              const ConfigChanges& changes);
 
 }  // namespace barnabas::tools

@@ -20,6 +20,10 @@ std::int8_t number_of(std::string_view mechanism) {
   return mechanism == kMechanisms[0] ? 1 : 2;
 }
 
+security::ScramHash hash_of(std::string_view mechanism) {
+  return mechanism == kMechanisms[0] ? security::ScramHash::kSha256 : security::ScramHash::kSha512;
+}
+
 struct Credential {
   int iterations = kFewestIterations;
   std::string_view password;
@@ -64,6 +68,12 @@ bool is_scram(std::string_view config) {
   return std::ranges::find(kMechanisms, config) != std::end(kMechanisms);
 }
 
+std::string stored_credential(std::string_view mechanism, std::string_view text) {
+  const Credential credential = parse_credential(mechanism, text);
+  return security::scram_keys_text(
+      security::make_scram_keys(hash_of(mechanism), credential.password, credential.iterations));
+}
+
 void print_scram_credentials(AdminClient& admin, const std::vector<std::string>& users) {
   protocol::DescribeUserScramCredentialsRequest request;
   for (const std::string& user : users) request.users->emplace_back().name = user;
@@ -99,9 +109,8 @@ void alter_scram_credentials(AdminClient& admin, const std::string& user, const 
     upsertion.mechanism = number_of(mechanism);
     upsertion.iterations = credential.iterations;
     upsertion.salt = security::random_salt();
-    upsertion.salted_password = security::salted_password(
-        upsertion.mechanism == 1 ? security::ScramHash::kSha256 : security::ScramHash::kSha512,
-        credential.password, upsertion.salt, credential.iterations);
+    upsertion.salted_password = security::salted_password(hash_of(mechanism), credential.password,
+                                                          upsertion.salt, credential.iterations);
   }
   const auto response = admin.ask<protocol::AlterUserScramCredentialsResponse>("alterUserScramCredentials",
                                                                                kController, request);
