@@ -89,7 +89,7 @@ class ActiveController {
   Decided<HeartbeatReply> heartbeat(const BrokerHeartbeat& beat);
   // Shows committed records.
   FetchedMetadata fetch(const MetadataFetch& fetch);
-  FetchedSnapshot fetch(const SnapshotFetch& fetch) const;
+  FetchedSnapshot fetch(const SnapshotFetch& fetch);
 
   // Requests of other voters.
   VoteAnswer vote(const VoteRequest& request);

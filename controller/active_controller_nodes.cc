@@ -221,9 +221,10 @@ FetchedMetadata ActiveController::fetch(const MetadataFetch& fetch) {
   return out;
 }
 
-FetchedSnapshot ActiveController::fetch(const SnapshotFetch& fetch) const {
+FetchedSnapshot ActiveController::fetch(const SnapshotFetch& fetch) {
   auto out = begin_answer<FetchedSnapshot>(fetch.leader_epoch);
   if (out.error != ErrorCode::kNone) return out;
+  core_->fetched_snapshot(fetch.replica);
   const auto bytes = log_->snapshot_bytes({fetch.snapshot.offset, fetch.snapshot.epoch});
   out.size = bytes ? static_cast<std::int64_t>(bytes->size()) : 0;
   if (!bytes || fetch.position < 0 || fetch.position >= out.size) {

@@ -225,6 +225,7 @@ void ActiveController::download() {
   const Voter& leader = addresses_.at(core_->leader_id());
   const LeaderNotice asked{core_->epoch(), leader.key.id};
   SnapshotFetch fetch;
+  fetch.replica = {config_.node_id, config_.directory_id};
   fetch.leader_epoch = asked.epoch;
   fetch.snapshot = download_->id;
   fetch.position = static_cast<std::int64_t>(download_->bytes.size());

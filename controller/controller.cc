@@ -339,8 +339,8 @@ void Controller::fetch_metadata(MetadataFetch fetch, Done<FetchedMetadata> done)
 }
 
 void Controller::fetch_snapshot(SnapshotFetch fetch, Done<FetchedSnapshot> done) {
-  worker_->ask<FetchedSnapshot>([fetch](const ActiveController& active) { return active.fetch(fetch); },
-                                std::move(done));
+  worker_->run_on_quorum<FetchedSnapshot>([fetch](ActiveController& active) { return active.fetch(fetch); },
+                                          std::move(done));
 }
 
 void Controller::vote(VoteRequest request, Done<VoteAnswer> done) {

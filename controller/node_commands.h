@@ -95,6 +95,7 @@ struct FetchedMetadata {
 
 struct SnapshotFetch {
   SnapshotFetch() = default;
+  ReplicaKey replica;
   std::int32_t leader_epoch = -1;
   OffsetAndEpoch snapshot;
   std::int64_t position = 0;

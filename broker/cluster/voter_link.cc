@@ -216,6 +216,7 @@ void VoterLink::fetch_snapshot(const Voter& leader, const controller::SnapshotFe
   partition.snapshot_id.end_offset = fetch.snapshot.offset;
   partition.snapshot_id.epoch = fetch.snapshot.epoch;
   partition.position = fetch.position;
+  partition.replica_directory_id = fetch.replica.directory_id;
   fetches_.send<protocol::FetchSnapshotResponse>(
       address_of(leader), std::move(message), {.timeout = kTimeout},
       [done =

@@ -120,6 +120,7 @@ void handle_fetch_snapshot(const api::RequestContext& context, const NodeService
   }
   const auto& wanted = request.topics.front().partitions.front();
   controller::SnapshotFetch fetch;
+  fetch.replica = {request.replica_id, wanted.replica_directory_id};
   fetch.leader_epoch = wanted.current_leader_epoch;
   fetch.snapshot = {wanted.snapshot_id.end_offset, wanted.snapshot_id.epoch};
   fetch.position = wanted.position;

@@ -323,6 +323,10 @@ QuorumActions QuorumCore::flushed(std::int64_t end_offset) {
   return actions;
 }
 
+void QuorumCore::fetched_snapshot(const ReplicaKey& replica) {
+  if (role_ == Role::kLeader && voters_.contains(replica)) heard_[replica.id] = now_ms_;
+}
+
 QuorumActions QuorumCore::fetched(const ReplicaKey& replica, std::int64_t offset, std::int64_t now_ms) {
   QuorumActions actions;
   // Followers without an id are brokers whose node is a controller, too.

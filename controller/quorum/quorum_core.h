@@ -112,6 +112,8 @@ class QuorumCore {
   // A voter or observer fetched from `offset`, so all records below it are durable there. `now_ms` is
   // wall-clock time.
   QuorumActions fetched(const ReplicaKey& replica, std::int64_t offset, std::int64_t now_ms);
+  // A replica fetched a part of a snapshot. That confirms no record, but the replica counts as a follower.
+  void fetched_snapshot(const ReplicaKey& replica);
   // Handles a vote request and fills `answer`. Send the answer after the actions are complete.
   QuorumActions vote_requested(const VoteRequest& request, VoteAnswer& answer);
   // The log names other voters from now on, committed or not (KIP-853). `self` has the id of this node's

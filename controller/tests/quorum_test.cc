@@ -252,6 +252,16 @@ TEST_F(Election, ALeaderKeepsFollowersWhoseLogDiffers) {
   EXPECT_FALSE(find<ChangeLeader>(core.tick(6'000)));
 }
 
+TEST_F(Election, ALeaderKeepsVotersThatDownloadASnapshot) {
+  core.start();
+  win();
+  core.tick(3'900);
+  core.fetched_snapshot({3, {}});
+  EXPECT_FALSE(find<ChangeLeader>(core.tick(6'000)));
+  core.fetched_snapshot({9, {}});  // an observer
+  EXPECT_TRUE(find<ChangeLeader>(core.tick(7'000)));
+}
+
 TEST_F(Election, ALeaderWithoutFollowersResigns) {
   core.start();
   win();
