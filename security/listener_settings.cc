@@ -92,7 +92,7 @@ TokenRules unsecured_rules(const JaasEntry& entry) {
     return value.empty() ? std::string(otherwise) : value;
   };
   TokenRules rules;
-  rules.needs_scope_and_issue_time = false;
+  rules.is_from_provider = false;
   rules.user_claim = option("PrincipalClaimName", "sub");
   rules.scope_claim = option("ScopeClaimName", "scope");
   for (std::string& scope : split(option("RequiredScope", ""), ' '))

@@ -75,7 +75,7 @@ std::string wrong_times(const Json& claims, const TokenRules& rules, std::int64_
   if (begins && *begins - rules.clock_skew_ms > now_ms) return "the token is not valid yet (nbf)";
   if (issued && *issued - rules.clock_skew_ms > now_ms) return "the token was issued in the future (iat)";
   if (issued && *issued >= *expires) return "the token expires before it was issued";
-  if (!issued && rules.needs_scope_and_issue_time) return "the token has no issue time (iat)";
+  if (!issued && rules.is_from_provider) return "the token has no issue time (iat)";
   return {};
 }
 
@@ -85,14 +85,17 @@ Result<AcceptedToken, std::string> check_claims(const Json& claims, const TokenR
     return unexpected(std::move(wrong));
   if (!rules.issuer.empty() && json_text(claims, "iss") != rules.issuer)
     return unexpected(std::string("the token has another issuer (iss)"));
-  const std::vector<std::string> audiences = texts_of(claims, "aud");
+  const std::string single = json_text(claims, "aud");  // unlike a scope, it may contain spaces
+  const std::vector<std::string> audiences = single.empty() ? texts_of(claims, "aud") : std::vector{single};
+  // The provider also signs the tokens of other services.
+  if (rules.is_from_provider && rules.audiences.empty() && !audiences.empty())
+    return unexpected(
+        std::string("the token has an audience (aud), but sasl.oauthbearer.expected.audience is not set"));
   if (!rules.audiences.empty() && std::ranges::none_of(rules.audiences, [&](const std::string& one) {
         return std::ranges::find(audiences, one) != audiences.end();
       }))
     return unexpected(std::string("the token is for another audience (aud)"));
   const std::vector<std::string> scopes = texts_of(claims, rules.scope_claim);
-  if (rules.needs_scope_and_issue_time && !claims.contains(rules.scope_claim))
-    return unexpected(concat("the token has no scope (", rules.scope_claim, ")"));
   for (const std::string& scope : rules.scopes)
     if (std::ranges::find(scopes, scope) == scopes.end())
       return unexpected(concat("the token lacks the scope ", scope));

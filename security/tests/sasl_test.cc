@@ -165,7 +165,7 @@ INSTANTIATE_TEST_SUITE_P(Hashes, ScramTest, ::testing::Values(ScramHash::kSha256
 
 class TokenTest : public ::testing::Test {
  protected:
-  std::string check(const std::string& token, TokenRules rules = {.needs_scope_and_issue_time = false}) {
+  std::string check(const std::string& token, TokenRules rules = {.is_from_provider = false}) {
     const auto accepted = check_unsecured(std::move(rules), clock_)(token);
     return accepted ? accepted->user : accepted.error();
   }
@@ -193,11 +193,11 @@ TEST_F(TokenTest, ChecksTheClaims) {
 
 TEST_F(TokenTest, ChecksTheTimes) {
   const std::string short_lived = token({{"sub", "alice"}}, 1000);
-  const TokenRules exact{.clock_skew_ms = 0, .needs_scope_and_issue_time = false};
+  const TokenRules exact{.clock_skew_ms = 0, .is_from_provider = false};
   EXPECT_EQ(check(short_lived, exact), "alice");
   clock_.advance_ms(1001);
   EXPECT_EQ(check(short_lived, exact), "the token has expired");
-  EXPECT_EQ(check(short_lived, {.clock_skew_ms = 5000, .needs_scope_and_issue_time = false}), "alice");
+  EXPECT_EQ(check(short_lived, {.clock_skew_ms = 5000, .is_from_provider = false}), "alice");
 }
 
 TEST_F(TokenTest, RefusesOtherTexts) {
@@ -208,7 +208,7 @@ TEST_F(TokenTest, RefusesOtherTexts) {
 
 // Kafka's messages: the reason first, the refusal after the client's next message.
 TEST_F(TokenTest, OauthbearerExplainsBeforeItRefuses) {
-  const TokenRules rules{.needs_scope_and_issue_time = false};
+  const TokenRules rules{.is_from_provider = false};
   const auto attempt = [&](const std::string& text) {
     return log_in(*oauthbearer_client([&]() -> Result<std::string, std::string> { return text; }),
                   *oauthbearer_server(check_unsecured(rules, clock_)));
