@@ -112,6 +112,9 @@ class IdentityProvider:
         now = int(time.time())
         claims = {"sub": user, "client_id": user, "scope": SCOPE, "iat": now + min(lifetime, 0) - 1,
                   "exp": now + lifetime}
+        return self.sign(claims)
+
+    def sign(self, claims: dict[str, object]) -> str:
         parts = (json.dumps({"alg": "RS256", "typ": "JWT", "kid": "one"}), json.dumps(claims))
         content = ".".join(encoded(part.encode()) for part in parts)
         signature = openssl("dgst", "-sha256", "-sign", str(self.key), data=content.encode())

@@ -56,6 +56,9 @@ class TokenUser(User):
         assert answer and answer["ErrorCode"] == 0, answer
         self.log_in()
 
+    def last_nonce(self, given: str) -> str:
+        return given
+
     def log_in(self) -> None:
         algorithm = "sha256" if self.mechanism.endswith("256") else "sha512"
         first = f"n={self.name},r={secrets.token_hex(12)}{self.extensions}"
@@ -64,7 +67,7 @@ class TokenUser(User):
         salted = hashlib.pbkdf2_hmac(algorithm, self.password.encode(), base64.b64decode(values["s"]),
                                      int(values["i"]))
         key = hmac.digest(salted, b"Client Key", algorithm)
-        last = f"c={encoded(b'n,,')},r={values['r']}"
+        last = f"c={encoded(b'n,,')},r={self.last_nonce(values['r'])}"
         signature = hmac.digest(hashlib.new(algorithm, key).digest(), f"{first},{challenge},{last}".encode(),
                                 algorithm)
         proof = bytes(one ^ other for one, other in zip(key, signature, strict=True))

@@ -10,6 +10,8 @@ Python package confluent-kafka. The last line is `N passed, N failed, N skipped`
 import argparse
 import re
 import shutil
+import socket
+import struct
 import subprocess
 import sys
 import time
@@ -18,8 +20,10 @@ from pathlib import Path
 
 sys.path[:0] = [str(Path(__file__).resolve().parent.parent / folder) for folder in (".", "cluster")]
 from brokers import wait
+from check_list import expect
 from confluent_kafka import KafkaException
 from confluent_kafka.admin import AdminClient
+from secured import Security
 from server import ZooKeeper, install, lasting_ports
 
 from broker import ROOT, Broker, Command, Settings
@@ -64,6 +68,7 @@ class Stack:
                  kind: type[StackBroker] = StackBroker) -> None:
         shutil.rmtree(folder, ignore_errors=True)
         self.folder = folder
+        self.login: list[str] = []  # arguments of the tools
         self.zookeeper = ZooKeeper(folder / "zookeeper")
         self.brokers = {node: kind(folder / f"broker-{node}", node, self.zookeeper.address, settings)
                         for node in ids}
@@ -108,7 +113,7 @@ class Stack:
 
     def tool(self, call: str, stdin: str = "") -> str:
         servers = ",".join(broker.address for broker in self.brokers.values() if broker.runs())
-        name, *words = call.split()
+        name, *words = *call.split(), *self.login
         done = subprocess.run([next(iter(self.brokers.values())).binary, name, "--bootstrap-server", servers,
                                *words], input=stdin, capture_output=True, text=True, timeout=90, check=False)
         if done.returncode:
@@ -130,11 +135,6 @@ class Stack:
     def read(self, topic: str, count: int) -> list[str]:
         return self.tool(f"console-consumer --topic {topic} --from-beginning --max-messages {count} "
                          "--timeout-ms 20000").split()
-
-
-def expect(value: object, wanted: object, what: str) -> None:
-    if value != wanted:
-        raise AssertionError(f"{what}: {value!r} instead of {wanted!r}")
 
 
 def check_together(folder: Path) -> str:
@@ -342,9 +342,62 @@ def check_silence(folder: Path) -> str:
         return ""
 
 
+def check_secured(folder: Path) -> str:
+    """With TLS, ACLs and SCRAM users in ZooKeeper, the controllers need the same login as the brokers."""
+    for settings in (REPLICATED, ALONE):
+        with Stack(folder, settings) as stack:
+            use_secured(stack, Security(folder, "SASL_SSL", "SCRAM-SHA-512"))
+    return ""
+
+
+def use_secured(stack: Stack, security: Security) -> None:
+    def change_user(name: str, *change: str) -> None:
+        subprocess.run([stack.brokers[1].binary, "configs", "--zookeeper", stack.zookeeper.address, "--alter",
+                        "--entity-type", "users", "--entity-name", name, *change],
+                       check=True, capture_output=True)
+
+    def admits(name: str) -> bool:
+        client = AdminClient({"bootstrap.servers": stack.brokers[2].address, "log_level": 0,
+                              **{key: str(value) for key, value in security.of_librdkafka(name).items()}})
+        try:
+            return len(client.list_topics(timeout=3).brokers) == len(stack.brokers)
+        except KafkaException:
+            return False
+
+    for broker in stack.brokers.values():
+        broker.change({**security.of_brokers(), "listeners": f"SASL_SSL://{broker.address}",
+                       "listener.security.protocol.map": "SASL_SSL:SASL_SSL", "super.users": "User:admin",
+                       "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer"})
+    login = stack.folder / "admin.properties"
+    login.write_text("".join(f"{key}={value}\n" for key, value in security.of_java("admin").items()))
+    stack.login = ["--command-config", str(login)]
+    stack.zookeeper.launch()
+    change_user("admin", "--add-config", "SCRAM-SHA-256=[password=x],SCRAM-SHA-512=[password=admin-secret]")
+    for count in (1, 2):  # the second start has data
+        for broker in stack.brokers.values():
+            if broker.runs():
+                broker.stop()
+        stack.launch((1, 2, 3))
+        stack.wait_open()
+        wait("one cluster", lambda: admits("admin"))
+        stack.tool("topics --create --if-not-exists --topic orders --partitions 3 --replication-factor 3")
+        stack.write("orders", "kept")
+        wait("replicas", lambda: stack.in_sync("orders"))
+        expect(stack.read("orders", count), ["kept"] * count, "records")
+    change_user("alice", "--add-config", "SCRAM-SHA-512=[password=alice-secret]")
+    expect(admits("alice"), True, "a new user")
+    change_user("alice", "--delete-config", "SCRAM-SHA-512")
+    expect(admits("alice"), False, "a deleted user")
+    founder = stack.zookeeper.json("/barnabas/founder")
+    with socket.create_connection(("127.0.0.1", founder["controller"]["port"])) as stranger:
+        stranger.sendall(struct.pack(">ihhih", 10, 18, 0, 1, -1))  # ApiVersions
+        wait("the controller's refusal",
+             lambda: "does not speak TLS" in stack.brokers[founder["node_id"]].log(), 10)
+
+
 CHECKS = (check_together, check_without_replication, check_containers, check_late_zookeeper, check_published,
           check_zookeeper_away, check_killed_founder, check_restarted_stack, check_lost_founder, check_alone,
-          check_silence)
+          check_silence, check_secured)
 
 
 def main() -> int:
