@@ -39,7 +39,7 @@ struct LoginEnvironment {
   const Clock& clock;
   Scheduler& scheduler;
   std::function<std::optional<ScramKeys>(ScramHash hash, const std::string& user)> find_scram_keys;
-  std::function<std::optional<TokenKeys>(ScramHash hash, const std::string& id)> find_token_keys;
+  std::function<std::optional<TokenKeys>(ScramHash hash, const std::string& id)> find_token_keys = {};
 };
 
 // The login of a listener with TLS or SASL. `settings` finds the values for this listener; with a mechanism

@@ -177,7 +177,8 @@ std::unique_ptr<network::Transport> TlsContext::connect(int socket, const std::s
   if (is_address(host)) {
     if (checks_host_) X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl.get()), host.c_str());
   } else {
-    SSL_set_tlsext_host_name(ssl.get(), host.c_str());
+    SSL_ctrl(ssl.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name,
+             const_cast<char*>(host.c_str()));
     if (checks_host_) SSL_set1_host(ssl.get(), host.c_str());
   }
   return std::make_unique<TlsTransport>(std::move(ssl), socket);
