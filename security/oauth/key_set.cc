@@ -151,10 +151,11 @@ struct KeySet::State : std::enable_shared_from_this<State> {
     keys = std::move(*found);
     return true;
   }
+  // Blocks for the first time.
   void load_regularly() {
-    scheduler.run_blocking([self = shared_from_this()] {
-      const auto soon = std::min<std::chrono::milliseconds>(kAfterFailure, self->refresh);
-      self->scheduler.after(self->load() ? self->refresh : soon, [self] { self->load_regularly(); });
+    const auto soon = std::min<std::chrono::milliseconds>(kAfterFailure, refresh);
+    scheduler.after(load() ? refresh : soon, [self = shared_from_this()] {
+      self->scheduler.run_blocking([self] { self->load_regularly(); });
     });
   }
   // For a token with an unknown key, which the provider may have added.

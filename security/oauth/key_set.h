@@ -34,9 +34,9 @@ class KeySet {
  public:
   using Fetch = std::function<Result<std::string, std::string>()>;  // blocks
 
-  // Fetches the keys now, then each `refresh`, and sooner when a token names an unknown key. Until there are
-  // keys, no token is accepted. The references outlive the object's tasks, which run until the scheduler
-  // stops.
+  // Fetches the keys before it returns, then each `refresh`, and sooner when a token names an unknown key.
+  // Until there are keys, no token is accepted. The references outlive the object's tasks, which run until
+  // the scheduler stops.
   static std::shared_ptr<KeySet> follow(Fetch fetch, std::chrono::milliseconds refresh, Scheduler& scheduler,
                                         const Clock& clock);
   KeySet(Fetch fetch, std::chrono::milliseconds refresh, Scheduler& scheduler, const Clock& clock);

@@ -3,8 +3,11 @@
 #include <gtest/gtest.h>
 #include <openssl/core_names.h>
 
+#include <thread>
+
 #include "common/base64.h"
 #include "common/text.h"
+#include "network/io_threads.h"
 
 namespace barnabas::security {
 namespace {
@@ -52,6 +55,20 @@ TEST(KeySetTest, ChecksSignaturesOfRsaKeys) {
   for (const char* algorithm : {"none", "HS256", "", "RS1"})
     EXPECT_TRUE(check(algorithm, "text").contains("is not accepted")) << algorithm;
   EXPECT_TRUE(check("ES256", "text").contains("does not fit"));
+}
+
+// Java's clients do not repeat a refused login, so the first one must not come before the keys.
+TEST(KeySetTest, HasItsKeysFromTheStart) {
+  const KeyPtr key(EVP_RSA_gen(2048));
+  const ManualClock clock;
+  network::IoThreads threads({.threads = 1});
+  const auto slowly = [&] {
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    return set_of(key.get());
+  };
+  const auto keys = KeySet::follow(slowly, std::chrono::hours(1), threads, clock);
+  EXPECT_EQ(keys->check("RS256", "one", as_bytes("text"), signature_of(key.get(), "text")), "");
+  threads.stop();
 }
 
 TEST(KeySetTest, RefusesOtherDocuments) {
