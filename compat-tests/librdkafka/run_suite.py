@@ -13,9 +13,9 @@ to a Barnabas proxy in front of the broker. With --nodes, everything is replicat
 racks of their own, as in the suite's own CI. With --protocol, clients and brokers use TLS, SASL or both; the
 suite then leaves out some tests by itself. Every number has its own process, because the suite's runner
 ends itself when one test exceeds its time. Nothing is patched or filtered. CI is removed from the
-environment, because the suite would give its tests three times as long. Only 0170 runs with it: its tests
-have 60 s together, and take longer on Apache Kafka, too. With --mixed, all tests of share groups do: Apache
-Kafka needs about 200 s for 0173 and 0181, which have 120 s.
+environment, because the suite would give its tests three times as long. It stays for tests that exceed
+their time on Apache Kafka, too: 0170; the scenario acls, where 0119 has 20 s and needs over 22 s with
+Kafka's tools; and with --mixed the share groups, where Kafka needs about 200 s instead of 120 s.
 
 Reports and outputs go to --out (default: build/compat/suite or suite-consumer). The last line is
 `N passed, N failed, N skipped`.
@@ -201,7 +201,7 @@ def run_scenarios(scenarios: dict[str, Settings], numbers: list[str], seconds_of
             address = brokers[-1].address
         env_of[scenario] = environment(address, args.out / f"{scenario}.conf", args.group_protocol,
                                        args.kafka_version, security)
-        if scenario == "lenient" or (args.mixed and scenario == "share"):
+        if scenario in ("lenient", "acls") or (args.mixed and scenario == "share"):
             env_of[scenario]["CI"] = "true"
     # Built once beforehand, because several processes that build at the same time would disturb each other.
     subprocess.run(["make", "-s", "java"], cwd=TESTS, env=env_of[min(env_of)], stdin=subprocess.DEVNULL,
