@@ -85,12 +85,16 @@ class Stack:
 class Tickets(Security):
     """The clients of librdkafka that run_suite starts."""
 
-    def __init__(self, keytab: Path) -> None:
-        self.keytab = keytab
+    def __init__(self, keytabs: dict[str, Path]) -> None:
+        self.keytabs = keytabs
+
+    def of_java(self, user: str = "alice") -> dict[str, object]:
+        return {"security.protocol": "SASL_PLAINTEXT", "sasl.kerberos.service.name": "kafka",
+                "sasl.jaas.config": login(self.keytabs[user], user)}
 
     def of_librdkafka(self, user: str = "alice") -> dict[str, object]:
         return {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanisms": "GSSAPI",
-                "sasl.kerberos.service.name": "kafka", "sasl.kerberos.keytab": self.keytab,
+                "sasl.kerberos.service.name": "kafka", "sasl.kerberos.keytab": self.keytabs[user],
                 "sasl.kerberos.principal": user}
 
     def variables(self) -> dict[str, str]:

@@ -78,7 +78,7 @@ def librdkafka(stack: Stack) -> None:
     """Tests of its suite that write and read."""
     folder = FOLDER / "librdkafka"
     folder.mkdir()
-    tickets = Tickets(stack.keytabs["admin"])
+    tickets = Tickets(stack.keytabs)
     variables = {**stack.kdc.environment,
                  **environment(stack.address, folder / "test.conf", "classic", "4.3.1", tickets)}
     for number in ("0011", "0012"):
