@@ -59,8 +59,8 @@ std::vector<Exchange> Conversation::run() {
   for (const Part& part : kParts)
     if (step_ < part.versions) (this->*part.run)();
   for (Exchange& each : exchanges_) {
-    replace_all(each.response, suffix_, '*');
     for (const std::string& id : ids_) replace_all(each.response, id, '*');
+    replace_all(each.response, suffix_, '*');  // last, because a random id may contain it
   }
   return std::move(exchanges_);
 }
