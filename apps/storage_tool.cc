@@ -123,8 +123,13 @@ Result<controller::VoterSet, std::string> chosen_voters(const Options& options,
                                                         std::int32_t node_id) {
   if (!options.is_standalone && options.initial_controllers.empty()) return controller::VoterSet();
   const auto voters = settings.find("controller.quorum.voters");
-  if (voters != settings.end() && !trim(voters->second).empty())
+  if (voters != settings.end() && !trim(voters->second).empty()) {
+    // The image's own settings file names this node as the only voter, which means the same.
+    const std::string_view named = trim(voters->second);
+    if (options.is_standalone && !named.contains(',') && named.starts_with(concat(node_id, "@")))
+      return controller::VoterSet();
     return unexpected(std::string("controller.quorum.voters names the controllers already"));
+  }
   const auto self = own_voter(settings, node_id);
   if (!self) return unexpected(self.error());
   if (options.is_standalone) return controller::VoterSet({*self});
@@ -167,7 +172,7 @@ int format(const Options& options) {
     if (const auto done = directory.complete_identity(*found, options.cluster_id, node_id, *random, wanted);
         !done)
       return fail(done.error().to_string());
-    if (path == metadata && options.is_standalone) {
+    if (path == metadata && options.is_standalone && self) {
       controller::Voter only = *self;
       only.key.directory_id = directory.id();
       voters = controller::VoterSet({std::move(only)});
