@@ -298,7 +298,7 @@ TEST(Connection, SlotsAreNoOpsAfterThePeerDisconnects) {
   EXPECT_TRUE(handler.wait_closed(1)) << "a reset is noticed while the request waits";
   slot.send(Payload::own(Buffer(100, 'x')));
   EXPECT_FALSE(slot.pending());
-  EXPECT_EQ(server.listener->counters().connections, 0);
+  EXPECT_TRUE(handler.wait_until([&] { return server.listener->counters().connections == 0; }));
 }
 
 TEST(Connection, SessionLivesAsLongAsTheConnection) {
