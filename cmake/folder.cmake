@@ -1,12 +1,27 @@
+# barnabas_precompile(<target> <header in cmake/>): precompiles the header for the target. For ccache, it also writes
+# the text of the header, with all that it includes.
+function(barnabas_precompile target header)
+  set(header ${CMAKE_SOURCE_DIR}/cmake/${header})
+  target_precompile_headers(${target} PRIVATE ${header})
+  if(NOT BARNABAS_SHARED_CACHE)
+    return()
+  endif()
+  set(text ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${target}.dir/cmake_pch.hxx.pch.sum)
+  add_custom_command(OUTPUT ${text} DEPFILE ${text}.d VERBATIM
+    COMMAND ${CMAKE_CXX_COMPILER} ${CMAKE_CXX23_STANDARD_COMPILE_OPTION} -x c++-header -E -P -dD -I${CMAKE_SOURCE_DIR}
+            -MD -MF ${text}.d -MT ${text} -o ${text} ${header})
+  target_sources(${target} PRIVATE ${text})
+endfunction()
+
 # One precompiled header for all libraries, and one for all tests.
 add_library(precompiled OBJECT ${CMAKE_SOURCE_DIR}/cmake/precompiled.cc)
 target_link_libraries(precompiled PRIVATE Threads::Threads)
-target_precompile_headers(precompiled PRIVATE ${CMAKE_SOURCE_DIR}/cmake/precompiled.h)
+barnabas_precompile(precompiled precompiled.h)
 if(BARNABAS_TESTS)
   add_library(precompiled_tests OBJECT ${CMAKE_SOURCE_DIR}/cmake/precompiled.cc)
   target_include_directories(precompiled_tests PRIVATE ${CMAKE_SOURCE_DIR})
   target_link_libraries(precompiled_tests PRIVATE Threads::Threads GTest::gtest GTest::gmock)
-  target_precompile_headers(precompiled_tests PRIVATE ${CMAKE_SOURCE_DIR}/cmake/precompiled_tests.h)
+  barnabas_precompile(precompiled_tests precompiled_tests.h)
 endif()
 
 # barnabas_folder(NAME <folder> [NEEDS <targets>...])

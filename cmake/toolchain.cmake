@@ -19,9 +19,17 @@ endif()
 find_program(BARNABAS_CCACHE ccache)
 if(BARNABAS_CCACHE)
   # Precompiled headers need these ccache settings, regardless of who runs the build.
-  set(CMAKE_CXX_COMPILER_LAUNCHER
-      ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
-      ${BARNABAS_CCACHE})
+  set(_settings CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+    # Checkouts in different places share their objects. A precompiled header differs between them, so ccache compares
+    # its text instead, which barnabas_precompile() writes.
+    set(BARNABAS_SHARED_CACHE ON)
+    list(APPEND _settings CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1)
+    add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
+    # CMake would also name the header itself, by a path that ccache does not make relative.
+    set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
+  endif()
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${_settings} ${BARNABAS_CCACHE})
   add_compile_options($<$<CXX_COMPILER_ID:GNU>:-fpch-preprocess>)
 endif()
 

@@ -18,7 +18,7 @@ def read_commands(out: Path) -> dict[str, dict[str, str]]:
         name = entry["file"].removeprefix(entry["directory"].split("/build/")[0] + "/")
         if name.startswith("build/") or "cmake_pch" in name:
             continue
-        command = re.sub(r"^\S*cmake -E env \S+ \S*ccache ", "", entry["command"])
+        command = re.sub(r"^\S*cmake -E env (CCACHE_\S+ )+\S*ccache ", "", entry["command"])
         header = "precompiled_tests.h" if "_tests.dir/cmake_pch" in command else "precompiled.h"
         command = re.sub(r"-include \S*cmake_pch\.hxx", f"-include {Path.cwd()}/cmake/{header}", command)
         entry["command"] = re.sub(r"(-fpch-preprocess|-Winvalid-pch)(?= |$)", "", command)
