@@ -55,7 +55,6 @@ int run_server(const CommandLine& line, const Server::Prepare& prepare) {
   signal(SIGPIPE, SIG_IGN);
   StopSignals signals;
   raise_open_files_limit();
-  const std::string node_id = config->texts.at("node.id");
   const char* const seed_path = std::getenv("BARNABAS_SEED");
   const auto seed = seed_path == nullptr || *seed_path == '\0' ? Seed() : read_seed(seed_path);
   if (!seed) {
@@ -64,13 +63,14 @@ int run_server(const CommandLine& line, const Server::Prepare& prepare) {
   }
   std::optional<Stack> stack;
   if (config->stack) {
-    stack.emplace(std::move(*config->stack), parse_number<std::int32_t>(trim(node_id)).value_or(-1),
-                  machine_name());
+    stack.emplace(std::move(*config->stack),
+                  parse_number<std::int32_t>(trim(config->texts.at("node.id"))).value_or(-1), machine_name());
     if (const auto chosen = stack->choose_role(config->texts); !chosen) {
       logger.fatal("Exiting Kafka due to fatal exception: ", chosen.error());
       return EXIT_FAILURE;
     }
   }
+  const std::string node_id = config->texts.at("node.id");
   Server server(std::move(config->texts), [&stack](security::ScramHash hash, const std::string& user) {
     return stack ? stack->users().find(hash, user) : std::nullopt;
   });

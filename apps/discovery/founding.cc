@@ -46,6 +46,12 @@ std::optional<client::Address> address_in(const nlohmann::json& json, const char
   return client::Address{std::move(host), static_cast<std::uint16_t>(port)};
 }
 
+std::string json_of(const Founding::Member& member, const std::string& cluster_id) {
+  nlohmann::ordered_json json{{"version", 1}, {"cluster_id", cluster_id}};
+  if (member.controller) json["controller"] = json_of(*member.controller);
+  return json.dump();
+}
+
 }  // namespace
 
 std::string json_of(const Founder& founder) {
@@ -116,9 +122,19 @@ Result<std::vector<Founding::Member>, Error> Founding::others_of(const Founder& 
 }
 
 Result<void, Error> Founding::note_member(const Member& member, const std::string& cluster_id) const {
-  nlohmann::ordered_json json{{"version", 1}, {"cluster_id", cluster_id}};
-  if (member.controller) json["controller"] = json_of(*member.controller);
-  return put_node(nodes_, concat(kMembersPath, "/", member.node_id), json.dump());
+  return put_node(nodes_, concat(kMembersPath, "/", member.node_id), json_of(member, cluster_id));
+}
+
+Result<std::int32_t, Error> Founding::take_id(std::int32_t lowest) const {
+  if (auto made = put_node(nodes_, kMembersPath, ""); !made) return unexpected(made.error());
+  for (std::int32_t id = lowest;; ++id) {
+    // Of several brokers, only one can create it.
+    const auto created =
+        nodes_.create(concat(kMembersPath, "/", id), json_of(Member{id, {}}, ""), Lifetime::kPersistent);
+    if (created) return id;
+    if (created.error().kind != Error::Kind::kNodeExists || id == INT32_MAX)
+      return unexpected(created.error());
+  }
 }
 
 }  // namespace barnabas::apps

@@ -27,8 +27,7 @@ std::optional<Founder> parse_founder(std::string_view json);
 // The nodes below /barnabas, which stay when brokers stop:
 //   /barnabas/founder    the JSON of the founder; who creates it founds the cluster
 //   /barnabas/members/N  the id of the cluster that the directories of broker N belong to, empty: of none;
-//   and
-//                        the address of its controller, if it has one
+//                        and the address of its controller, if it has one
 // Blocks; not for I/O threads.
 class Founding {
  public:
@@ -60,6 +59,8 @@ class Founding {
   Result<Outcome, client::zookeeper::Error> decide(const Founder& self, Rights rights) const;
   Result<void, client::zookeeper::Error> note_member(const Member& member,
                                                      const std::string& cluster_id) const;
+  // Makes the caller a member without data, under the lowest id from `lowest` on that no member has had.
+  Result<std::int32_t, client::zookeeper::Error> take_id(std::int32_t lowest) const;
 
  private:
   Result<std::vector<Member>, client::zookeeper::Error> others_of(const Founder& founder,

@@ -156,6 +156,8 @@ HeldData held_data(const broker::ConfigTexts& texts) {
     if (version == nullptr || *version == "0") held.kind = HeldData::Kind::kMetadata;
     if (const std::string* id = find_property(properties, "cluster.id"); id && held.cluster_id.empty())
       held.cluster_id = *id;
+    if (const std::string* id = find_property(properties, "node.id"); id && !held.node_id)
+      held.node_id = parse_number<std::int32_t>(*id);
   }
   return held;
 }

@@ -1,6 +1,8 @@
 // The settings of KRaft for the brokers of a stack with ZooKeeper.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +34,7 @@ struct HeldData {
   };
   Kind kind{};
   std::string cluster_id = {};  // empty if unknown
+  std::optional<std::int32_t> node_id = {};
 };
 HeldData held_data(const broker::ConfigTexts& texts);
 

@@ -125,6 +125,10 @@ void Stack::connect() {
 
 Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
   const HeldData held = held_data(texts);
+  if (settings_.lowest_id) {
+    if (auto chosen = choose_id(held); !chosen) return chosen;
+    texts["broker.id"] = texts["node.id"] = concat(node_id_);
+  }
   memory_ = concat(log_directory_paths(texts).front(), "/barnabas.founder");
   broker::ConfigTexts of_founder = texts;
   auto controller = make_founder(of_founder, host_name_);
@@ -158,6 +162,29 @@ Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
                 founder_.node_id, " has founded, at ", founder_.controller.to_string());
   }
   return {};
+}
+
+// Without replication the broker is probably alone, and keeps the default rather than wait for ZooKeeper.
+Result<void, std::string> Stack::choose_id(const HeldData& held) {
+  if (held.node_id) node_id_ = *held.node_id;
+  if (held.node_id || held.kind != HeldData::Kind::kNothing || !settings_.is_replicated) return {};
+  connect();
+  const auto deadline = std::chrono::steady_clock::now() + settings_.connection_timeout;
+  node_id_ = -1;
+  std::string refusal;
+  do {
+    if (is_connected()) {
+      const auto taken = Founding(*nodes_).take_id(*settings_.lowest_id);
+      if (taken) {
+        node_id_ = *taken;
+        logger.info("No broker.id is set, so this broker takes ", node_id_, " from ZooKeeper");
+        return {};
+      }
+      refusal = concat("ZooKeeper gives this broker no id: ", taken.error().message, ". Set broker.id");
+    }
+    std::this_thread::sleep_for(kBetweenLooks);
+  } while (std::chrono::steady_clock::now() < deadline);
+  return unexpected(refusal.empty() ? explain_silence() : refusal);
 }
 
 Result<void, std::string> Stack::wait_for_founder(const HeldData& held) {
@@ -240,8 +267,8 @@ std::string Stack::explain_silence() const {
   const MutexLock lock(mutex_);
   return concat(
       "ZooKeeper at ", settings_.ensemble.to_string(), " does not answer within ",
-      settings_.connection_timeout.count(), " ms", failure_.empty() ? "" : ": ", failure_, ". Broker ",
-      node_id_,
+      settings_.connection_timeout.count(), " ms", failure_.empty() ? "" : ": ", failure_, ". ",
+      node_id_ < 0 ? "This broker" : concat("Broker ", node_id_),
       " is one of several, which find each other there. Start ZooKeeper; or remove zookeeper.connect "
       "for a broker on its own");
 }

@@ -29,7 +29,8 @@ namespace barnabas::apps {
 // alone does not wait for ZooKeeper, and does not need one. Created and used by one thread.
 class Stack {
  public:
-  // `host_name` is for listeners without an advertised host.
+  // `node_id` is a default if the settings have `lowest_id`. `host_name` is for listeners without an
+  // advertised host.
   Stack(StackSettings settings, std::int32_t node_id, std::string host_name);
   ~Stack() { withdraw(); }
   Stack(const Stack&) = delete;
@@ -56,6 +57,8 @@ class Stack {
 
  private:
   void connect();
+  // For a broker without an id in its settings: sets `node_id_`.
+  Result<void, std::string> choose_id(const HeldData& held);
   // Returns when this broker or another one is the founder, and sets `founder_`.
   Result<void, std::string> wait_for_founder(const HeldData& held);
   // One look at ZooKeeper. Returns why the role is still open; empty: `founds_` and `founder_` are set.
@@ -66,7 +69,7 @@ class Stack {
   bool publish_once();
 
   const StackSettings settings_;
-  const std::int32_t node_id_;
+  std::int32_t node_id_;
   const std::string host_name_;
   const SystemClock clock_;
   std::string memory_;  // the file with the founder that a member has followed last

@@ -11,6 +11,7 @@ namespace {
 constexpr const char* kConnect = "zookeeper.connect";
 constexpr const char* kSessionTimeout = "zookeeper.session.timeout.ms";
 constexpr const char* kConnectionTimeout = "zookeeper.connection.timeout.ms";
+constexpr const char* kReservedIds = "reserved.broker.max.id";
 constexpr std::array kOfKRaft{"process.roles", "controller.quorum.voters",
                               "controller.quorum.bootstrap.servers", "controller.listener.names"};
 // Each is 1 in a stack with one broker. The defaults do not count, since some of them are 3.
@@ -39,6 +40,16 @@ Result<void, std::string> read_timeout(const broker::ConfigTexts& texts, std::st
   return {};
 }
 
+Result<std::int32_t, std::string> lowest_id(const broker::ConfigTexts& texts) {
+  constexpr std::int32_t kReservedByDefault = 1'000;
+  const std::string text = text_of(texts, kReservedIds);
+  const auto reserved = text.empty() ? kReservedByDefault : parse_number<std::int32_t>(text);
+  if (!reserved) return unexpected(invalid(text, kReservedIds, "Not a number of type INT"));
+  if (*reserved < 0) return unexpected(invalid(text, kReservedIds, "Value must be at least 0"));
+  if (*reserved == INT32_MAX) return unexpected(invalid(text, kReservedIds, "No broker id is left above it"));
+  return *reserved + 1;
+}
+
 }  // namespace
 
 bool has_kraft_settings(const broker::ConfigTexts& texts) {
@@ -62,7 +73,13 @@ Result<std::optional<StackSettings>, std::string> take_stack_settings(broker::Co
   };
   settings.has_later_id = above_one("broker.id") || above_one("node.id");
   settings.is_replicated = std::ranges::any_of(kOfSeveral, above_one);
-  for (const char* key : {kConnect, kSessionTimeout, kConnectionTimeout}) texts.erase(key);
+  if (text_of(texts, "broker.id") == "-1") texts.erase("broker.id");
+  if (!texts.contains("broker.id") && !texts.contains("node.id")) {
+    const auto lowest = lowest_id(texts);
+    if (!lowest) return unexpected(lowest.error());
+    settings.lowest_id = *lowest;
+  }
+  for (const char* key : {kConnect, kSessionTimeout, kConnectionTimeout, kReservedIds}) texts.erase(key);
   return settings;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -17,12 +18,14 @@ struct StackSettings {
   std::chrono::milliseconds connection_timeout{18'000};
   bool has_later_id = false;   // broker.id is 2 or more, so there is probably a broker 1
   bool is_replicated = false;  // a replication factor or min.insync.replicas above 1 is set
+  // Without broker.id, or with -1: the lowest id that ZooKeeper may give this broker.
+  std::optional<std::int32_t> lowest_id = {};
 };
 
 // True if a setting names a role or controllers. ZooKeeper is ignored then.
 bool has_kraft_settings(const broker::ConfigTexts& texts);
 
-// Reads zookeeper.connect and the time-outs beside it, and removes them from `texts`. Returns nullopt, and
+// Reads zookeeper.connect and the settings beside it, and removes them from `texts`. Returns nullopt, and
 // changes nothing, without zookeeper.connect or with has_kraft_settings(). The error is Kafka's
 // message about an invalid value.
 Result<std::optional<StackSettings>, std::string> take_stack_settings(broker::ConfigTexts& texts);

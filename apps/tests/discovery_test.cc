@@ -50,6 +50,17 @@ TEST(StackSettings, BrokersThatAreProbablyAloneDoNotWait) {
   EXPECT_TRUE(settings_of({{"default.replication.factor", " 3 "}}).is_replicated);
 }
 
+TEST(StackSettings, BrokersWithoutAnIdMayGetOneAboveTheReservedOnes) {
+  EXPECT_EQ(settings_of({}).lowest_id, 1001);
+  EXPECT_EQ(settings_of({{"broker.id", "-1"}, {"reserved.broker.max.id", "50"}}).lowest_id, 51);
+  EXPECT_EQ(settings_of({{"broker.id", "0"}}).lowest_id, std::nullopt);
+  EXPECT_EQ(settings_of({{"broker.id", "-1"}, {"node.id", "4"}}).lowest_id, std::nullopt);
+  for (const char* wrong : {"many", "-2", "2147483647"}) {
+    broker::ConfigTexts texts{{"zookeeper.connect", "zoo"}, {"reserved.broker.max.id", wrong}};
+    EXPECT_THAT(take_stack_settings(texts).error(), HasSubstr("for configuration reserved.broker.max.id"));
+  }
+}
+
 TEST(StackSettings, SettingsOfKRaftComeFirst) {
   broker::ConfigTexts texts{{"zookeeper.connect", "zoo:2181"}, {"process.roles", "broker,controller"}};
   const auto settings = take_stack_settings(texts);
@@ -166,6 +177,14 @@ TEST_F(FoundingTest, FirstBrokerFoundsAndOthersJoin) {
   const Founding::Outcome outcome = decide(second);
   EXPECT_EQ(outcome.kind, Kind::kJoins);
   EXPECT_EQ(outcome.founder, first);
+}
+
+TEST_F(FoundingTest, NoIdIsGivenTwice) {
+  ASSERT_TRUE(founding->note_member({1002, {}}, "cluster"));
+  EXPECT_EQ(founding->take_id(1001).value_or(-1), 1001);
+  EXPECT_EQ(founding->take_id(1001).value_or(-1), 1003);
+  EXPECT_EQ(founding->take_id(INT32_MAX).value_or(-1), INT32_MAX);
+  EXPECT_FALSE(founding->take_id(INT32_MAX));
 }
 
 TEST_F(FoundingTest, FounderMayMove) {

@@ -181,6 +181,22 @@ def check_containers(folder: Path) -> str:
     return ""
 
 
+def check_without_ids(folder: Path) -> str:
+    """Copies of one service have no broker.id. Each gets one from ZooKeeper, and keeps it."""
+    for kind in (StackBroker, Container):
+        with Stack(folder, {**REPLICATED, "broker.id": -1}, (1001, 1002, 1003), kind) as stack:
+            stack.zookeeper.launch()
+            stack.start((1001, 1002, 1003))
+            stack.tool("topics --create --topic orders --partitions 3 --replication-factor 3")
+            stack.write("orders", "kept")
+            for broker in stack.brokers.values():
+                broker.stop()
+            stack.start((1003, 1002, 1001))
+            expect(stack.read("orders", 1), ["kept"], "records")
+            expect(stack.zookeeper.children("/barnabas/members"), ["1001", "1002", "1003"], "ids")
+    return ""
+
+
 def check_late_zookeeper(folder: Path) -> str:
     """The brokers start before ZooKeeper."""
     with Stack(folder, REPLICATED) as stack:
@@ -395,9 +411,9 @@ def use_secured(stack: Stack, security: Security) -> None:
              lambda: "does not speak TLS" in stack.brokers[founder["node_id"]].log(), 10)
 
 
-CHECKS = (check_together, check_without_replication, check_containers, check_late_zookeeper, check_published,
-          check_zookeeper_away, check_killed_founder, check_restarted_stack, check_lost_founder, check_alone,
-          check_silence, check_secured)
+CHECKS = (check_together, check_without_replication, check_containers, check_without_ids,
+          check_late_zookeeper, check_published, check_zookeeper_away, check_killed_founder,
+          check_restarted_stack, check_lost_founder, check_alone, check_silence, check_secured)
 
 
 def main() -> int:
