@@ -169,9 +169,11 @@ bool Broker::may_be_in_sync(std::int32_t broker, std::int64_t broker_epoch) cons
          (broker_epoch < 0 || registration->epoch == broker_epoch);
 }
 
-// With only one log directory the controller already knows where the replicas are.
+// With only one log directory the controller already knows where the replicas are, unless it has replaced
+// another one. A replica that is noted in the old directory cannot lead.
 void Broker::assign_directories(const controller::ImageChanges& changes) {
-  if (changes.topics.empty() || logs_->online_directory_ids().size() < 2) return;
+  if (changes.topics.empty()) return;
+  const bool has_several = logs_->online_directory_ids().size() > 1;
   std::vector<controller::ReplicaDirectory> assigned;
   const auto image = publisher_.newest();
   for (const auto& [id, change] : changes.topics) {
@@ -180,8 +182,9 @@ void Broker::assign_directories(const controller::ImageChanges& changes) {
     for (const std::int32_t number : change.partitions) {
       const auto* known = topic->partition(number);
       if (known == nullptr || !known->has_replica(identity_.node_id)) continue;
-      const auto actual = logs_->directory_of({topic->name, number});
       const Uuid directory = known->directory_of(identity_.node_id);
+      if (!has_several && !controller::names_directory(directory)) continue;
+      const auto actual = logs_->directory_of({topic->name, number});
       if (!actual || directory == *actual) continue;
       // A move reports its new directory first, and then changes to it.
       if (const auto move = logs_->move_of({topic->name, number}); move && move->to == directory) continue;

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <array>
 #include <chrono>
 #include <filesystem>
 #include <functional>
@@ -15,6 +17,8 @@
 #include "protocol/error_code.h"
 #include "protocol/messages/create_topics_request.h"
 #include "protocol/messages/create_topics_response.h"
+#include "protocol/messages/elect_leaders_request.h"
+#include "protocol/messages/elect_leaders_response.h"
 #include "protocol/messages/end_txn_request.h"
 #include "protocol/messages/end_txn_response.h"
 #include "protocol/messages/fetch_request.h"
@@ -162,6 +166,25 @@ TEST_F(LocalClusterTest, RecordsSurviveTheirLeader) {
   // Every replica gets all records, and serves consumers with them.
   for (const std::size_t node : {std::size_t{1}, stopped, other})
     eventually([&] { return stable_end(node, 0) >= 2; });
+}
+
+TEST_F(LocalClusterTest, ABrokerWithANewDiskLeadsAgain) {
+  create_topic("orders", 3);  // each broker is the preferred leader of one partition
+  const auto leads = [this](std::size_t node) {
+    return std::ranges::any_of(std::array{0, 1, 2},
+                               [&](int one) { return leader_of(1, "orders", one) == node; });
+  };
+  eventually([&] { return leads(2); });
+  cluster.stop_node(2);
+  eventually([&] { return !leads(2); });
+  ASSERT_GT(std::filesystem::remove_all(directory / "node-2"), 0u);
+  ASSERT_TRUE(cluster.start_node(2));
+  eventually([&] {
+    protocol::ElectLeadersRequest preferred;
+    preferred.topic_partitions = std::nullopt;
+    ask<protocol::ElectLeadersResponse>(1, preferred, 2);
+    return leads(2);
+  });
 }
 
 TEST_F(LocalClusterTest, ATransactionSpansBrokers) {

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs three nodes of Barnabas, each a broker and a controller, with disks and clocks that are wrong.
 
-The nodes get the directory of another cluster, an empty disk while others are down, and clocks that are
-hours apart. Nothing that the cluster has acknowledged may be lost. The last line is `N passed, N failed,
+The nodes get the directory of another cluster, empty disks while others run or are down, and clocks that
+are hours apart. Nothing that the cluster has acknowledged may be lost. The last line is `N passed, N failed,
 N skipped`.
 """
 import argparse
@@ -12,11 +12,12 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
+from itertools import permutations
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from brokers import BROKERS, Brokers, wait
-from nodes import new_nodes, start_all
+from nodes import CLUSTER_ID, new_nodes, start_all
 from writer import Writer
 
 from broker import ROOT, Broker
@@ -59,7 +60,7 @@ def foreign_directory(cluster: Brokers) -> str:
         # Without this setting, only the other nodes know to which cluster the node belongs.
         node.settings.pop("barnabas.cluster.id", None)
         node.change({})
-    node.change({"log.dirs": own})
+    node.change({"log.dirs": own, "barnabas.cluster.id": CLUSTER_ID})
     node.start()
     cluster.wait_in_sync("the return of its own directory")
     check_records(cluster)
@@ -92,6 +93,58 @@ def lost_disk(cluster: Brokers) -> str:
     return ""
 
 
+def replaced_disks(cluster: Brokers) -> str:
+    """Each node gets a new disk, one after the other. It must be able to lead its partitions again."""
+    for node in cluster.brokers.values():
+        node.stop()
+        shutil.rmtree(node.data)
+        node.start()
+        cluster.wait_in_sync("a new disk")
+        cluster.write(f"after-{node.port}")
+    check_records(cluster)
+    return ""
+
+
+def crash(nodes: list[Broker]) -> None:
+    """Kills the nodes so that none notices the end of another."""
+    for node in nodes:
+        node.pause()
+    for node in nodes:
+        node.kill()
+
+
+def crash_with_lost_disk(cluster: Brokers) -> str:
+    """All nodes are killed at once, and one returns without its data: before the others, or after them."""
+    nodes = list(cluster.brokers.values())
+    for number, emptied in enumerate(nodes * 2):
+        cluster.write(f"before-crash-{number}")
+        crash(nodes)
+        shutil.rmtree(emptied.data)
+        others = [node for node in nodes if node is not emptied]
+        if number < len(nodes):
+            start_all([emptied, *others])
+        else:
+            start_all(others)
+            emptied.start()
+        cluster.wait_in_sync(f"the crash, with a new disk in {emptied.folder.name}")
+    check_records(cluster)
+    return ""
+
+
+def crash_with_stale_replica(cluster: Brokers) -> str:
+    """The same while another node has missed records. With eligible leader replicas, the third one leads."""
+    cluster.tool("features upgrade --feature eligible.leader.replicas.version=1")
+    for number, (stale, complete, emptied) in enumerate(permutations(cluster.brokers.values())):
+        stale.stop()
+        cluster.write(f"missed-{number}")
+        crash([complete, emptied])
+        shutil.rmtree(emptied.data)
+        start_all([stale, complete, emptied])
+        cluster.wait_in_sync(f"the crash, with all records only in {complete.folder.name}")
+    check_records(cluster)
+    return ""
+
+
 def wrong_clocks(cluster: Brokers) -> str:
     """Clocks that are hours apart change neither elections nor records."""
     library = cluster.folder / "clock_shift.so"
@@ -113,7 +166,8 @@ def wrong_clocks(cluster: Brokers) -> str:
     return writer.check()
 
 
-CHECKS: tuple[Callable[[Brokers], str], ...] = (foreign_directory, lost_disk, wrong_clocks)
+CHECKS: tuple[Callable[[Brokers], str], ...] = (foreign_directory, lost_disk, replaced_disks,
+                                                 crash_with_lost_disk, crash_with_stale_replica, wrong_clocks)
 
 
 def main() -> int:
@@ -136,7 +190,7 @@ def main() -> int:
             except (AssertionError, subprocess.TimeoutExpired) as error:
                 word, note = "FAILED", str(error)
             results[word] += 1
-            print(f"{check.__name__:18} {word} {time.monotonic() - began:5.1f} s  {note}", flush=True)
+            print(f"{check.__name__:24} {word} {time.monotonic() - began:5.1f} s  {note}", flush=True)
     finally:
         for node in nodes:
             if node.runs():

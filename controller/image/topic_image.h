@@ -16,6 +16,10 @@ inline constexpr std::int32_t kNoLeader = -1;
 inline constexpr Uuid kDirectoryMigrating = Uuid::reserved(0);
 inline constexpr Uuid kDirectoryUnassigned = Uuid::reserved(1);
 inline constexpr Uuid kDirectoryLost = Uuid::reserved(2);
+// False while the controller does not know in which directory a replica is.
+inline bool names_directory(const Uuid& id) {
+  return id != kDirectoryMigrating && id != kDirectoryUnassigned;
+}
 
 enum class LeaderRecoveryState : std::int8_t { kRecovered = 0, kRecovering = 1 };
 

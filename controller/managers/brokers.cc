@@ -28,6 +28,16 @@ protocol::BrokerRegistrationChangeRecord change_record(std::int32_t broker, std:
   return record;
 }
 
+// Whether the broker has a new directory in place of the one with its replica. A directory that is only
+// missing may be repaired.
+bool is_emptied(const PartitionImage& partition, const BrokerRegistration& before,
+                const BrokerRegistration& now) {
+  const Uuid directory = partition.directory_of(now.id);
+  const auto is_new = [&before](const Uuid& one) { return std::ranges::count(before.directories, one) == 0; };
+  return names_directory(directory) && std::ranges::count(now.directories, directory) == 0 &&
+         std::ranges::any_of(now.directories, is_new);
+}
+
 }  // namespace
 
 ApiError BrokerManager::check_epoch(const MetadataImage& image, std::int32_t broker,
@@ -42,16 +52,20 @@ ApiError BrokerManager::check_epoch(const MetadataImage& image, std::int32_t bro
 }
 
 void BrokerManager::remove_from_isrs(const MetadataImage& image, std::int32_t broker, bool unclean,
-                                     MetadataRecords& records) const {
+                                     MetadataRecords& records, const BrokerRegistration* next) const {
   const ClusterView view(image, settings_);
   image.for_each_topic([&](const std::shared_ptr<const TopicImage>& topic) {
     for (std::int32_t i = 0; i < topic->partition_count(); ++i) {
       const PartitionImage* partition = topic->partition(i);
       if (!partition) continue;
-      if (!has(partition->isr, broker) && !(unclean && has(partition->elr, broker))) continue;
+      const bool emptied = next != nullptr && is_emptied(*partition, *image.broker(broker), *next);
+      if (!has(partition->isr, broker) && !((unclean || emptied) && has(partition->elr, broker)) &&
+          !(emptied && has(partition->last_known_elr, broker)))
+        continue;
       PartitionChange change = change_of(view, *topic, i);
       std::erase(change.target_isr, broker);
-      if (unclean) change.unclean_shutdown_replicas = {broker};
+      if (unclean || emptied) change.unclean_shutdown_replicas = {broker};
+      if (emptied) change.emptied_replica = broker;
       if (view.unclean_election(topic->name)) change.election = Election::kUnclean;
       change.is_acceptable_leader = [&view, partition, broker](std::int32_t candidate) {
         return candidate != broker && view.may_lead(candidate, *partition);
@@ -92,7 +106,7 @@ Decision<ApiResult<std::int64_t>> BrokerManager::register_broker(const MetadataI
     // Partitions that the broker's previous process led have no leader until this process is unfenced, unless
     // another replica can lead.
     const bool unclean = image.elr_enabled() && old->epoch != broker.previous_broker_epoch;
-    remove_from_isrs(image, broker.id, unclean, decision.records);
+    remove_from_isrs(image, broker.id, unclean, decision.records, &registration);
   }
   registration.epoch = next_offset + static_cast<std::int64_t>(decision.records.size());
   decision.records.emplace_back(to_record(registration));
@@ -180,8 +194,7 @@ Decision<ApiError> BrokerManager::change_directories(const MetadataImage& image,
   // Replicas in a failed directory can neither lead nor be in sync.
   const ClusterView view(image, settings_);
   const auto is_offline = [&](const Uuid& directory) {
-    return directory != kDirectoryUnassigned && directory != kDirectoryMigrating &&
-           std::find(online.begin(), online.end(), directory) == online.end();
+    return names_directory(directory) && std::find(online.begin(), online.end(), directory) == online.end();
   };
   image.for_each_topic([&](const std::shared_ptr<const TopicImage>& topic) {
     for (std::int32_t i = 0; i < topic->partition_count(); ++i) {
@@ -205,6 +218,7 @@ Decision<ApiError> BrokerManager::assign_directories(const MetadataImage& image,
   Decision<ApiError> decision;
   decision.reply = check_epoch(image, broker, epoch);
   if (!decision.reply.ok()) return decision;
+  const ClusterView view(image, settings_);
   for (const ReplicaDirectory& replica : replicas) {
     const auto topic = image.topic(replica.topic_id);
     const PartitionImage* partition = topic ? topic->partition(replica.partition) : nullptr;
@@ -218,7 +232,14 @@ Decision<ApiError> BrokerManager::assign_directories(const MetadataImage& image,
     for (std::size_t i = 0; i < partition->replicas.size(); ++i) {
       if (partition->replicas[i] == broker) (*record.directories)[i] = replica.directory;
     }
+    PartitionImage moved = *partition;
+    moved.directories = *record.directories;
     decision.records.emplace_back(std::move(record));
+    if (partition->has_leader()) continue;
+    // The old directory may have kept the replica from leading.
+    PartitionChange change = change_of(view, *topic, replica.partition);
+    change.is_acceptable_leader = [&](std::int32_t candidate) { return view.may_lead(candidate, moved); };
+    if (auto elected = change.build()) decision.records.emplace_back(std::move(*elected));
   }
   return decision;
 }

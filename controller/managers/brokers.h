@@ -44,8 +44,9 @@ class BrokerManager {
 
  private:
   // Removes the broker from all in-sync replica sets; with `unclean`, also from the eligible leader replicas.
+  // `next` is the registration that replaces the broker's, if any.
   void remove_from_isrs(const MetadataImage& image, std::int32_t broker, bool unclean,
-                        MetadataRecords& records) const;
+                        MetadataRecords& records, const BrokerRegistration* next = nullptr) const;
   ApiError elect_one(const MetadataImage& image, ElectionType type, const TopicImage& topic,
                      std::int32_t number, MetadataRecords& records) const;
 

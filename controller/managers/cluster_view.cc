@@ -16,7 +16,7 @@ bool ClusterView::has_directory(std::int32_t broker, const PartitionImage& parti
   const BrokerRegistration* registration = image_.broker(broker);
   if (!registration) return false;
   const Uuid directory = partition.directory_of(broker);
-  if (directory == kDirectoryUnassigned || directory == kDirectoryMigrating) return true;
+  if (!names_directory(directory)) return true;
   if (directory == kDirectoryLost) return false;
   const auto& online = registration->directories;
   return online.empty() || std::find(online.begin(), online.end(), directory) != online.end();

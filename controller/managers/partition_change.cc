@@ -36,6 +36,7 @@ class Draft {
   std::optional<protocol::PartitionChangeRecord> finish() {
     complete_reassignment();
     if (change_.elr_enabled) update_elr();
+    pass_over_emptied();
     elect();
     if (change_.recovers && partition_.recovery_state == LeaderRecoveryState::kRecovering &&
         record_.leader_recovery_state == blank().leader_recovery_state)
@@ -44,9 +45,6 @@ class Draft {
     record_elr();
     // With ELR disabled, the last in-sync replica stays in the set even if it is offline.
     if (!record_.isr && (!isr_.empty() || change_.elr_enabled) && isr_ != partition_.isr) record_.isr = isr_;
-    if (change_.elr_enabled && record_.isr && record_.isr->empty() && lost_its_leader()) {
-      record_.last_known_elr = Brokers{partition_.leader};
-    }
     const protocol::PartitionChangeRecord untouched = blank();
     if (record_ == untouched) return std::nullopt;
     return record_;
@@ -95,10 +93,6 @@ class Draft {
     return record;
   }
 
-  bool lost_its_leader() const {
-    return partition_.leader != kNoLeader && partition_.last_known_elr != Brokers{partition_.leader};
-  }
-
   void update_elr() {
     const std::size_t wanted =
         std::min(static_cast<std::size_t>(std::max(change_.min_isr, 1)), assignment_.replicas.size());
@@ -113,11 +107,35 @@ class Draft {
     for (const std::int32_t broker : candidates) {
       if (!has(isr_, broker) && !has(change_.unclean_shutdown_replicas, broker)) elr_.push_back(broker);
     }
-    candidates.insert(last_known_elr_.begin(), last_known_elr_.end());
-    last_known_elr_.clear();
-    for (const std::int32_t broker : candidates) {
-      if (!has(isr_, broker) && !has(elr_, broker)) last_known_elr_.push_back(broker);
+    update_last_known(candidates);
+  }
+
+  // The last leader comes first. It is followed by the replicas that had all committed records until they
+  // crashed: they take over if the leader returns without its data. Kafka notes only the leader.
+  void update_last_known(const std::set<std::int32_t>& had_everything) {
+    Brokers& known = last_known_elr_;
+    if (isr_.empty() && partition_.has_leader()) {
+      std::erase(known, partition_.leader);
+      known.insert(known.begin(), partition_.leader);
     }
+    for (const std::int32_t broker : had_everything) {
+      if (!has(elr_, broker) && !has(known, broker)) known.push_back(broker);
+    }
+    std::erase_if(known, [this](std::int32_t broker) {
+      return has(isr_, broker) || !has(assignment_.replicas, broker);
+    });
+  }
+
+  // The followers of an empty leader would delete their records. So any other replica is a better choice,
+  // even if none is known to be complete.
+  void pass_over_emptied() {
+    if (!change_.emptied_replica) return;
+    Brokers others = assignment_.replicas;
+    std::erase(others, *change_.emptied_replica);
+    if (others.empty()) return;
+    std::erase(last_known_elr_, *change_.emptied_replica);
+    if (!isr_.empty() || !elr_.empty() || !last_known_elr_.empty()) return;
+    (change_.elr_enabled ? last_known_elr_ : isr_) = {others.front()};
   }
 
   bool may_lead(std::int32_t broker) const {
@@ -136,9 +154,9 @@ class Draft {
       if (may_lead(broker)) return {broker, false};
     }
     if (change_.election == Election::kPreferred) return {};
-    if (change_.elr_enabled && isr_.empty() && elr_.empty() && !partition_.last_known_elr.empty() &&
-        change_.is_acceptable_leader(partition_.last_known_elr.front())) {
-      return {partition_.last_known_elr.front(), true};
+    if (change_.elr_enabled && isr_.empty() && elr_.empty() && !last_known_elr_.empty() &&
+        change_.is_acceptable_leader(last_known_elr_.front())) {
+      return {last_known_elr_.front(), true};
     }
     if (change_.election == Election::kUnclean) {
       for (const std::int32_t broker : replicas) {
@@ -160,6 +178,7 @@ class Draft {
     } else if (has(elr_, elected.leader)) {
       isr_ = {elected.leader};
       std::erase(elr_, elected.leader);
+      std::erase(last_known_elr_, elected.leader);
     }
   }
 

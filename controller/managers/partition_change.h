@@ -31,6 +31,7 @@ struct PartitionChange {
   std::function<Uuid(std::int32_t broker)> default_directory;
   std::vector<std::int32_t> target_isr;
   std::vector<std::int32_t> unclean_shutdown_replicas;  // removed from the ELR
+  std::optional<std::int32_t> emptied_replica;          // is back on a new disk, without its records
   std::int32_t min_isr = 1;
   bool elr_enabled = false;
   Election election = Election::kOnline;
