@@ -2,12 +2,15 @@
 
 For processes that run in a network namespace of their own (`unshare --net`). Needs root and iproute2.
 """
+import os
 import subprocess
+import sys
 import time
 from collections.abc import Iterable
 
 from broker import Command
 
+INSIDE = "BARNABAS_PARTITIONS"  # set in the process that has a network namespace of its own
 CLIENT = "10.0.0.254"  # the address of this process
 NO_ONE = "02:00:00:00:ff:ff"  # no host has this hardware address
 Direction = tuple["Host", "Host"]  # from the first one to the second one
@@ -85,3 +88,12 @@ def is_possible() -> bool:
                               capture_output=True, check=False).returncode == 0
     except FileNotFoundError:
         return False
+
+
+def go_inside() -> bool:
+    """Starts this script again in a network namespace of its own, unless it has one. Returns False if this
+    machine cannot make one."""
+    if INSIDE not in os.environ and is_possible():
+        os.environ[INSIDE] = "1"
+        os.execvp("unshare", ["unshare", "--net", sys.executable, "-B", *sys.argv])
+    return INSIDE in os.environ

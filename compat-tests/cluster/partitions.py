@@ -10,7 +10,6 @@ and one creates a topic. At the end, no acknowledged record may be lost or doubl
 may have changed, and all logs must be equal. The last line is `N passed, N failed, N skipped`.
 """
 import argparse
-import os
 import random
 import re
 import shutil
@@ -23,29 +22,16 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from brokers import BROKERS, Brokers, wait
-from nodes import new_nodes, start_all
+from network_nodes import Node, disturb, nodes_in
+from nodes import start_all
 from writer import Writer
 
 from broker import ROOT, Broker, Command
-from network import Direction, Host, Network, is_possible
+from network import Network, go_inside
 
-INSIDE = "BARNABAS_PARTITIONS"  # set in the process that has a network namespace of its own
 SETTINGS = {"broker.session.timeout.ms": 4000, "broker.heartbeat.interval.ms": 500,
             "replica.lag.time.max.ms": 5000, "offsets.topic.num.partitions": 3}
 LONGEST = 10.0  # seconds; longer than a session
-
-
-class Node(Broker):
-    """A broker and controller on a host of its own."""
-
-    host: Host
-
-    def move_to(self, host: Host) -> None:
-        self.host = host
-        self.enter = host.enter
-        self.address = f"{host.address}:{self.port}"
-        listeners = f"PLAINTEXT://{self.address},CONTROLLER://{host.address}:{self.controller_port}"
-        self.change({"listeners": listeners, "advertised.listeners": f"PLAINTEXT://{self.address}"})
 
 
 class Reader:
@@ -95,30 +81,6 @@ def stop_one(node: Node, choice: random.Random) -> str:
     return f"{node.host.address} was frozen for {seconds:.1f} s"
 
 
-def disturb(network: Network, choice: random.Random) -> str:
-    """Lets the network fail for a while; returns what has happened."""
-    one, other, third = choice.sample(network.hosts, 3)
-    everything = network.all_directions()
-    kinds: dict[str, list[Direction]] = {
-        f"{one.address} was alone": [way for way in everything if one in way],
-        f"{one.address} received nothing": [(other, one), (third, one)],
-        f"{one.address} sent nothing": [(one, other), (one, third)],
-        f"{one.address} and {other.address} were separated": [(one, other), (other, one)],
-        f"{one.address} did not reach {other.address}": [(one, other)],
-        "all were alone": everything,
-        f"{one.address} lost every second packet": [way for way in everything if one in way],
-    }
-    what = choice.choice(list(kinds))
-    seconds = choice.uniform(0, LONGEST)
-    if "lost" in what:
-        network.lose_often(kinds[what], seconds)
-    else:
-        network.cut(kinds[what])
-        time.sleep(seconds)
-    network.heal()
-    return f"{what} for {seconds:.1f} s"
-
-
 class Creation:
     """Creates a topic from a node's side while the network fails."""
 
@@ -158,7 +120,7 @@ def run_round(cluster: Brokers, network: Network, choice: random.Random, number:
     """Lets the network fail once, and waits until everything works again."""
     node, other = choice.sample([node for node in cluster.brokers.values() if isinstance(node, Node)], 2)
     creation = Creation(cluster, node, f"round-{number}")
-    what = stop_one(other, choice) if choice.random() < 0.4 else disturb(network, choice)
+    what = stop_one(other, choice) if choice.random() < 0.4 else disturb(network, choice, LONGEST)
     began = time.monotonic()
     files = [*cluster.folder.glob("writer-*.log"), *cluster.folder.glob("*/read.log")]
     sizes = {file: file.stat().st_size for file in files}
@@ -201,13 +163,7 @@ def check_leaders(nodes: list[Node]) -> int:
 def run(folder: Path, rounds: int, seed: int) -> str:
     shutil.rmtree(folder, ignore_errors=True)
     network = Network(len(BROKERS))
-    nodes = [node for node in new_nodes([Node] * len(BROKERS), folder, SETTINGS) if isinstance(node, Node)]
-    voters = []
-    for number, node in enumerate(nodes, 1):
-        node.move_to(network.hosts[number - 1])
-        voters.append(f"{number}@{node.host.address}:{node.controller_port}")
-    for node in nodes:
-        node.change({"controller.quorum.voters": ",".join(voters)})
+    nodes = nodes_in(network, folder, SETTINGS)
     cluster = Brokers(folder, nodes[0].binary, dict(zip(BROKERS, nodes, strict=True)))
     cluster.topic = "numbers"
     choice = random.Random(seed)
@@ -244,13 +200,10 @@ def main() -> int:
     parser.add_argument("--seed", type=int, default=int(time.time()))
     parser.add_argument("--folder", type=Path, default=ROOT / "build/compat/cluster/partitions")
     args = parser.parse_args()
-    if INSIDE not in os.environ:
-        if not is_possible():
-            print("partitions: skipped, because this machine cannot make network namespaces")
-            print("0 passed, 0 failed, 1 skipped")
-            return 0
-        os.environ[INSIDE] = "1"
-        os.execvp("unshare", ["unshare", "--net", sys.executable, "-B", *sys.argv])
+    if not go_inside():
+        print("partitions: skipped, because this machine cannot make network namespaces")
+        print("0 passed, 0 failed, 1 skipped")
+        return 0
     began = time.monotonic()
     try:
         word, note = "PASSED", run(args.folder.resolve(), args.rounds, args.seed)

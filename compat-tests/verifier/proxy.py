@@ -5,11 +5,12 @@ from typing import Never
 
 
 class Proxy:
-    """Forwards connections to `target_port`. Its event loop has its own thread. Another thread sets the
+    """Forwards connections to the target. Its event loop has its own thread. Another thread sets the
     faults, which apply to open and to new connections."""
 
-    def __init__(self, port: int, target_port: int) -> None:
+    def __init__(self, port: int, target_host: str, target_port: int) -> None:
         self.port = port
+        self.target_host = target_host
         self.target_port = target_port
         self.reply_delay_seconds = 0.0
         self.swallows_replies = False
@@ -49,7 +50,7 @@ class Proxy:
     async def connected(self, client_reader: asyncio.StreamReader,
                         client_writer: asyncio.StreamWriter) -> None:
         try:
-            broker_reader, broker_writer = await asyncio.open_connection("127.0.0.1", self.target_port)
+            broker_reader, broker_writer = await asyncio.open_connection(self.target_host, self.target_port)
         except OSError:
             client_writer.transport.abort()
             return

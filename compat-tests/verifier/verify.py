@@ -7,7 +7,8 @@
 A round has new topics. Java and librdkafka producers append records (in transactions, and idempotent ones
 without) and move money between accounts, and readers follow. Meanwhile the broker is killed or paused, or a
 proxy in front of it delays replies, drops them or closes connections, in an order that depends on the round's
-seed. With --nodes, the topics are replicated over several brokers, and each fault concerns one of them. Then
+seed. With --nodes, the topics are replicated over several brokers, and each fault concerns one of them. The
+fault `partition` cuts the network between three nodes; it needs root and runs only if --faults names it. Then
 every worker ends its transactions, the topics are read completely, and checker.py checks the round. A failed
 round leaves its folder with the histories, the data directory and the logs below --out. The last line is `N
 passed, N failed, N skipped`, counted in rounds.
@@ -23,12 +24,14 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import TypeVar
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
+sys.path[:0] = [str(Path(__file__).resolve().parent.parent / folder) for folder in (".", "cluster")]
 import jvm
 from checker import Judge, Reader, Silence, Worker, parse_reader, parse_worker
+from network_nodes import disturb, nodes_in
 from nodes import new_nodes, start_all
 
 from broker import ROOT, Broker, Settings, broker_kind, free_ports
+from network import Network, go_inside
 from proxy import Proxy
 
 History = TypeVar("History", Worker, Reader)
@@ -42,6 +45,10 @@ SETTINGS = {
     "offsets.topic.num.partitions": 4,
     "transaction.state.log.num.partitions": 4,
 }
+# With these, a node that is cut off or frozen for a part of a round loses its partitions to the others.
+IMPATIENT = {"broker.session.timeout.ms": 1500, "broker.heartbeat.interval.ms": 250,
+             "replica.lag.time.max.ms": 2000}
+LONGEST_PARTITION = 4.0  # seconds
 # Additional settings of a directory's broker; the seed of its first round selects a variant.
 VARIANTS: dict[str, Settings] = {
     "plain": {},
@@ -55,13 +62,16 @@ VARIANTS: dict[str, Settings] = {
 class Stage:
     """Brokers, each behind a proxy, with the two programs that produce the load."""
 
-    def __init__(self, folder: Path, seed: int, args: argparse.Namespace) -> None:
+    def __init__(self, folder: Path, seed: int, network: Network | None, args: argparse.Namespace) -> None:
         self.folder = folder
+        self.network = network
         self.variant = args.variant or random.Random(seed).choice(sorted(VARIANTS))
         shutil.rmtree(folder, ignore_errors=True)
         given = dict(pair.split("=", 1) for pair in args.settings)
-        self.brokers = new_nodes([broker_kind(args.peer)] * args.nodes, folder / "broker",
-                                 {**SETTINGS, **VARIANTS[self.variant], **given})
+        settings = {**SETTINGS, **(IMPATIENT if network else {}), **VARIANTS[self.variant], **given}
+        self.brokers: Sequence[Broker] = (
+            nodes_in(network, folder / "broker", settings) if network
+            else new_nodes([broker_kind(args.peer)] * args.nodes, folder / "broker", settings))
         self.proxies = [self.proxy_of(broker) for broker in self.brokers]
         start_all(self.brokers)
         address = ",".join(f"127.0.0.1:{proxy.port}" for proxy in self.proxies)
@@ -73,11 +83,12 @@ class Stage:
     def proxy_of(broker: Broker) -> Proxy:
         """Gives the broker a listener that clients reach through a proxy."""
         proxied, outside = free_ports(2)
-        broker.change({"listeners": f"{broker.settings['listeners']},PROXIED://127.0.0.1:{proxied}",
+        host = broker.address.partition(":")[0]
+        broker.change({"listeners": f"{broker.settings['listeners']},PROXIED://{host}:{proxied}",
                        "advertised.listeners": f"PLAINTEXT://{broker.address},PROXIED://127.0.0.1:{outside}",
                        "listener.security.protocol.map":
                            "PLAINTEXT:PLAINTEXT,PROXIED:PLAINTEXT,CONTROLLER:PLAINTEXT"})
-        return Proxy(outside, proxied)
+        return Proxy(outside, host, proxied)
 
     def tell(self, program: jvm.Program, line: str) -> None:
         """Sends a command to a program and waits for its answer; raises if it failed."""
@@ -136,6 +147,10 @@ class Faults:
         broker.pause()
         time.sleep(self.dice.uniform(0.1, 3))
         broker.resume()
+
+    def partition(self) -> None:
+        assert self.stage.network
+        disturb(self.stage.network, self.dice, LONGEST_PARTITION)
 
     def delay(self) -> None:
         proxy = self.dice.choice(self.stage.proxies)
@@ -221,7 +236,7 @@ def main() -> int:
     parser.add_argument("--peer", action="store_true", help="Apache Kafka in place of ours")
     parser.add_argument("--seconds", type=float, default=5, help="of faults in a round")
     parser.add_argument("--faults", type=lambda text: text.split(","), default=Faults.KINDS,
-                        help="some of " + ",".join(Faults.KINDS))
+                        help="some of " + ",".join(Faults.KINDS) + ",partition")
     parser.add_argument("--variant", choices=VARIANTS, help="of the broker's settings; else the seed chooses")
     parser.add_argument("--set", dest="settings", action="append", default=[], metavar="KEY=VALUE",
                         help="of the broker")
@@ -230,14 +245,23 @@ def main() -> int:
     parser.add_argument("--workload", type=Path, default=ROOT / "build/release/compat_workload")
     parser.add_argument("--out", type=Path, default=ROOT / "build/compat/verifier")
     args = parser.parse_args()
+    if unknown := set(args.faults) - {*Faults.KINDS, "partition"}:
+        parser.error(f"there is no fault {', '.join(sorted(unknown))}")
     args.out = args.out.resolve()
     shutil.rmtree(args.out, ignore_errors=True)
-    jvm.prepare()
+    jvm.prepare()  # may download, which the private network cannot
+    network = None
+    if "partition" in args.faults:
+        if args.nodes != 3 or args.peer:
+            parser.error("the fault partition needs --nodes 3, and does not work with --peer")
+        if not go_inside():
+            parser.error("the fault partition needs network namespaces, which this machine cannot make")
+        network = Network(args.nodes)
     seed = args.seed if args.seed is not None else int.from_bytes(os.urandom(3), "big")
     stage, silence, passed, failed = None, Silence(), 0, 0
     for number in range(1, args.rounds + 1):
         if not stage:
-            stage = Stage(args.out / f"from-{number}", seed + number - 1, args)
+            stage = Stage(args.out / f"from-{number}", seed + number - 1, network, args)
             used = 0
         begun = time.monotonic()
         anomalies, text = run_round(stage, number, seed + number - 1, silence, args)
