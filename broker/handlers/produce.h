@@ -5,6 +5,7 @@
 
 #include "api/reply.h"
 #include "api/request_context.h"
+#include "broker/handlers/expected_retries.h"
 #include "broker/leader_hints.h"
 #include "broker/metadata_cache.h"
 #include "broker/partition/partition_manager.h"
@@ -29,6 +30,7 @@ struct ProduceService {
       std::make_shared<Gauge>();            // number of produce requests that currently wait for their commit
   const LeaderHints* leaders = nullptr;     // null: there are no other brokers
   const MetadataCache* metadata = nullptr;  // names the topics that clients identify by id, for their ACLs
+  std::unique_ptr<ExpectedRetries> retries = std::make_unique<ExpectedRetries>();
 };
 
 // acks=0 has no response, so a failure closes the connection. With acks=1 the response is sent when this

@@ -49,6 +49,7 @@ struct Write {
   std::optional<storage::VerificationGuard> guard;
   Produce* produce = nullptr;
   PartitionResponse* answer = nullptr;
+  const ProduceRequest::TopicProduceData* topic = nullptr;
 };
 
 // A response that waits for commits. Owned by the callbacks of its partitions; the last callback sends it.
@@ -113,6 +114,31 @@ std::int64_t log_start_offset_for(ErrorCode refused, const Partition& partition,
   }
 }
 
+// The place of a write among those of an idempotent producer.
+struct Sequenced {
+  ExpectedRetries::Stream stream;
+  std::int32_t sequence = 0;
+};
+
+// Nullopt for other producers. A transaction needs no such care: it aborts if one of its batches fails.
+std::optional<Sequenced> sequenced(const Write& write) {
+  if (write.payload.size() < records::kBatchHeaderBytes) return std::nullopt;
+  const records::BatchView batch(write.payload);
+  if (batch.magic() != records::kCurrentMagic || batch.producer_id() < 0 || batch.is_transactional())
+    return std::nullopt;
+  const std::size_t topic =
+      std::hash<std::string>()(write.topic->name) ^ std::hash<Uuid>()(write.topic->topic_id);
+  return Sequenced{{batch.producer_id(), batch.producer_epoch(), topic, write.answer->index},
+                   batch.base_sequence()};
+}
+
+// Whether the partition may accept the same batch a moment later.
+bool is_temporary(ErrorCode error) {
+  return error == ErrorCode::kNotLeaderOrFollower || error == ErrorCode::kUnknownTopicOrPartition ||
+         error == ErrorCode::kUnknownTopicId || error == ErrorCode::kNotEnoughReplicas ||
+         error == ErrorCode::kKafkaStorageError;
+}
+
 class Run {
  public:
   Run(ProduceService& service, ProduceSource from, std::int16_t acks,
@@ -138,10 +164,10 @@ class Run {
   }
 
  private:
-  std::optional<AppendRefusal> plan_write(const ProduceRequest::TopicProduceData& topic,
-                                          const ProduceRequest::PartitionProduceData& data,
-                                          TransactionalWrites::Place place, Write& write) const;
+  std::optional<AppendRefusal> plan_write(TransactionalWrites::Place place, Write& write) const;
   const TransactionVerifier::Verdict* verdict_of(TransactionalWrites::Place place) const;
+  bool overtakes_retry(const Partition& partition, const Write& write) const;
+  void expect_retry(const Write& write, ErrorCode error) const;
   bool append_to_one(std::span<Write> writes);
   void note(Write& write, Partition::Appended&& appended);
   void answer_when_committed(Produce& produce);
@@ -168,26 +194,39 @@ const TransactionVerifier::Verdict* Run::verdict_of(TransactionalWrites::Place p
   return &transactional_->verdicts[static_cast<std::size_t>(found - places.begin())];
 }
 
-std::optional<AppendRefusal> Run::plan_write(const ProduceRequest::TopicProduceData& topic,
-                                             const ProduceRequest::PartitionProduceData& data,
-                                             TransactionalWrites::Place place, Write& write) const {
+// The log checks the order itself once it knows the producer.
+bool Run::overtakes_retry(const Partition& partition, const Write& write) const {
+  if (service_.retries->empty()) return false;
+  const auto batch = sequenced(write);
+  return batch && !service_.retries->admits(batch->stream, batch->sequence, service_.clock) &&
+         !partition.log().producer(batch->stream.producer_id);
+}
+
+void Run::expect_retry(const Write& write, ErrorCode error) const {
+  if (const auto batch = is_temporary(error) ? sequenced(write) : std::nullopt)
+    service_.retries->expect(batch->stream, batch->sequence, service_.clock);
+}
+
+std::optional<AppendRefusal> Run::plan_write(TransactionalWrites::Place place, Write& write) const {
+  const ProduceRequest::TopicProduceData& topic = *write.topic;
   auto partition = how_.produce_version >= kFirstVersionWithTopicIds
-                       ? service_.partitions.find(topic.topic_id, data.index)
-                       : service_.partitions.find(topic.name, data.index);
+                       ? service_.partitions.find(topic.topic_id, write.answer->index)
+                       : service_.partitions.find(topic.name, write.answer->index);
   if (!partition) return refusal(partition.error());
   const TransactionVerifier::Verdict* verdict = verdict_of(place);
   if (verdict != nullptr && verdict->error != ErrorCode::kNone)
     return refusal_of(verdict->error, transactional_->question.support);
   const std::string& name = (*partition)->name().topic;
-  const ByteView payload = data.records ? data.records->contiguous() : ByteView();
   if (how_.required_acks < -1 || how_.required_acks > 1) {
-    if (auto fault = payload_fault(**partition, payload, how_.produce_version)) return fault;
+    if (auto fault = payload_fault(**partition, write.payload, how_.produce_version)) return fault;
     return refusal(ErrorCode::kInvalidRequiredAcks);
   }
   if (is_internal_topic(name))
     return refusal(ErrorCode::kInvalidTopicException, concat("Cannot append to internal topic ", name));
+  if (overtakes_retry(**partition, write))
+    return refusal(ErrorCode::kNotLeaderOrFollower,
+                   "An earlier batch of this producer must be sent again first");
   write.partition = std::move(*partition);
-  write.payload = payload;
   if (verdict != nullptr) write.guard = verdict->guard;
   return std::nullopt;
 }
@@ -210,14 +249,16 @@ void Run::plan(Produce& produce) {
         refuse(produce, topic.name, answer, refusal(refused_topic));
         continue;
       }
-      Write write{{}, {}, {}, &produce, &answer};
-      if (auto refused = plan_write(topic, data, {topic_place, place}, write))
+      Write write{{}, data.records ? data.records->contiguous() : ByteView(), {}, &produce, &answer, &topic};
+      if (auto refused = plan_write({topic_place, place}, write)) {
+        expect_retry(write, refused->error);
         refuse(produce, topic.name, answer, std::move(*refused));
-      else if (how_.produce_version < records::kFirstProduceWithBatches &&
-               records::is_empty_message_set(write.payload))
+      } else if (how_.produce_version < records::kFirstProduceWithBatches &&
+                 records::is_empty_message_set(write.payload)) {
         answer.base_offset = -1;
-      else
+      } else {
         writes_.push_back(std::move(write));
+      }
     }
   }
 }
@@ -256,6 +297,7 @@ void Run::note(Write& write, Partition::Appended&& appended) {
   const auto bytes = static_cast<std::int64_t>(write.payload.size());
   if (!appended) {
     service_.traffic.produce_failed(topic, bytes);
+    expect_retry(write, appended.error().error);
     answer.log_start_offset =
         log_start_offset_for(appended.error().error, partition, write.payload, how_.produce_version);
     return refuse(*write.produce, topic, answer, std::move(appended.error()));

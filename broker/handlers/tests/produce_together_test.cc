@@ -136,6 +136,43 @@ TEST_F(ProducesTogether, ChecksSequencesAcrossRequests) {
   EXPECT_EQ(values(), (std::vector<std::string>{"a", "b"}));
 }
 
+TEST_F(ProducesTogether, NoBatchOvertakesTheRetryOfTheFirstOne) {
+  const auto send = [this](std::int32_t sequence, const std::string& value, std::int32_t partition = 0) {
+    return answer(*caller.send_together({frame(sequenced(sequence, value), partition)}).at(0)).error_code;
+  };
+  written_to = "new";
+  EXPECT_EQ(send(0, "a"), code(ErrorCode::kUnknownTopicOrPartition));
+  EXPECT_EQ(send(1, "b"), code(ErrorCode::kUnknownTopicOrPartition));
+  world.create_topic("new", 2);
+  EXPECT_EQ(send(1, "b"), code(ErrorCode::kNotLeaderOrFollower));
+  EXPECT_EQ(send(2, "c"), code(ErrorCode::kNotLeaderOrFollower));
+  EXPECT_EQ(send(9, "other", 1), 0) << "nothing was refused in this partition";
+  caller.send_together({frame(sequenced(0, "a")), frame(sequenced(1, "b")), frame(sequenced(2, "c"))});
+  EXPECT_EQ(values(), (std::vector<std::string>{"a", "b", "c"}));
+}
+
+TEST_F(ProducesTogether, ARetryIsNotAwaitedForEver) {
+  written_to = "new";
+  caller.send_together({frame(sequenced(0, "given up"))});
+  world.create_topic("new", 1);
+  world.clock.advance_ms(ExpectedRetries::kLifetimeMs - 1);
+  caller.send_together({frame(sequenced(1, "too early"))});
+  world.clock.advance_ms(1);
+  caller.send_together({frame(sequenced(1, "b"))});
+  EXPECT_EQ(values(), std::vector<std::string>{"b"});
+  EXPECT_TRUE(service.retries->empty());
+}
+
+TEST_F(ProducesTogether, AKnownProducerGoesOnAfterARefusal) {
+  caller.send_together({frame(sequenced(0, "a"))});
+  // As if this broker had refused that batch as a follower, and then copied it from the leader.
+  const std::size_t topic = std::hash<std::string>()("orders") ^ std::hash<Uuid>()(Uuid());
+  service.retries->expect({7, 0, topic, 0}, 0, world.clock);
+  caller.send_together({frame(sequenced(1, "b"))});
+  EXPECT_EQ(values(), (std::vector<std::string>{"a", "b"}));
+  EXPECT_FALSE(service.retries->admits({7, 0, topic, 0}, 1, world.clock));
+}
+
 TEST_F(ProducesTogether, DifferentAcksKeepTheOrder) {
   const auto outcomes = caller.send_together(
       {frame(batch_of({"a"})), frame(batch_of({"b"}), 0, 0), frame(batch_of({"c"}), 0, 1)});

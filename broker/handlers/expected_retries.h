@@ -1,0 +1,54 @@
+// Keeps the first batches of an idempotent producer in order while a partition becomes available.
+#pragma once
+
+#include <atomic>
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+
+#include "common/clock.h"
+#include "common/mutex.h"
+
+namespace barnabas::broker {
+
+// A log accepts any sequence from a producer that it does not know, whose earlier records may be deleted. So
+// if a first batch is refused just before this broker becomes the leader, the next one in flight would be
+// accepted, and the retry of the first one never. This table remembers such refusals for a short time. One
+// for a broker; any thread.
+class ExpectedRetries {
+ public:
+  // Batches in flight follow within milliseconds. A producer that has given up waits no longer than this.
+  static constexpr std::int64_t kLifetimeMs = 5'000;
+  static constexpr std::size_t kMost = 10'000;  // further refusals are not remembered
+
+  // A producer's batches to one partition.
+  struct Stream {
+    std::int64_t producer_id = -1;
+    std::int16_t epoch = -1;
+    std::size_t topic = 0;  // a hash, because a refused name can have any length
+    std::int32_t partition = 0;
+    auto operator<=>(const Stream&) const = default;
+  };
+
+  // Takes no lock, so that other writes need not call admits().
+  bool empty() const { return empty_.load(std::memory_order_acquire); }
+  // The batch with this base sequence got an error after which the producer sends it again.
+  void expect(const Stream& stream, std::int32_t sequence, const Clock& clock);
+  // False if an earlier batch is expected first. Otherwise the stream is forgotten.
+  bool admits(const Stream& stream, std::int32_t sequence, const Clock& clock);
+
+ private:
+  struct Retry {
+    std::int32_t sequence = 0;
+    std::int64_t ends_ms = 0;
+  };
+  void sweep(std::int64_t now_ms) REQUIRES(mutex_);
+
+  std::atomic<bool> empty_ = true;
+  Mutex mutex_;
+  std::map<Stream, Retry> retries_ GUARDED_BY(mutex_);
+  std::int64_t next_sweep_ms_ GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace barnabas::broker
