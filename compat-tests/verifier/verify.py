@@ -217,6 +217,8 @@ def run_round(stage: Stage, number: int, seed: int, silence: Silence,
         for topic in (f"append-{number}", f"bank-{number}"):
             stage.tell(stage.java, f"create {topic} {PARTITIONS}")
         stage.tell_all(f"start {folder} {number} {seed}")
+        if stage.network:
+            time.sleep(1)  # one partition can last the whole round, in which nothing would be committed
         faults.run(args.seconds)
         stage.tell_all("stop")
         for topic in (f"append-{number}", f"bank-{number}"):
