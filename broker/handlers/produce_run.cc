@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <ranges>
 #include <span>
 
 #include "broker/error_mapping.h"
@@ -166,6 +167,7 @@ class Run {
  private:
   std::optional<AppendRefusal> plan_write(TransactionalWrites::Place place, Write& write) const;
   const TransactionVerifier::Verdict* verdict_of(TransactionalWrites::Place place) const;
+  bool is_planned(const Partition& partition, const Sequenced& batch) const;
   bool overtakes_retry(const Partition& partition, const Write& write) const;
   void expect_retry(const Write& write, ErrorCode error) const;
   bool append_to_one(std::span<Write> writes);
@@ -194,12 +196,29 @@ const TransactionVerifier::Verdict* Run::verdict_of(TransactionalWrites::Place p
   return &transactional_->verdicts[static_cast<std::size_t>(found - places.begin())];
 }
 
-// The log checks the order itself once it knows the producer.
+// Whether this run is about to write another batch of the producer. The search is bounded, because a miss
+// only costs a retry.
+bool Run::is_planned(const Partition& partition, const Sequenced& batch) const {
+  constexpr std::size_t kSearched = 256;
+  for (const Write& write : writes_ | std::views::reverse | std::views::take(kSearched)) {
+    if (write.partition.get() != &partition) continue;
+    const auto before = sequenced(write);
+    return before && before->stream == batch.stream;
+  }
+  return false;
+}
+
+// Whether an earlier batch may still come: one that this broker has refused, or one that waits at the
+// previous leader. The log checks the order itself once it knows the producer.
 bool Run::overtakes_retry(const Partition& partition, const Write& write) const {
-  if (service_.retries->empty()) return false;
+  const bool is_new_leader = partition.watermark().is_new_leader();
+  if (!is_new_leader && service_.retries->empty()) return false;
   const auto batch = sequenced(write);
-  return batch && !service_.retries->admits(batch->stream, batch->sequence, service_.clock) &&
-         !partition.log().producer(batch->stream.producer_id);
+  if (!batch) return false;
+  const bool may_overtake = !service_.retries->admits(batch->stream, batch->sequence, service_.clock) ||
+                            (is_new_leader && batch->sequence != 0);
+  return may_overtake && !partition.log().producer(batch->stream.producer_id) &&
+         !is_planned(partition, *batch);
 }
 
 void Run::expect_retry(const Write& write, ErrorCode error) const {

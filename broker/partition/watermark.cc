@@ -16,6 +16,7 @@ Watermark::Watermark(std::shared_ptr<storage::Log> log, bool after_sync, std::sh
 
 void Watermark::lead(const controller::PartitionImage& image, std::int32_t self, bool is_new_epoch) {
   const MutexLock lock(mutex_);
+  if (!leads_ && image.leader_epoch > 0) new_until_ms_ = now_ms() + kNewLeaderMs;
   leads_ = true;
   replicated_ = image.replicas.size() > 1;
   if (is_new_epoch)

@@ -57,6 +57,10 @@ class Watermark {
 
   // --- with several replicas ---
   bool is_replicated() const { return replicated_.load(std::memory_order_relaxed); }
+  // Whether this broker has taken over from another leader so recently that producers may still wait for that
+  // one: for request.timeout.ms, 30 s by default.
+  bool is_new_leader() const { return is_replicated() && now_ms() < new_until_ms_.load(); }
+  static constexpr std::int64_t kNewLeaderMs = 35'000;
   // A follower has fetched. Returns the proposal to the controller that this allows.
   std::optional<controller::AlterPartition> fetched(const FollowerFetch& fetch);
   // Called regularly: times out waits, and proposes to remove followers that have fallen behind.
@@ -81,6 +85,7 @@ class Watermark {
   const ReplicaRules* const rules_;
   std::atomic<std::int32_t> min_in_sync_{1};
   std::atomic<bool> replicated_{false};
+  std::atomic<std::int64_t> new_until_ms_{INT64_MIN};
   mutable Mutex mutex_;  // also keeps the higher watermark of two concurrent appends
   bool leads_ GUARDED_BY(mutex_) = false;
   InSyncReplicas replicas_ GUARDED_BY(mutex_);

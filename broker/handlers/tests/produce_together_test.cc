@@ -163,6 +163,29 @@ TEST_F(ProducesTogether, ARetryIsNotAwaitedForEver) {
   EXPECT_TRUE(service.retries->empty());
 }
 
+TEST_F(ProducesTogether, ANewLeaderWaitsForTheFirstBatchesOfAProducer) {
+  for (const std::int32_t number : {0, 1}) {
+    const auto partition = *world.partitions->find("orders", number);
+    controller::PartitionImage image = *world.image()->topic("orders")->partition(number);
+    image.replicas = {1, 2};
+    for (const std::int32_t leader : {2, 1}) {
+      image.leader = leader;
+      ++image.leader_epoch;
+      ++image.partition_epoch;
+      partition->apply(image);
+    }
+  }
+  const auto early = caller.send_together({frame(sequenced(2, "c")), frame(sequenced(5, "forgotten"), 1)});
+  for (const auto& outcome : early)
+    EXPECT_EQ(answer(*outcome).error_code, code(ErrorCode::kNotLeaderOrFollower));
+  caller.send_together({frame(sequenced(0, "a")), frame(sequenced(1, "b"))});
+  caller.send_together({frame(sequenced(2, "c"))});
+  EXPECT_EQ(values(0), (std::vector<std::string>{"a", "b", "c"}));
+  world.clock.advance_ms(Watermark::kNewLeaderMs);
+  caller.send_together({frame(sequenced(5, "forgotten"), 1)});
+  EXPECT_EQ(values(1), std::vector<std::string>{"forgotten"});
+}
+
 TEST_F(ProducesTogether, AKnownProducerGoesOnAfterARefusal) {
   caller.send_together({frame(sequenced(0, "a"))});
   // As if this broker had refused that batch as a follower, and then copied it from the leader.
