@@ -18,6 +18,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 final class LiveReader extends Task {
     private final String topic;
     private final String isolation;
+    private boolean fetchTimedOut;
 
     LiveReader(String address, Path folder, String topic, String isolation) {
         super(address, folder, "live-" + isolation + "-" + topic);
@@ -66,8 +67,12 @@ final class LiveReader extends Task {
             positions.forEach((one, at) -> commits.put(one, new OffsetAndMetadata(at)));
             consumer.commitSync(commits, Duration.ofSeconds(3));
             positions.forEach((one, at) -> history.add("committed", one.partition(), at));
+            // After a timeout, the next call returns the answer to the old request, from before this commit.
+            if (fetchTimedOut) consumer.committed(Set.copyOf(partitions), Duration.ofSeconds(3));
+            fetchTimedOut = true;
             consumer.committed(Set.copyOf(partitions), Duration.ofSeconds(3)).forEach(
                 (one, at) -> history.add("found", one.partition(), at == null ? -1 : at.offset()));
+            fetchTimedOut = false;
         } catch (RetriableException later) {
             // The broker is down or slow at the moment.
             return;
