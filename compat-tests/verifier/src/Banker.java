@@ -2,6 +2,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -67,8 +68,10 @@ final class Banker extends Transactional {
         Integer[] found = new Integer[ACCOUNTS];
         Map<TopicPartition, Long> ends;
         try (KafkaConsumer<String, String> whole = consumer("read_uncommitted")) {
-            ends = whole.endOffsets(partitions);
+            ends = new HashMap<>(whole.endOffsets(partitions));
         }
+        // A leader that is cut off from the other nodes reports an old end.
+        acknowledgedEnds.forEach((one, end) -> ends.merge(new TopicPartition(topic, one), end, Math::max));
         try (KafkaConsumer<String, String> reader = consumer("read_committed")) {
             reader.assign(partitions);
             reader.seekToBeginning(partitions);

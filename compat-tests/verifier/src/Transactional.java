@@ -1,7 +1,9 @@
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Properties;
 import java.util.Random;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
@@ -15,6 +17,8 @@ abstract class Transactional extends Task {
     final Random random;
     /** The percentage of abandoned transactions. Each blocks all readers of its partitions until it times out. */
     int abandonPercent = 2;
+    /** By partition, the offset after the last acknowledged record. Written by the producer's thread. */
+    final Map<Integer, Long> acknowledgedEnds = new ConcurrentHashMap<>();
     KafkaProducer<String, String> producer;
     History history;
     private String id;
@@ -85,7 +89,9 @@ abstract class Transactional extends Task {
     void send(int partition, String key, String value) {
         history.add("send", txn, partition, value);
         producer.send(new ProducerRecord<>(topic, partition, key, value), (where, failure) -> {
-            if (failure == null) history.add("ack", where.partition(), where.offset(), value);
+            if (failure != null) return;
+            history.add("ack", where.partition(), where.offset(), value);
+            acknowledgedEnds.merge(where.partition(), where.offset() + 1, Math::max);
         });
     }
 
