@@ -180,6 +180,7 @@ def main() -> int:
     results = {"PASSED": 0, "FAILED": 0}
     try:
         start_all(nodes)
+        cluster.wait_registered()
         cluster.tool("topics --create --topic orders --partitions 3 --replication-factor 3")
         cluster.wait_in_sync("the creation")
         cluster.write("first")

@@ -48,6 +48,10 @@ class Brokers:
         return [(int(leader) if leader.isdigit() else -1, [int(one) for one in isr.split(",") if one])
                 for leader, isr in found]
 
+    def wait_registered(self) -> None:
+        wait("three registered brokers",
+             lambda: self.tool("broker-api-versions").count("isFenced: false") == len(BROKERS))
+
     def wait_in_sync(self, after: str) -> float:
         def in_sync() -> bool:
             partitions = self.describe()

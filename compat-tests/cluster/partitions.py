@@ -169,8 +169,7 @@ def run(folder: Path, rounds: int, seed: int) -> str:
     choice = random.Random(seed)
     try:
         start_all(nodes)
-        wait("three registered brokers",
-             lambda: cluster.tool("broker-api-versions").count("isFenced: false") == len(BROKERS))
+        cluster.wait_registered()
         with ExitStack() as stack:
             writers = [stack.enter_context(Writer(cluster, cluster.topic, node.host.enter, number))
                        for number, node in enumerate(nodes, 1)]
