@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "controller/features.h"
-#include "controller/image/image_builder.h"
 #include "controller/managers/brokers.h"
+#include "controller/tests/applied.h"
 #include "controller/tests/support.h"
 
 namespace barnabas::controller {
@@ -66,14 +66,7 @@ class LostDisk : public ::testing::Test {
     apply(manager.assign_directories(*image, broker, epoch(broker), found).records);
   }
 
-  void apply(const MetadataRecords& records) {
-    ImageBuilder builder(*image);
-    for (const MetadataRecord& record : records) {
-      const auto done = builder.apply(record);
-      ASSERT_TRUE(done) << record_name(record) << ": " << done.error();
-    }
-    image = builder.build(image->offset() + static_cast<std::int64_t>(records.size()), 1, 1);
-  }
+  void apply(const MetadataRecords& records) { testing::apply_to(image, records); }
 
   ControllerSettings settings;
   const std::unique_ptr<Random> random = seeded_random(1);

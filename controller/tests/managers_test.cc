@@ -11,6 +11,7 @@
 #include "controller/managers/placement.h"
 #include "controller/managers/topic_name.h"
 #include "controller/managers/topics.h"
+#include "controller/tests/applied.h"
 #include "controller/tests/harness.h"
 #include "controller/tests/support.h"
 
@@ -27,14 +28,7 @@ class ManagersTest : public ::testing::Test {
  protected:
   ManagersTest() { use_brokers(1); }
 
-  void apply(const MetadataRecords& records) {
-    ImageBuilder builder(*image);
-    for (const MetadataRecord& record : records) {
-      const auto done = builder.apply(record);
-      ASSERT_TRUE(done) << record_name(record) << ": " << done.error();
-    }
-    image = builder.build(image->offset() + static_cast<std::int64_t>(records.size()), 1, 1);
-  }
+  void apply(const MetadataRecords& records) { testing::apply_to(image, records); }
 
   void use_brokers(std::int32_t count) {
     image = std::make_shared<const MetadataImage>();

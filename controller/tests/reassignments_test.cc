@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "controller/features.h"
-#include "controller/image/image_builder.h"
 #include "controller/managers/partition_change.h"
+#include "controller/tests/applied.h"
 #include "controller/tests/support.h"
 
 namespace barnabas::controller {
@@ -20,14 +20,7 @@ using Brokers = std::vector<std::int32_t>;
 // An image with a given number of brokers and one topic.
 class Reassignments : public ::testing::Test {
  protected:
-  void apply(const MetadataRecords& records) {
-    ImageBuilder builder(*image);
-    for (const MetadataRecord& record : records) {
-      const auto done = builder.apply(record);
-      ASSERT_TRUE(done) << record_name(record) << ": " << done.error();
-    }
-    image = builder.build(image->offset() + static_cast<std::int64_t>(records.size()), 1, 1);
-  }
+  void apply(const MetadataRecords& records) { testing::apply_to(image, records); }
 
   void use_brokers(std::int32_t count) {
     image = std::make_shared<const MetadataImage>();

@@ -6,6 +6,7 @@
 #include "controller/image/image_records.h"
 #include "controller/managers/acls.h"
 #include "controller/managers/scram.h"
+#include "controller/tests/applied.h"
 #include "controller/tests/support.h"
 
 namespace barnabas::controller {
@@ -34,14 +35,7 @@ class SecurityManagers : public ::testing::Test {
  protected:
   SecurityManagers() { apply(format_features()); }
 
-  void apply(const MetadataRecords& records) {
-    ImageBuilder builder(*image);
-    for (const MetadataRecord& record : records) {
-      const auto done = builder.apply(record);
-      ASSERT_TRUE(done) << record_name(record) << ": " << done.error();
-    }
-    image = builder.build(image->offset() + static_cast<std::int64_t>(records.size()), 1, 1);
-  }
+  void apply(const MetadataRecords& records) { testing::apply_to(image, records); }
 
   std::vector<ApiError> create(const std::vector<AclEntry>& entries) {
     auto decision = acls.create(*image, entries);
