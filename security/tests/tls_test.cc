@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -128,6 +129,79 @@ TEST_F(TlsTest, DeliversFramesThatArriveTogether) {
   ASSERT_EQ(client.send(all.substr(0, 16'000)), "");
   ASSERT_EQ(client.send(all.substr(16'000)), "");
   for (int number = 0; number < 500; ++number) ASSERT_EQ(client.read_frame().size(), 1001u) << number;
+}
+
+// librdkafka sends the header and the value of a message as records of their own.
+TEST_F(TlsTest, JoinsAFrameOfManyShortRecords) {
+  serve(settings_of(broker_));
+  TlsClient client = connect(trusting());
+  std::string body;
+  for (int number = 0; body.size() < 1'000'000; ++number) body += concat(number, ",");
+  const std::string frame = network::framed(body);
+  for (std::size_t at = 0, size = 10; at < frame.size(); at += size) {
+    size = size == 10 ? 1024 : 10;
+    ASSERT_EQ(client.send(std::string_view(frame).substr(at, size)), "");
+  }
+  EXPECT_TRUE(client.read_frame() == ":" + body);
+}
+
+// Two transports after their handshake, without threads.
+class TlsPairTest : public TlsTest {
+ protected:
+  void SetUp() override {
+    std::signal(SIGPIPE, SIG_IGN);  // as in the program
+    int ends[2];
+    ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
+    far_ = network::UniqueSocket(ends[0]);
+    near_ = network::UniqueSocket(ends[1]);
+    sender_ = (*TlsContext::for_client(trusting()))->connect(far_.get(), "localhost");
+    receiver_ = (*TlsContext::for_server(settings_of(broker_)))->accept(near_.get());
+    ASSERT_FALSE(send("hello"));
+    ASSERT_EQ(receive(5), "");
+    ASSERT_TRUE(send("hello"));
+    ASSERT_EQ(receive(5), "hello");
+  }
+  bool send(std::string bytes) {
+    const iovec part{bytes.data(), bytes.size()};
+    return sender_->send({&part, 1}, false).bytes == bytes.size();
+  }
+  std::string receive(std::size_t most) {
+    std::string bytes(most, '\0');
+    const iovec room{bytes.data(), most};
+    const IoResult result = receiver_->receive({&room, 1});
+    status_ = result.status;
+    return bytes.substr(0, result.bytes);
+  }
+
+  network::UniqueSocket far_{-1}, near_{-1};
+  std::unique_ptr<network::Transport> sender_, receiver_;
+  IoResult::Status status_ = IoResult::Status::kOk;
+};
+
+// The socket is empty by then, so nothing else would wake the connection.
+TEST_F(TlsPairTest, ReportsRecordsThatItHasReadAhead) {
+  ASSERT_TRUE(send("one") && send("two"));
+  EXPECT_EQ(receive(3), "one");
+  EXPECT_TRUE(receiver_->has_more());
+  EXPECT_EQ(receive(3), "two");
+  EXPECT_FALSE(receiver_->has_more());
+  EXPECT_EQ(receive(3), "");
+  EXPECT_EQ(status_, IoResult::Status::kWantRead);
+}
+
+TEST_F(TlsPairTest, DeliversEverythingBeforeAnEndWithoutAlert) {
+  ASSERT_TRUE(send("one") && send("two"));
+  ::shutdown(far_.get(), SHUT_WR);
+  EXPECT_EQ(receive(100), "onetwo");
+  EXPECT_EQ(receive(100), "");
+  EXPECT_EQ(status_, IoResult::Status::kEnd);
+}
+
+TEST_F(TlsPairTest, FailsAtADamagedRecord) {
+  const std::string record = std::string("\x17\x03\x03\x00\x20", 5) + std::string(32, 'x');
+  ASSERT_EQ(::send(far_.get(), record.data(), record.size(), 0), 37);
+  EXPECT_EQ(receive(100), "");
+  EXPECT_EQ(status_, IoResult::Status::kFailed);
 }
 
 // The last message of a connection must not reach the next one, whose socket may have the same number.

@@ -19,7 +19,6 @@
 namespace barnabas::security {
 namespace {
 
-constexpr std::size_t kReadAheadBytes = 64 * 1024;
 // Resumed sessions belong to the listeners of this program.
 constexpr std::string_view kSessionContext = "barnabas";
 
@@ -104,8 +103,7 @@ Result<ContextPtr, std::string> make_context(const SSL_METHOD* method, const Tls
                                       SSL_MODE_RELEASE_BUFFERS);
   // Frames have a length, so that a missing end of the TLS stream hides nothing.
   SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
-  SSL_CTX_set_read_ahead(context.get(), 1);
-  SSL_CTX_set_default_read_buffer_len(context.get(), kReadAheadBytes);
+  SSL_CTX_set_read_ahead(context.get(), 1);  // TlsTransport replaces it after the handshake
   std::string wrong = set_versions(*context, settings.protocols);
   if (wrong.empty()) wrong = set_ciphers(*context, settings.ciphers);
   if (!wrong.empty()) return unexpected(std::move(wrong));

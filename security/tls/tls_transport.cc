@@ -13,6 +13,7 @@
 
 #include "common/text.h"
 #include "network/socket_options.h"
+#include "security/tls/read_ahead.h"
 #include "security/tls/subject.h"
 
 namespace barnabas::security {
@@ -40,7 +41,7 @@ class Cork {
 
 }  // namespace
 
-TlsTransport::TlsTransport(SslPtr ssl, int socket) : ssl_(std::move(ssl)) {
+TlsTransport::TlsTransport(SslPtr ssl, int socket) : ssl_(std::move(ssl)), socket_(socket) {
   SSL_set_fd(ssl_.get(), socket);
   SSL_set_app_data(ssl_.get(), this);
 }
@@ -82,7 +83,20 @@ int TlsTransport::note_server_name(SSL* ssl, int* /*alert*/, void* /*unused*/) {
   return SSL_CLIENT_HELLO_SUCCESS;
 }
 
+// Only after the handshake, because OpenSSL needs its own source to let the kernel decrypt. It first uses the
+// bytes that it has read already.
+void TlsTransport::choose_source() {
+  if (has_source_ || SSL_is_init_finished(ssl_.get()) != 1) return;
+  has_source_ = true;
+  if (BIO_get_ktls_recv(SSL_get_rbio(ssl_.get()))) return;
+  BioPtr source = read_ahead_of(socket_);
+  if (!source) return;
+  SSL_set0_rbio(ssl_.get(), source.release());
+  SSL_set_read_ahead(ssl_.get(), 0);
+}
+
 IoResult TlsTransport::receive(std::span<const iovec> into) {
+  choose_source();
   std::size_t total = 0;
   filled_ = false;
   for (const iovec& part : into) {
@@ -100,7 +114,7 @@ IoResult TlsTransport::receive(std::span<const iovec> into) {
 }
 
 bool TlsTransport::has_more() const {
-  return filled_ && SSL_has_pending(ssl_.get()) == 1;
+  return filled_ && (SSL_has_pending(ssl_.get()) == 1 || BIO_ctrl_pending(SSL_get_rbio(ssl_.get())) > 0);
 }
 
 std::size_t TlsTransport::peek(std::span<std::uint8_t> into) {
@@ -114,7 +128,7 @@ std::optional<IoResult> TlsTransport::prepare_sending() {
   if (may_send_) return std::nullopt;
   if (const int code = SSL_do_handshake(ssl_.get()); code != 1) return stopped(code, 0);
   may_send_ = true;
-  if (BIO_get_ktls_send(SSL_get_wbio(ssl_.get()))) kernel_.emplace(SSL_get_fd(ssl_.get()));
+  if (BIO_get_ktls_send(SSL_get_wbio(ssl_.get()))) kernel_.emplace(socket_);
   return std::nullopt;
 }
 
@@ -158,7 +172,7 @@ IoResult TlsTransport::send(std::span<const iovec> from, bool more) {
 IoResult TlsTransport::send_file(int file, std::int64_t position, std::size_t bytes) {
   if (const auto waits = prepare_sending()) return *waits;
   if (kernel_) return kernel_->send_file(file, position, bytes);
-  const Cork cork(SSL_get_fd(ssl_.get()), bytes);
+  const Cork cork(socket_, bytes);
   std::array<std::uint8_t, kFileBytes> buffer;
   std::size_t total = 0;
   while (total < bytes) {

@@ -34,12 +34,15 @@ class TlsTransport final : public network::Transport {
  private:
   // Completes the handshake. Returns the result for the caller if that is not possible yet.
   std::optional<network::IoResult> prepare_sending();
+  void choose_source();
   network::IoResult stopped(int code, std::size_t transferred);
 
   const SslPtr ssl_;
+  const int socket_;
   // Set if the kernel encrypts what is sent. OpenSSL is bypassed then, which allows sendfile.
   std::optional<network::PlainTransport> kernel_;
   bool may_send_ = false;
+  bool has_source_ = false;
   bool filled_ = false;  // the last receive() had no room for more
   std::string reason_;   // of the last failure
   std::string server_name_;
