@@ -72,7 +72,10 @@ __attribute__((target("sse4.2"))) std::uint32_t hardware(std::uint32_t state, co
                                                          std::size_t size) {
   while (size >= 3 * kStream) {
     std::uint64_t first = state, second = 0, third = 0;
+    // The processor does not foresee three short streams, so the next round's bytes are requested here.
+    const std::uint8_t* next = size >= 6 * kStream ? at + 3 * kStream : at;
     for (std::size_t i = 0; i < kStream; i += 8) {
+      __builtin_prefetch(next + 3 * i);
       first = _mm_crc32_u64(first, word(at + i));
       second = _mm_crc32_u64(second, word(at + kStream + i));
       third = _mm_crc32_u64(third, word(at + 2 * kStream + i));
