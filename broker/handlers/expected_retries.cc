@@ -14,6 +14,7 @@ void ExpectedRetries::expect(const Stream& stream, std::int32_t sequence, const 
 }
 
 bool ExpectedRetries::admits(const Stream& stream, std::int32_t sequence, const Clock& clock) {
+  if (empty()) return true;
   const std::int64_t now_ms = clock.monotonic_ms();
   const MutexLock lock(mutex_);
   sweep(now_ms);
