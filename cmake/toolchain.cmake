@@ -14,7 +14,8 @@ add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized> $<$<CXX_C
 
 find_program(BARNABAS_MOLD mold)
 if(BARNABAS_MOLD)
-  add_link_options(-fuse-ld=mold)
+  # Code for errors and for static initialization stays apart from the rest, so that fewer pages are loaded.
+  add_link_options(-fuse-ld=mold LINKER:-z,keep-text-section-prefix)
 endif()
 find_program(BARNABAS_CCACHE ccache)
 if(BARNABAS_CCACHE)
