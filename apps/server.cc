@@ -47,8 +47,9 @@ std::string machine_name() {
   return name;
 }
 
-Server::Server(broker::ConfigTexts fixed, OtherUsers other_users)
+Server::Server(broker::ConfigTexts fixed, OtherUsers other_users, const security::OtherAcls* other_acls)
     : other_users_(std::move(other_users)),
+      other_acls_(other_acls),
       random_(system_random()),
       files_(storage::posix_file_system()),
       options_(broker::all_options()),
@@ -91,6 +92,7 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
                                 [this] { serve_controllers(); }, std::move(security->brokers),
                                 std::move(security->controllers), open_files_.logs, halt},
       configs_, std::move(identity), endpoints_);
+  broker_->consult(other_acls_);
   resources_.limits->set_address_rates(broker_->address_rates());
   backend_ = make_admin_backend(*broker_, *threads_, metrics_);
   if (auto started = start_admin(); !started) return started;

@@ -37,8 +37,9 @@ class Server {
   using OtherUsers =
       std::function<std::optional<security::ScramKeys>(security::ScramHash, const std::string&)>;
   // `fixed` is the validated static configuration: server.properties, overrides and the program's own
-  // defaults.
-  explicit Server(broker::ConfigTexts fixed, OtherUsers other_users = {});
+  // defaults. `other_acls` must outlive the server.
+  explicit Server(broker::ConfigTexts fixed, OtherUsers other_users = {},
+                  const security::OtherAcls* other_acls = nullptr);
   ~Server();
   Server(const Server&) = delete;
 
@@ -78,6 +79,7 @@ class Server {
   std::optional<security::ScramKeys> scram_keys(security::ScramHash hash, const std::string& user) const;
 
   const OtherUsers other_users_;
+  const security::OtherAcls* const other_acls_;
   SystemClock clock_;
   std::unique_ptr<Random> random_;
   std::unique_ptr<storage::FileSystem> files_;

@@ -71,9 +71,10 @@ int run_server(const CommandLine& line, const Server::Prepare& prepare) {
     }
   }
   const std::string node_id = config->texts.at("node.id");
-  Server server(std::move(config->texts), [&stack](security::ScramHash hash, const std::string& user) {
+  const auto find_user = [&stack](security::ScramHash hash, const std::string& user) {
     return stack ? stack->users().find(hash, user) : std::nullopt;
-  });
+  };
+  Server server(std::move(config->texts), find_user, stack ? &stack->acls() : nullptr);
   const auto done = server.start([&](Server& started) -> Result<void, std::string> {
     // Before the topics of `prepare`, which may need the other brokers
     if (stack)

@@ -17,6 +17,10 @@ class Authorization {
 
   // Null without authorizer.class.name: every client may do everything. Any thread.
   const security::Authorizer* authorizer() const { return authorizer_.get(); }
+  // As AclAuthorizer::consult.
+  void consult(const security::OtherAcls* other) {
+    if (authorizer_) authorizer_->consult(other);
+  }
   // Applies changed entries. Call for each image, before clients can see it.
   void published(const controller::MetadataImage& image, const controller::ImageChanges& changes);
 

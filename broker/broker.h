@@ -142,6 +142,12 @@ class Broker {
     if (remote_) remote_->add_controller(std::move(address));
   }
 
+  // As AclAuthorizer::consult. Call before start().
+  void consult(const security::OtherAcls* other) {
+    authorization_.consult(other);
+    own_authorization_.consult(other);
+  }
+
   ClusterParts cluster_parts();
   LogParts log_parts();
   GroupParts group_parts();

@@ -35,7 +35,7 @@ constexpr milliseconds kBetweenLooks{50};
 constexpr milliseconds kTimeForFirst{10'000};
 // A member that knows its controller from an earlier start needs ZooKeeper only if the controller has moved.
 constexpr milliseconds kTimeForKnown{2'000};
-constexpr milliseconds kTimeForUsers{2'000};
+constexpr milliseconds kTimeForNodes{2'000};  // of users and ACLs
 constexpr milliseconds kBetweenUpdates{1'000};
 constexpr milliseconds kGraceForEnd{1'000};
 
@@ -57,6 +57,11 @@ bool offers_scram(const broker::ConfigTexts& texts) {
   return std::ranges::any_of(texts, [](const auto& setting) {
     return setting.first.ends_with("sasl.enabled.mechanisms") && setting.second.contains("SCRAM-");
   });
+}
+
+bool has_authorizer(const broker::ConfigTexts& texts) {
+  const auto name = texts.find("authorizer.class.name");
+  return name != texts.end() && !trim(name->second).empty();
 }
 
 std::optional<Founder> read_founder(const std::string& path) {
@@ -155,7 +160,12 @@ Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
   }
   if (offers_scram(texts)) {
     connect();
-    users_.follow(*nodes_, kTimeForUsers);
+    users_.follow(*nodes_, kTimeForNodes);
+  }
+  if (has_authorizer(texts)) {
+    connect();
+    if (auto known = acls_.follow(*nodes_, log_directory_paths(texts).front(), kTimeForNodes); !known)
+      return known;
   }
   if (!founds_) {
     logger.info("Broker ", node_id_, " joins cluster ", founder_.cluster_id, ", which broker ",
@@ -359,6 +369,7 @@ void Stack::withdraw() {
   }
   if (publisher_.joinable()) publisher_.join();
   users_.stop();
+  acls_.stop();
   nodes_.reset();
   client_.reset();
   if (threads_) stop_soon(std::move(threads_));

@@ -12,6 +12,7 @@
 #include "apps/discovery/founding.h"
 #include "apps/discovery/publication.h"
 #include "apps/discovery/role_settings.h"
+#include "apps/discovery/stack_acls.h"
 #include "apps/discovery/stack_settings.h"
 #include "apps/discovery/stack_users.h"
 #include "broker/configs/config_layers.h"
@@ -42,6 +43,8 @@ class Stack {
   std::string advice() const;
   // Filled from choose_role() on, if a listener offers SCRAM.
   const StackUsers& users() const { return users_; }
+  // The same, if there is an authorizer.
+  const security::OtherAcls& acls() const { return acls_.rules(); }
 
   struct Running {
     const broker::MetadataCache& metadata;  // outlives the publication
@@ -85,6 +88,7 @@ class Stack {
   std::shared_ptr<client::zookeeper::Client> client_;
   std::unique_ptr<client::zookeeper::Nodes> nodes_;
   StackUsers users_;
+  StackAcls acls_;
   std::unique_ptr<Publication> publication_;
   std::unique_ptr<Running> running_;
   std::shared_ptr<const controller::MetadataImage> published_;

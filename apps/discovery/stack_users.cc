@@ -1,6 +1,5 @@
 #include "apps/discovery/stack_users.h"
 
-#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <vector>
 
@@ -10,25 +9,20 @@
 namespace barnabas::apps {
 
 void StackUsers::follow(const client::zookeeper::Nodes& nodes, std::chrono::milliseconds patience) {
-  reader_ = std::thread([this, &nodes] { run(nodes); });
-  ReleasableLock lock(mutex_);
-  if (!users_) changed_.wait_for(lock, patience);
-}
-
-void StackUsers::stop() {
-  {
+  const auto update = [this, &nodes]() -> std::optional<std::size_t> {
+    auto users = read(nodes);
+    if (!users) return std::nullopt;
     const MutexLock lock(mutex_);
-    stops_ = true;
-    changed_.notify_all();
-  }
-  if (reader_.joinable()) reader_.join();
+    users_ = std::move(*users);
+    return users_.size();
+  };
+  reader_.start(update, patience);
 }
 
 std::optional<security::ScramKeys> StackUsers::find(security::ScramHash hash, const std::string& user) const {
   const MutexLock lock(mutex_);
-  if (!users_) return std::nullopt;
-  const auto found = users_->find({hash, user});
-  return found == users_->end() ? std::nullopt : std::optional(found->second);
+  const auto found = users_.find({hash, user});
+  return found == users_.end() ? std::nullopt : std::optional(found->second);
 }
 
 // nullopt if ZooKeeper does not answer. Nodes without valid keys, such as those of quotas, are left out.
@@ -54,21 +48,6 @@ std::optional<StackUsers::Users> StackUsers::read(const client::zookeeper::Nodes
     }
   }
   return users;
-}
-
-void StackUsers::run(const client::zookeeper::Nodes& nodes) {
-  for (;;) {
-    auto users = read(nodes);
-    ReleasableLock lock(mutex_);
-    if (stops_) return;
-    if (users) {
-      users_ = std::move(users);
-      changed_.notify_all();
-    }
-    // At most 200 requests a second, however many users there are.
-    const std::size_t pause_ms = users_ ? std::max<std::size_t>(200, 5 * users_->size()) : 50;
-    changed_.wait_for(lock, std::chrono::milliseconds(pause_ms));
-  }
 }
 
 }  // namespace barnabas::apps

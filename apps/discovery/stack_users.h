@@ -5,25 +5,21 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <thread>
 #include <utility>
 
+#include "apps/discovery/repeated_read.h"
 #include "client/zookeeper/nodes.h"
 #include "common/mutex.h"
 #include "security/sasl/scram_keys.h"
 
 namespace barnabas::apps {
 
-// Reads the users again and again on a thread of its own, and keeps the last ones while ZooKeeper is away.
+// Follows the users, and keeps the last ones while ZooKeeper is away.
 class StackUsers {
  public:
-  StackUsers() = default;
-  ~StackUsers() { stop(); }
-  StackUsers(const StackUsers&) = delete;
-
   // Returns when the users are known, or after `patience`. `nodes` must exist until stop().
   void follow(const client::zookeeper::Nodes& nodes, std::chrono::milliseconds patience);
-  void stop();
+  void stop() { reader_.stop(); }
   // Any thread.
   std::optional<security::ScramKeys> find(security::ScramHash hash, const std::string& user) const;
 
@@ -31,13 +27,10 @@ class StackUsers {
   using Users = std::map<std::pair<security::ScramHash, std::string>, security::ScramKeys>;
 
   static std::optional<Users> read(const client::zookeeper::Nodes& nodes);
-  void run(const client::zookeeper::Nodes& nodes);
 
   mutable Mutex mutex_;
-  Condition changed_;
-  std::optional<Users> users_ GUARDED_BY(mutex_);
-  bool stops_ GUARDED_BY(mutex_) = false;
-  std::thread reader_;
+  Users users_ GUARDED_BY(mutex_);
+  RepeatedRead reader_;
 };
 
 }  // namespace barnabas::apps

@@ -14,6 +14,7 @@
 #include "broker/options/all_options.h"
 #include "client/tests/zookeeper_server.h"
 #include "common/text.h"
+#include "tools/tools.h"
 
 namespace barnabas::apps {
 namespace {
@@ -212,6 +213,91 @@ TEST_F(FoundingTest, TwoBrokersWithOneIdDoNotReplaceEachOther) {
   const Founder twin{"twin", 1, {"kafka1b", 10092}};
   EXPECT_EQ(decide(twin, {.replaces_lost = false}).kind, Kind::kJoins);
   EXPECT_EQ(decide(first).kind, Kind::kFounds);
+}
+
+// ACLs that the tool writes, as a broker with this log directory reads them.
+class StackAclsTest : public FoundingTest {
+ protected:
+  StackAclsTest() { std::ofstream(directory / "meta.properties") << "version=1"; }
+  ~StackAclsTest() override { std::filesystem::remove_all(directory); }
+
+  int change(const std::string& call) const {
+    std::vector<std::string> words = split(
+        concat("kafka-acls --authorizer-properties zookeeper.connect=", server.address(), " ", call), ' ');
+    std::vector<char*> pointers;
+    for (std::string& word : words) pointers.push_back(word.data());
+    return tools::run(tools::find_invocation(pointers));
+  }
+  // What the rules say about alice: "allowed", "denied", "closed" for rules of others, or "open".
+  static std::string access(const StackAcls& acls, std::string_view name,
+                            security::ResourceType type = security::ResourceType::kTopic) {
+    const auto table = acls.rules().load();
+    if (!table) return "open";
+    const auto match = table->match({"User:alice", "10.0.0.7"}, security::Operation::kRead, type, name);
+    if (match.rule == nullptr) return match.has_rules ? "closed" : "open";
+    return match.rule->allows ? "allowed" : "denied";
+  }
+
+  const std::filesystem::path directory = fresh_directory();
+  const std::chrono::milliseconds patience{10'000};
+};
+
+TEST_F(StackAclsTest, FollowWhatTheToolAddsAndRemoves) {
+  ASSERT_EQ(change("--add --allow-principal User:alice --consumer --topic orders --group team/a"), 0);
+  StackAcls acls;
+  ASSERT_TRUE(acls.follow(*nodes, directory, patience));
+  EXPECT_EQ(access(acls, "orders"), "allowed");
+  EXPECT_EQ(access(acls, "team/a", security::ResourceType::kGroup), "allowed");
+  EXPECT_EQ(access(acls, "other"), "open");
+  ASSERT_EQ(change("--add --deny-principal User:alice --topic ord --resource-pattern-type prefixed"), 0);
+  EXPECT_TRUE(soon([&] { return access(acls, "orders") == "denied"; }));
+  EXPECT_EQ(
+      Json::parse(server.nodes().at("/kafka-acl-extended/prefixed/Topic/ord").data)["acls"],
+      Json::parse(R"([{"principal":"User:alice","permissionType":"Deny","operation":"All","host":"*"}])"));
+  ASSERT_EQ(change("--remove --force --topic orders --resource-pattern-type match"), 0);
+  EXPECT_TRUE(soon([&] { return access(acls, "orders") == "open"; }));
+  EXPECT_FALSE(server.nodes().contains("/kafka-acl/Topic/orders"));
+}
+
+TEST_F(StackAclsTest, ADamagedNodeClosesItsResourceUntilItIsRemoved) {
+  for (const char* parent : {"/kafka-acl", "/kafka-acl/Topic"}) server.put(parent, "");
+  server.put("/kafka-acl/Topic/cut", R"({"version":1,"acls":[{"principal":"User:alice","perm)");
+  server.put("/kafka-acl/Topic/unknown",
+             R"({"acls":[{"principal":"User:alice","permissionType":"Allow","operation":"Read","host":"*"},
+                         {"principal":"User:alice","permissionType":"Deny","operation":"Fly","host":"*"}]})");
+  StackAcls acls;
+  ASSERT_TRUE(acls.follow(*nodes, directory, patience));
+  EXPECT_EQ(access(acls, "cut"), "denied");
+  EXPECT_EQ(access(acls, "unknown"), "denied");
+  ASSERT_EQ(change("--remove --force --topic cut"), 0);
+  EXPECT_TRUE(soon([&] { return access(acls, "cut") == "open"; }));
+}
+
+TEST_F(StackAclsTest, SurviveARestartWithoutZooKeeper) {
+  ASSERT_EQ(change("--add --allow-principal User:bob --topic wages"), 0);
+  ASSERT_TRUE(StackAcls().follow(*nodes, directory, patience));
+  const auto silent = zookeeper::Client::open(threads, threads.shared_loop(0),
+                                              {.ensemble = *zookeeper::parse_ensemble("127.0.0.1:1")});
+  const zookeeper::Nodes away(silent);
+  {
+    StackAcls acls;
+    EXPECT_TRUE(acls.follow(away, directory, std::chrono::milliseconds(20)));
+    EXPECT_EQ(access(acls, "wages"), "closed");
+  }
+  std::ofstream(directory / "barnabas.acls") << "{\"/kafka-acl/To";
+  const auto refused = StackAcls().follow(away, directory, std::chrono::milliseconds(20));
+  EXPECT_THAT(refused ? "" : refused.error(), HasSubstr("Start ZooKeeper, or delete the file"));
+  EXPECT_TRUE(StackAcls().follow(*nodes, directory, patience)) << "ZooKeeper replaces the damaged copy";
+  std::promise<void> closed;
+  silent->close([&closed] { closed.set_value(); });
+  closed.get_future().wait();
+}
+
+TEST_F(StackAclsTest, TooManyNodesAreRefused) {
+  for (const char* parent : {"/kafka-acl", "/kafka-acl/Topic"}) server.put(parent, "");
+  for (std::size_t i = 0; i < zookeeper::kMostAclNodes; ++i) server.put(concat("/kafka-acl/Topic/", i), "");
+  const auto found = zookeeper::read_acl_nodes(*nodes);
+  EXPECT_THAT(found ? "" : found.error().message, HasSubstr("more than 20000 nodes"));
 }
 
 // Servers with settings as in such stacks, on ports that the system chooses.

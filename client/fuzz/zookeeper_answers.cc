@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "client/zookeeper/acl_nodes.h"
 #include "client/zookeeper/ensemble.h"
 #include "client/zookeeper/messages.h"
 
@@ -12,6 +13,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (size < 1) return 0;
   const ByteView bytes(data + 1, size - 1);
   JuteReader reader(bytes);
+  if (data[0] == '/') {  // a path, a space and the node's ACLs
+    const std::string text(as_text({data, size}));
+    const std::size_t space = text.find(' ');
+    const StoredAcls acls = acls_of({{text.substr(0, space), text.substr(space + 1)}});
+    if (!acls.damaged.empty() && (acls.rules.size() != 1 || acls.rules.front().allows)) __builtin_trap();
+    return 0;
+  }
   switch (data[0] % 5) {
     case 0:
       (void)read_welcome(bytes);

@@ -411,9 +411,49 @@ def use_secured(stack: Stack, security: Security) -> None:
              lambda: "does not speak TLS" in stack.brokers[founder["node_id"]].log(), 10)
 
 
+def check_acls(folder: Path) -> str:
+    """The ACLs that Kafka 3.9's tool and ours write to ZooKeeper apply, also to the brokers themselves."""
+    old = ROOT / "build/kafka-3.9.1"
+    subprocess.run([ROOT / "compat-tests/kafka-peer/kafka-peer", "install", old, "--version", "3.9.1"],
+                   stdin=subprocess.DEVNULL, capture_output=True, check=True)
+    theirs: Command = ["java", "-cp", f"{old}/libs/*", "kafka.admin.AclCommand"]
+    settings = {**REPLICATED, "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer"}
+    with Stack(folder, settings) as stack:
+        ours: Command = [stack.brokers[1].binary, "acls"]
+
+        def acls(tool: Command, call: str) -> list[str]:
+            words = f"--authorizer-properties zookeeper.connect={stack.zookeeper.address} {call}".split()
+            done = subprocess.run([*tool, *words], stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                                  check=True)
+            return sorted(line.strip() for line in done.stdout.splitlines() if "(" in line)
+
+        def visible() -> list[str]:
+            return stack.tool("topics --list").split()
+
+        stack.zookeeper.launch()
+        acls(ours, "--add --allow-principal User:ANONYMOUS --cluster --operation All")
+        stack.start()
+        for topic in ("orders", "wages"):
+            stack.tool(f"topics --create --topic {topic} --replication-factor 3")
+        expect(visible(), [], "topics without ACLs")
+        acls(theirs, "--add --allow-principal User:ANONYMOUS --producer --topic * --transactional-id t")
+        wait("the ACL of Kafka's tool", lambda: visible() == ["orders", "wages"])
+        stack.write("orders", "kept")
+        acls(ours, "--add --deny-principal User:* --topic wa --resource-pattern-type prefixed")
+        expect(visible(), ["orders"], "topics after a denial")
+        expect(acls(ours, "--list"), acls(theirs, "--list"), "the lists of both tools")
+        stack.zookeeper.stop()
+        for broker in stack.brokers.values():
+            broker.stop()
+        stack.start()
+        expect(visible(), ["orders"], "topics after a restart without ZooKeeper")
+    return ""
+
+
 CHECKS = (check_together, check_without_replication, check_containers, check_without_ids,
           check_late_zookeeper, check_published, check_zookeeper_away, check_killed_founder,
-          check_restarted_stack, check_lost_founder, check_alone, check_silence, check_secured)
+          check_restarted_stack, check_lost_founder, check_alone, check_silence, check_secured,
+          check_acls)
 
 
 def main() -> int:

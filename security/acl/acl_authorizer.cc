@@ -67,6 +67,12 @@ struct Verdict {
   std::string_view reason;
 };
 
+// A rule that denies wins, whichever table has it.
+AclMatch combined(const AclMatch& first, const AclMatch& second) {
+  const bool second_decides = first.rule == nullptr || (second.rule != nullptr && !second.rule->allows);
+  return {second_decides ? second.rule : first.rule, first.has_rules || second.has_rules};
+}
+
 }  // namespace
 
 Result<std::set<std::string, std::less<>>, std::string> read_super_users(std::string_view text) {
@@ -84,15 +90,22 @@ Result<std::set<std::string, std::less<>>, std::string> read_super_users(std::st
 bool AclAuthorizer::allows(const Subject& subject, Operation operation, ResourceType type,
                            std::string_view name, Audit audit) const {
   const auto table = table_.load();
+  const auto other = other_ != nullptr ? other_->load() : nullptr;
   AclMatch match;
   Verdict verdict{settings_.allows_without_rules,
                   settings_.allows_without_rules ? "DefaultAllow" : "DefaultDeny"};
   if (settings_.super_users.contains(subject.principal)) {
     verdict = {true, "SuperUser"};
   } else if (table == nullptr) {
-    if (operation != Operation::kClusterAction) verdict = {false, "DefaultDeny"};
+    if (operation != Operation::kClusterAction) {
+      verdict = {false, "DefaultDeny"};
+    } else if (other != nullptr) {
+      match = other->match(subject, operation, type, name);
+      if (match.rule != nullptr) verdict.allowed = match.rule->allows;
+    }
   } else {
     match = table->match(subject, operation, type, name);
+    if (other != nullptr) match = combined(match, other->match(subject, operation, type, name));
     if (match.rule != nullptr)
       verdict.allowed = match.rule->allows;
     else if (match.has_rules)
@@ -114,7 +127,10 @@ bool AclAuthorizer::allows_any(const Subject& subject, Operation operation, Reso
   // A name that hardly any rule has: decides for super users, and by the rules for all names.
   if (allows(subject, operation, type, "hardcode", Audit::kAllowed)) return true;
   const auto table = table_.load();
-  return table != nullptr && table->allows_any(subject, operation, type);
+  if (table == nullptr) return false;
+  const auto other = other_ != nullptr ? other_->load() : nullptr;
+  return table->allows_any(subject, operation, type) ||
+         (other != nullptr && other->allows_any(subject, operation, type));
 }
 
 }  // namespace barnabas::security

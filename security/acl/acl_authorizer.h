@@ -21,6 +21,9 @@ struct AclSettings {
 // Reads the value of super.users: "User:admin;User:broker". The error is Kafka's message.
 Result<std::set<std::string, std::less<>>, std::string> read_super_users(std::string_view text);
 
+// Rules from outside of the cluster's metadata, which their owner replaces at any time. Null: none.
+using OtherAcls = std::atomic<std::shared_ptr<const AclTable>>;
+
 // Thread-safe. Writes each decision to the log kafka.authorizer.logger: denied ones at INFO, others at DEBUG.
 class AclAuthorizer final : public Authorizer {
  public:
@@ -30,6 +33,9 @@ class AclAuthorizer final : public Authorizer {
   // the nodes of the cluster may also send their requests, because a new quorum has no rules before its first
   // election.
   void use(std::shared_ptr<const AclTable> table) { table_.store(std::move(table)); }
+  // Lets these rules count like its own. They can admit the nodes before the first use(). Call before the
+  // first decision; they must outlive this object.
+  void consult(const OtherAcls* other) { other_ = other; }
 
   bool allows(const Subject& subject, Operation operation, ResourceType type, std::string_view name,
               Audit audit) const override;
@@ -38,6 +44,7 @@ class AclAuthorizer final : public Authorizer {
  private:
   const AclSettings settings_;
   std::atomic<std::shared_ptr<const AclTable>> table_;  // null: not known yet
+  const OtherAcls* other_ = nullptr;
 };
 
 }  // namespace barnabas::security

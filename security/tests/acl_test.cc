@@ -123,6 +123,38 @@ TEST(AclAuthorizer, OnlyNodesMayActBeforeTheRulesAreKnown) {
   EXPECT_FALSE(allows(open, kBob, Operation::kAlter));
 }
 
+TEST(AclAuthorizer, OtherRulesCountLikeItsOwn) {
+  OtherAcls other;
+  AclAuthorizer authorizer({.super_users = {}, .allows_without_rules = true});
+  authorizer.consult(&other);
+  authorizer.use(std::make_shared<const AclTable>(
+      std::vector{rule("orders", Operation::kRead), rule("wages", Operation::kRead, false)}));
+  const auto reads = [&](const Subject& subject, std::string_view topic) {
+    return authorizer.allows(subject, Operation::kRead, ResourceType::kTopic, topic, Audit::kNone);
+  };
+  EXPECT_TRUE(reads(kAlice, "orders") && reads(kBob, "plans"));
+  other = std::make_shared<const AclTable>(std::vector{rule("orders", Operation::kRead, false),
+                                                       rule("wages", Operation::kRead),
+                                                       rule("plans", Operation::kRead)});
+  EXPECT_FALSE(reads(kAlice, "orders") || reads(kAlice, "wages")) << "a denial wins from both sides";
+  EXPECT_TRUE(reads(kAlice, "plans"));
+  EXPECT_FALSE(reads(kBob, "plans"));
+}
+
+TEST(AclAuthorizer, OtherRulesAdmitOnlyNodesBeforeItsOwnAreKnown) {
+  AclRule node = rule("kafka-cluster", Operation::kAll);
+  node.type = ResourceType::kCluster;
+  const OtherAcls other(std::make_shared<const AclTable>(std::vector{node}));
+  AclAuthorizer authorizer({});
+  authorizer.consult(&other);
+  const auto allows = [&](const Subject& subject, Operation operation) {
+    return authorizer.allows(subject, operation, ResourceType::kCluster, "kafka-cluster", Audit::kNone);
+  };
+  EXPECT_TRUE(allows(kAlice, Operation::kClusterAction));
+  EXPECT_FALSE(allows(kAlice, Operation::kAlter));
+  EXPECT_FALSE(allows(kBob, Operation::kClusterAction));
+}
+
 TEST(AclAuthorizer, FindsAnyPermittedTopic) {
   EXPECT_TRUE(Rules({rule("a", Operation::kWrite)}).allow_any(kAlice, Operation::kWrite));
   EXPECT_FALSE(Rules({rule("a", Operation::kWrite)}).allow_any(kBob, Operation::kWrite));

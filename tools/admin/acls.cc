@@ -32,7 +32,23 @@ std::size_t index_in(const std::string_view (&names)[count], std::string_view te
   return found == std::end(names) ? 0 : static_cast<std::size_t>(found - std::begin(names));
 }
 
+class ClusterAcls final : public AclStore {
+ public:
+  explicit ClusterAcls(AdminSettings settings) : admin_(std::move(settings)) {}
+
+  Acls describe(const std::optional<AclResource>& resource) override;
+  void create(const AclResource& resource, const std::vector<AclEntry>& entries) override;
+  void remove(const AclResource& resource, const std::set<AclEntry>& entries) override;
+
+ private:
+  AdminClient admin_;
+};
+
 }  // namespace
+
+std::unique_ptr<AclStore> acls_in_cluster(AdminSettings settings) {
+  return std::make_unique<ClusterAcls>(std::move(settings));
+}
 
 std::string_view name_of(ResourceKind kind) {
   return name_in(protocol::kAclResourceTypes, kind);
@@ -58,7 +74,7 @@ std::string AclEntry::to_string() const {
                 ", permissionType=", name_in(protocol::kAclPermissions, permission), ")");
 }
 
-Acls describe_acls(AdminClient& admin, const std::optional<AclResource>& resource) {
+Acls ClusterAcls::describe(const std::optional<AclResource>& resource) {
   protocol::DescribeAclsRequest request;
   request.resource_type_filter = static_cast<std::int8_t>(resource ? resource->kind : ResourceKind::kAny);
   request.resource_name_filter = resource ? std::optional(resource->name) : std::nullopt;
@@ -67,7 +83,7 @@ Acls describe_acls(AdminClient& admin, const std::optional<AclResource>& resourc
   request.host_filter = std::nullopt;
   request.operation = static_cast<std::int8_t>(AclOperation::kAny);
   request.permission_type = static_cast<std::int8_t>(Permission::kAny);
-  const auto response = admin.ask<protocol::DescribeAclsResponse>("describeAcls", kAnyNode, request);
+  const auto response = admin_.ask<protocol::DescribeAclsResponse>("describeAcls", kAnyNode, request);
   throw_if_error(response.error_code, response.error_message);
   Acls acls;
   for (const auto& found : response.resources) {
@@ -81,7 +97,7 @@ Acls describe_acls(AdminClient& admin, const std::optional<AclResource>& resourc
   return acls;
 }
 
-void create_acls(AdminClient& admin, const AclResource& resource, const std::vector<AclEntry>& entries) {
+void ClusterAcls::create(const AclResource& resource, const std::vector<AclEntry>& entries) {
   protocol::CreateAclsRequest request;
   for (const AclEntry& entry : entries) {
     auto& creation = request.creations.emplace_back();
@@ -93,11 +109,11 @@ void create_acls(AdminClient& admin, const AclResource& resource, const std::vec
     creation.operation = static_cast<std::int8_t>(entry.operation);
     creation.permission_type = static_cast<std::int8_t>(entry.permission);
   }
-  const auto response = admin.ask<protocol::CreateAclsResponse>("createAcls", kController, request);
+  const auto response = admin_.ask<protocol::CreateAclsResponse>("createAcls", kController, request);
   for (const auto& result : response.results) throw_if_error(result.error_code, result.error_message);
 }
 
-void delete_acls(AdminClient& admin, const AclResource& resource, const std::set<AclEntry>& entries) {
+void ClusterAcls::remove(const AclResource& resource, const std::set<AclEntry>& entries) {
   protocol::DeleteAclsRequest request;
   const auto add = [&](const AclEntry* entry) {
     auto& filter = request.filters.emplace_back();
@@ -111,7 +127,7 @@ void delete_acls(AdminClient& admin, const AclResource& resource, const std::set
   };
   for (const AclEntry& entry : entries) add(&entry);
   if (entries.empty()) add(nullptr);
-  const auto response = admin.ask<protocol::DeleteAclsResponse>("deleteAcls", kController, request);
+  const auto response = admin_.ask<protocol::DeleteAclsResponse>("deleteAcls", kController, request);
   for (const auto& result : response.filter_results) throw_if_error(result.error_code, result.error_message);
 }
 

@@ -4,6 +4,7 @@
 #include <compare>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -70,10 +71,19 @@ struct AclEntry {
 
 using Acls = std::map<AclResource, std::set<AclEntry>>;
 
-// The rules of a resource; all without one.
-Acls describe_acls(AdminClient& admin, const std::optional<AclResource>& resource);
-void create_acls(AdminClient& admin, const AclResource& resource, const std::vector<AclEntry>& entries);
-// Deletes these rules of a resource; all without entries.
-void delete_acls(AdminClient& admin, const AclResource& resource, const std::set<AclEntry>& entries);
+// Where the rules are kept.
+class AclStore {
+ public:
+  virtual ~AclStore() = default;
+  // The rules of a resource; all without one.
+  virtual Acls describe(const std::optional<AclResource>& resource) = 0;
+  virtual void create(const AclResource& resource, const std::vector<AclEntry>& entries) = 0;
+  // Deletes these rules of a resource; all without entries.
+  virtual void remove(const AclResource& resource, const std::set<AclEntry>& entries) = 0;
+};
+
+std::unique_ptr<AclStore> acls_in_cluster(AdminSettings settings);
+// `servers` is as in zookeeper.connect.
+std::unique_ptr<AclStore> acls_in_zookeeper(const std::string& servers);
 
 }  // namespace barnabas::tools

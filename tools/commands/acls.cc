@@ -17,6 +17,9 @@ const AclResource kClusterResource{ResourceKind::kCluster, "kafka-cluster", Patt
 Syntax acls_syntax() {
   return connecting("Lists, adds and removes access rules.",
                     {{"bootstrap-controller", "host:port,...", {}},
+                     {"authorizer-properties", "zookeeper.connect=host:port",
+                      "Use the rules in ZooKeeper, as before Kafka 4.0."},
+                     {"authorizer", "class", {}},
                      {"list", {}, "Print the rules, of the given resources or all."},
                      {"add", {}, "Add rules."},
                      {"remove", {}, "Remove rules."},
@@ -43,7 +46,8 @@ Syntax acls_syntax() {
 void check_acls(const Options& options) {
   if (options.has("bootstrap-controller"))
     options.refuse("--bootstrap-controller is not supported; use --bootstrap-server with a broker's address");
-  if (!options.has_any({"bootstrap-server", "broker-list", "zookeeper"}))
+  options.forbid("bootstrap-server", {"authorizer-properties"});
+  if (!options.has_any({"bootstrap-server", "broker-list", "zookeeper", "authorizer-properties"}))
     options.refuse("One of --bootstrap-server or --bootstrap-controller must be specified");
   if (options.has("add") + options.has("remove") + options.has("list") != 1)
     options.refuse("Command must include exactly one action: --list, --add, --remove. ");
@@ -63,6 +67,13 @@ void check_acls(const Options& options) {
         "With --consumer you must specify a --topic and a --group and no --cluster or "
         "--transactional-id option should be specified.");
   }
+}
+
+std::string zookeeper_of(const Options& options) {
+  constexpr std::string_view kKey = "zookeeper.connect=";
+  for (const std::string& property : options.values("authorizer-properties"))
+    if (property.starts_with(kKey)) return property.substr(kKey.size());
+  options.refuse("--authorizer-properties needs zookeeper.connect=HOST:PORT");
 }
 
 PatternKind pattern_of(const Options& options) {
@@ -193,7 +204,7 @@ std::string lines_of(const Entries& entries) {
   return joined(lines, "\n");
 }
 
-void add_acls(AdminClient& admin, const Options& options) {
+void add_acls(AclStore& store, const Options& options) {
   const PatternKind pattern = pattern_of(options);
   if (pattern != PatternKind::kLiteral && pattern != PatternKind::kPrefixed) {
     options.refuse(concat("A '--resource-pattern-type' value of '",
@@ -204,7 +215,7 @@ void add_acls(AdminClient& admin, const Options& options) {
   if (std::ranges::any_of(acls, [](const auto& acl) { return acl.second.empty(); }))
     options.refuse("You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.");
   for (const auto& [resource, entries] : acls) {
-    const Acls existing = describe_acls(admin, resource);
+    const Acls existing = store.describe(resource);
     const auto found = existing.find(resource);
     std::vector<AclEntry> added;
     for (const AclEntry& entry : entries) {
@@ -215,7 +226,7 @@ void add_acls(AdminClient& admin, const Options& options) {
     }
     if (added.empty()) continue;
     print_line("Adding ACLs for resource `", resource, "`: \n ", lines_of(added), "\n");
-    create_acls(admin, resource, added);
+    store.create(resource, added);
   }
 }
 
@@ -229,14 +240,14 @@ bool confirm(const Options& options, std::string_view question) {
   return text == "y" || text == "Y";
 }
 
-void remove_acls(AdminClient& admin, const Options& options) {
+void remove_acls(AclStore& store, const Options& options) {
   for (const auto& [resource, entries] : chosen_acls(options)) {
     const std::string question =
         entries.empty()
             ? concat("Are you sure you want to delete all ACLs for resource filter `", resource, "`? (y/n)")
             : concat("Are you sure you want to remove ACLs: \n ", lines_of(entries),
                      "\n from resource filter `", resource, "`? (y/n)");
-    if (confirm(options, question)) delete_acls(admin, resource, entries);
+    if (confirm(options, question)) store.remove(resource, entries);
   }
 }
 
@@ -245,13 +256,13 @@ void print_acls(const Acls& acls) {
     print_line("Current ACLs for resource `", resource, "`:\n", lines_of(entries), "\n");
 }
 
-void list_acls(AdminClient& admin, const Options& options) {
+void list_acls(AclStore& store, const Options& options) {
   const std::set<AclResource> resources = resources_of(options);
   const auto principals = principals_of(options, "principal");
   Acls acls;
-  if (resources.empty()) acls = describe_acls(admin, std::nullopt);
+  if (resources.empty()) acls = store.describe(std::nullopt);
   for (const AclResource& resource : resources)
-    for (auto& [found, entries] : describe_acls(admin, resource)) acls[found].merge(entries);
+    for (auto& [found, entries] : store.describe(resource)) acls[found].merge(entries);
   if (principals.empty()) return print_acls(acls);
   for (const std::string& principal : principals) {
     print_line("ACLs for principal `", principal, "`");
@@ -269,13 +280,14 @@ int run_acls(Arguments arguments) {
   const Options options = options_or_help(acls_syntax(), arguments);
   check_acls(options);
   try {
-    AdminClient admin(admin_settings(options));
+    const auto store = options.has("authorizer-properties") ? acls_in_zookeeper(zookeeper_of(options))
+                                                            : acls_in_cluster(admin_settings(options));
     if (options.has("add"))
-      add_acls(admin, options);
+      add_acls(*store, options);
     else if (options.has("remove"))
-      remove_acls(admin, options);
+      remove_acls(*store, options);
     else
-      list_acls(admin, options);
+      list_acls(*store, options);
   } catch (const Failure& failure) {
     print_line("Error while executing ACL command: ", failure.wrapped_message());
     return 1;

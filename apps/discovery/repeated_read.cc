@@ -1,0 +1,40 @@
+#include "apps/discovery/repeated_read.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace barnabas::apps {
+
+bool RepeatedRead::start(Read read, std::chrono::milliseconds patience) {
+  reader_ = std::thread([this, read = std::move(read)] { run(read); });
+  ReleasableLock lock(mutex_);
+  if (!has_read_) changed_.wait_for(lock, patience);
+  return has_read_;
+}
+
+void RepeatedRead::stop() {
+  {
+    const MutexLock lock(mutex_);
+    stops_ = true;
+    changed_.notify_all();
+  }
+  if (reader_.joinable()) reader_.join();
+}
+
+void RepeatedRead::run(const Read& read) {
+  std::size_t pause_ms = 50;
+  for (;;) {
+    const auto requests = read();
+    ReleasableLock lock(mutex_);
+    if (stops_) return;
+    if (requests) {
+      has_read_ = true;
+      changed_.notify_all();
+      pause_ms = std::max<std::size_t>(200, 5 * *requests);
+    }
+    changed_.wait_for(lock, std::chrono::milliseconds(pause_ms));
+    if (stops_) return;
+  }
+}
+
+}  // namespace barnabas::apps

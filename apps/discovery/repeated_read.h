@@ -1,0 +1,40 @@
+// Keeps a copy of nodes in ZooKeeper current.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <thread>
+
+#include "common/mutex.h"
+
+namespace barnabas::apps {
+
+// Calls a function again and again on a thread of its own: five times a second, or less often so that
+// ZooKeeper gets about 200 requests a second.
+class RepeatedRead {
+ public:
+  // Returns the number of its requests; nullopt if ZooKeeper does not answer.
+  using Read = std::function<std::optional<std::size_t>()>;
+
+  RepeatedRead() = default;
+  ~RepeatedRead() { stop(); }
+  RepeatedRead(const RepeatedRead&) = delete;
+
+  // Returns true after the first read with an answer, or false after `patience`.
+  bool start(Read read, std::chrono::milliseconds patience);
+  // Waits for the current read. Idempotent.
+  void stop();
+
+ private:
+  void run(const Read& read);
+
+  Mutex mutex_;
+  Condition changed_;
+  bool has_read_ GUARDED_BY(mutex_) = false;
+  bool stops_ GUARDED_BY(mutex_) = false;
+  std::thread reader_;
+};
+
+}  // namespace barnabas::apps

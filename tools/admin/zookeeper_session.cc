@@ -1,0 +1,48 @@
+#include "tools/admin/zookeeper_session.h"
+
+#include <chrono>
+#include <future>
+#include <thread>
+#include <utility>
+
+#include "common/text.h"
+
+namespace barnabas::tools {
+
+std::unique_ptr<ZooKeeperSession> ZooKeeperSession::open(const std::string& servers) {
+  auto ensemble = client::zookeeper::parse_ensemble(servers);
+  if (!ensemble)
+    throw Failure(std::string(kIllegalArgument), concat("The address of ZooKeeper: ", ensemble.error()));
+  // Another container may still be starting. In the broker's own one, there is no ZooKeeper.
+  const std::chrono::seconds patience(ensemble->servers.front().host == "localhost" ? 2 : 30);
+  const auto deadline = std::chrono::steady_clock::now() + patience;
+  auto session = std::make_unique<ZooKeeperSession>(std::move(*ensemble));
+  while (!session->nodes().exists("/config").has_value()) {
+    if (std::chrono::steady_clock::now() > deadline) return nullptr;
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  return session;
+}
+
+ZooKeeperSession::ZooKeeperSession(client::zookeeper::Ensemble ensemble)
+    : threads_({.threads = 1, .blocking_threads = 1, .name = "zookeeper"}),
+      client_(client::zookeeper::Client::open(threads_, threads_.shared_loop(0),
+                                              {.ensemble = std::move(ensemble)})) {}
+
+ZooKeeperSession::~ZooKeeperSession() {
+  std::promise<void> closed;
+  const std::future<void> end = closed.get_future();
+  client_->close([closed = std::move(closed)]() mutable { closed.set_value(); });
+  end.wait();
+  threads_.stop();
+}
+
+Failure zookeeper_failure(const client::zookeeper::Error& error) {
+  return Failure("org.apache.zookeeper.KeeperException", error.message);
+}
+
+void wait_for_zookeeper_readers() {
+  std::this_thread::sleep_for(std::chrono::milliseconds(500));
+}
+
+}  // namespace barnabas::tools

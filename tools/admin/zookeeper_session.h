@@ -1,0 +1,33 @@
+// A connection to ZooKeeper, for the options of older stacks that change it directly.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "client/zookeeper/nodes.h"
+#include "network/io_threads.h"
+#include "tools/framework/failure.h"
+
+namespace barnabas::tools {
+
+class ZooKeeperSession {
+ public:
+  // `servers` is as in zookeeper.connect. Waits for up to 30 s, or 2 s for localhost; null without an answer.
+  static std::unique_ptr<ZooKeeperSession> open(const std::string& servers);
+
+  explicit ZooKeeperSession(client::zookeeper::Ensemble ensemble);
+  ~ZooKeeperSession();
+  ZooKeeperSession(const ZooKeeperSession&) = delete;
+
+  client::zookeeper::Nodes nodes() const { return client::zookeeper::Nodes(client_); }
+
+ private:
+  network::IoThreads threads_;
+  const std::shared_ptr<client::zookeeper::Client> client_;
+};
+
+Failure zookeeper_failure(const client::zookeeper::Error& error);
+// Call after a change. The next command of a script may depend on it, so the brokers need time to read it.
+void wait_for_zookeeper_readers();
+
+}  // namespace barnabas::tools
