@@ -72,7 +72,19 @@ SCENARIOS: dict[str, Settings] = {
                         "group.consumer.min.session.timeout.ms": 6000,
                         "group.consumer.session.timeout.ms": 6000},
     "share": SHARE_LOCKS,
+    "busy": SHARE_LOCKS,  # brokers for 0174 alone
     "lenient": SHARE_LOCKS,  # also keeps CI in the environment
+}
+# Further settings with --mixed.
+MIXED: dict[str, Settings] = {
+    # 0045 changes its subscription 100 times in 60 s. If an assignment has to wait for this interval, Apache
+    # Kafka's coordinator sends it five seconds later.
+    "default": {"group.consumer.assignment.interval.ms": 0},
+    # 0170 expects two groups to get their partitions at the same time. Apache Kafka's coordinator takes five
+    # seconds, and may have only one of them.
+    "lenient": {"barnabas.group.prompt.rebalance": "false"},
+    # 0174 replicates each record by itself, and Apache Kafka reads all of its partitions for every fetch.
+    "busy": {"offsets.topic.num.partitions": 3, "share.coordinator.state.topic.num.partitions": 3},
 }
 SUITES_OWN = {"default", "noautocreate", "ak23"}
 
@@ -178,6 +190,14 @@ def run_all(numbers: list[str], seconds_of: dict[str, int], env_of: dict[str, En
     return rows
 
 
+def wait_for_coordinators(node: Broker) -> None:
+    """Has the offsets topic created, and waits until the coordinators answer. A cold Apache Kafka loads it
+    long after the other brokers name it as coordinator, and 0113 fails at the first NOT_COORDINATOR."""
+    groups = [f"--group=first-{number}" for number in range(10)]
+    subprocess.run([node.binary, "consumer-groups", "--bootstrap-server", node.address, "--describe", *groups,
+                    "--timeout", "60000"], stdin=subprocess.DEVNULL, capture_output=True, check=False)
+
+
 def run_scenarios(scenarios: dict[str, Settings], numbers: list[str], seconds_of: dict[str, int],
                   args: argparse.Namespace) -> dict[str, int]:
     """Runs all numbers, each against the broker of its scenario; returns {state: count}."""
@@ -194,6 +214,8 @@ def run_scenarios(scenarios: dict[str, Settings], numbers: list[str], seconds_of
                 for node in nodes:
                     security.secure(node)
             start_all(nodes)
+            if args.mixed and not security:
+                wait_for_coordinators(nodes[0])
             brokers += nodes
             address = ",".join(node.address for node in nodes)
         if args.proxy:
@@ -201,7 +223,7 @@ def run_scenarios(scenarios: dict[str, Settings], numbers: list[str], seconds_of
             address = brokers[-1].address
         env_of[scenario] = environment(address, args.out / f"{scenario}.conf", args.group_protocol,
                                        args.kafka_version, security)
-        if scenario in ("lenient", "acls") or (args.mixed and scenario == "share"):
+        if scenario in ("lenient", "acls") or (args.mixed and scenario in ("share", "busy")):
             env_of[scenario]["CI"] = "true"
     # Built once beforehand, because several processes that build at the same time would disturb each other.
     subprocess.run(["make", "-s", "java"], cwd=TESTS, env=env_of[min(env_of)], stdin=subprocess.DEVNULL,
@@ -256,8 +278,10 @@ def main() -> int:
     if unknown:
         sys.exit(f"no scenario {', '.join(sorted(unknown))}; there are {', '.join(SCENARIOS)}")
     seconds_of = {number: seconds for number, (seconds, _) in listed.items()}
-    wanted = {scenario: settings for scenario, settings in SCENARIOS.items()
-              if scenario in map(scenario_of, numbers)}
+    more = MIXED if args.mixed else {}
+    wanted: dict[str, Settings] = {scenario: {**settings, **more.get(scenario, {})}
+                                   for scenario, settings in SCENARIOS.items()
+                                   if scenario in map(scenario_of, numbers)}
     count = run_scenarios(wanted, numbers, seconds_of, args)
     print(f"{count['PASSED']} passed, {count['FAILED']} failed, {count['SKIPPED']} skipped")
     return 1 if count["FAILED"] or not count["PASSED"] else 0
