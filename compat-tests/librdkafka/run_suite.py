@@ -86,6 +86,7 @@ MIXED: dict[str, Settings] = {
     # 0174 replicates each record by itself, and Apache Kafka reads all of its partitions for every fetch.
     "busy": {"offsets.topic.num.partitions": 3, "share.coordinator.state.topic.num.partitions": 3},
 }
+ALONE = {"0127"}  # allows 30 ms for a fetch, so it runs when the others have ended
 SUITES_OWN = {"default", "noautocreate", "ak23"}
 
 
@@ -180,13 +181,15 @@ def run_all(numbers: list[str], seconds_of: dict[str, int], env_of: dict[str, En
     extra = args.runner_option or []
     rows = []
     order = sorted(numbers, key=lambda number: -seconds_of.get(number, 60))
-    with concurrent.futures.ThreadPoolExecutor(args.jobs) as pool:
-        futures = [pool.submit(run_number, number, args.out, env_of[scenario_of(number)], args.limit, extra)
-                   for number in order]
-        for future in concurrent.futures.as_completed(futures):
-            for name, state, seconds, reason in future.result():
-                print(f"{name:44s} {state:8s} {seconds:7.1f} s  {reason[:150]}", flush=True)
-                rows.append((name, state))
+    for jobs, is_alone in ((args.jobs, False), (1, True)):
+        with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
+            futures = [pool.submit(run_number, number, args.out, env_of[scenario_of(number)], args.limit,
+                                   extra)
+                       for number in order if (number in ALONE) == is_alone]
+            for future in concurrent.futures.as_completed(futures):
+                for name, state, seconds, reason in future.result():
+                    print(f"{name:44s} {state:8s} {seconds:7.1f} s  {reason[:150]}", flush=True)
+                    rows.append((name, state))
     return rows
 
 
