@@ -24,7 +24,7 @@ security::AclRule rule_of(const controller::AclEntry& entry) {
 }  // namespace
 
 Authorization::Authorization(const ConfigLayers& layers) {
-  auto settings = acl_settings(layers);
+  auto settings = acl_settings(layers.fixed());
   if (settings && *settings) authorizer_ = std::make_unique<security::AclAuthorizer>(std::move(**settings));
 }
 

@@ -1,4 +1,4 @@
-// The authorizer of a node: its rules are the access control entries of the metadata.
+// The authorizer of a node: its rules are the ACLs of the metadata, and those that it is told to consult.
 #pragma once
 
 #include <memory>

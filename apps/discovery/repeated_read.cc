@@ -5,6 +5,10 @@
 
 namespace barnabas::apps {
 
+std::chrono::milliseconds RepeatedRead::pause_after(std::size_t requests) {
+  return std::chrono::milliseconds(std::max<std::size_t>(200, 5 * requests));
+}
+
 bool RepeatedRead::start(Read read, std::chrono::milliseconds patience) {
   reader_ = std::thread([this, read = std::move(read)] { run(read); });
   ReleasableLock lock(mutex_);
@@ -22,17 +26,17 @@ void RepeatedRead::stop() {
 }
 
 void RepeatedRead::run(const Read& read) {
-  std::size_t pause_ms = 50;
+  std::chrono::milliseconds pause{50};
   for (;;) {
-    const auto requests = read();
+    const auto wanted = read();
     ReleasableLock lock(mutex_);
     if (stops_) return;
-    if (requests) {
+    if (wanted) {
       has_read_ = true;
       changed_.notify_all();
-      pause_ms = std::max<std::size_t>(200, 5 * *requests);
+      pause = *wanted;
     }
-    changed_.wait_for(lock, std::chrono::milliseconds(pause_ms));
+    changed_.wait_for(lock, pause);
     if (stops_) return;
   }
 }

@@ -11,12 +11,14 @@
 
 namespace barnabas::apps {
 
-// Calls a function again and again on a thread of its own: five times a second, or less often so that
-// ZooKeeper gets about 200 requests a second.
+// Calls a function again and again on a thread of its own.
 class RepeatedRead {
  public:
-  // Returns the number of its requests; nullopt if ZooKeeper does not answer.
-  using Read = std::function<std::optional<std::size_t>()>;
+  // Returns the pause before the next call; nullopt if ZooKeeper does not answer.
+  using Read = std::function<std::optional<std::chrono::milliseconds>()>;
+
+  // The pause for five reads a second, or for fewer so that ZooKeeper gets about 200 requests a second.
+  static std::chrono::milliseconds pause_after(std::size_t requests);
 
   RepeatedRead() = default;
   ~RepeatedRead() { stop(); }

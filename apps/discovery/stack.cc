@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "apps/log_directories.h"
+#include "broker/configs/acl_settings.h"
 #include "common/logging.h"
 #include "common/random.h"
 #include "common/text.h"
@@ -57,11 +58,6 @@ bool offers_scram(const broker::ConfigTexts& texts) {
   return std::ranges::any_of(texts, [](const auto& setting) {
     return setting.first.ends_with("sasl.enabled.mechanisms") && setting.second.contains("SCRAM-");
   });
-}
-
-bool has_authorizer(const broker::ConfigTexts& texts) {
-  const auto name = texts.find("authorizer.class.name");
-  return name != texts.end() && !trim(name->second).empty();
 }
 
 std::optional<Founder> read_founder(const std::string& path) {
@@ -162,9 +158,13 @@ Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
     connect();
     users_.follow(*nodes_, kTimeForNodes);
   }
-  if (has_authorizer(texts)) {
+  const auto acl_settings = broker::acl_settings(texts);
+  if (!acl_settings) return unexpected(acl_settings.error());
+  if (*acl_settings) {
     connect();
-    if (auto known = acls_.follow(*nodes_, log_directory_paths(texts).front(), kTimeForNodes); !known)
+    StackAcls::Patience patience{kTimeForNodes};
+    if ((*acl_settings)->allows_without_rules) patience.if_required = settings_.connection_timeout;
+    if (auto known = acls_.follow(*nodes_, log_directory_paths(texts).front(), patience); !known)
       return known;
   }
   if (!founds_) {

@@ -16,6 +16,8 @@ namespace {
 
 const Logger logger("apps.StackAcls");
 
+constexpr std::chrono::seconds kAfterRefusal{10};
+
 bool is_present(const std::string& path) {
   std::error_code ignored;
   return std::filesystem::exists(path, ignored);
@@ -24,34 +26,41 @@ bool is_present(const std::string& path) {
 }  // namespace
 
 Result<void, std::string> StackAcls::follow(const client::zookeeper::Nodes& nodes,
-                                            const std::string& log_directory,
-                                            std::chrono::milliseconds patience) {
+                                            const std::string& log_directory, Patience patience) {
   directory_ = log_directory;
-  const bool is_loaded = load();
-  if (reader_.start([this, &nodes] { return read(nodes); }, patience)) return {};
-  if (!is_loaded)
-    return unexpected(concat("ZooKeeper does not answer, and ", file(),
-                             " with a copy of its ACLs cannot be read. Start ZooKeeper, or delete the file"));
-  logger.warn("The ACLs in ZooKeeper are not known yet. Until they are, those of the last run apply, if any");
+  const bool has_copy = is_present(file());
+  if (has_copy) load();
+  reader_.start([this, &nodes] { return read(nodes); },
+                is_known_ ? patience.usual : patience.if_required.value_or(patience.usual));
+  if (is_known_) return {};
+  if (has_copy)
+    return unexpected(concat("The ACLs in ZooKeeper are not known, and ", file(),
+                             " with a copy of them cannot be read. Start ZooKeeper, or delete the file"));
+  if (patience.if_required)
+    return unexpected(
+        "The ACLs in ZooKeeper are not known, and with allow.everyone.if.no.acl.found=true their resources "
+        "would be open to everybody. Start ZooKeeper and let this broker read them; or remove "
+        "zookeeper.connect");
+  logger.warn("The ACLs in ZooKeeper are not known yet. They apply as soon as they can be read");
   return {};
 }
 
-std::optional<std::size_t> StackAcls::read(const client::zookeeper::Nodes& nodes) {
+std::optional<std::chrono::milliseconds> StackAcls::read(const client::zookeeper::Nodes& nodes) {
   using enum client::zookeeper::Error::Kind;
   auto found = client::zookeeper::read_acl_nodes(nodes);
   if (!found) {
     if (found.error().kind != kRefused && found.error().kind != kMalformed) return std::nullopt;
     warn(concat("The ACLs in ZooKeeper cannot be read, so the last ones still apply: ",
                 found.error().message));
-    return client::zookeeper::kMostAclNodes / 10;  // pauses for ten seconds
+    return kAfterRefusal;
   }
-  if (*found != nodes_) {
+  if (!is_known_ || *found != nodes_) {
     apply(std::move(*found));
     is_saved_ = false;
     logger.info("ZooKeeper has ACLs for ", nodes_.size(), " resources");
   }
   if (!is_saved_) save();
-  return 2 * nodes_.size();
+  return RepeatedRead::pause_after(2 * nodes_.size());
 }
 
 void StackAcls::apply(client::zookeeper::AclNodes nodes) {
@@ -62,15 +71,14 @@ void StackAcls::apply(client::zookeeper::AclNodes nodes) {
                 "until they are removed. Nodes like this: ", acls.damaged.size()));
   rules_.store(acls.rules.empty() ? nullptr
                                   : std::make_shared<const security::AclTable>(std::move(acls.rules)));
+  is_known_ = true;
 }
 
-bool StackAcls::load() {
-  if (!is_present(file())) return true;
+void StackAcls::load() {
   const auto content = storage::read_file(*storage::posix_file_system(), file());
   const auto json = nlohmann::json::parse(content ? as_text(*content) : "", nullptr, false);
   is_saved_ = json.is_object() && std::ranges::all_of(json, &nlohmann::json::is_string);
   if (is_saved_) apply(json.get<client::zookeeper::AclNodes>());
-  return is_saved_;
 }
 
 void StackAcls::save() {

@@ -1,8 +1,8 @@
 // The ACLs that `kafka-acls --authorizer-properties` has written to ZooKeeper.
 #pragma once
 
+#include <atomic>
 #include <chrono>
-#include <cstddef>
 #include <optional>
 #include <string>
 
@@ -17,27 +17,33 @@ namespace barnabas::apps {
 // over a restart, because a resource without its ACLs may be open to everybody.
 class StackAcls {
  public:
-  // Returns when ZooKeeper has answered, or after `patience`. `nodes` must exist until stop(). The error is
-  // a sentence for the operator.
+  struct Patience {
+    std::chrono::milliseconds usual;
+    // Replaces `usual` if there is no copy, and makes it an error if the ACLs are not known by then.
+    std::optional<std::chrono::milliseconds> if_required = std::nullopt;
+  };
+
+  // Returns when ZooKeeper has answered, or when the patience ends. `nodes` must exist until stop(). The
+  // error is a sentence for the operator.
   Result<void, std::string> follow(const client::zookeeper::Nodes& nodes, const std::string& log_directory,
-                                   std::chrono::milliseconds patience);
+                                   Patience patience);
   void stop() { reader_.stop(); }
   const security::OtherAcls& rules() const { return rules_; }
 
  private:
-  std::optional<std::size_t> read(const client::zookeeper::Nodes& nodes);
+  std::optional<std::chrono::milliseconds> read(const client::zookeeper::Nodes& nodes);
   void apply(client::zookeeper::AclNodes nodes);
-  // Returns false if the copy exists but cannot be read.
-  bool load();
+  void load();
   void save();
   std::string file() const;
   void warn(std::string text);
 
   security::OtherAcls rules_;
+  std::atomic<bool> is_known_ = false;  // from ZooKeeper or from the copy
   // The reader's thread uses these once it runs.
   std::string directory_;
   client::zookeeper::AclNodes nodes_;
-  bool is_saved_ = true;
+  bool is_saved_ = false;
   std::string warning_;  // the last one in the log
   RepeatedRead reader_;
 };

@@ -9,12 +9,12 @@
 namespace barnabas::apps {
 
 void StackUsers::follow(const client::zookeeper::Nodes& nodes, std::chrono::milliseconds patience) {
-  const auto update = [this, &nodes]() -> std::optional<std::size_t> {
+  const auto update = [this, &nodes]() -> std::optional<std::chrono::milliseconds> {
     auto users = read(nodes);
     if (!users) return std::nullopt;
     const MutexLock lock(mutex_);
     users_ = std::move(*users);
-    return users_.size();
+    return RepeatedRead::pause_after(users_.size());
   };
   reader_.start(update, patience);
 }
@@ -27,9 +27,7 @@ std::optional<security::ScramKeys> StackUsers::find(security::ScramHash hash, co
 
 // nullopt if ZooKeeper does not answer. Nodes without valid keys, such as those of quotas, are left out.
 std::optional<StackUsers::Users> StackUsers::read(const client::zookeeper::Nodes& nodes) {
-  const auto has_failed = [](const auto& answer) {
-    return !answer && answer.error().kind != client::zookeeper::Error::Kind::kNoNode;
-  };
+  using client::zookeeper::has_failed;
   const auto names = nodes.children("/config/users");
   if (has_failed(names)) return std::nullopt;
   Users users;

@@ -239,7 +239,7 @@ class StackAclsTest : public FoundingTest {
   }
 
   const std::filesystem::path directory = fresh_directory();
-  const std::chrono::milliseconds patience{10'000};
+  const StackAcls::Patience patience{std::chrono::seconds(10)};
 };
 
 TEST_F(StackAclsTest, FollowWhatTheToolAddsAndRemoves) {
@@ -281,11 +281,11 @@ TEST_F(StackAclsTest, SurviveARestartWithoutZooKeeper) {
   const zookeeper::Nodes away(silent);
   {
     StackAcls acls;
-    EXPECT_TRUE(acls.follow(away, directory, std::chrono::milliseconds(20)));
+    EXPECT_TRUE(acls.follow(away, directory, {std::chrono::milliseconds(20)}));
     EXPECT_EQ(access(acls, "wages"), "closed");
   }
   std::ofstream(directory / "barnabas.acls") << "{\"/kafka-acl/To";
-  const auto refused = StackAcls().follow(away, directory, std::chrono::milliseconds(20));
+  const auto refused = StackAcls().follow(away, directory, {std::chrono::milliseconds(20)});
   EXPECT_THAT(refused ? "" : refused.error(), HasSubstr("Start ZooKeeper, or delete the file"));
   EXPECT_TRUE(StackAcls().follow(*nodes, directory, patience)) << "ZooKeeper replaces the damaged copy";
   std::promise<void> closed;
@@ -364,6 +364,26 @@ TEST_F(StackTest, BrokersFormOneClusterAndShowIt) {
   EXPECT_TRUE(soon([this] { return zoo.nodes().contains("/kafka/brokers/ids/1"); }));
   stop(*members[1]);
   EXPECT_FALSE(zoo.nodes().contains("/kafka/brokers/ids/2"));
+}
+
+TEST_F(StackTest, ABrokerThatIsOpenByDefaultDoesNotStartWithoutItsAcls) {
+  const broker::ConfigTexts open{{"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"},
+                                 {"allow.everyone.if.no.acl.found", "true"},
+                                 {"zookeeper.connection.timeout.ms", "300"}};
+  const std::string running = std::exchange(connect, "127.0.0.1:1");
+  const auto refused = start(1, open);
+  EXPECT_THAT(refused ? "" : refused.error(), HasSubstr("would be open to everybody"));
+  stop(*members.back());
+
+  const std::string away = std::exchange(connect, running);
+  broker::ConfigTexts patient = open;
+  patient.erase("zookeeper.connection.timeout.ms");
+  ASSERT_TRUE(start(1, patient));
+  ASSERT_TRUE(soon([this] { return std::filesystem::exists(directory / "1/barnabas.acls"); }));
+  stop(*members.back());
+
+  connect = away;
+  EXPECT_TRUE(start(1, open)) << "the copy says that there are no ACLs";
 }
 
 TEST_F(StackTest, MetadataOfKafkaStaysUnchanged) {

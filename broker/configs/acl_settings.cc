@@ -15,9 +15,9 @@ constexpr std::string_view kOlderClasses[] = {"kafka.security.authorizer.AclAuth
 constexpr std::string_view kSuperUsers = "super.users";
 constexpr std::string_view kAllowedWithoutAcl = "allow.everyone.if.no.acl.found";
 
-std::string_view text_of(const ConfigLayers& layers, std::string_view key) {
-  const auto found = layers.fixed().find(std::string(key));
-  return found == layers.fixed().end() ? std::string_view() : trim(found->second);
+std::string_view text_of(const ConfigTexts& fixed, std::string_view key) {
+  const auto found = fixed.find(std::string(key));
+  return found == fixed.end() ? std::string_view() : trim(found->second);
 }
 
 // As Java reads a flag: everything else is false.
@@ -32,18 +32,18 @@ bool is_acl_setting(std::string_view key) {
   return key == kSuperUsers || key == kAllowedWithoutAcl;
 }
 
-Result<std::optional<security::AclSettings>, std::string> acl_settings(const ConfigLayers& layers) {
-  const std::string authorizer = layers.text("authorizer.class.name");
+Result<std::optional<security::AclSettings>, std::string> acl_settings(const ConfigTexts& fixed) {
+  const std::string_view authorizer = text_of(fixed, "authorizer.class.name");
   if (authorizer.empty()) return std::nullopt;
   if (authorizer != kAuthorizerClass && std::ranges::count(kOlderClasses, authorizer) == 0) {
     return unexpected(
         concat("authorizer.class.name is ", authorizer, ", but only ", kAuthorizerClass, " is known"));
   }
-  auto users = security::read_super_users(text_of(layers, kSuperUsers));
+  auto users = security::read_super_users(text_of(fixed, kSuperUsers));
   if (!users) return unexpected(concat("super.users: ", users.error()));
   security::AclSettings settings;
   settings.super_users = std::move(*users);
-  settings.allows_without_rules = is_java_true(text_of(layers, kAllowedWithoutAcl));
+  settings.allows_without_rules = is_java_true(text_of(fixed, kAllowedWithoutAcl));
   return settings;
 }
 

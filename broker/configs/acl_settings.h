@@ -15,7 +15,7 @@ namespace barnabas::broker {
 // authorizer.
 bool is_acl_setting(std::string_view key);
 
-// nullopt without authorizer.class.name. The error is for the operator.
-Result<std::optional<security::AclSettings>, std::string> acl_settings(const ConfigLayers& layers);
+// From the static settings; nullopt without authorizer.class.name. The error is for the operator.
+Result<std::optional<security::AclSettings>, std::string> acl_settings(const ConfigTexts& fixed);
 
 }  // namespace barnabas::broker

@@ -237,7 +237,7 @@ constexpr std::array kChangeableRules = {check_retention,   check_cleaner,  chec
 // Rejects an authorizer that is not available, and settings that would be dangerous to accept without
 // implementing them.
 Checked check_promises(const ConfigLayers& layers) {
-  if (const auto settings = acl_settings(layers); !settings) return refuse(settings.error());
+  if (const auto settings = acl_settings(layers.fixed()); !settings) return refuse(settings.error());
   if (layers.flag("remote.log.storage.system.enable")) {
     return refuse("remote.log.storage.system.enable is true, but tiered storage is not supported yet");
   }

@@ -1,7 +1,6 @@
 #include "client/zookeeper/acl_nodes.h"
 
 #include <algorithm>
-#include <cctype>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <span>
@@ -134,9 +133,6 @@ Result<AclNodes, Error> read_acl_nodes(const Nodes& nodes) {
   AclNodes found;
   std::vector<std::string> open{std::string(kLiteralRoot), std::string(kPrefixedRoot)};
   std::size_t count = 0, bytes = 0;
-  const auto has_failed = [](const auto& answer) {
-    return !answer && answer.error().kind != Error::Kind::kNoNode;
-  };
   while (!open.empty()) {
     const std::string path = std::move(open.back());
     open.pop_back();

@@ -30,6 +30,12 @@ class Nodes {
   const std::shared_ptr<Client> client_;
 };
 
+// Whether a read has failed. That the node does not exist is an answer.
+template <typename T>
+bool has_failed(const Result<T, Error>& answer) {
+  return !answer && answer.error().kind != Error::Kind::kNoNode;
+}
+
 // Creates a persistent node and its parents, or replaces its data if that differs.
 Result<void, Error> put_node(const Nodes& nodes, const std::string& path, std::string_view data);
 
