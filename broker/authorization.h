@@ -1,4 +1,4 @@
-// The authorizer of a node: its rules are the ACLs of the metadata, and those that it is told to consult.
+// The authorizer of a node. It applies the ACLs in the metadata and, in older stacks, those in ZooKeeper.
 #pragma once
 
 #include <memory>

@@ -17,7 +17,7 @@ class RepeatedRead {
   // Returns the pause before the next call; nullopt if ZooKeeper does not answer.
   using Read = std::function<std::optional<std::chrono::milliseconds>()>;
 
-  // The pause for five reads a second, or for fewer so that ZooKeeper gets about 200 requests a second.
+  // Returns 200 ms, or more if needed to stay below about 200 requests a second.
   static std::chrono::milliseconds pause_after(std::size_t requests);
 
   RepeatedRead() = default;

@@ -23,7 +23,7 @@ class StackAcls {
     std::optional<std::chrono::milliseconds> if_required = std::nullopt;
   };
 
-  // Returns when ZooKeeper has answered, or when the patience ends. `nodes` must exist until stop(). The
+  // Returns when ZooKeeper has answered, or after the time limit. `nodes` must exist until stop(). The
   // error is a sentence for the operator.
   Result<void, std::string> follow(const client::zookeeper::Nodes& nodes, const std::string& log_directory,
                                    Patience patience);

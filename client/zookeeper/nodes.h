@@ -30,7 +30,7 @@ class Nodes {
   const std::shared_ptr<Client> client_;
 };
 
-// Whether a read has failed. That the node does not exist is an answer.
+// Whether a read has failed. A missing node does not count as a failure.
 template <typename T>
 bool has_failed(const Result<T, Error>& answer) {
   return !answer && answer.error().kind != Error::Kind::kNoNode;
