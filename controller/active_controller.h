@@ -110,6 +110,8 @@ class ActiveController {
   // records and snapshots, when due. Returns the milliseconds until the next of these; nullopt if none is
   // planned.
   std::optional<std::int64_t> housekeep();
+  // Call after the thread has waited, before any other function: the quorum's delays count from then on.
+  void wake() { core_->set_time(clock_.monotonic_ms()); }
   // Writes a snapshot now, even if none is due.
   Result<void, std::string> write_snapshot();
 

@@ -190,6 +190,7 @@ class Controller::Worker {
         if (tasks_.empty() && !accepting_) break;
         tasks.swap(tasks_);
       }
+      active_.wake();
       for (Queued& queued : tasks) {
         const std::int64_t begun_ns = clock_.monotonic_ns();
         queued.task(false);

@@ -18,6 +18,9 @@ constexpr std::int64_t kStartMs = 30;
 constexpr std::int64_t kAskAgainMs = 50;
 constexpr std::int64_t kBackoffMinMs = 20;
 constexpr std::int64_t kSuccessionMs = 100;  // between the successors of a leader that stops
+// After a split vote, until the next election of the better candidate, and of the other one.
+constexpr std::int64_t kSplitAheadMs = 50;
+constexpr std::int64_t kSplitBehindMs = 250;
 constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
 
 }  // namespace
@@ -203,6 +206,15 @@ bool QuorumCore::is_complete(const VoteRequest& request) {
          std::ranges::all_of(candidates_, [&](const auto& other) { return has(other.second); });
 }
 
+// Two candidates of one epoch may both lack a majority, if the voter that would decide is down. Instead of
+// waiting for the election's timeout, they try again one after the other: first the one with the longer log,
+// or else with the lower id.
+void QuorumCore::resolve_split_vote(const VoteRequest& rival) {
+  const bool is_ahead = std::tie(log_.epoch, log_.offset, rival.candidate.id) >
+                        std::tie(rival.last_epoch, rival.end_offset, self_.id);
+  campaign_ms_ = std::min(campaign_ms_, now_ms_ + (is_ahead ? kSplitAheadMs : kSplitBehindMs));
+}
+
 QuorumActions QuorumCore::vote_requested(const VoteRequest& request, VoteAnswer& answer) {
   QuorumActions actions;
   if (request.epoch > state_.epoch) become_unattached(request.epoch, actions);
@@ -221,6 +233,8 @@ QuorumActions QuorumCore::vote_requested(const VoteRequest& request, VoteAnswer&
         state_.voted = request.candidate;
         store(actions);
       }
+    } else if (role_ == Role::kCandidate && request.epoch == state_.epoch) {
+      resolve_split_vote(request);
     }
   }
   answer.epoch = state_.epoch;

@@ -86,7 +86,7 @@ struct QuorumTimes {
 //
 // With several voters, a node that misses its leader asks the others for preliminary votes, and only with a
 // majority of them begins an election. A node without data may have lost records that it had confirmed, so it
-// votes only if it knows the logs of all others. Times are monotonic milliseconds, as of the last tick().
+// votes only if it knows the logs of all others. Times are monotonic milliseconds.
 class QuorumCore {
  public:
   enum class Role : std::uint8_t { kUnattached, kResigned, kCandidate, kLeader, kFollower };
@@ -101,6 +101,8 @@ class QuorumCore {
   // next_tick_ms().
   QuorumActions tick(std::int64_t now_ms);
   std::int64_t next_tick_ms() const;  // the highest number if there is nothing to wait for
+  // Delays that later events begin count from this time, or from that of the last tick().
+  void set_time(std::int64_t now_ms) { now_ms_ = now_ms; }
   // Gives up leadership. No records may be appended afterwards.
   QuorumActions resign();
 
@@ -166,6 +168,7 @@ class QuorumCore {
   void win(Campaign kind, QuorumActions& actions);
   void ask(QuorumActions& actions);
   void campaign_after(std::int64_t delay_ms);
+  void resolve_split_vote(const VoteRequest& rival);
   std::int64_t random_ms(std::int64_t below) const;
   std::int64_t last_heard_ms(std::int32_t voter) const;
   const ReplicaProgress* progress_of(const Voter& voter) const;

@@ -244,6 +244,35 @@ TEST_F(Election, FollowersGrantPreliminaryVotesOnceTheyMissTheLeader) {
   EXPECT_TRUE(vote.granted);
 }
 
+TEST_F(Election, AFollowerWaitsFromTheMomentInWhichItLosesTheLeader) {
+  core.start();
+  core.leader_announced(3, 2);
+  core.leader_answered();
+  core.set_time(400);
+  core.leader_disconnected();
+  EXPECT_GT(core.next_tick_ms(), 400);
+}
+
+// The third voter is down, and the other two become candidates in the same epoch.
+TEST_F(Election, TheBetterCandidateEndsASplitVote) {
+  const auto next_election_ms = [](const LogEnd& own, std::int32_t own_id, std::int32_t rival) {
+    QuorumCore node({own_id, {}}, VoterSet({voter(1), voter(2), voter(3)}), stored_in(2), own);
+    node.start();
+    node.vote_answered(rival, find<AskForVotes>(node.tick(0))->request, {true, 2, -1});
+    VoteAnswer vote;
+    node.vote_requested({{rival, {}}, 3, 2, 5}, vote);
+    EXPECT_FALSE(vote.granted);
+    while (true) {
+      const std::int64_t now_ms = node.next_tick_ms();
+      if (find<AskForVotes>(node.tick(now_ms))->request.preliminary) return now_ms;
+    }
+  };
+  EXPECT_EQ(next_election_ms({5, 2}, 1, 2), 50) << "the same log and the lower id";
+  EXPECT_EQ(next_election_ms({5, 2}, 2, 1), 250) << "the same log and the higher id";
+  EXPECT_EQ(next_election_ms({6, 2}, 2, 1), 50) << "the longer log";
+  EXPECT_EQ(next_election_ms({4, 2}, 1, 2), 250) << "the shorter log";
+}
+
 TEST_F(Election, ALeaderKeepsFollowersWhoseLogDiffers) {
   core.start();
   win();
