@@ -19,14 +19,14 @@ std::shared_ptr<Connection> ServerPool::open(const Address& address, Server& ser
   to.client_id = options_.client_id;
   to.connect_timeout = options_.connect_timeout;
   to.security = options_.security;
-  if (server.connection && !server.idle_closed) {
+  if (server.connection && !server.closed_here) {
     server.failures = server.connection->was_ready() ? 1 : server.failures + 1;
     const auto next = server.connection->last_active() + options_.reconnect.delay(server.failures, random_);
     to.delay = std::chrono::ceil<std::chrono::milliseconds>(next - std::chrono::steady_clock::now());
   } else {
     server.failures = 0;
   }
-  server.idle_closed = false;
+  server.closed_here = false;
   return Connection::open(thread_, std::move(to));
 }
 
@@ -37,7 +37,7 @@ bool ServerPool::ready(const Address& address) const {
 
 bool ServerPool::failing(const Address& address) const {
   const auto found = servers_.find(address);
-  if (found == servers_.end() || found->second.idle_closed) return false;
+  if (found == servers_.end() || found->second.closed_here) return false;
   const Connection& connection = *found->second.connection;
   return !connection.was_ready() && (connection.closed() || found->second.failures > 0);
 }
@@ -54,6 +54,15 @@ const Address* ServerPool::least_loaded() const {
   return best;
 }
 
+void ServerPool::close(const Address& address) {
+  const auto found = servers_.find(address);
+  if (found == servers_.end()) return;
+  found->second.closed_here = true;
+  // A callback may call send(), which replaces the connection.
+  const std::shared_ptr<Connection> connection = found->second.connection;
+  connection->close();
+}
+
 void ServerPool::close_idle() {
   const auto limit = std::chrono::steady_clock::now() - options_.idle_timeout;
   std::erase_if(servers_, [limit](const auto& each) {
@@ -62,7 +71,7 @@ void ServerPool::close_idle() {
   for (auto& [address, server] : servers_) {
     Connection& connection = *server.connection;
     if (!connection.ready() || connection.outstanding() > 0 || connection.last_active() >= limit) continue;
-    server.idle_closed = true;
+    server.closed_here = true;
     connection.close();
   }
   thread_.loop->slabs()->trim();

@@ -26,6 +26,8 @@ class ServerPool {
   // The connected server with the fewest outstanding requests; null if there is none.
   const Address* least_loaded() const;
 
+  // Ends the requests to `address` with kStopped before returning. The next one connects without a back-off.
+  void close(const Address& address);
   // Closes the connections that were idle for too long, and forgets servers that are no longer used.
   void close_idle();
   // Ends all requests with kStopped before returning.
@@ -34,8 +36,8 @@ class ServerPool {
  private:
   struct Server {
     std::shared_ptr<Connection> connection;
-    bool idle_closed = false;
-    int failures = 0;  // in a row, before the current connection
+    bool closed_here = false;  // not a failure of the server
+    int failures = 0;          // in a row, before the current connection
   };
   std::shared_ptr<Connection> open(const Address& address, Server& server);
 

@@ -47,6 +47,11 @@ void Servers::send(Address to, std::unique_ptr<Call> call) {
     loop_->post(std::move(transmit));
 }
 
+void Servers::disconnect(const Address& to) {
+  ASSERT(loop_->in_loop());
+  state_->pool.close(to);
+}
+
 void Servers::close_idle_later(const std::shared_ptr<State>& state) {
   state->loop->after(kBetweenIdleChecks, [weak = std::weak_ptr(state)] {
     const auto kept = weak.lock();

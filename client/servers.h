@@ -27,6 +27,9 @@ class Servers {
     send(std::move(to), make_call<Response>(std::move(request), options, std::move(done)));
   }
 
+  // Gives up the requests to `to`, which end with kStopped, by closing the connection. On the loop's thread.
+  void disconnect(const Address& to);
+
   // Completes all callbacks, with kStopped if there is no outcome yet, and closes all connections before it
   // returns. Later requests fail with kStopped, too. Not from an I/O thread. Idempotent.
   void stop();

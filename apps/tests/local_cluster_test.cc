@@ -41,7 +41,8 @@ using protocol::wire;
 
 class LocalClusterTest : public ::testing::Test {
  protected:
-  LocalClusterTest() : directory(fresh_directory()), cluster(settings()) {
+  explicit LocalClusterTest(const char* fetch_wait_ms = "500")
+      : directory(fresh_directory()), cluster(settings(fetch_wait_ms)) {
     const auto started = cluster.start();
     EXPECT_TRUE(started) << started.error();
   }
@@ -50,11 +51,13 @@ class LocalClusterTest : public ::testing::Test {
     std::error_code ignored;
     std::filesystem::remove_all(directory, ignored);
   }
-  LocalCluster::Settings settings() const {
+  LocalCluster::Settings settings(const char* fetch_wait_ms) const {
     LocalCluster::Settings settings;
     settings.port = settings.http_port = 0;
     settings.directory = directory.string();
-    settings.more = {{"num.network.threads", "1"}, {"transaction.state.log.num.partitions", "3"}};
+    settings.more = {{"num.network.threads", "1"},
+                     {"transaction.state.log.num.partitions", "3"},
+                     {"replica.fetch.wait.max.ms", fetch_wait_ms}};
     return settings;
   }
 
@@ -220,6 +223,25 @@ TEST_F(LocalClusterTest, ATransactionSpansBrokers) {
   for (std::int32_t partition = 0; partition < 3; ++partition)
     eventually(
         [&] { return stable_end(leader_of(1, "t", partition), partition) == 2; });  // record and marker
+}
+
+// Leaders hold the fetches of their followers for longer than a producer waits.
+class LongFetchesTest : public LocalClusterTest {
+ protected:
+  LongFetchesTest() : LocalClusterTest("25000") {}
+};
+
+TEST_F(LongFetchesTest, ANewPartitionDoesNotWaitForTheFetchOfAnother) {
+  for (const std::string name : {"first", "second"}) {
+    create_topic(name, 3);  // each broker leads one partition
+    for (const std::int32_t partition : {0, 1, 2}) {
+      eventually([&] { return leader_of(1, name, partition) > 0; });
+      const std::size_t leader = leader_of(1, name, partition);
+      eventually([&] { return stable_end(leader, partition) == 0; });
+      ASSERT_EQ(produce(leader, partition, "value"), 0) << name << "-" << partition;
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(400));  // until the fetches have the full wait
+  }
 }
 
 TEST(ClusterProgramTest, OptionsTellItFromTheToolOfThatName) {

@@ -51,6 +51,10 @@ class Peers {
     return client::Address{endpoint->host, endpoint->port};
   }
 
+  // See client::Servers::disconnect.
+  void disconnect(std::int32_t broker) {
+    if (const auto address = address_of(broker)) servers_.disconnect(*address);
+  }
   void stop() { servers_.stop(); }
 
   static client::ClusterOptions options(std::string_view purpose, std::int32_t own_id,

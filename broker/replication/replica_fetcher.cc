@@ -20,6 +20,10 @@ const Logger logger("kafka.server.ReplicaFetcherThread");
 constexpr std::chrono::milliseconds kUnreachablePause(100);
 // After an error of one partition. Doubles up to replica.fetch.backoff.ms.
 constexpr std::chrono::milliseconds kFirstPause(20);
+// For kHurry after a partition was added, the leader holds a fetch for kShortWait at most. More partitions
+// usually follow, and the leader may refuse the first attempts because it does not know its role yet.
+constexpr std::chrono::milliseconds kHurry(250);
+constexpr std::chrono::milliseconds kShortWait(20);
 constexpr int kFailuresToLog = 5;
 constexpr std::int64_t kLatest = -1;
 constexpr std::int64_t kEarliest = -2;
@@ -31,8 +35,21 @@ void ReplicaFetcher::add(std::shared_ptr<Partition> partition, std::int32_t lead
       [self = shared_from_this(), partition = std::move(partition), leader_epoch]() mutable {
         const ReplicaKey key = key_of(*partition);
         self->sources_[key] = Source{std::move(partition), leader_epoch, {}};
+        self->hurry();
         self->fetch();
       });
+}
+
+// Writes with acks=all to a new leader wait until its followers have asked for the partition. The protocol
+// cannot extend or cancel a fetch, so one with the full wait is given up with its connection, unless its
+// response comes soon. The next fetch has a short wait and is never given up: copying always makes progress.
+void ReplicaFetcher::hurry() {
+  const Time now = std::chrono::steady_clock::now();
+  const bool has_hurried = std::exchange(hurry_until_, now + kHurry) > now;
+  if (has_hurried || !waits_long_) return;
+  environment_.loop->after(kShortWait, [self = shared_from_this()] {
+    if (self->waits_long_ && !self->stopped_) self->environment_.peers.disconnect(self->leader_);
+  });
 }
 
 void ReplicaFetcher::remove(std::shared_ptr<Partition> partition) {
@@ -78,7 +95,9 @@ void ReplicaFetcher::fetch() {
   protocol::FetchRequest request;
   request.replica_state.replica_id = settings_.broker_id;
   request.replica_state.replica_epoch = environment_.broker_epoch();
-  request.max_wait_ms = static_cast<std::int32_t>(settings_.wait.count());
+  waits_long_ = std::chrono::steady_clock::now() >= hurry_until_;
+  const auto wait = waits_long_ ? settings_.wait : std::min(settings_.wait, kShortWait);
+  request.max_wait_ms = static_cast<std::int32_t>(wait.count());
   request.min_bytes = settings_.bytes_min;
   request.max_bytes = settings_.bytes_max;
   session_.prepare(request, asked_);
@@ -91,12 +110,14 @@ void ReplicaFetcher::fetch() {
 }
 
 void ReplicaFetcher::answered(Result<protocol::FetchResponse, client::Error> response) {
-  busy_ = false;
+  busy_ = waits_long_ = false;
   if (stopped_) return;
   if (!response) {
+    session_.reset();
+    if (response.error().kind == client::Error::Kind::kStopped)
+      return fetch_after({});  // given up by hurry()
     if (std::exchange(is_reachable_, false))
       logger.warn("Cannot fetch from broker ", leader_, ": ", response.error().to_string());
-    session_.reset();
     return fetch_after(kUnreachablePause);
   }
   if (!std::exchange(is_reachable_, true)) logger.info("Fetching from broker ", leader_, " again");

@@ -44,7 +44,8 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   ReplicaFetcher(Environment environment, const FetcherSettings& settings, std::int32_t leader)
       : environment_(std::move(environment)), settings_(settings), leader_(leader) {}
 
-  // Any thread. A partition is copied from the log's end on.
+  // Any thread. A partition is copied from the log's end on, without waiting for a fetch that the leader
+  // holds back for lack of records.
   void add(std::shared_ptr<Partition> partition, std::int32_t leader_epoch);
   void remove(std::shared_ptr<Partition> partition);
   // Begins no more fetches.
@@ -64,6 +65,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   static ReplicaKey key_of(const Partition& partition) {
     return {partition.topic_id(), partition.name().partition};
   }
+  void hurry();
   void fetch();
   void fetch_after(std::chrono::milliseconds delay);
   LeaderSession::Wanted wanted() const;
@@ -85,6 +87,8 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   std::map<ReplicaKey, Source> sources_;
   LeaderSession session_;
   LeaderSession::Wanted asked_;  // by the fetch under way
+  Time hurry_until_{};           // fetches that begin earlier have a short wait
+  bool waits_long_ = false;      // a fetch with the full wait is under way
   bool busy_ = false;
   bool stopped_ = false;
   bool is_reachable_ = true;
