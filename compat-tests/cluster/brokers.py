@@ -48,6 +48,13 @@ class Brokers:
         return [(int(leader) if leader.isdigit() else -1, [int(one) for one in isr.split(",") if one])
                 for leader, isr in found]
 
+    def active_controller(self) -> int:
+        """Returns the id of the node that leads the quorum."""
+        found = re.search(r"LeaderId:\s+(\d+)", self.tool("metadata-quorum describe --status"))
+        if not found:
+            raise AssertionError("no active controller")
+        return int(found[1])
+
     def wait_registered(self) -> None:
         wait("three registered brokers",
              lambda: self.tool("broker-api-versions").count("isFenced: false") == len(BROKERS))
@@ -59,11 +66,11 @@ class Brokers:
         return wait(f"three replicas in sync after {after}", in_sync, 90)
 
 
-def wait(what: str, condition: Callable[[], bool], seconds: float = 40) -> float:
-    """Returns the seconds until the condition holds."""
+def wait(what: str, condition: Callable[[], bool], seconds: float = 40, pause: float = 0.1) -> float:
+    """Returns the seconds until the condition holds. `pause` is the time between two looks."""
     began = time.monotonic()
     while not condition():
         if time.monotonic() - began > seconds:
             raise AssertionError(f"not within {seconds} s: {what}")
-        time.sleep(0.1)
+        time.sleep(pause)
     return time.monotonic() - began

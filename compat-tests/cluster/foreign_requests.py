@@ -35,9 +35,7 @@ class Target:
         self.leader, _ = cluster.describe()[0]
         self.follower = next(node for node in BROKERS if node != self.leader)
         self.broker = cluster.brokers[self.leader].address
-        status = cluster.tool("metadata-quorum describe --status")
-        active = int(next(line.split()[1] for line in status.splitlines() if line.startswith("LeaderId")))
-        self.controller = f"127.0.0.1:{cluster.brokers[active].controller_port}"
+        self.controller = f"127.0.0.1:{cluster.brokers[cluster.active_controller()].controller_port}"
 
     def fetch(self, replica: int, epoch: int, offset: int, last_epoch: int = -1, partition: int = 0) -> str:
         """Fetches as this replica; returns the error, or the high watermark and the diverging epoch."""

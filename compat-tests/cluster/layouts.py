@@ -1,5 +1,4 @@
 """The nodes of a cluster with a separate controller, and what the checks ask of them."""
-import re
 import sys
 from dataclasses import dataclass
 from pathlib import Path
@@ -82,12 +81,7 @@ class Cluster(Brokers):
 
     def active(self) -> int:
         """Returns the id of the active controller."""
-        if len(self.controllers) == 1:
-            return CONTROLLERS[0]
-        found = re.search(r"LeaderId:\s+(\d+)", self.tool("metadata-quorum describe --status"))
-        if not found or int(found[1]) not in self.controllers:
-            raise AssertionError("no active controller")
-        return int(found[1])
+        return CONTROLLERS[0] if len(self.controllers) == 1 else self.active_controller()
 
     def nodes(self) -> list[Broker]:
         return [*self.controllers.values(), *self.brokers.values()]

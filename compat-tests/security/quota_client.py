@@ -6,39 +6,10 @@ from types import TracebackType
 from typing import Self
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster"))
+from produce import PRODUCE, PRODUCE_VERSION, produce_error, produce_request
 from wire import Response, frame, i8, i16, i32, i64, items, text
 
-PRODUCE, FETCH, METADATA, CREATE_TOPICS = 0, 1, 3, 19
-CRC32C = [0] * 256
-for index in range(256):
-    crc = index
-    for _ in range(8):
-        crc = crc >> 1 ^ (0x82F63B78 if crc & 1 else 0)
-    CRC32C[index] = crc
-
-
-def crc32c(data: bytes) -> int:
-    crc = 0xFFFFFFFF
-    for byte in data:
-        crc = CRC32C[(crc ^ byte) & 255] ^ crc >> 8
-    return crc ^ 0xFFFFFFFF
-
-
-def varint(value: int) -> bytes:
-    """A length within a record: the number and its sign."""
-    value, out = value << 1, b""
-    while value > 127:
-        out += bytes([value & 127 | 128])
-        value >>= 7
-    return out + bytes([value])
-
-
-def batch_of(value_bytes: int) -> bytes:
-    """A record batch with one record."""
-    record = b"\0\0\0" + b"\1" + varint(value_bytes) + b"x" * value_bytes + b"\0"
-    rest = (i16(0) + i32(0) + i64(1) + i64(1) + i64(-1) + i16(-1) + i32(-1) + i32(1)
-            + varint(len(record)) + record)
-    return (i64(0) + i32(len(rest) + 9) + i32(-1) + i8(2) + crc32c(rest).to_bytes(4, "big") + rest)
+FETCH, METADATA, CREATE_TOPICS = 1, 3, 19
 
 
 class QuotaClient:
@@ -68,13 +39,8 @@ class QuotaClient:
 
     def produce(self, topic: str, batch: bytes) -> int:
         """Returns the throttle time in milliseconds."""
-        partition = i32(0) + text(batch)
-        response = self.ask(PRODUCE, 9, b"\0" + i16(1) + i32(10_000) + items(text(topic) + items(partition)))
-        response.size()
-        response.text()
-        response.size()
-        response.number(4)
-        error = response.number(2)
+        response = self.ask(PRODUCE, PRODUCE_VERSION, produce_request(topic, batch, acks=1))
+        error = produce_error(response)
         if error:
             raise AssertionError(f"Produce: error {error}")
         return int.from_bytes(response.data[-5:-1], "big")  # before the tags

@@ -19,7 +19,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster"))
-from quota_client import QuotaClient, batch_of
+from produce import batch_of
+from quota_client import QuotaClient
 from secured import Certificates, Security
 from wire import i16, i32
 

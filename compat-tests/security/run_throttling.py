@@ -18,7 +18,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
-from quota_client import QuotaClient, batch_of
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster"))
+from produce import batch_of
+from quota_client import QuotaClient
 
 from broker import ROOT, Broker, Kafka
 
