@@ -5,11 +5,13 @@ The first access to memory that the host has taken back, or has not provided yet
 while is full of page cache instead, and new pages come from there.
 """
 import os
+import time
 from io import FileIO
 from pathlib import Path
 
 MB = 1_000_000
 LEFT_FREE = 400 * MB
+DELETION_SECONDS = 40  # Apache Kafka removes no directories in its first 30 s
 
 
 def free_bytes() -> int:
@@ -28,7 +30,16 @@ class PageCache:
         self.file: FileIO | None = None
         self.size = 0
 
+    def wait_for_deletions(self) -> None:
+        """Waits until the brokers have removed deleted topics. Otherwise the next run would pay for that,
+        and the memory would become free after fill()."""
+        deadline = time.monotonic() + DELETION_SECONDS
+        while time.monotonic() < deadline and any(
+                name.endswith("-delete") for _, folders, _ in os.walk(self.path.parent) for name in folders):
+            time.sleep(0.1)
+
     def fill(self) -> None:
+        self.wait_for_deletions()
         if self.file is None:
             self.path.parent.mkdir(parents=True, exist_ok=True)
             self.file = self.path.open("w+b", buffering=0)

@@ -308,6 +308,7 @@ class Scenario:
     fresh: bool = False  # needs a new broker that is not running yet
     rounds: int = 2  # number of A-B-B-A rounds
     warm: bool = field(default=False)  # also run once without measuring
+    writes: bool = True  # needs new memory for the page cache
     family: str = ""  # another name for selecting it
     proxied: bool = False  # measures the proxy, not the broker; runs only when it is named
     alone: bool = False  # has no peer
@@ -327,7 +328,7 @@ SCENARIOS = [
     Scenario("produce-16k-acks1", "the same, acks=1", produce(KIB, 16_384, 250_000, "1")),
     Scenario("produce-100b", "100 byte records in 1 MB batches, acks=all", produce(100, MB, 3_000_000),
              warm=True),
-    Scenario("consume", "1 KiB records of 1 MB batches", consume(KIB, 1_000_000), warm=True),
+    Scenario("consume", "1 KiB records of 1 MB batches", consume(KIB, 1_000_000), warm=True, writes=False),
     Scenario("latency-5mb", "5,000 records of 1 KiB a second, producer to consumer, no linger",
              latency(5000, 0, 4), warm=True),
     Scenario("latency-50mb", "50,000 records of 1 KiB a second, producer to consumer, linger 1 ms",
@@ -351,7 +352,7 @@ SCENARIOS = [
     Scenario("tls-produce-1mb", "over TLS: 1 KiB records in 1 MB batches, acks=all",
              produce(KIB, MB, 1_000_000), warm=True, family="tls", encrypted=True),
     Scenario("tls-consume", "over TLS: 1 KiB records of 1 MB batches", consume(KIB, 1_000_000), warm=True,
-             family="tls", encrypted=True),
+             writes=False, family="tls", encrypted=True),
     Scenario("tls-latency", "over TLS: 5,000 records of 1 KiB a second, no linger", latency(5000, 0, 4),
              warm=True, family="tls", encrypted=True),
     Scenario("cluster-produce-1mb", "three replicas: 1 KiB records in 1 MB batches, acks=all",
@@ -365,7 +366,7 @@ SCENARIOS = [
     Scenario("proxy-produce-16k", "through a proxy: 1 KiB records in 16 KiB batches",
              produce(KIB, 16_384, 250_000), warm=True, family="proxy", proxied=True),
     Scenario("proxy-consume", "through a proxy: 1 KiB records of 1 MB batches", consume(KIB, 1_000_000),
-             warm=True, family="proxy", proxied=True),
+             warm=True, writes=False, family="proxy", proxied=True),
     Scenario("proxy-latency", "through a proxy: 5,000 records of 1 KiB a second, no linger",
              added_latency(5000, 4), warm=True, family="proxy", proxied=True),
     Scenario("proxy-connections", f"through a proxy: {MOST_CONNECTIONS:,} connections, five requests each",
