@@ -1,4 +1,4 @@
-// A cluster of many brokers and partitions: a thousand partitions here, more with BARNABAS_SCALE=100.
+// A cluster of many brokers and partitions: 1,000 partitions here, and 100,000 in `./dev simulate large`.
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -20,13 +20,14 @@ int scale() {
   return text == nullptr ? 1 : parse_number<int>(text).value_or(1);
 }
 
-// Runs `step` and prints how long it took.
+// Runs `step`, and prints and returns its seconds.
 template <class Step>
-void timed(std::string_view what, Step step) {
+double timed(std::string_view what, Step step) {
   const auto began = std::chrono::steady_clock::now();
   step();
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
   std::cout << what << ": " << took.count() << " s\n";
+  return took.count();
 }
 
 void join(testing::Node& node, std::int32_t id) {
@@ -72,14 +73,16 @@ TEST(LargeClusterTest, SurvivesTheLossOfItsControllerAndOfABroker) {
 
   // Without a clean stop, as after kill -9. The new controller reads the whole log.
   node.active.reset();
-  timed(concat("a new controller leads ", partitions, " partitions"), [&] { ASSERT_TRUE(node.start()); });
+  double seconds =
+      timed(concat("a new controller leads ", partitions, " partitions"), [&] { ASSERT_TRUE(node.start()); });
   ASSERT_EQ(node.image().partition_count(), partitions);
 
   constexpr std::int32_t kLost = 7;
-  timed("others lead the partitions of a broker", [&] {
+  seconds += timed("others lead the partitions of a broker", [&] {
     EXPECT_TRUE(node.active->fence_broker(kLost, node.image().broker(kLost)->epoch).second.ok());
     EXPECT_TRUE(node.active->commit().ok());
   });
+  EXPECT_LT(seconds, 5);
   std::size_t with_leader = 0;
   for_each_partition(node.image(), [&](const PartitionImage& partition) {
     with_leader += partition.has_leader() && partition.leader != kLost;
