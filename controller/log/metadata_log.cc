@@ -13,6 +13,9 @@ namespace {
 
 const Logger logger("controller.MetadataLog");
 constexpr std::string_view kQuorumState = "quorum-state";
+// Rebuilt from the records at each start. The stored one lacks the epochs of records that clean() has hidden,
+// and those are back after a start. Wrong epochs would elect a leader without the committed records.
+constexpr std::string_view kEpochs = "leader-epoch-checkpoint";
 constexpr std::int64_t kReadBytes = 4 << 20;
 
 std::unexpected<std::string> failed(std::string_view what, const auto& error) {
@@ -47,7 +50,7 @@ Result<void, std::string> MetadataLog::prepare_directory() {
     const bool leftover = entry.name.ends_with(".checkpoint.part") ||
                           entry.name.ends_with(".checkpoint.deleted") ||
                           entry.name.ends_with(".checkpoint.tmp");
-    if (leftover) {
+    if (leftover || entry.name == kEpochs) {
       if (auto gone = files.remove_file(storage::join_path(directory_, entry.name)); !gone) {
         return failed("metadata log", gone.error());
       }
@@ -78,7 +81,21 @@ Result<void, std::string> MetadataLog::open_log() {
   return {};
 }
 
+// For example after a crash between storing another node's snapshot and restarting the log.
+bool MetadataLog::is_behind(const SnapshotId& snapshot) const {
+  const bool has_records = log_->log_end_offset() > log_->log_start_offset();
+  return snapshot.end_offset > log_->log_end_offset() ||
+         (has_records && snapshot.epoch > log_->latest_epoch());
+}
+
 Result<void, std::string> MetadataLog::check_snapshots() {
+  if (!snapshots_.empty() && is_behind(snapshots_.back())) {
+    logger.info("Snapshot ", snapshot_name(snapshots_.back()),
+                " is ahead of the metadata log; the log restarts at the end of the snapshot");
+    if (auto moved = log_->truncate_fully_and_start_at(snapshots_.back().end_offset); !moved) {
+      return failed("metadata log", moved.error());
+    }
+  }
   const std::int64_t start = log_->log_start_offset();
   while (!snapshots_.empty() && snapshots_.front().end_offset < start) {
     if (auto gone = remove_snapshot(snapshots_.front()); !gone) return gone;
@@ -86,14 +103,6 @@ Result<void, std::string> MetadataLog::check_snapshots() {
   if (start > 0 && snapshots_.empty()) {
     return unexpected(concat("the metadata log in ", directory_, " starts at offset ", start,
                              ", but no snapshot contains the records before it"));
-  }
-  // A crash after fetching a snapshot from another node, before the log start was moved up to it.
-  if (!snapshots_.empty() && snapshots_.back().end_offset > log_->log_end_offset()) {
-    logger.info("Snapshot ", snapshot_name(snapshots_.back()),
-                " is ahead of the metadata log; the log restarts at the end of the snapshot");
-    if (auto moved = log_->truncate_fully_and_start_at(snapshots_.back().end_offset); !moved) {
-      return failed("metadata log", moved.error());
-    }
   }
   return {};
 }
@@ -169,6 +178,8 @@ Result<void, std::string> MetadataLog::truncate(std::int64_t offset) {
 }
 
 Result<void, std::string> MetadataLog::restart(const SnapshotId& id, ByteView content) {
+  if (has_stray_segments_)
+    return unexpected(std::string("old segments of the metadata log could not be deleted"));
   if (auto done = write_snapshot(id, content); !done) return done;
   if (auto moved = log_->truncate_fully_and_start_at(id.end_offset); !moved)
     return failed("metadata log", moved.error());
@@ -271,7 +282,7 @@ Result<bool, std::string> MetadataLog::is_expired(const SnapshotId& oldest, std:
 }
 
 Result<void, std::string> MetadataLog::clean(std::int64_t now_ms) {
-  while (snapshots_.size() > 1) {
+  while (snapshots_.size() > 1 && !has_stray_segments_) {
     const SnapshotId oldest = snapshots_.front();
     const auto expired = is_expired(oldest, now_ms);
     if (!expired) return unexpected(expired.error());
@@ -279,7 +290,9 @@ Result<void, std::string> MetadataLog::clean(std::int64_t now_ms) {
     // The log start moves first: a crash in between leaves an unneeded snapshot, but no gap.
     const std::int64_t start = snapshots_[1].end_offset;
     if (auto moved = log_->delete_records_before(start); !moved) return failed("metadata log", moved.error());
-    if (auto removed = log_->enforce_retention(); !removed) return failed("metadata log", removed.error());
+    const auto removed = log_->enforce_retention();
+    has_stray_segments_ = !removed;
+    if (!removed) return failed("metadata log", removed.error());
     if (auto gone = remove_snapshot(oldest); !gone) return gone;
   }
   return {};

@@ -90,6 +90,7 @@ class MetadataLog {
   MetadataLog(storage::LogEnvironment& environment, MetadataLogConfig config);
   Result<void, std::string> prepare_directory();
   Result<void, std::string> open_log();
+  bool is_behind(const SnapshotId& snapshot) const;
   Result<void, std::string> check_snapshots();
   Result<void, std::string> remove_snapshot(const SnapshotId& id);
   Result<bool, std::string> is_expired(const SnapshotId& oldest, std::int64_t now_ms) const;
@@ -100,6 +101,9 @@ class MetadataLog {
   const std::string directory_;
   std::shared_ptr<storage::Log> log_;
   std::vector<SnapshotId> snapshots_;  // ascending
+  // A deletion has failed, and may have left files that log_ has forgotten. No later segment is deleted until
+  // the next start, whose recovery would end the log at the gap.
+  bool has_stray_segments_ = false;
 };
 
 }  // namespace barnabas::controller

@@ -3,7 +3,9 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cerrno>
 
+#include "common/text.h"
 #include "controller/features.h"
 #include "controller/tests/harness.h"
 #include "controller/tests/support.h"
@@ -21,6 +23,63 @@ constexpr const char* kQuorumState = "/data/__cluster_metadata-0/quorum-state";
 std::string text_of(const SimulatedFileSystem& files, const std::string& path) {
   const auto content = files.content(path);
   return content ? std::string(as_text(*content)) : "absent";
+}
+
+// Elections compare the epochs of logs first.
+TEST(ActiveControllerTest, ALogThatWasCleanedToItsEndKeepsItsEpoch) {
+  SimulatedFileSystem files;
+  Node node(files);
+  node.config.retention_bytes = 0;
+  ASSERT_TRUE(node.format());
+  ASSERT_TRUE(node.start());
+  node.join();
+  ASSERT_TRUE(node.active->write_snapshot());
+  const std::int64_t end = node.active->next_offset();
+  node.active->stop();
+
+  const auto log = MetadataLog::open(node.environment, {.metadata_directory = "/data"});
+  ASSERT_TRUE(log) << log.error();
+  EXPECT_EQ((*log)->end().offset, end);
+  EXPECT_EQ((*log)->end().epoch, 1);
+}
+
+TEST(ActiveControllerTest, ALogThatIsTruncatedToItsSnapshotKeepsItsEpoch) {
+  SimulatedFileSystem files;
+  Node node(files);
+  node.config.retention_bytes = 0;
+  ASSERT_TRUE(node.format());
+  ASSERT_TRUE(node.start());
+  ASSERT_TRUE(node.active->write_snapshot());
+  const std::int64_t end = node.active->next_offset();
+  node.join();
+  node.active->stop();
+
+  const auto log = MetadataLog::open(node.environment, {.metadata_directory = "/data"});
+  ASSERT_TRUE(log) << log.error();
+  ASSERT_TRUE((*log)->truncate(end));
+  EXPECT_EQ((*log)->end().epoch, 1);
+}
+
+TEST(ActiveControllerTest, AnyFailedStepOfACleaningLosesNothing) {
+  for (std::uint64_t step = 1; step <= 40; ++step) {
+    SimulatedFileSystem files;
+    Node node(files);
+    node.config.retention_bytes = 0;
+    node.config.segment_bytes = 1'000;
+    ASSERT_TRUE(node.format());
+    ASSERT_TRUE(node.start());
+    node.join();
+    std::size_t created = 0;
+    for (int topic = 1; topic <= 35; ++topic) {
+      if (node.create_topic(concat("topic-", topic)).ok()) ++created;
+      if (topic == 10) files.fail_at(files.operations() + step, ENOSPC);
+      if (topic % 10 == 0) (void)node.active->write_snapshot();
+    }
+    files.crash(CrashLoss::kNothing);
+    Node restarted(files);
+    ASSERT_TRUE(restarted.start());
+    EXPECT_GE(restarted.image().topic_count(), created) << "step " << step;
+  }
 }
 
 TEST(ActiveControllerTest, FirstStartWritesKafkasFirstRecords) {
