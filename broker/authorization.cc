@@ -5,17 +5,19 @@
 
 #include "broker/configs/acl_settings.h"
 #include "controller/acl_filter.h"
+#include "controller/features.h"
 
 namespace barnabas::broker {
 namespace {
 
-security::AclRule rule_of(const controller::AclEntry& entry) {
+security::AclRule rule_of(const controller::AclEntry& entry, bool has_ranges) {
   security::AclRule rule;
   rule.type = static_cast<security::ResourceType>(entry.resource_type);
   rule.name = entry.resource_name;
   rule.is_prefix = entry.pattern_type == controller::acl_code::kPrefixed;
   rule.principal = entry.principal;
   rule.host = entry.host;
+  if (has_ranges && entry.host.contains('/')) rule.hosts = parse_address_range(entry.host);
   rule.operation = static_cast<security::Operation>(entry.operation);
   rule.allows = entry.permission_type == controller::acl_code::kAllow;
   return rule;
@@ -30,11 +32,12 @@ Authorization::Authorization(const ConfigLayers& layers) {
 
 void Authorization::published(const controller::MetadataImage& image,
                               const controller::ImageChanges& changes) {
-  if (authorizer_ == nullptr || (has_rules_ && changes.acls.empty())) return;
+  if (authorizer_ == nullptr || (has_rules_ && changes.acls.empty() && !changes.features)) return;
   has_rules_ = true;
+  const bool has_ranges = image.metadata_version() >= controller::kLevelAddressRanges;
   std::vector<security::AclRule> rules;
   image.acls().for_each(
-      [&](const Uuid&, const controller::AclEntry& entry) { rules.push_back(rule_of(entry)); });
+      [&](const Uuid&, const controller::AclEntry& entry) { rules.push_back(rule_of(entry, has_ranges)); });
   authorizer_->use(std::make_shared<const security::AclTable>(std::move(rules)));
 }
 

@@ -33,7 +33,8 @@ Result<void, std::string> ActiveController::start() {
     return unexpected(why);
   }
   if (auto done = join_quorum(); !done) return done;
-  if (!core_->is_leader()) return {};
+  // A follower's fetches say that its whole log is durable. After kill -9, its end may be in memory only.
+  if (!core_->is_leader()) return log_->flush();
   is_active_ = true;
   return write_first_records();
 }
@@ -198,7 +199,7 @@ ControllerRegistration ActiveController::own_registration() const {
   registration.id = config_.node_id;
   registration.incarnation_id = incarnation_id_;
   registration.endpoints = config_.controller_endpoints;
-  registration.features = supported_features();
+  registration.features = readable_features();
   return registration;
 }
 

@@ -44,10 +44,15 @@ const KnownFeature* known_feature(std::string_view name) {
   return found == std::end(kFeatures) ? nullptr : found;
 }
 
-FeatureRanges supported_features() {
+FeatureRanges readable_features() {
   FeatureRanges ranges;
   for (const KnownFeature& feature : kFeatures) ranges.emplace(feature.name, feature.range);
-  ranges[std::string(kMetadataVersionFeature)].max = kMaxUpgradeMetadataVersion;
+  return ranges;
+}
+
+FeatureRanges supported_features(std::int16_t metadata_version) {
+  FeatureRanges ranges = readable_features();
+  ranges[std::string(kMetadataVersionFeature)].max = std::max(kMaxUpgradeMetadataVersion, metadata_version);
   return ranges;
 }
 

@@ -15,12 +15,14 @@ namespace barnabas::controller {
 inline constexpr std::int16_t kFormatMetadataVersion = 25;
 inline constexpr std::int16_t kMinMetadataVersion = 7;   // 3.3-IV3, the oldest level without ZooKeeper
 inline constexpr std::int16_t kMaxMetadataVersion = 33;  // 4.4-IV2
-// 4.3-IV0, the highest level that a released Kafka version reads. Clusters cannot be upgraded beyond it.
+// 4.3-IV0. This controller upgrades no cluster beyond it, so that Apache Kafka 4.3 can open its directories.
 inline constexpr std::int16_t kMaxUpgradeMetadataVersion = 30;
 // Levels that introduced metadata transactions, controller registrations and directory assignments.
 inline constexpr std::int16_t kLevelMetadataTransactions = 14;
 inline constexpr std::int16_t kLevelControllerRegistration = 15;
 inline constexpr std::int16_t kLevelDirectoryAssignment = 17;
+// From this level on, the host of an ACL can be a range of addresses.
+inline constexpr std::int16_t kLevelAddressRanges = 32;
 
 struct KnownFeature {
   std::string_view name;
@@ -30,8 +32,11 @@ struct KnownFeature {
 // Sorted by name. Includes metadata.version and kraft.version.
 std::span<const KnownFeature> known_features();
 const KnownFeature* known_feature(std::string_view name);
-// The levels that a cluster can be set to, for broker and controller registrations.
-FeatureRanges supported_features();
+// The levels that this node can work with. It registers with them at other nodes.
+FeatureRanges readable_features();
+// The levels that this controller sets a cluster to. They include the cluster's `metadata_version`, which a
+// controller of Apache Kafka may have raised further.
+FeatureRanges supported_features(std::int16_t metadata_version = 0);
 
 // "4.0-IV3" for 25. Returns the number for levels without a known name.
 std::string metadata_version_name(std::int16_t level);

@@ -33,6 +33,7 @@
 #include "protocol/messages/topic_record.h"
 #include "protocol/messages/unfence_broker_record.h"
 #include "protocol/messages/unregister_broker_record.h"
+#include "protocol/messages/unregister_controller_record.h"
 #include "protocol/messages/user_scram_credential_record.h"
 #include "protocol/messages/zk_migration_state_record.h"
 
@@ -47,7 +48,8 @@ using MetadataRecord = std::variant<
     protocol::AccessControlEntryRecord, protocol::RemoveAccessControlEntryRecord, protocol::NoOpRecord,
     protocol::ZkMigrationStateRecord, protocol::RemoveUserScramCredentialRecord,
     protocol::BeginTransactionRecord, protocol::EndTransactionRecord, protocol::AbortTransactionRecord,
-    protocol::RemoveDelegationTokenRecord, protocol::RegisterControllerRecord, protocol::ClearElrRecord>;
+    protocol::RemoveDelegationTokenRecord, protocol::RegisterControllerRecord, protocol::ClearElrRecord,
+    protocol::UnregisterControllerRecord>;
 
 using MetadataRecords = std::vector<MetadataRecord>;
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/logging.h"
+#include "protocol/error_code.h"
 #include "protocol/messages/describe_cluster_request.h"
 #include "protocol/messages/describe_cluster_response.h"
 
@@ -17,6 +18,9 @@ constexpr std::int8_t kControllers = 2;  // EndpointType
 constexpr std::chrono::milliseconds kAnswerTimeout(2'000);
 constexpr std::chrono::milliseconds kBetweenAttempts(50);
 constexpr std::chrono::milliseconds kQuickAnswer(300);
+constexpr std::string_view kTooOldAdvice =
+    "The controller does not tell the cluster's id yet. Below metadata.version 3.7-IV0 it never does: then "
+    "set CLUSTER_ID, or format the directory with kafka-storage";
 
 }  // namespace
 
@@ -37,6 +41,7 @@ Result<std::string, std::string> RemoteCluster::find_cluster_id(std::chrono::mil
                           Peers::options("start", broker_id_, location_.security()));
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   bool told = false;
+  bool has_advised = false;
   while (true) {
     const client::Address node = location_.next_node();
     std::promise<Response> promise;
@@ -47,6 +52,10 @@ Result<std::string, std::string> RemoteCluster::find_cluster_id(std::chrono::mil
         [&promise](Response response) { promise.set_value(std::move(response)); });
     const Response response = promise.get_future().get();
     if (response && response->error_code == 0) return response->cluster_id;
+    // Apache Kafka's controller also answers like this until it has read its metadata.
+    const bool is_too_old =
+        response && response->error_code == protocol::wire(protocol::ErrorCode::kUnsupportedVersion);
+    if (is_too_old && !std::exchange(has_advised, true)) logger.info(kTooOldAdvice);
     const std::string why = response ? response->error_message.value_or("") : response.error().to_string();
     if (std::chrono::steady_clock::now() >= deadline)
       return unexpected(concat("No controller of the quorum has answered: ", why));

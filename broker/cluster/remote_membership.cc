@@ -66,7 +66,7 @@ Result<void, std::string> RemoteMembership::join(const controller::BrokerDescrip
       listener.port = endpoint.port;
       listener.security_protocol = endpoint.security_protocol;
     }
-    for (const auto& [name, range] : controller::supported_features()) {
+    for (const auto& [name, range] : controller::readable_features()) {
       auto& feature = registration_.features.emplace_back();
       feature.name = name;
       feature.min_supported_version = range.min;

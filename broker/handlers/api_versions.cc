@@ -41,7 +41,7 @@ void add_apis(ApiVersionsResponse& response, const api::ApiTable& apis, bool tel
 
 void add_features(ApiVersionsResponse& response, const controller::MetadataImage& image,
                   std::int16_t version) {
-  for (const auto& [name, range] : controller::supported_features()) {
+  for (const auto& [name, range] : controller::supported_features(image.metadata_version())) {
     if (range.min == 0 && version < kFirstVersionWithZeroMinimum) continue;
     auto& feature = response.supported_features.emplace_back();
     feature.name = name;

@@ -1,7 +1,8 @@
 """Record batches and Produce requests written by hand."""
-from wire import Response, i8, i16, i32, i64, items, size, text
+from wire import Response, call, i8, i16, i32, i64, items, size, text
 
 PRODUCE, PRODUCE_VERSION = 0, 9
+ALL_REPLICAS = -1  # acks
 CRC32C = [0] * 256
 for index in range(256):
     crc = index
@@ -42,3 +43,9 @@ def produce_error(response: Response) -> int:
     response.size()
     response.number(4)
     return response.number(2)
+
+
+def produce_one(address: str, topic: str) -> int | None:
+    """Sends a small record with acks=all. Returns the error code; None without a response."""
+    response = call(address, PRODUCE, PRODUCE_VERSION, produce_request(topic, batch_of(100), ALL_REPLICAS))
+    return None if response is None else produce_error(response)

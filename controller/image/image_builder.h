@@ -64,6 +64,7 @@ class ImageBuilder {
   ReplayResult replay(const protocol::AbortTransactionRecord& record);
   ReplayResult replay(const protocol::RemoveDelegationTokenRecord& record);
   ReplayResult replay(const protocol::RegisterControllerRecord& record);
+  ReplayResult replay(const protocol::UnregisterControllerRecord& record);
   ReplayResult replay(const protocol::ClearElrRecord& record);
 
   // Returns a copy of the topic that may be changed until build(); null if the topic does not exist.

@@ -114,4 +114,13 @@ ReplayResult ImageBuilder::replay(const protocol::RegisterControllerRecord& reco
   return {};
 }
 
+ReplayResult ImageBuilder::replay(const protocol::UnregisterControllerRecord& record) {
+  auto copy = std::make_shared<ControllerMap>(*next_.controllers_);
+  if (copy->erase(record.controller_id) == 0)
+    return unexpected(concat("no controller ", record.controller_id, " to unregister"));
+  next_.controllers_ = std::move(copy);
+  changes_.controllers.insert(record.controller_id);
+  return {};
+}
+
 }  // namespace barnabas::controller

@@ -3,7 +3,9 @@
 #include <set>
 #include <tuple>
 
+#include "common/address_range.h"
 #include "common/text.h"
+#include "controller/features.h"
 
 namespace barnabas::controller {
 
@@ -35,7 +37,7 @@ ApiError invalid(auto&&... parts) {
 // Returns the errors of Kafka's controller (INVALID_REQUEST with a message). Differs from Kafka: its broker
 // rejects ANY and MATCH earlier, with UNKNOWN_SERVER_ERROR for the whole request, and closes the connection
 // on UNKNOWN.
-ApiError check(const AclEntry& entry) {
+ApiError check(const AclEntry& entry, std::int16_t metadata_version) {
   if (entry.resource_type == kCluster && entry.resource_name != "kafka-cluster") {
     return invalid("The only valid name for the CLUSTER resource is kafka-cluster");
   }
@@ -52,6 +54,8 @@ ApiError check(const AclEntry& entry) {
     return invalid("Could not parse principal from `", entry.principal,
                    "` (no colon is present separating the principal type from the principal name)");
   }
+  if (metadata_version >= kLevelAddressRanges && entry.host.contains('/') && !parse_address_range(entry.host))
+    return invalid("Invalid CIDR notation '", entry.host, "'");
   return {};
 }
 
@@ -76,7 +80,7 @@ Decision<std::vector<ApiError>> AclManager::create(const MetadataImage& image,
   std::set<AclEntry, EntryOrder> existing;
   image.acls().for_each([&](const Uuid&, const AclEntry& entry) { existing.insert(entry); });
   for (const AclEntry& entry : entries) {
-    ApiError error = check(entry);
+    ApiError error = check(entry, image.metadata_version());
     if (error.ok() && existing.insert(entry).second) {
       Uuid id = Uuid::random(random_);
       while (image.acls().contains(id)) id = Uuid::random(random_);

@@ -88,7 +88,8 @@ Decision<ApiResult<std::int64_t>> BrokerManager::register_broker(const MetadataI
   registration.incarnation_id =
       broker.incarnation_id.is_zero() ? Uuid::random(random_) : broker.incarnation_id;
   registration.endpoints = broker.endpoints;
-  registration.features = broker.features.empty() ? supported_features() : broker.features;
+  registration.features =
+      broker.features.empty() ? supported_features(image.metadata_version()) : broker.features;
   registration.rack = broker.rack;
   registration.fenced = true;
   if (image.metadata_version() >= kLevelDirectoryAssignment) registration.directories = broker.directories;

@@ -36,6 +36,10 @@ std::string unsupported(const MetadataImage& image, const FeatureUpdate& update)
   for (const auto& [id, controller] : image.controllers()) {
     if (std::string why = reason("Controller", id, controller->features); !why.empty()) return why;
   }
+  const VersionRange own =
+      supported_features(image.metadata_version()).at(std::string(kMetadataVersionFeature));
+  if (update.name == kMetadataVersionFeature && !own.contains(update.level))
+    return concat("The active controller only supports versions ", own.min, "-", own.max);
   return {};
 }
 

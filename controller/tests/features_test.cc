@@ -16,11 +16,14 @@ ApiError upgrade(testing::Node& node, std::int16_t level) {
   return reply ? ApiError() : reply.error();
 }
 
-TEST(FeaturesTest, ClusterIsNotUpgradedBeyondWhatTheReleasedKafkaOpens) {
+TEST(FeaturesTest, ClusterIsNotUpgradedBeyondWhatKafka43Opens) {
   storage::SimulatedFileSystem files;
   testing::Node node(files);
   ASSERT_TRUE(node.format());
   ASSERT_TRUE(node.start());
+  EXPECT_EQ(upgrade(node, 31).message,
+            "Invalid update version 31 for feature metadata.version. The active controller only supports "
+            "versions 7-30");
   node.join();
   EXPECT_EQ(upgrade(node, 31).message,
             "Invalid update version 31 for feature metadata.version. Broker 1 only supports versions 7-30");

@@ -332,6 +332,14 @@ TEST(ImageTest, ClearElrBumpsThePartitionsItChanges) {
   EXPECT_EQ(image->topic("t")->partition(1)->partition_epoch, 0);
 }
 
+TEST(ImageTest, AControllerIsUnregisteredOnce) {
+  protocol::RegisterControllerRecord joined;
+  protocol::UnregisterControllerRecord left;
+  joined.controller_id = left.controller_id = 7;
+  EXPECT_TRUE(build({joined, left})->controllers().empty());
+  EXPECT_EQ(error_of({joined, left}, left), "no controller 7 to unregister");
+}
+
 TEST(ImageTest, RejectsRecordsThatContradictTheImage) {
   const MetadataRecords base{topic_record("t", kTopicId), partition_record(kTopicId, 0), broker_record(1, 5)};
   EXPECT_EQ(error_of(base, topic_record("t", kDirectory)), "topic t exists already");

@@ -121,6 +121,19 @@ TEST_F(SecurityManagers, RejectsOnlyInvalidEntries) {
   EXPECT_EQ(image->acls().size(), 1u);
 }
 
+TEST_F(SecurityManagers, RangesOfAddressesMustBeValidFromTheirLevelOn) {
+  AclEntry from_range = entry("t");
+  from_range.host = "10.0.0.0/33";
+  EXPECT_EQ(refusal(from_range), "");
+  protocol::FeatureLevelRecord level;
+  level.name = kMetadataVersionFeature;
+  level.feature_level = kLevelAddressRanges;
+  apply({level});
+  EXPECT_EQ(refusal(from_range), "Invalid CIDR notation '10.0.0.0/33'");
+  from_range.host = "10.0.0.0/8";
+  EXPECT_EQ(refusal(from_range), "");
+}
+
 TEST_F(SecurityManagers, RejectsTooManyEntriesAsAWhole) {
   std::vector<AclEntry> entries;
   for (int i = 0; i <= 10'000; ++i) entries.push_back(entry("t" + std::to_string(i)));

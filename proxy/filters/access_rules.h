@@ -1,7 +1,6 @@
 // Which clients may do what with which topics, groups and transactions.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -9,20 +8,11 @@
 #include <vector>
 
 #include "api/operations.h"
+#include "common/address_range.h"
 #include "common/result.h"
 #include "protocol/fields.h"
 
 namespace barnabas::proxy {
-
-// An IP address or a range of them. IPv4 addresses are kept as IPv6 addresses that contain them.
-struct AddressRange {
-  std::array<std::uint8_t, 16> bytes{};
-  std::uint8_t bits = 128;  // that must be equal
-  bool contains(const std::array<std::uint8_t, 16>& address) const;
-  bool operator==(const AddressRange&) const = default;
-};
-// Reads "10.0.0.7", "10.0.0.0/8" or an IPv6 address; nullopt if `text` is neither.
-std::optional<AddressRange> parse_address_range(std::string_view text);
 
 // The principal of clients that the proxy does not know.
 constexpr std::string_view kAnonymous = "User:ANONYMOUS";

@@ -37,7 +37,10 @@ bool is_implied(Operation wanted, Operation allowed) {
 }
 
 bool is_for(const AclRule& rule, std::string_view host) {
-  return rule.host == kAny || rule.host == host;
+  if (!rule.hosts) return rule.host == kAny || rule.host == host;
+  // As in Kafka, a range of IPv6 addresses contains no IPv4 address. The zone after '%' does not count.
+  const auto address = parse_address_range(host.substr(0, host.find('%')));
+  return address && address->is_ipv4() == rule.hosts->is_ipv4() && rule.hosts->contains(address->bytes);
 }
 
 bool concerns(const AclRule& rule, Operation operation) {

@@ -3,10 +3,12 @@
 
 #include <array>
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "common/address_range.h"
 #include "common/text_map.h"
 #include "security/authorizer.h"
 
@@ -19,7 +21,8 @@ struct AclRule {
   std::string principal;   // "User:alice"; "User:*": everybody
   std::string host = "*";  // an address, or "*"
   Operation operation{};
-  bool allows = false;  // false: denies
+  bool allows = false;                     // false: denies
+  std::optional<AddressRange> hosts = {};  // if `host` stands for a range
 };
 
 // What the rules say about an operation on a resource.

@@ -92,6 +92,21 @@ TEST(AclAuthorizer, RulesCanNameAHostAndEverybody) {
   EXPECT_TRUE(rules.allow(kBob, Operation::kRead, "t"));
 }
 
+TEST(AclAuthorizer, RulesCanNameARangeOfAddresses) {
+  const auto allows = [](const char* range, const char* address) {
+    AclRule from_range = rule("t", Operation::kRead);
+    from_range.host = range;
+    from_range.hosts = parse_address_range(range);
+    return Rules({from_range}).allow({"User:alice", address}, Operation::kRead, "t");
+  };
+  EXPECT_TRUE(allows("10.0.0.0/23", "10.0.1.255"));
+  EXPECT_FALSE(allows("10.0.0.0/23", "10.0.2.0"));
+  EXPECT_TRUE(allows("fe80::/10", "fe80::1%eth0"));
+  EXPECT_FALSE(allows("2001:db8::/32", "2001:db9::1"));
+  EXPECT_FALSE(allows("::/0", "10.0.0.7"));
+  EXPECT_FALSE(allows("0.0.0.0/0", "::1"));
+}
+
 TEST(AclAuthorizer, KnowsEachNotationOfAnAddress) {
   AclRule from_host = rule("t", Operation::kRead);
   from_host.host = "0:0:0:0:0:0:0:1";
