@@ -49,10 +49,7 @@ ActiveController::ActiveController(storage::LogEnvironment& environment, const C
 ActiveController::~ActiveController() = default;
 
 void ActiveController::stop() {
-  if (core_ && !failed_) {
-    for (const QuorumAction& action : core_->resign())
-      if (const auto* leaving = std::get_if<AnnounceResignation>(&action)) send(*leaving);
-  }
+  if (core_ && !failed_) resign();
   if (!log_) return;
   if (auto done = log_->close(); !done) logger.error("Closing the metadata log failed: ", done.error());
   log_.reset();
@@ -213,13 +210,17 @@ Result<void, std::string> ActiveController::perform(QuorumActions actions) {
 }
 
 std::optional<std::int64_t> ActiveController::housekeep() {
-  if (failed_) return std::nullopt;
+  if (failed_) {
+    // Brokers would go on asking this node, until the next leader fences them all.
+    if (!is_only_voter()) resign();
+    return std::nullopt;
+  }
   std::optional<std::int64_t> wait;
   const auto until = [&wait, now = clock_.monotonic_ms()](std::int64_t due_ms) {
     const std::int64_t left = std::max<std::int64_t>(due_ms - now, 1);
     wait = std::min(wait.value_or(left), left);
   };
-  if (link_ != nullptr && !(core_->is_leader() && core_->voters().is_only(own_key()))) {
+  if (link_ != nullptr && !(core_->is_leader() && is_only_voter())) {
     react(core_->tick(clock_.monotonic_ms()));
     fetch_from_leader();
     ask_to_vote();

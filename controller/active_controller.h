@@ -38,7 +38,7 @@ namespace barnabas::controller {
 // or not. Send a reply only when high_watermark() has reached the end that the log had after the decision.
 //
 // If the disk is full, a write fails with KAFKA_STORAGE_ERROR and can be retried. After any other failure of
-// the log, all writes fail until the next start.
+// the log, all writes fail until the next start, and a leader leaves its work to the other voters.
 class ActiveController {
  public:
   ActiveController(storage::LogEnvironment& environment, const Clock& clock, Random& random,
@@ -64,6 +64,16 @@ class ActiveController {
     ApiError error = decision.kraft_version ? raise_kraft_version(*decision.kraft_version) : ApiError();
     if (error.ok()) error = append(std::move(decision.records));
     return std::pair(std::move(decision.reply), std::move(error));
+  }
+  // decide() for a command whose reply must be current, even if it changes nothing. A leader that others have
+  // replaced does not know it yet, and sees old metadata. So it appends a record, which it cannot commit.
+  template <class Decide>
+  auto serve(Decide&& decide_on) {
+    const std::int64_t before = next_offset();
+    auto decided = decide(std::forward<Decide>(decide_on));
+    if (decided.second.ok() && next_offset() == before && !is_only_voter())
+      decided.second = append({protocol::NoOpRecord()});
+    return decided;
   }
   ApiError append(MetadataRecords records);
   // Makes all appended records durable. That commits them if this node is the only voter; otherwise, a
@@ -187,6 +197,8 @@ class ActiveController {
   void react(QuorumActions actions);
   Result<void, std::string> take_over();
   void step_down();
+  void resign();
+  bool is_only_voter() const { return core_->voters().is_only(own_key()); }
   void send(const AskForVotes& ask);
   void send(const AnnounceLeader& news);
   void send(const AnnounceResignation& leaving);

@@ -49,12 +49,19 @@ void ActiveController::step_down() {
   *loader_ = *committed_;
   loader_->take_changes();
   pending_.clear();
-  applied_end_ = committed_end_;
+  // Committed control records after the last decision leave nothing to replay.
+  applied_end_ = committed_end_ = std::max(committed_end_, core_->high_watermark());
   sessions_ = BrokerSessions(config_.settings.session_timeout_ms);
   // A follower's fetches say that its whole log is durable.
   if (auto done = log_->flush(); !done) fail("Flush of the metadata log failed", done.error());
   uncommitted_ = false;
   uncommitted_bytes_ = 0;
+}
+
+// Writes nothing, so it also works after a failure of the log.
+void ActiveController::resign() {
+  for (const QuorumAction& action : core_->resign())
+    if (const auto* leaving = std::get_if<AnnounceResignation>(&action)) send(*leaving);
 }
 
 // --- elections ---
@@ -84,7 +91,7 @@ void ActiveController::send(const AnnounceResignation& leaving) {
 // The only voter ignores nodes that take it for one of several.
 VoteAnswer ActiveController::vote(const VoteRequest& request) {
   VoteAnswer answer{false, core_->epoch(), core_->leader_id()};
-  if (failed_ || core_->voters().is_only(own_key())) return answer;
+  if (failed_ || is_only_voter()) return answer;
   react(core_->vote_requested(request, answer));
   if (failed_) answer.granted = false;
   return answer;
@@ -92,14 +99,13 @@ VoteAnswer ActiveController::vote(const VoteRequest& request) {
 
 LeaderNotice ActiveController::note_leader(const LeaderNotice& leader) {
   learn_address(leader.leader_id, leader.endpoints);
-  if (!failed_ && !core_->voters().is_only(own_key()))
-    react(core_->leader_announced(leader.epoch, leader.leader_id));
+  if (!failed_ && !is_only_voter()) react(core_->leader_announced(leader.epoch, leader.leader_id));
   return {core_->epoch(), core_->leader_id()};
 }
 
 void ActiveController::note_resignation(const LeaderNotice& leader,
                                         const std::vector<ReplicaKey>& successors) {
-  if (!failed_ && !core_->voters().is_only(own_key()))
+  if (!failed_ && !is_only_voter())
     react(core_->resignation_announced(leader.epoch, leader.leader_id, successors));
 }
 
@@ -166,7 +172,7 @@ void ActiveController::fetched(const LeaderNotice& asked, std::optional<FetchedM
 
 Result<void, std::string> ActiveController::lost(std::int64_t offset) const {
   return unexpected(concat("the leader's log differs after offset ", offset, ", but records up to ",
-                           core_->high_watermark(), " were committed: it has lost its data"));
+                           committed_end_, " were committed: it has lost its data"));
 }
 
 Result<void, std::string> ActiveController::copy(const FetchedMetadata& answer) {
@@ -199,7 +205,7 @@ Result<void, std::string> ActiveController::truncate(const OffsetAndEpoch& leade
   // Without that epoch here, the logs part at the end of an earlier one, which the next fetch finds.
   if (leader_end.epoch > 0 && own.offset >= 0)
     target = own.epoch == leader_end.epoch ? std::min(target, own.offset) : own.offset;
-  if (target < core_->high_watermark()) return lost(target);
+  if (target < committed_end_) return lost(target);
   logger.info("Truncating the metadata log from offset ", log_->end().offset, " to ", target,
               ", where it differs from the leader's");
   if (auto done = log_->truncate(target); !done) return done;

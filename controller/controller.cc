@@ -9,6 +9,7 @@
 #include "controller/active_controller.h"
 #include "controller/managers/client_quotas.h"
 #include "controller/refusals.h"
+#include "controller/waiting_replies.h"
 
 namespace barnabas::controller {
 
@@ -79,7 +80,7 @@ class Controller::Worker {
   void submit(Decide decide, Refuse refuse, Done<Reply> done) {
     act<Reply>(
         [decide = std::move(decide)](ActiveController& active) mutable {
-          return active.decide(
+          return active.serve(
               [&](const MetadataImage& image) { return decide(std::as_const(active), image); });
         },
         refuse, std::move(done));
@@ -91,12 +92,11 @@ class Controller::Worker {
     Task task = [this, change = std::move(change), refuse, done = std::move(done)](bool stopped) mutable {
       if (stopped || !active_.leads()) return done(refuse(ApiError(ErrorCode::kNotController)));
       auto [decided, error] = change(active_);
-      // Sent only when everything so far is committed: the decision may depend on uncommitted changes.
       auto send = [reply = error.ok() ? Reply(std::move(decided)) : Reply(refuse(error)), refuse,
                    done = std::move(done)](const ApiError& failure) mutable {
         done(failure.ok() ? std::move(reply) : Reply(refuse(failure)));
       };
-      replies_.push_back({active_.next_offset(), active_.epoch(), std::move(send)});
+      replies_.add(std::move(send));
     };
     post(std::move(task));
   }
@@ -152,11 +152,6 @@ class Controller::Worker {
 
     std::int64_t until_ms() const { return since_ms + wanted.wait_ms; }
   };
-  struct WaitingReply {
-    std::int64_t end_offset;  // of the log when the decision was made
-    std::int32_t epoch;
-    std::move_only_function<void(const ApiError&)> send;
-  };
   using Task = std::move_only_function<void(bool stopped)>;
   struct Queued {
     Task task;
@@ -210,7 +205,7 @@ class Controller::Worker {
       }
     }
     for (WaitingFetch& fetch : std::exchange(fetches_, {})) fetch.done(FetchedMetadata());
-    for (WaitingReply& reply : std::exchange(replies_, {})) reply.send(ApiError(ErrorCode::kNotController));
+    replies_.settle(ApiError(ErrorCode::kNotController));
   }
 
   // Answers the fetches that have waited long enough, or that something new can be shown to. True if they
@@ -236,14 +231,7 @@ class Controller::Worker {
   // Publishes what is committed and sends the replies that waited for it. After a failure, none is committed.
   void settle(const ApiError& failure) {
     if (failure.ok()) publish(false);
-    while (!replies_.empty()) {
-      WaitingReply& reply = replies_.front();
-      const bool still_leads = active_.leads() && reply.epoch == active_.epoch();
-      if (failure.ok() && still_leads && reply.end_offset > active_.high_watermark()) return;
-      WaitingReply taken = std::move(reply);
-      replies_.pop_front();
-      taken.send(!failure.ok() || still_leads ? failure : ApiError(ErrorCode::kNotController));
-    }
+    replies_.settle(failure);
   }
 
   void publish(bool first) {
@@ -259,7 +247,7 @@ class Controller::Worker {
   const Clock& clock_;
   ActiveController active_;  // the thread's, once it runs
   Publisher publisher_;
-  std::deque<WaitingReply> replies_;
+  WaitingReplies replies_{active_};
   std::atomic<bool> is_active_ = false;
   std::vector<WaitingFetch> fetches_;
   std::atomic<std::shared_ptr<const MetadataImage>> image_{std::make_shared<const MetadataImage>()};

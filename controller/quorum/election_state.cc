@@ -10,9 +10,10 @@ std::string election_state_text(const ElectionState& state, std::int16_t kraft_v
                                 const VoterSet& voters) {
   const std::int32_t leader = state.leader_id.value_or(-1);
   const ReplicaKey voted = state.voted.value_or(ReplicaKey{});
+  const std::string_view end = state.is_catching_up ? ",\"catchingUp\":true}" : "}";
   if (kraft_version >= 1) {
     return concat("{\"leaderId\":", leader, ",\"leaderEpoch\":", state.epoch, ",\"votedId\":", voted.id,
-                  ",\"votedDirectoryId\":\"", voted.directory_id, "\",\"data_version\":1}");
+                  ",\"votedDirectoryId\":\"", voted.directory_id, "\",\"data_version\":1", end);
   }
   std::string ids;
   for (const Voter& voter : voters.voters()) {
@@ -20,7 +21,7 @@ std::string election_state_text(const ElectionState& state, std::int16_t kraft_v
   }
   return concat("{\"clusterId\":\"\",\"leaderId\":", leader, ",\"leaderEpoch\":", state.epoch,
                 ",\"votedId\":", voted.id, ",\"appliedOffset\":0,\"currentVoters\":[", ids,
-                "],\"data_version\":0}");
+                "],\"data_version\":0", end);
 }
 
 Result<ElectionState, std::string> parse_election_state(std::string_view text) {
@@ -40,6 +41,7 @@ Result<ElectionState, std::string> parse_election_state(std::string_view text) {
     return unexpected(std::string("quorum-state lacks leaderId or leaderEpoch"));
   ElectionState state;
   state.epoch = *epoch;
+  state.is_catching_up = json.contains("catchingUp");
   if (*leader >= 0) state.leader_id = *leader;
   Uuid directory;
   if (const auto found = json.find("votedDirectoryId"); found != json.end() && found->is_string()) {

@@ -17,6 +17,9 @@ struct ElectionState {
   std::int32_t epoch = 0;
   std::optional<std::int32_t> leader_id;
   std::optional<ReplicaKey> voted;  // in this epoch
+  // The node began without data, and does not have all committed records yet. Stored as "catchingUp", a key
+  // that Apache Kafka ignores.
+  bool is_catching_up = false;
   bool operator==(const ElectionState&) const = default;
 };
 

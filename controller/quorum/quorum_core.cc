@@ -21,6 +21,8 @@ constexpr std::int64_t kSuccessionMs = 100;  // between the successors of a lead
 // After a split vote, until the next election of the better candidate, and of the other one.
 constexpr std::int64_t kSplitAheadMs = 50;
 constexpr std::int64_t kSplitBehindMs = 250;
+// A leader whose connections fail twice within this time has ended. Timeouts take longer.
+constexpr std::int64_t kLeaderGoneMs = 500;
 constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
 
 }  // namespace
@@ -29,7 +31,7 @@ QuorumCore::QuorumCore(ReplicaKey self, VoterSet voters, ElectionState stored, L
                        Random* random)
     : times_(times),
       random_(random),
-      is_new_(voters.size() > 1 && stored == ElectionState()),
+      is_new_(voters.size() > 1 && (stored == ElectionState() || stored.is_catching_up)),
       self_(self),
       voters_(std::move(voters)),
       state_(std::move(stored)),
@@ -37,7 +39,8 @@ QuorumCore::QuorumCore(ReplicaKey self, VoterSet voters, ElectionState stored, L
       flushed_offset_(log.offset) {}
 
 void QuorumCore::store(QuorumActions& actions) {
-  if (!is_new_) actions.emplace_back(StoreElectionState{state_});
+  state_.is_catching_up = is_new_;
+  actions.emplace_back(StoreElectionState{state_});
 }
 
 std::int64_t QuorumCore::random_ms(std::int64_t below) const {
@@ -155,11 +158,27 @@ QuorumActions QuorumCore::vote_answered(std::int32_t voter, const VoteRequest& r
   if (granted_by_.size() >= voters_.majority()) {
     if (is_new_ && log_.offset > 0) return actions;
     win(asked, actions);
+  } else if (may_skip_preliminary_votes()) {
+    campaign(Campaign::kElection, actions);
   } else if (refused_by_.size() > voters_.size() - voters_.majority()) {
     // Another leader is alive, or another candidate is ahead.
     campaign_after(role_ == Role::kFollower ? times_.fetch_ms : kBackoffMinMs + random_ms(times_.backoff_ms));
   }
   return actions;
+}
+
+// Apache Kafka's followers refuse preliminary votes until their fetch timeout has passed, even if the
+// leader's process has ended. They do vote in an election. This node begins one if the leader's port is
+// closed and a majority is in reach. If only this node has lost the leader, that costs one needless election.
+bool QuorumCore::may_skip_preliminary_votes() const {
+  const bool leader_is_gone = role_ == Role::kFollower && failed_fetches_ >= 2 &&
+                              now_ms_ < leader_lost_ms_ + kLeaderGoneMs &&
+                              std::ranges::count(refused_by_, leader_id()) == 0;
+  const auto has_answered = [this](const Voter& voter) {
+    return std::ranges::count(granted_by_, voter.key.id) + std::ranges::count(refused_by_, voter.key.id) > 0;
+  };
+  const auto in_reach = static_cast<std::size_t>(std::ranges::count_if(voters_.voters(), has_answered));
+  return leader_is_gone && !is_new_ && in_reach >= voters_.majority();
 }
 
 void QuorumCore::become_leader(QuorumActions& actions) {
@@ -206,10 +225,10 @@ bool QuorumCore::is_complete(const VoteRequest& request) {
          std::ranges::all_of(candidates_, [&](const auto& other) { return has(other.second); });
 }
 
-// Two candidates of one epoch may both lack a majority, if the voter that would decide is down. Instead of
-// waiting for the election's timeout, they try again one after the other: first the one with the longer log,
+// A candidate that this node has refused may lack a majority, if the voter that would decide is down. Instead
+// of waiting for the election's timeout, the two try one after the other: first the one with the longer log,
 // or else with the lower id.
-void QuorumCore::resolve_split_vote(const VoteRequest& rival) {
+void QuorumCore::outrun(const VoteRequest& rival) {
   const bool is_ahead = std::tie(log_.epoch, log_.offset, rival.candidate.id) >
                         std::tie(rival.last_epoch, rival.end_offset, self_.id);
   campaign_ms_ = std::min(campaign_ms_, now_ms_ + (is_ahead ? kSplitAheadMs : kSplitBehindMs));
@@ -229,12 +248,13 @@ QuorumActions QuorumCore::vote_requested(const VoteRequest& request, VoteAnswer&
     if (answer.granted) {
       campaign_after(times_.election_ms + random_ms(times_.election_ms));
       if (!state_.voted) {
-        is_new_ = false;
+        if (request.end_offset == 0) is_new_ = false;  // the cluster is new, too
         state_.voted = request.candidate;
         store(actions);
       }
-    } else if (role_ == Role::kCandidate && request.epoch == state_.epoch) {
-      resolve_split_vote(request);
+    } else if (request.epoch == state_.epoch &&
+               (role_ == Role::kCandidate || (role_ == Role::kUnattached && !state_.voted))) {
+      outrun(request);
     }
   }
   answer.epoch = state_.epoch;
@@ -258,6 +278,7 @@ QuorumActions QuorumCore::leader_announced(std::int32_t epoch, std::int32_t lead
   state_.leader_id = leader_id;
   role_ = Role::kFollower;
   is_following_ = false;
+  failed_fetches_ = 0;
   campaign_after(times_.fetch_ms);
   store(actions);
   actions.emplace_back(ChangeLeader{epoch, leader_id});
@@ -418,13 +439,22 @@ void QuorumCore::advance(QuorumActions& actions) {
 void QuorumCore::leader_answered() {
   if (role_ != Role::kFollower) return;
   is_following_ = true;
+  failed_fetches_ = 0;
   campaign_after(times_.fetch_ms);
 }
 
 void QuorumCore::leader_disconnected() {
-  if (role_ != Role::kFollower || !is_following_) return;
-  is_following_ = false;
-  campaign_after(kStartMs + random_ms(kStartMs));
+  if (role_ != Role::kFollower) return;
+  if (is_following_) {
+    is_following_ = false;
+    leader_lost_ms_ = now_ms_;
+  } else if (failed_fetches_ != 1 || now_ms_ >= leader_lost_ms_ + kLeaderGoneMs) {
+    return;
+  }
+  ++failed_fetches_;
+  // After the second failure, voters that have refused are asked again.
+  if (campaign_ == Campaign::kNone)
+    campaign_ms_ = std::min(campaign_ms_, now_ms_ + kStartMs + random_ms(kStartMs));
 }
 
 void QuorumCore::log_changed(const LogEnd& end) {

@@ -85,8 +85,9 @@ struct QuorumTimes {
 // each start of a single voter begins a new epoch.
 //
 // With several voters, a node that misses its leader asks the others for preliminary votes, and only with a
-// majority of them begins an election. A node without data may have lost records that it had confirmed, so it
-// votes only if it knows the logs of all others. Times are monotonic milliseconds.
+// majority of them begins an election; may_skip_preliminary_votes() has the one exception. A node without
+// data may have lost records that it had confirmed, so it votes only if it knows the logs of all others.
+// Times are monotonic milliseconds.
 class QuorumCore {
  public:
   enum class Role : std::uint8_t { kUnattached, kResigned, kCandidate, kLeader, kFollower };
@@ -132,7 +133,7 @@ class QuorumCore {
   // --- on followers ---
   // The leader has answered a fetch. Also on observers, which follow the leader without a vote.
   void leader_answered();
-  // The leader's connection has ended. It may still live: the others decide that by their preliminary votes.
+  // A fetch has ended without an answer. The leader may still live, and other voters may reach it.
   void leader_disconnected();
   // The log has a new end, which is durable: after an append, a truncation or a snapshot.
   void log_changed(const LogEnd& end);
@@ -168,7 +169,8 @@ class QuorumCore {
   void win(Campaign kind, QuorumActions& actions);
   void ask(QuorumActions& actions);
   void campaign_after(std::int64_t delay_ms);
-  void resolve_split_vote(const VoteRequest& rival);
+  void outrun(const VoteRequest& rival);
+  bool may_skip_preliminary_votes() const;
   std::int64_t random_ms(std::int64_t below) const;
   std::int64_t last_heard_ms(std::int32_t voter) const;
   const ReplicaProgress* progress_of(const Voter& voter) const;
@@ -183,12 +185,14 @@ class QuorumCore {
   std::int64_t ask_again_ms_ = 0;
   std::vector<std::int32_t> refused_by_;
   bool is_following_ = false;                   // the leader has answered, and not disconnected since
+  std::int64_t leader_lost_ms_ = 0;             // when failed_fetches_ became 1
+  std::int32_t failed_fetches_ = 0;             // since the leader's last answer; counts up to 2
   std::int64_t leads_since_ms_ = 0;             // as leader
   std::int64_t announce_ms_ = 0;                // as leader: the next announcement
   std::map<std::int32_t, std::int64_t> heard_;  // as leader: the last fetch of each voter
 
   // True from a start without a stored state until this node has all committed records: its disk may have
-  // been lost. Meanwhile no state is stored, so that this survives a restart.
+  // been lost. Survives a restart.
   bool is_new_;
   std::map<std::int32_t, LogEnd> candidates_;  // while is_new_
 

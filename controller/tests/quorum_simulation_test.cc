@@ -1,27 +1,39 @@
 // Controllers of one quorum on simulated disks, connected by a network that delays, loses and doubles
-// requests. Nodes crash, are cut off and return, while topics are created. In every run:
+// requests. Nodes crash, are cut off and return, and their disks fail, while clients create, delete and look
+// for topics. In every run:
 //
 // * OneLeaderPerEpoch: no epoch has two leaders.
+// * MetadataIsLinearizable: one order of all calls explains the replies of all leaders (history.h).
+// * CommittedMetadataAgrees: all nodes show the same topics at the same offset, at any time.
+// * AFailedNodeDoesNotLead: a node that cannot write its log leaves the brokers to the others.
 // * NothingCommittedIsLost: every acknowledged topic is in the metadata of every node in the end.
 // * NodesAgree: in the end, all nodes show the same metadata.
 // * TheQuorumRecovers: once the faults have ended, a leader accepts changes again.
 #include <gtest/gtest.h>
 
+#include <array>
+#include <cerrno>
 #include <cstdlib>
 #include <map>
+#include <set>
 
 #include "common/text.h"
 #include "controller/quorum/quorum_link.h"
 #include "controller/tests/harness.h"
+#include "controller/tests/history.h"
+#include "controller/waiting_replies.h"
 
 namespace barnabas::controller {
 namespace {
 
 using storage::CrashLoss;
 using storage::SimulatedFileSystem;
+using testing::Call;
 
 constexpr std::int32_t kNodes = 3;
 constexpr std::int64_t kTimeoutMs = 2'000;  // of requests
+// Topics that are created and deleted again and again.
+constexpr std::array kContested{"red", "green"};
 
 class Quorum {
  public:
@@ -52,17 +64,33 @@ class Quorum {
     if (at(id).node) crash(id);
     at(id).files = std::make_unique<SimulatedFileSystem>(random_->next());
   }
+  // One operation of the node's disk fails, after `good` others.
+  void fail_disk(std::int32_t id, std::uint64_t good, int error) {
+    at(id).files->fail_at(at(id).files->operations() + good + 1, error);
+    at(id).has_bad_disk = true;
+  }
+  void cut_off(std::int32_t id, bool is_cut_off = true) { at(id).is_cut_off = is_cut_off; }
+  void crash(std::int32_t id) {
+    Member& member = at(id);
+    ++member.life;
+    member.files->crash(random_->below(2) == 0 ? CrashLoss::kNothing : CrashLoss::kJournaled);
+    member.replies.reset();
+    member.node.reset();
+    member.has_bad_disk = false;
+  }
   // A random fault, or its end.
   void disturb() {
     const auto id = static_cast<std::int32_t>(random_->below(kNodes)) + 1;
     Member& member = at(id);
     if (!member.node) return start(id);
-    switch (random_->below(4)) {
+    if (member.node->active->failed()) return crash(id);
+    switch (random_->below(5)) {
       case 0:
         return crash(id);
       case 1:
-        member.is_cut_off = !member.is_cut_off;
-        return;
+        return cut_off(id, !member.is_cut_off);
+      case 2:
+        return fail_disk(id, random_->below(12), random_->below(2) == 0 ? EIO : ENOSPC);
       default:
         faults_ = random_->below(4) == 0 ? 0 : random_->below(30);
     }
@@ -71,29 +99,69 @@ class Quorum {
     faults_ = 0;
     for (std::int32_t id = 1; id <= kNodes; ++id) {
       at(id).is_cut_off = false;
+      if (at(id).has_bad_disk) crash(id);
       if (!at(id).node) start(id);
     }
   }
 
-  // Asks each node that thinks it leads to create a topic.
+  // Asks each node that thinks it leads to create a topic with a new name.
   void create_topic() {
-    for (std::int32_t id = 1; id <= kNodes; ++id) {
-      Member& member = at(id);
-      if (!member.node || !member.node->active->leads()) continue;
-      MetadataRecords records;
-      auto& topic = records.emplace_back().emplace<protocol::TopicRecord>();
-      topic.name = concat("topic-", ++topics_);
-      topic.topic_id = Uuid::random(*random_);
-      ActiveController& active = *member.node->active;
-      if (!active.append(std::move(records)).ok()) continue;
-      member.waiting.push_back({concat("topic-", topics_), active.next_offset(), active.epoch()});
+    for (const std::int32_t id : leaders()) create(id, concat("topic-", ++topics_));
+  }
+  // Sends each of them a random command for a contested name.
+  void contest() {
+    for (const std::int32_t id : leaders()) {
+      const std::string name = kContested[random_->below(kContested.size())];
+      if (random_->below(3) == 0)
+        remove(id, name);
+      else
+        create(id, name, random_->below(2) == 0);
     }
   }
+  void create(std::int32_t id, const std::string& name, bool validate_only = false) {
+    testing::Node& node = *at(id).node;
+    const auto has_broker = [](const MetadataImage& image) {
+      return Decision<bool>{.records = {}, .reply = image.broker_active(1)};
+    };
+    if (!node.active->decide(has_broker).first) node.join();
+    CreateTopicsCommand command;
+    command.topics.emplace_back().name = name;
+    command.validate_only = validate_only;
+    const auto [reply, error] = node.active->serve(
+        [&](const MetadataImage& image) { return node.active->topics().create(image, command); });
+    const CreatedTopic& topic = reply.front();
+    if (topic.error.code == protocol::ErrorCode::kTopicAlreadyExists)
+      await(id, name, error, std::nullopt, std::nullopt);
+    else if (topic.error.ok())
+      await(id, name, error, Uuid(), validate_only ? std::nullopt : std::optional(topic.id));
+  }
+  void remove(std::int32_t id, const std::string& name) {
+    ActiveController& active = *at(id).node->active;
+    std::vector<DeletedTopic> topics(1);
+    topics.front().name = name;
+    const auto [reply, error] =
+        active.serve([&](const MetadataImage& image) { return active.topics().remove(image, topics); });
+    if (reply.front().error.ok())
+      await(id, name, error, reply.front().id, Uuid());
+    else
+      await(id, name, error, Uuid(), std::nullopt);
+  }
 
-  std::size_t acknowledged() const { return acknowledged_.size(); }
-  bool has_leader() const {
-    return std::ranges::any_of(
-        members_, [](const Member& member) { return member.node && member.node->active->leads(); });
+  // The number of replies that were no refusal.
+  std::size_t acknowledged() const { return acknowledged_; }
+  // The nodes that think they lead.
+  std::vector<std::int32_t> leaders() {
+    std::vector<std::int32_t> ids;
+    for (std::int32_t id = 1; id <= kNodes; ++id)
+      if (at(id).node && at(id).node->active->leads()) ids.push_back(id);
+    return ids;
+  }
+  void check_replies() const {
+    for (const auto& [name, calls] : calls_) {
+      testing::History history(calls);
+      ASSERT_TRUE(history.is_linearizable()) << "MetadataIsLinearizable: " << name << "\n"
+                                             << history.describe();
+    }
   }
   void check_agreement() {
     const MetadataImage& first = at(1).node->image();
@@ -103,26 +171,23 @@ class Quorum {
       EXPECT_EQ(image.topic_count(), first.topic_count()) << "NodesAgree: node " << id;
       EXPECT_EQ(image.offset(), first.offset()) << "NodesAgree: node " << id;
       EXPECT_EQ(image.controllers().size(), static_cast<std::size_t>(kNodes));
-      for (const std::string& name : acknowledged_)
+      for (const std::string& name : lasting_)
         ASSERT_TRUE(image.topic(name)) << "NothingCommittedIsLost: " << name << " on node " << id;
     }
   }
 
  private:
-  struct Waiting {
-    std::string topic;
-    std::int64_t end_offset;
-    std::int32_t epoch;
-  };
   class Link;
   struct Member {
     std::unique_ptr<SimulatedFileSystem> files;
     std::unique_ptr<Link> link;
     std::unique_ptr<testing::Node> node;  // null while it is down
+    std::unique_ptr<WaitingReplies> replies;
     std::vector<Voter> voters;
-    std::vector<Waiting> waiting;
+    std::int64_t checked_offset = -1;  // of its image
     int life = 0;
     bool is_cut_off = false;
+    bool has_bad_disk = false;
   };
 
   // Carries out requests at the other node at a later time.
@@ -139,7 +204,14 @@ class Quorum {
           from_, to.key.id, [leader](ActiveController& other) { return other.note_leader(leader); },
           std::move(done));
     }
-    void announce_resignation(const Voter&, const LeaderNotice&, const std::vector<ReplicaKey>&) override {}
+    void announce_resignation(const Voter& to, const LeaderNotice& leader,
+                              const std::vector<ReplicaKey>& successors) override {
+      const auto note = [leader, successors](ActiveController& other) {
+        other.note_resignation(leader, successors);
+        return leader;
+      };
+      quorum_.send<LeaderNotice>(from_, to.key.id, note, [](const std::optional<LeaderNotice>&) {});
+    }
     void fetch(const Voter& to, const MetadataFetch& fetch, Done<FetchedMetadata> done) override {
       quorum_.send<FetchedMetadata>(
           from_, to.key.id, [fetch](ActiveController& other) { return other.fetch(fetch); }, std::move(done));
@@ -222,66 +294,136 @@ class Quorum {
     node.config.snapshot_after_bytes = 1'500;
     node.config.retention_bytes = 2'000;
     node.config.segment_bytes = 1'000;
+    node.config.settings.session_timeout_ms = 3'600'000;  // the broker sends no heartbeats
     ASSERT_TRUE(node.format(testing::Node::Voters::kConfigured));
     node.config.static_voters = member.voters;
     node.active = std::make_unique<ActiveController>(node.environment, node.clock, *node.random, node.schema,
                                                      node.config);
     node.active->connect(*member.link, [](std::move_only_function<void()> task) { task(); });
+    member.replies = std::make_unique<WaitingReplies>(*node.active);
     const auto started = node.active->start();
     ASSERT_TRUE(started) << started.error();
   }
-  void crash(std::int32_t id) {
-    Member& member = at(id);
-    ++member.life;
-    member.files->crash(random_->below(2) == 0 ? CrashLoss::kNothing : CrashLoss::kJournaled);
-    member.node.reset();
-    member.waiting.clear();
+
+  // Notes a call, and later its reply. `error` is that of its records.
+  void await(std::int32_t id, const std::string& name, const ApiError& error, std::optional<Uuid> found,
+             std::optional<Uuid> left) {
+    std::vector<Call>& calls = calls_[name];
+    calls.push_back({++moment_, Call::kOpen, found, left});
+    if (!error.ok()) return;
+    at(id).replies->add([this, name, &calls, index = calls.size() - 1](const ApiError& failure) {
+      if (!failure.ok()) return;
+      calls[index].ended = ++moment_;
+      ++acknowledged_;
+      if (std::ranges::count(kContested, name) == 0) lasting_.push_back(name);
+    });
   }
 
+  // In the order of the controller's thread.
   void tick(std::int32_t id) {
     Member& member = at(id);
     if (!member.node) return;
     member.node->clock.advance_ms(1);
     ActiveController& active = *member.node->active;
-    active.commit();
+    member.replies->settle(active.commit());
     active.housekeep();
-    ASSERT_FALSE(active.failed()) << "node " << id;
+    member.replies->settle({});
+    if (active.failed()) {
+      ASSERT_TRUE(member.has_bad_disk) << "node " << id << " has failed without a fault";
+      ASSERT_FALSE(active.leads()) << "AFailedNodeDoesNotLead: node " << id;
+    }
     if (active.leads()) {
       const auto [leader, is_new] = leaders_.emplace(active.epoch(), id);
       ASSERT_EQ(leader->second, id) << "OneLeaderPerEpoch: " << active.epoch();
     }
-    std::erase_if(member.waiting, [&](const Waiting& topic) {
-      if (!active.leads() || active.epoch() != topic.epoch) return true;
-      if (active.high_watermark() < topic.end_offset) return false;
-      acknowledged_.push_back(topic.topic);
-      return true;
-    });
+    const MetadataImage& image = member.node->image();
+    if (std::exchange(member.checked_offset, image.offset()) != image.offset()) check_image(image);
+  }
+  void check_image(const MetadataImage& image) {
+    std::set<Uuid> topics;
+    image.for_each_topic([&](const std::shared_ptr<const TopicImage>& topic) { topics.insert(topic->id); });
+    const auto [first, is_new] = shown_.emplace(image.offset(), topics);
+    ASSERT_TRUE(first->second == topics) << "CommittedMetadataAgrees: offset " << image.offset();
   }
 
   const std::unique_ptr<Random> random_;
   std::vector<Member> members_;
   std::multimap<std::int64_t, std::move_only_function<void()>> events_;
-  std::map<std::int32_t, std::int32_t> leaders_;  // by epoch
-  std::vector<std::string> acknowledged_;
-  std::uint64_t faults_ = 0;  // percent
+  std::map<std::int32_t, std::int32_t> leaders_;    // by epoch
+  std::map<std::int64_t, std::set<Uuid>> shown_;    // the topics, by the offset of an image
+  std::map<std::string, std::vector<Call>> calls_;  // by topic name
+  std::int64_t moment_ = 0;                         // orders calls and replies
+  std::size_t acknowledged_ = 0;
+  std::vector<std::string> lasting_;  // acknowledged topics that no client deletes
+  std::uint64_t faults_ = 0;          // percent
   std::int64_t now_ = 0;
   int topics_ = 0;
 };
 
-TEST(QuorumSimulationTest, ThreeNodesElectALeaderAtOnceAndReplaceItWithinSeconds) {
-  Quorum quorum(1);
+// Returns the leader of a quorum that has committed one topic.
+std::int32_t settle(Quorum& quorum) {
   quorum.run(100);
-  ASSERT_TRUE(quorum.has_leader());
   quorum.create_topic();
   quorum.run(600);
   EXPECT_EQ(quorum.acknowledged(), 1u);
   quorum.check_agreement();
+  return quorum.leaders().at(0);
+}
+
+TEST(QuorumSimulationTest, ACrashedLeaderIsReplacedAtOnce) {
+  Quorum quorum(1);
+  quorum.crash(settle(quorum));
+  quorum.run(400);
+  quorum.create_topic();
+  quorum.run(100);
+  EXPECT_EQ(quorum.acknowledged(), 2u);
+}
+
+TEST(QuorumSimulationTest, ALeaderWhoseDiskFailsIsReplacedAtOnce) {
+  Quorum quorum(1);
+  const std::int32_t first = settle(quorum);
+  quorum.fail_disk(first, 0, EIO);
+  quorum.create_topic();
+  quorum.run(400);
+  ASSERT_EQ(quorum.leaders().size(), 1u);
+  EXPECT_NE(quorum.leaders().front(), first);
+  quorum.create_topic();
+  quorum.run(100);
+  EXPECT_EQ(quorum.acknowledged(), 2u);
+}
+
+TEST(QuorumSimulationTest, AReplacedLeaderDoesNotAnswerFromOldMetadata) {
+  Quorum quorum(1);
+  const std::int32_t first = settle(quorum);
+  quorum.cut_off(first);
+  quorum.run(400);
+  std::vector<std::int32_t> others = quorum.leaders();
+  ASSERT_EQ(std::erase(others, first), 1u) << "it does not know yet";
+  quorum.create(others.at(0), "red");
+  quorum.run(100);
+  ASSERT_EQ(quorum.acknowledged(), 2u);
+  quorum.remove(first, "red");  // which it does not have
+  quorum.run(4'000);
+  EXPECT_EQ(quorum.acknowledged(), 2u);
+  quorum.check_replies();
 }
 
 // QUORUM_SEEDS sets it.
 std::uint64_t number_of_runs() {
   const char* wanted = std::getenv("QUORUM_SEEDS");
   return parse_number<std::uint64_t>(wanted == nullptr ? "6" : wanted).value_or(6);
+}
+
+// Ends the faults and checks the invariants.
+void check_end(Quorum& quorum) {
+  quorum.heal();
+  quorum.run(12'000);
+  const std::size_t before = quorum.acknowledged();
+  quorum.create_topic();
+  quorum.run(2'000);
+  ASSERT_GT(quorum.acknowledged(), before) << "TheQuorumRecovers";
+  quorum.check_agreement();
+  quorum.check_replies();
 }
 
 TEST(QuorumSimulationTest, InvariantsHoldUnderFaults) {
@@ -294,16 +436,12 @@ TEST(QuorumSimulationTest, InvariantsHoldUnderFaults) {
     for (int step = 0; step < 60; ++step) {
       quorum.run(static_cast<std::int64_t>(random->below(400)));
       if (random->below(3) == 0) quorum.disturb();
-      quorum.create_topic();
+      quorum.contest();
+      quorum.run(static_cast<std::int64_t>(random->below(10)));
+      if (random->below(2) == 0) quorum.create_topic();
+      quorum.contest();
     }
-    quorum.heal();
-    quorum.run(12'000);
-    ASSERT_TRUE(quorum.has_leader()) << "TheQuorumRecovers";
-    const std::size_t before = quorum.acknowledged();
-    quorum.create_topic();
-    quorum.run(2'000);
-    ASSERT_GT(quorum.acknowledged(), before) << "TheQuorumRecovers";
-    quorum.check_agreement();
+    check_end(quorum);
     if (HasFatalFailure()) return;
     acknowledged += quorum.acknowledged();
   }
@@ -327,10 +465,7 @@ TEST(QuorumSimulationTest, ALostDiskLosesNothingCommitted) {
       }
       quorum.create_topic();
     }
-    quorum.heal();
-    quorum.run(12'000);
-    ASSERT_TRUE(quorum.has_leader()) << "TheQuorumRecovers";
-    quorum.check_agreement();
+    check_end(quorum);
     if (HasFatalFailure()) return;
   }
 }

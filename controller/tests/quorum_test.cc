@@ -157,6 +157,24 @@ TEST(QuorumCoreTest, VoterWithoutDataElectsTheBestLogOfAllOthers) {
   EXPECT_TRUE(answer.granted) << "it has all committed records";
 }
 
+TEST(QuorumCoreTest, VoterWithoutDataStaysCarefulAfterItsVoteAndARestart) {
+  const VoterSet voters({voter(1), voter(2), voter(3)});
+  QuorumCore empty({1, {}}, voters, {}, {});
+  empty.start();
+  VoteAnswer answer;
+  empty.vote_requested({{2, {}}, 4, 2, 5}, answer);
+  const QuorumActions voted = empty.vote_requested({{3, {}}, 4, 2, 7}, answer);
+  ASSERT_TRUE(answer.granted);
+  empty.vote_requested({{2, {}}, 5, 2, 5}, answer);
+  EXPECT_FALSE(answer.granted) << "node 3 has more records";
+
+  const std::string text = election_state_text(std::get<StoreElectionState>(voted.at(0)).state, 0, voters);
+  QuorumCore restarted({1, {}}, voters, parse_election_state(text).value(), {3, 1});
+  restarted.start();
+  restarted.vote_requested({{2, {}}, 5, 2, 5}, answer);
+  EXPECT_FALSE(answer.granted) << "node 3 may have more records";
+}
+
 TEST(QuorumCoreTest, ObserversAreDescribedAndDoNotVote) {
   QuorumCore core({1, {}}, VoterSet({voter(1)}), {}, {});
   core.start();
@@ -251,6 +269,55 @@ TEST_F(Election, AFollowerWaitsFromTheMomentInWhichItLosesTheLeader) {
   core.set_time(400);
   core.leader_disconnected();
   EXPECT_GT(core.next_tick_ms(), 400);
+}
+
+// Node 2 has led in epoch 3. Node 3 behaves as Apache Kafka's: it refuses preliminary votes for seconds.
+class LostLeader : public Election {
+ protected:
+  LostLeader() {
+    core.start();
+    core.leader_announced(3, 2);
+    core.leader_answered();
+    core.leader_disconnected();
+  }
+  // The election that begins after these voters have refused a preliminary vote, if any.
+  std::optional<AskForVotes> refused_by(std::initializer_list<std::int32_t> voters) {
+    const auto asked = find<AskForVotes>(core.tick(core.next_tick_ms()));
+    std::optional<AskForVotes> election;
+    for (const std::int32_t voter : voters)
+      election = find<AskForVotes>(core.vote_answered(voter, asked->request, {false, 3, 2}));
+    return election;
+  }
+};
+
+TEST_F(LostLeader, AnElectionBeginsWhenASecondConnectionFails) {
+  EXPECT_FALSE(refused_by({3}));
+  core.leader_disconnected();
+  const auto election = refused_by({3});
+  ASSERT_TRUE(election);
+  EXPECT_FALSE(election->request.preliminary);
+  answer(3, *election, true);
+  EXPECT_TRUE(core.is_leader());
+}
+
+TEST_F(LostLeader, NoElectionBeginsIfTheLeaderAnswers) {
+  core.leader_disconnected();
+  EXPECT_FALSE(refused_by({2, 3}));
+  EXPECT_EQ(core.epoch(), 3);
+}
+
+TEST_F(LostLeader, NoElectionBeginsAfterATimeout) {
+  core.tick(2'000);
+  core.leader_disconnected();
+  EXPECT_FALSE(refused_by({3}));
+  EXPECT_EQ(core.epoch(), 3);
+}
+
+TEST_F(LostLeader, AVoterWithMoreRecordsTakesOverTheElection) {
+  VoteAnswer vote;
+  core.vote_requested({{3, {}}, 4, 2, 4}, vote);
+  EXPECT_FALSE(vote.granted);
+  EXPECT_EQ(core.next_tick_ms(), 50);
 }
 
 // The third voter is down, and the other two become candidates in the same epoch.

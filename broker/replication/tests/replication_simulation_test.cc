@@ -1,14 +1,16 @@
 // Three brokers with a replica of one partition each, under a controller, on simulated disks. A network
-// delays and loses their requests. Brokers are killed, lose power, are cut off and return, while a producer
-// writes with acks=all. In every run:
+// delays, loses and doubles their requests. Brokers are killed, lose power, are cut off and return, and their
+// disks fail, while a producer writes with acks=all. In every run:
 //
-// * NothingCommittedChanges: what a reader could see once stays at its offset.
+// * OneLeaderPerEpoch: no leader epoch has two leaders.
+// * LogsAgreeBelowTheHighWatermark: what a reader could see once, at any replica, stays at its offset in all.
 // * NothingAcknowledgedIsLost: in the end, the log has every acknowledged record, and each one once.
 // * ReplicasAgree: in the end, all logs are equal.
 // * ThePartitionRecovers: once the faults have ended, all replicas are in sync and accept records again.
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdlib>
 #include <map>
 
@@ -75,10 +77,15 @@ class Replicas {
   void disturb() {
     const auto id = static_cast<std::int32_t>(random_->below(kReplicas)) + 1;
     if (!at(id).partitions) return start(id);
-    switch (random_->below(4)) {
+    switch (random_->below(5)) {
       case 0:
         return crash(id);
       case 1:
+        at(id).files->fail_at(at(id).files->operations() + 1 + random_->below(6),
+                              random_->below(2) == 0 ? EIO : ENOSPC);
+        at(id).has_bad_disk = true;
+        return;
+      case 2:
         at(id).is_cut_off = !at(id).is_cut_off;
         return;
       default:
@@ -89,6 +96,7 @@ class Replicas {
     faults_ = 0;
     for (std::int32_t id = 1; id <= kReplicas; ++id) {
       at(id).is_cut_off = false;
+      if (at(id).has_bad_disk) crash(id);
       if (!at(id).partitions) start(id);
     }
   }
@@ -150,7 +158,9 @@ class Replicas {
     std::int64_t epoch = -1;  // -1: not registered yet
     int life = 0;
     bool is_cut_off = false;
-    bool fetches = false;
+    bool has_bad_disk = false;
+    int fetch = 0;  // the number of the one under way; 0: none
+    std::int64_t checked_watermark = 0;
     std::int64_t next_beat_ms = 0;
     std::int64_t next_check_ms = 0;
   };
@@ -163,14 +173,16 @@ class Replicas {
   }
   bool is_lucky() const { return random_->below(100) >= faults_; }
   // Carries a message between two brokers; 0 is the controller. Nothing is heard of a lost one.
-  void send(std::int32_t from, std::int32_t to, std::move_only_function<void()> arrive) {
+  void send(std::int32_t from, std::int32_t to, const std::function<void()>& arrive) {
     if (!is_lucky()) return;
-    const auto delay = 1 + static_cast<std::int64_t>(random_->below(is_lucky() ? 3 : 100));
-    const int life = to == 0 ? 0 : at(to).life;
-    events_.emplace(now_ + delay, [this, from, to, life, arrive = std::move(arrive)]() mutable {
-      if ((from != 0 && at(from).is_cut_off) || (to != 0 && at(to).is_cut_off)) return;
-      if (to == 0 || (at(to).partitions && at(to).life == life)) arrive();
-    });
+    for (int copies = is_lucky() ? 1 : 2; copies > 0; --copies) {
+      const auto delay = 1 + static_cast<std::int64_t>(random_->below(is_lucky() ? 3 : 100));
+      const int life = to == 0 ? 0 : at(to).life;
+      events_.emplace(now_ + delay, [this, from, to, life, arrive] {
+        if ((from != 0 && at(from).is_cut_off) || (to != 0 && at(to).is_cut_off)) return;
+        if (to == 0 || (at(to).partitions && at(to).life == life)) arrive();
+      });
+    }
   }
 
   void start(std::int32_t id) {
@@ -190,11 +202,12 @@ class Replicas {
         id, *machine.logs, [this](const std::string&) { return topic_rules_; }, nullptr, machine.rules.get());
     machine.image = std::make_shared<const MetadataImage>();
     machine.epoch = -1;
-    machine.fetches = false;
+    machine.fetch = 0;
   }
   void crash(std::int32_t id) {
     Machine& machine = at(id);
     ++machine.life;
+    machine.has_bad_disk = false;
     const auto topic = node_.image().topic(kTopic);
     // Kafka's records survive a loss of power on other brokers only.
     const bool has_copies = topic && std::ranges::count_if(topic->partition(0)->isr, [&](std::int32_t other) {
@@ -209,7 +222,10 @@ class Replicas {
 
   void tick(std::int32_t id) {
     Machine& machine = at(id);
-    if (!machine.partitions || machine.is_cut_off) return;
+    if (!machine.partitions) return;
+    // A broker ends when its only directory has failed.
+    if (!machine.logs->offline_directories().empty()) return crash(id);
+    if (machine.is_cut_off) return;
     if (now_ >= machine.next_beat_ms) beat(id);
     if (machine.epoch < 0) return;
     // The metadata arrives with the heartbeats and, mostly, at once.
@@ -220,8 +236,13 @@ class Replicas {
       machine.next_check_ms = now_ + 20;
       if (auto wanted = partition->watermark().check()) propose(id, std::move(*wanted));
     }
-    if (partition->is_leader()) note_committed(*partition);
-    if (const auto leader = partition->following(); leader && !machine.fetches)
+    if (partition->is_leader()) {
+      const auto [leader, is_new] = leaders_.emplace(partition->leader_epoch(), id);
+      ASSERT_EQ(leader->second, id) << "OneLeaderPerEpoch: " << leader->first;
+    }
+    const std::int64_t watermark = partition->log().high_watermark();
+    if (std::exchange(machine.checked_watermark, watermark) != watermark) note_committed(*partition);
+    if (const auto leader = partition->following(); leader && machine.fetch == 0)
       fetch(id, *partition, *leader);
   }
   void see(Machine& machine, std::shared_ptr<const MetadataImage> image) {
@@ -286,7 +307,7 @@ class Replicas {
   };
   void fetch(std::int32_t id, const Partition& partition, Partition::Following from) {
     Machine& machine = at(id);
-    machine.fetches = true;
+    const int number = machine.fetch = ++fetches_;
     const Partition::Position position = partition.position();
     FetchPartition want;
     want.key = {FetchTopic(partition.topic_id(), kTopic), 0};
@@ -294,11 +315,15 @@ class Replicas {
     want.last_fetched_epoch = position.last_epoch;
     want.log_start_offset = position.log_start_offset;
     want.current_leader_epoch = from.leader_epoch;
-    want.max_bytes = 200;                                         // several fetches for what was missed
-    events_.emplace(now_ + 30, [this, id, life = machine.life] {  // the next one, answered or not
-      if (at(id).life == life) at(id).fetches = false;
-    });
-    send(id, from.leader, [this, id, want, from, epoch = machine.epoch] {
+    want.max_bytes = 200;  // several fetches for what was missed
+    // As in the fetcher, a timeout ends the connection: no answer to an earlier fetch is heard.
+    const auto end = [&machine, number] {
+      if (machine.fetch != number) return false;
+      machine.fetch = 0;
+      return true;
+    };
+    events_.emplace(now_ + 30, end);
+    send(id, from.leader, [this, id, want, from, end, epoch = machine.epoch] {
       const PartitionManager& leader = *at(from.leader).partitions;
       note_follower(leader, {want}, {id, epoch},
                     [&](const auto&, AlterPartition wanted) { propose(from.leader, std::move(wanted)); });
@@ -310,14 +335,14 @@ class Replicas {
       const FetchedPartition& read = pass.partitions.front();
       Answer answer{read.error, read.diverging, read.read.records.to_buffer(), read.read.high_watermark,
                     read.read.log_start_offset};
-      send(from.leader, id, [this, id, want, from, answer = std::move(answer)] {
-        at(id).fetches = false;
-        if (const auto mine = replica(id)) take(*mine, want, from, answer);
+      send(from.leader, id, [this, id, want, from, end, answer = std::move(answer)] {
+        if (!end()) return;
+        if (const auto mine = replica(id)) take(*mine, want, from, answer, at(id).has_bad_disk);
       });
     });
   }
-  void take(Partition& partition, const FetchPartition& want, Partition::Following from,
-            const Answer& answer) {
+  void take(Partition& partition, const FetchPartition& want, Partition::Following from, const Answer& answer,
+            bool may_fail) {
     // As in the fetcher, an answer to an earlier position is not used.
     if (answer.error != ErrorCode::kNone || partition.position().offset != want.fetch_offset) return;
     if (answer.diverging) {
@@ -326,7 +351,8 @@ class Replicas {
     }
     const auto copied =
         partition.copy(from.leader_epoch, {answer.records, answer.high_watermark, answer.log_start_offset});
-    EXPECT_TRUE(copied || copied.error().error == ErrorCode::kNotLeaderOrFollower) << copied.error().message;
+    EXPECT_TRUE(copied || may_fail || copied.error().error == ErrorCode::kNotLeaderOrFollower)
+        << copied.error().message;
   }
 
   // --- invariants ---
@@ -337,13 +363,11 @@ class Replicas {
     return read ? testing::values_in(read->records.to_buffer()) : std::vector<std::string>{"unreadable"};
   }
   void note_committed(const Partition& partition) {
-    const auto seen = static_cast<std::int64_t>(committed_.size());
-    if (partition.log().high_watermark() <= seen) return;
     const auto read = partition.log().read(0, 1 << 24, true, storage::ReadBound::kHighWatermark);
     ASSERT_TRUE(read);
     const std::vector<std::string> now = testing::values_in(read->records.to_buffer());
     for (std::size_t offset = 0; offset < std::min(committed_.size(), now.size()); ++offset)
-      ASSERT_EQ(now[offset], committed_[offset]) << "NothingCommittedChanges: offset " << offset;
+      ASSERT_EQ(now[offset], committed_[offset]) << "LogsAgreeBelowTheHighWatermark: offset " << offset;
     if (now.size() > committed_.size()) committed_ = now;
   }
 
@@ -357,11 +381,13 @@ class Replicas {
     return std::make_shared<const TopicRules>(std::move(rules));
   }();
   std::multimap<std::int64_t, std::move_only_function<void()>> events_;
+  std::map<std::int32_t, std::int32_t> leaders_;      // by leader epoch
   std::vector<std::string> committed_;                // by offset
   std::map<std::int64_t, std::string> acknowledged_;  // by offset
   std::uint64_t faults_ = 0;                          // percent
   std::int64_t now_ = 0;
   int written_ = 0;
+  int fetches_ = 0;
   std::vector<Machine> machines_ = std::vector<Machine>(kReplicas);
 };
 
