@@ -111,9 +111,9 @@ class LocalClusterTest : public ::testing::Test {
     });
     return found;
   }
-  std::int16_t produce(std::size_t node, std::int32_t partition, const std::string& value,
-                       const records::BatchOptions& options = {},
-                       std::optional<std::string> transaction = {}) {
+  protocol::ProduceResponse send(std::size_t node, std::int32_t partition, const std::string& value,
+                                 const records::BatchOptions& options = {},
+                                 std::optional<std::string> transaction = {}) {
     records::BatchBuilder builder(options);
     builder.add(1'700'000'000'000, std::nullopt, as_bytes(value));
     protocol::ProduceRequest request;
@@ -125,11 +125,15 @@ class LocalClusterTest : public ::testing::Test {
     auto& data = topic.partition_data.emplace_back();
     data.index = partition;
     data.records = Payload::own(builder.build());
-    const auto response = ask<protocol::ProduceResponse>(node, request, 13);
+    return ask<protocol::ProduceResponse>(node, request, 13);
+  }
+  std::int16_t produce(std::size_t node, std::int32_t partition, const std::string& value,
+                       const records::BatchOptions& options = {},
+                       std::optional<std::string> transaction = {}) {
+    const auto response = send(node, partition, value, options, std::move(transaction));
     return response.responses.at(0).partition_responses.at(0).error_code;
   }
-  // The offset after the last committed record on `node`, or -1.
-  std::int64_t stable_end(std::size_t node, std::int32_t partition) {
+  protocol::FetchResponse fetch(std::size_t node, std::int32_t partition, std::int32_t leader_epoch = -1) {
     protocol::FetchRequest request;
     request.isolation_level = 1;
     request.max_bytes = 1 << 20;
@@ -138,7 +142,12 @@ class LocalClusterTest : public ::testing::Test {
     auto& wanted = topic.partitions.emplace_back();
     wanted.partition = partition;
     wanted.partition_max_bytes = 1 << 20;
-    const auto response = ask<protocol::FetchResponse>(node, request, 17);
+    wanted.current_leader_epoch = leader_epoch;
+    return ask<protocol::FetchResponse>(node, request, 17);
+  }
+  // The offset after the last committed record on `node`, or -1.
+  std::int64_t stable_end(std::size_t node, std::int32_t partition) {
+    const auto response = fetch(node, partition);
     const auto& data = response.responses.at(0).partitions.at(0);
     return data.error_code == 0 ? data.last_stable_offset : -1;
   }
@@ -169,6 +178,30 @@ TEST_F(LocalClusterTest, RecordsSurviveTheirLeader) {
   // Every replica gets all records, and serves consumers with them.
   for (const std::size_t node : {std::size_t{1}, stopped, other})
     eventually([&] { return stable_end(node, 0) >= 2; });
+}
+
+// KIP-951.
+TEST_F(LocalClusterTest, RefusalsNameTheNewLeaderAndItsAddress) {
+  create_topic("t", 3);  // each broker leads one partition
+  std::int32_t partition = 0;
+  eventually([&] { return leader_of(1, "t", partition = (partition + 1) % 3) == 2; });
+  cluster.stop_node(2);
+  eventually([&] { return leader_of(1, "t", partition) % 2 == 1; });
+  const std::size_t leader = leader_of(1, "t", partition);
+  const std::size_t follower = leader == 1 ? 3 : 1;
+  eventually([&] { return leader_of(3, "t", partition) == leader; });
+
+  const auto expect_hint = [&](const auto& response, const auto& data, ErrorCode error) {
+    EXPECT_EQ(data.error_code, wire(error));
+    EXPECT_EQ(data.current_leader.leader_id, static_cast<std::int32_t>(leader));
+    EXPECT_GT(data.current_leader.leader_epoch, 0);
+    EXPECT_EQ(response.node_endpoints.at(0).port, cluster.port(leader));
+  };
+  const auto produced = send(follower, partition, "value");
+  expect_hint(produced, produced.responses.at(0).partition_responses.at(0), ErrorCode::kNotLeaderOrFollower);
+  eventually([&] { return produce(leader, partition, "value") == 0; });
+  const auto fetched = fetch(leader, partition, 0);
+  expect_hint(fetched, fetched.responses.at(0).partitions.at(0), ErrorCode::kFencedLeaderEpoch);
 }
 
 TEST_F(LocalClusterTest, ABrokerWithANewDiskLeadsAgain) {

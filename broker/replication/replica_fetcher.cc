@@ -66,9 +66,8 @@ void ReplicaFetcher::stop() {
   });
 }
 
-LeaderSession::Wanted ReplicaFetcher::wanted() const {
+LeaderSession::Wanted ReplicaFetcher::wanted(Time now) const {
   LeaderSession::Wanted wanted;
-  const Time now = std::chrono::steady_clock::now();
   const bool is_quota_exceeded = environment_.quota.is_exceeded();
   for (const auto& [key, source] : sources_) {
     if (source.not_before > now) continue;
@@ -78,6 +77,16 @@ LeaderSession::Wanted ReplicaFetcher::wanted() const {
                    settings_.partition_bytes_max};
   }
   return wanted;
+}
+
+// The fetch ends when a paused partition is due again.
+std::chrono::milliseconds ReplicaFetcher::longest_wait(Time now) const {
+  auto wait = waits_long_ ? settings_.wait : std::min(settings_.wait, kShortWait);
+  if (asked_.size() == sources_.size()) return wait;
+  for (const auto& [key, source] : sources_)
+    if (source.not_before > now && source.not_before < now + wait)
+      wait = std::chrono::ceil<std::chrono::milliseconds>(source.not_before - now);
+  return wait;
 }
 
 void ReplicaFetcher::fetch_after(std::chrono::milliseconds delay) {
@@ -90,14 +99,14 @@ void ReplicaFetcher::fetch_after(std::chrono::milliseconds delay) {
 
 void ReplicaFetcher::fetch() {
   if (busy_ || stopped_ || sources_.empty()) return;
-  asked_ = wanted();
+  const Time now = std::chrono::steady_clock::now();
+  asked_ = wanted(now);
   if (asked_.empty()) return fetch_after(kFirstPause);
   protocol::FetchRequest request;
   request.replica_state.replica_id = settings_.broker_id;
   request.replica_state.replica_epoch = environment_.broker_epoch();
-  waits_long_ = std::chrono::steady_clock::now() >= hurry_until_;
-  const auto wait = waits_long_ ? settings_.wait : std::min(settings_.wait, kShortWait);
-  request.max_wait_ms = static_cast<std::int32_t>(wait.count());
+  waits_long_ = now >= hurry_until_;
+  request.max_wait_ms = static_cast<std::int32_t>(longest_wait(now).count());
   request.min_bytes = settings_.bytes_min;
   request.max_bytes = settings_.bytes_max;
   session_.prepare(request, asked_);

@@ -68,7 +68,8 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   void hurry();
   void fetch();
   void fetch_after(std::chrono::milliseconds delay);
-  LeaderSession::Wanted wanted() const;
+  LeaderSession::Wanted wanted(Time now) const;
+  std::chrono::milliseconds longest_wait(Time now) const;
   void answered(Result<protocol::FetchResponse, client::Error> response);
   void take(const ReplicaKey& key, const protocol::FetchResponse::PartitionData& data, Work& work);
   void copy(Source& source, const protocol::FetchResponse::PartitionData& data, Work& work);
