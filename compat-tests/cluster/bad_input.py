@@ -17,7 +17,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from brokers import BROKERS, Brokers, wait
-from nodes import CLUSTER_ID, new_nodes, start_all
+from nodes import CLUSTER_ID, start_all
 from writer import Writer
 
 from broker import ROOT, Broker
@@ -175,8 +175,8 @@ def main() -> int:
                             formatter_class=argparse.RawDescriptionHelpFormatter).parse_args()
     folder = ROOT / "build/compat/cluster/bad-input"
     shutil.rmtree(folder, ignore_errors=True)
-    nodes = new_nodes([Broker] * len(BROKERS), folder, {})
-    cluster = Brokers(folder, nodes[0].binary, dict(zip(BROKERS, nodes, strict=True)))
+    cluster = Brokers.combined([Broker] * len(BROKERS), folder)
+    nodes = list(cluster.brokers.values())
     results = {"PASSED": 0, "FAILED": 0}
     try:
         start_all(nodes)

@@ -3,10 +3,12 @@ import re
 import subprocess
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
+from nodes import new_nodes
+
 from broker import Broker
 
 BROKERS = (1, 2, 3)
@@ -22,6 +24,12 @@ class Brokers:
         self.binary = binary
         self.brokers = brokers
         self.sent: list[str] = []
+
+    @staticmethod
+    def combined(kinds: Sequence[type[Broker]], folder: Path) -> "Brokers":
+        """Returns three nodes that are controllers, too, and are not running yet."""
+        nodes = dict(zip(BROKERS, new_nodes(kinds, folder, {}), strict=True))
+        return Brokers(folder, Broker(folder / "tools").binary, nodes)
 
     def servers(self) -> str:
         return ",".join(broker.address for broker in self.brokers.values() if broker.runs())
@@ -56,8 +64,13 @@ class Brokers:
         return int(found[1])
 
     def wait_registered(self) -> None:
-        wait("three registered brokers",
-             lambda: self.tool("broker-api-versions").count("isFenced: false") == len(BROKERS))
+        """Waits until all brokers are known; their ports are open before."""
+        def registered() -> bool:
+            try:
+                return self.tool("broker-api-versions").count("isFenced: false") == len(BROKERS)
+            except AssertionError:
+                return False
+        wait("three registered brokers", registered)
 
     def wait_in_sync(self, after: str) -> float:
         def in_sync() -> bool:

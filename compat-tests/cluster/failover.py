@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """Measures how long a partition accepts no records after its leader has ended.
 
-    failover.py [--rounds N] [--peer]     --peer: also one round of Apache Kafka, which has no limit
+    failover.py [--rounds N] [--layout NAME]... [--peer]
 
-Three brokers run with the default timeouts: first as nodes that are controllers, too, then with three
-separate controllers. The time begins with the signal to the leader and ends when another broker acknowledges
-a record with acks=all. It must stay below one second in every round. The last line is
-`N passed, N failed, N skipped`.
+Three brokers run with the default timeouts. In the layout `combined`, they are controllers, too; `separate`
+has three other controllers. `mixed` is combined, with one node of Apache Kafka, and Barnabas leads the
+quorum. The time begins with the signal to the leader and ends when another broker acknowledges a record with
+acks=all. It must stay below one second in every round. --peer adds one round of Apache Kafka alone, which has
+no limit. The last line is `N passed, N failed, N skipped`.
 """
 import argparse
 import random
@@ -14,7 +15,7 @@ import shutil
 import signal
 import sys
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from statistics import median
@@ -22,15 +23,13 @@ from statistics import median
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from brokers import BROKERS, Brokers, wait
 from layouts import LAYOUTS, Cluster
-from nodes import new_nodes, start_all
-from produce import PRODUCE, PRODUCE_VERSION, batch_of, produce_error, produce_request
-from wire import call
+from nodes import start_all
+from produce import produce_one
 
 from broker import ROOT, Broker, Kafka
 
 FOLDER = ROOT / "build/compat/cluster/failover"
 LIMIT = 1.0  # seconds
-ALL_REPLICAS = -1  # acks
 
 
 @dataclass(frozen=True)
@@ -61,32 +60,47 @@ class Nodes:
         return list(dict.fromkeys([*self.cluster.brokers.values(), *self.controllers.values()]))
 
 
-def combined(kind: type[Broker]) -> Nodes:
-    folder = FOLDER / kind.name
-    nodes = dict(zip(BROKERS, new_nodes([kind] * len(BROKERS), folder, {}), strict=True))
-    cluster = Brokers(folder, Broker(folder / "tools").binary, nodes)
-    return Nodes(f"{kind.name}, combined", cluster, nodes, has_limit=kind is Broker)
+def combined(name: str, kinds: Sequence[type[Broker]]) -> Nodes:
+    cluster = Brokers.combined(kinds, FOLDER / name)
+    return Nodes(name, cluster, cluster.brokers, has_limit=Broker in kinds)
 
 
 def separate() -> Nodes:
     cluster = Cluster(FOLDER / "separate", LAYOUTS["quorum"])
-    return Nodes("barnabas, separate", cluster, cluster.controllers)
+    return Nodes("separate", cluster, cluster.controllers)
+
+
+CLUSTERS: dict[str, Callable[[], Nodes]] = {
+    "combined": lambda: combined("combined", (Broker, Broker, Broker)),
+    "separate": separate,
+    "mixed": lambda: combined("mixed", (Broker, Broker, Kafka)),
+}
+
+
+def choose_controller(nodes: Nodes) -> int:
+    """Returns the id of the active controller. In a mixed quorum, it is one of Barnabas."""
+    active = nodes.cluster.active_controller()
+    if nodes.has_limit and isinstance(nodes.controllers[active], Kafka):
+        nodes.controllers[active].stop()
+        nodes.controllers[active].start()
+        nodes.cluster.wait_registered()
+        active = nodes.cluster.active_controller()
+    return active
 
 
 def accepts_record(broker: Broker, topic: str) -> bool:
-    request = produce_request(topic, batch_of(100), ALL_REPLICAS)
-    response = call(broker.address, PRODUCE, PRODUCE_VERSION, request)
-    return response is not None and produce_error(response) == 0
+    return produce_one(broker.address, topic) == 0
 
 
-def measure(nodes: Nodes, case: Case, topic: str) -> float:
+def measure(nodes: Nodes, case: Case, turn: int) -> float:
     """Returns the seconds without an acknowledgement. Afterwards, all nodes run again."""
     cluster = nodes.cluster
-    active = cluster.active_controller()
-    is_same_node = case.with_controller and active in BROKERS
-    victim = active if is_same_node else next(node for node in BROKERS if node != active)
-    others = [node for node in BROKERS if node != victim]
-    cluster.topic = topic
+    active = choose_controller(nodes)
+    # Both other brokers get their turn as the leader that ends, and as the next one.
+    order = [node for node in BROKERS if node != active][::-1 if turn % 2 else 1]
+    victim = active if case.with_controller and active in BROKERS else order[0]
+    others = [node for node in dict.fromkeys([*order, *BROKERS]) if node != victim]
+    cluster.topic = topic = f"case-{CASES.index(case)}-round-{turn}"
     cluster.tool(f"topics --create --topic {topic} --replica-assignment {victim}:{others[0]}:{others[1]}")
     leader = cluster.brokers[victim]
     wait(f"a first record at node {victim}", lambda: accepts_record(leader, topic))
@@ -111,11 +125,11 @@ def run(nodes: Nodes, rounds: int) -> list[bool]:
     try:
         start_all(nodes.processes())
         nodes.cluster.wait_registered()
-        for number, case in enumerate(CASES):
-            times = [measure(nodes, case, f"case-{number}-round-{one}") for one in range(rounds)]
+        for case in CASES:
+            times = [measure(nodes, case, turn) for turn in range(rounds)]
             results.append(max(times) < LIMIT)
             word = ("PASSED" if results[-1] else "FAILED") if nodes.has_limit else ""
-            print(f"{nodes.name:19} {case.what:49} {word:6} median {median(times):5.2f} s, "
+            print(f"{nodes.name:9} {case.what:49} {word:6} median {median(times):5.2f} s, "
                   f"at most {max(times):5.2f} s", flush=True)
     finally:
         for node in nodes.processes():
@@ -128,12 +142,13 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--layout", action="append", choices=CLUSTERS, help="default: all of them")
     parser.add_argument("--peer", action="store_true")
     args = parser.parse_args()
     shutil.rmtree(FOLDER, ignore_errors=True)
-    results = run(combined(Broker), args.rounds) + run(separate(), args.rounds)
+    results = [passed for name in args.layout or CLUSTERS for passed in run(CLUSTERS[name](), args.rounds)]
     if args.peer:
-        run(combined(Kafka), 1)
+        run(combined("kafka", (Kafka, Kafka, Kafka)), 1)
     print(f"{sum(results)} passed, {results.count(False)} failed, 0 skipped")
     return 0 if all(results) else 1
 

@@ -16,10 +16,10 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from brokers import BROKERS, Brokers, wait
-from nodes import new_nodes, start_all
+from nodes import start_all
 from wire import Response, call, frame, i8, i16, i32, i64, items, numbers, text
 
-from broker import ROOT, Broker, broker_kind
+from broker import ROOT, broker_kind
 
 TOPIC = "orders"
 FETCH, WRITE_TXN_MARKERS, ALTER_PARTITION, ENVELOPE, HEARTBEAT = 1, 27, 56, 58, 63
@@ -187,8 +187,8 @@ def main() -> int:
     args = parser.parse_args()
     folder = ROOT / "build/compat/cluster/foreign-requests"
     shutil.rmtree(folder, ignore_errors=True)
-    nodes = new_nodes([broker_kind(args.peer)] * len(BROKERS), folder, {})
-    cluster = Brokers(folder, Broker(folder / "tools").binary, dict(zip(BROKERS, nodes, strict=True)))
+    cluster = Brokers.combined([broker_kind(args.peer)] * len(BROKERS), folder)
+    nodes = list(cluster.brokers.values())
     try:
         start_all(nodes)
         wait("a topic", lambda: "Created" in cluster.tool(f"topics --create --topic {TOPIC} --partitions 1 "

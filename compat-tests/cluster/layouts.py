@@ -1,10 +1,11 @@
 """The nodes of a cluster with a separate controller, and what the checks ask of them."""
+import resource
 import sys
 from dataclasses import dataclass
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
-from brokers import BROKERS, Brokers, wait
+from brokers import BROKERS, Brokers
 from nodes import CLUSTER_ID, join, start_all
 
 from broker import Broker, Kafka
@@ -20,12 +21,17 @@ class Controller(Broker):
 
     def __init__(self, folder: Path, node: int) -> None:
         super().__init__(folder)
+        self.enter = ["env", "--ignore-signal=XFSZ"]  # for fail_disk()
         self.port = self.controller_port
         self.address = f"127.0.0.1:{self.port}"
         for key in ("advertised.listeners", "inter.broker.listener.name"):
             del self.settings[key]
         self.change({"process.roles": "controller", "node.id": node, "listeners": f"CONTROLLER://:{self.port}",
                      "barnabas.cluster.id": CLUSTER_ID})
+
+    def fail_disk(self) -> None:
+        """Lets all writes to files fail until the next start."""
+        resource.prlimit(self.process.pid, resource.RLIMIT_FSIZE, (0, 0))
 
 
 class KafkaController(Kafka):
@@ -89,15 +95,6 @@ class Cluster(Brokers):
     def start(self) -> None:
         start_all(self.nodes())
         self.wait_registered()
-
-    def wait_registered(self) -> None:
-        """Waits until all brokers are known; their ports are open before."""
-        def registered() -> bool:
-            try:
-                return self.tool("broker-api-versions").count("isFenced: false") == len(BROKERS)
-            except AssertionError:
-                return False
-        wait("three registered brokers", registered)
 
     def exchange(self, node: int) -> None:
         """Continues with the other program on the directory of a broker that runs."""

@@ -5,12 +5,14 @@
 
 The brokers register, follow the metadata and replicate topics. Then one is killed, one stops, the controller
 is killed and exchanged, and all restart, while a client writes with acks=all. No acknowledged record may be
-lost. In the layout `kafka`, Barnabas replaces every node of an Apache Kafka cluster, one after the other, and
-is replaced again. With --rounds, as many random failures follow: killed, frozen and stopped nodes, one at a
-time. With --partitions, the network fails as many times (partitions.py). --bad-input adds wrong disks, clocks
-and requests (bad_input.py, foreign_requests.py). The last line is `N passed, N failed, N skipped`.
+lost. In the layout `quorum`, the active controller's disk also fails. In the layout `kafka`, Barnabas
+replaces every node of an Apache Kafka cluster, one after the other, and is replaced again. With --rounds, as
+many random failures follow: killed, frozen and stopped nodes, one at a time. With --partitions, the network
+fails as many times (partitions.py). --bad-input adds wrong disks, clocks and requests (bad_input.py,
+foreign_requests.py). The last line is `N passed, N failed, N skipped`.
 """
 import argparse
+import contextlib
 import random
 import re
 import shutil
@@ -22,7 +24,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from brokers import BROKERS, wait
-from layouts import LAYOUTS, Cluster
+from layouts import LAYOUTS, Cluster, Controller
 from writer import Writer
 
 from broker import ROOT
@@ -97,6 +99,23 @@ def check_controller(cluster: Cluster) -> str:
     cluster.tool("topics --create --topic later --partitions 6 --replication-factor 2")
     cluster.write("with-controller")
     return note
+
+
+def check_disk_failure(cluster: Cluster) -> str:
+    """The active controller cannot write any more, but keeps running. The brokers must leave it."""
+    node = cluster.active()
+    controller = cluster.controllers[node]
+    assert isinstance(controller, Controller)
+    controller.fail_disk()
+    with contextlib.suppress(AssertionError):  # refused, or repeated at the next controller
+        cluster.tool("topics --create --topic unwritable")
+    seconds = wait("another controller", lambda: cluster.active() != node, 5)
+    cluster.tool("topics --create --topic after-failure")
+    wait("the new topic at the brokers", lambda: "after-failure" in cluster.tool("topics --list"), 5)
+    cluster.write("with-failed-controller")
+    controller.kill()
+    controller.start()
+    return f"another controller leads after {seconds:.1f} s"
 
 
 def check_reassignment(cluster: Cluster) -> str:
@@ -255,6 +274,8 @@ def main() -> int:
         others += [("bad_input.py",), ("foreign_requests.py",)]
     for name in args.layout or ([] if others else LAYOUTS):
         checks = list(REPLACEMENT if name == "kafka" else CHECKS)
+        if name == "quorum":
+            checks.insert(-1, check_disk_failure)
         if args.rounds and name != "kafka":
             checks.append(failures(args.rounds, args.seed))
         total += len(checks)

@@ -1,11 +1,15 @@
 """The columns and rows of the table that run_acls.py fills: users with their ACLs, and requests."""
 import struct
+import sys
 import uuid
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import partial
+from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster"))
 from any_message import Values, frame, newest
+from produce import crc32c
 
 TOPIC, GROUP, CLUSTER, TRANSACTION = 2, 3, 4, 5
 TYPES = {TOPIC: "topic", GROUP: "group", CLUSTER: "cluster", TRANSACTION: "transaction"}
@@ -48,15 +52,6 @@ def creations(rules: dict[str, list[Rule]]) -> Values:
          "ResourcePatternType": 3 if kind == CLUSTER else 4, "Principal": f"User:{user}", "Host": "*",
          "Operation": operation, "PermissionType": permission}
         for user, own in rules.items() for kind, operation, permission in own]}
-
-
-def crc32c(data: bytes) -> int:
-    crc = 0xFFFFFFFF
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = crc >> 1 ^ (0x82F63B78 if crc & 1 else 0)
-    return crc ^ 0xFFFFFFFF
 
 
 def batch(transactional: bool = False) -> bytes:
