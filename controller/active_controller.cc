@@ -26,6 +26,11 @@ std::int64_t count_unclean_elections(const MetadataRecords& records) {
   });
 }
 
+bool concerns_unclean_elections(const MetadataRecord& record) {
+  const auto* config = std::get_if<protocol::ConfigRecord>(&record);
+  return config != nullptr && config->name == "unclean.leader.election.enable";
+}
+
 }  // namespace
 
 ActiveController::ActiveController(storage::LogEnvironment& environment, const Clock& clock, Random& random,
@@ -165,6 +170,7 @@ ApiError ActiveController::append_batch(const MetadataRecords& records) {
   if (ApiError error = write(batch); !error.ok()) return error;
   loader_->take(std::move(*next));
   measurements_.unclean_elections.add(count_unclean_elections(records));
+  has_new_settings_ |= std::ranges::any_of(records, concerns_unclean_elections);
   written(batch.size());
   return {};
 }
@@ -238,6 +244,7 @@ std::optional<std::int64_t> ActiveController::housekeep() {
   keep_own_vote();
   fence_silent_brokers();
   balance_leaders();
+  elect_unclean_leaders();
   if (const auto expiry = sessions_.next_expiry_ms()) {
     until(*expiry);
     if (config_.settings.balance_after_ms > 0) until(last_balance_ms_ + config_.settings.balance_after_ms);

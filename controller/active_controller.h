@@ -116,7 +116,7 @@ class ActiveController {
   ApiError remove_voter(const ReplicaKey& voter);
   ApiError update_voter(std::int32_t leader_epoch, const Voter& voter);
 
-  // Takes part in elections. Fences silent brokers, moves leadership to preferred replicas, writes NoOp
+  // Takes part in elections. Fences silent brokers, elects preferred and unclean leaders, writes NoOp
   // records and snapshots, when due. Returns the milliseconds until the next of these; nullopt if none is
   // planned.
   std::optional<std::int64_t> housekeep();
@@ -232,6 +232,7 @@ class ActiveController {
 
   void fence_silent_brokers();
   void balance_leaders();
+  void elect_unclean_leaders();
   // Returns the milliseconds until the next check; nullopt without tokens.
   std::optional<std::int64_t> remove_expired_tokens();
 
@@ -275,7 +276,8 @@ class ActiveController {
   std::int32_t registered_epoch_ = 0;  // in which the leader knows this controller
   ControllerMeasurements measurements_;
   std::atomic<bool> failed_ = false;
-  bool is_full_ = false;  // the last append found no space
+  bool is_full_ = false;           // the last append found no space
+  bool has_new_settings_ = false;  // that may allow unclean elections
   bool uncommitted_ = false;
   std::int64_t uncommitted_bytes_ = 0;
   std::int64_t uncommitted_since_ns_ = 0;  // monotonic

@@ -138,6 +138,13 @@ void ActiveController::balance_leaders() {
   commit();
 }
 
+// Other events that can give a partition a leader, such as the return of a broker, elect it themselves.
+void ActiveController::elect_unclean_leaders() {
+  if (!has_new_settings_) return;
+  has_new_settings_ = !append(brokers_.elect_where_unclean(*loader_->latest())).ok();
+  commit();
+}
+
 std::optional<std::int64_t> ActiveController::remove_expired_tokens() {
   if (config_.settings.tokens.secret.empty() || loader_->latest()->delegation_tokens().empty())
     return std::nullopt;

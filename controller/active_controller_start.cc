@@ -244,6 +244,7 @@ Result<void, std::string> ActiveController::write_first_records() {
   }
   if (ApiError error = commit(); !error.ok()) return unexpected(error.message);
   begin_sessions();
+  has_new_settings_ = true;
   logger.info("Active controller of cluster ", config_.cluster_id, ", metadata up to offset ",
               loader_->latest()->offset(), ", metadata.version ",
               metadata_version_name(loader_->latest()->metadata_version()));

@@ -5,7 +5,7 @@
 
 The brokers register, follow the metadata and replicate topics. Then one is killed, one stops, the controller
 is killed and exchanged, and all restart, while a client writes with acks=all. No acknowledged record may be
-lost. In the layout `quorum`, the active controller's disk also fails. In the layout `kafka`, Barnabas
+lost. The layouts with three controllers have further checks (MORE_CHECKS). In the layout `kafka`, Barnabas
 replaces every node of an Apache Kafka cluster, one after the other, and is replaced again. With --rounds, as
 many random failures follow: killed, frozen and stopped nodes, one at a time. With --partitions, the network
 fails as many times (partitions.py). --bad-input adds wrong disks, clocks and requests (bad_input.py,
@@ -25,6 +25,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from brokers import BROKERS, wait
 from layouts import LAYOUTS, Cluster, Controller
+from leaders import check_coordinators, check_unclean_election
 from writer import Writer
 
 from broker import ROOT
@@ -211,6 +212,10 @@ def failures(rounds: int, seed: int) -> Check:
 
 CHECKS: tuple[Check, ...] = (check_topics, check_groups, fail_over, check_stop, check_controller,
                              check_reassignment, check_exchange, check_restart, check_records)
+MORE_CHECKS: dict[str, tuple[Check, ...]] = {
+    "quorum": (check_disk_failure, check_coordinators, check_unclean_election, check_records),
+    "mixed-quorum": (check_coordinators,),
+}
 REPLACEMENT: tuple[Check, ...] = (check_topics, check_replacement, check_records)
 
 
@@ -274,8 +279,7 @@ def main() -> int:
         others += [("bad_input.py",), ("foreign_requests.py",)]
     for name in args.layout or ([] if others else LAYOUTS):
         checks = list(REPLACEMENT if name == "kafka" else CHECKS)
-        if name == "quorum":
-            checks.insert(-1, check_disk_failure)
+        checks += MORE_CHECKS.get(name, ())
         if args.rounds and name != "kafka":
             checks.append(failures(args.rounds, args.seed))
         total += len(checks)

@@ -296,6 +296,17 @@ Decision<std::vector<ElectedPartition>> BrokerManager::elect(const MetadataImage
   return decision;
 }
 
+MetadataRecords BrokerManager::elect_where_unclean(const MetadataImage& image) const {
+  MetadataRecords records;
+  const ClusterView view(image, settings_);
+  image.for_each_topic([&](const std::shared_ptr<const TopicImage>& topic) {
+    if (!view.unclean_election(topic->name)) return;
+    for (std::int32_t i = 0; i < topic->partition_count(); ++i)
+      elect_one(image, ElectionType::kUnclean, *topic, i, records);
+  });
+  return records;
+}
+
 Decision<ApiResult<ProducerIdBlock>> BrokerManager::allocate_producer_ids(const MetadataImage& image,
                                                                           std::int32_t broker,
                                                                           std::int64_t epoch) const {

@@ -36,6 +36,8 @@ class BrokerManager {
                                         const std::vector<ReplicaDirectory>& replicas) const;
   Decision<std::vector<ElectedPartition>> elect(const MetadataImage& image,
                                                 const ElectLeadersCommand& command) const;
+  // Elects leaders for the partitions that have none and whose settings allow an unclean election.
+  MetadataRecords elect_where_unclean(const MetadataImage& image) const;
   Decision<ApiResult<ProducerIdBlock>> allocate_producer_ids(const MetadataImage& image, std::int32_t broker,
                                                              std::int64_t epoch) const;
 
