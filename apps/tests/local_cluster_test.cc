@@ -27,6 +27,8 @@
 #include "protocol/messages/find_coordinator_response.h"
 #include "protocol/messages/init_producer_id_request.h"
 #include "protocol/messages/init_producer_id_response.h"
+#include "protocol/messages/list_offsets_request.h"
+#include "protocol/messages/list_offsets_response.h"
 #include "protocol/messages/metadata_request.h"
 #include "protocol/messages/metadata_response.h"
 #include "protocol/messages/produce_request.h"
@@ -151,6 +153,22 @@ class LocalClusterTest : public ::testing::Test {
     const auto& data = response.responses.at(0).partitions.at(0);
     return data.error_code == 0 ? data.last_stable_offset : -1;
   }
+  // The same according to ListOffsets at the leader, if that is not node 2.
+  std::int64_t listed_stable_end(const std::string& name, std::int32_t partition) {
+    const std::size_t leader = leader_of(1, name, partition);
+    if (leader == 0 || leader == 2) return -1;
+    protocol::ListOffsetsRequest request;
+    request.replica_id = -1;
+    request.isolation_level = 1;
+    auto& topic = request.topics.emplace_back();
+    topic.name = name;
+    auto& wanted = topic.partitions.emplace_back();
+    wanted.partition_index = partition;
+    wanted.timestamp = -1;  // the latest
+    const auto response = ask<protocol::ListOffsetsResponse>(leader, request, 7);
+    const auto& found = response.topics.at(0).partitions.at(0);
+    return found.error_code == 0 ? found.offset : -1;
+  }
 
   const std::filesystem::path directory;
   LocalCluster cluster;
@@ -223,7 +241,7 @@ TEST_F(LocalClusterTest, ABrokerWithANewDiskLeadsAgain) {
   });
 }
 
-TEST_F(LocalClusterTest, ATransactionSpansBrokers) {
+TEST_F(LocalClusterTest, ATransactionSpansBrokersAndOutlastsOne) {
   create_topic("t", 3);
   const std::size_t coordinator = coordinator_of("payments");
   records::BatchOptions options;
@@ -247,12 +265,18 @@ TEST_F(LocalClusterTest, ATransactionSpansBrokers) {
     EXPECT_EQ(stable_end(leader, partition), 0) << "the transaction is open";
   }
   EXPECT_EQ(leaders.size(), 3u);
+  cluster.stop_node(2);
+  for (std::int32_t partition = 0; partition < 3; ++partition)
+    eventually([&] { return listed_stable_end("t", partition) == 0; });
   protocol::EndTxnRequest end;
   end.transactional_id = "payments";
   end.producer_id = options.producer_id;
   end.producer_epoch = options.producer_epoch;
   end.committed = true;
-  EXPECT_EQ(ask<protocol::EndTxnResponse>(coordinator, end, 5).error_code, 0);
+  eventually([&] {
+    const std::size_t now = coordinator_of("payments");
+    return now != 2 && ask<protocol::EndTxnResponse>(now, end, 5).error_code == 0;
+  });
   for (std::int32_t partition = 0; partition < 3; ++partition)
     eventually(
         [&] { return stable_end(leader_of(1, "t", partition), partition) == 2; });  // record and marker
