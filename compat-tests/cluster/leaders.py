@@ -13,7 +13,7 @@ READERS = {
 
 
 def check_coordinators(cluster: Cluster) -> str:
-    """Each broker is killed once, so every coordinator moves. Groups of each protocol read on where they were."""
+    """Each broker is killed once, so every coordinator moves. Groups of each protocol read on."""
     cluster.tool("topics --create --topic handed-over --partitions 1 --replication-factor 3")
     cluster.tool("configs --alter --entity-type groups --entity-name moving-share "
                  "--add-config share.auto.offset.reset=earliest")
