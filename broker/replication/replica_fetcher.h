@@ -89,7 +89,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   LeaderSession session_;
   LeaderSession::Wanted asked_;  // by the fetch under way
   Time hurry_until_{};           // fetches that begin earlier have a short wait
-  bool waits_long_ = false;      // a fetch with the full wait is under way
+  bool waits_long_ = false;      // a fetch that hurry() may give up is under way
   bool busy_ = false;
   bool stopped_ = false;
   bool is_reachable_ = true;
