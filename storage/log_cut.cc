@@ -36,26 +36,32 @@ StorageResult<std::int64_t> Log::delete_records_before(std::int64_t offset) {
 
 // Readers that hold a segment continue to read its files under their new names.
 StorageResult<void> Log::remove_segments(std::span<const SegmentPtr> removed) {
+  if (removed.empty()) return {};
   const std::int64_t due = environment_.clock.monotonic_ms() + config()->file_delete_delay_ms;
+  // Files that stay beyond the new end would return at the next start, with records that were cut off.
+  const bool cuts_end = removed.back() == segments_for_writer().back();
+  const auto failure = [&](const IoError& error) {
+    return cuts_end ? fatal_failure(error) : io_failure(error);
+  };
   {
     const MutexLock state(state_);
     std::erase_if(segments_, [&](const SegmentPtr& segment) {
       return std::find(removed.begin(), removed.end(), segment) != removed.end();
     });
   }
+  for (const SegmentPtr& segment : removed) size_bytes_.fetch_sub(segment->size(), std::memory_order_relaxed);
   for (const SegmentPtr& segment : removed) {
     auto renamed = segment->mark_deleted();
-    if (!renamed) return io_failure(renamed.error());
+    if (!renamed) return failure(renamed.error());
     const std::string snapshot = concat(directory(), '/', offset_name(segment->base_offset()), ".snapshot");
     if (auto done = environment_.files.rename(snapshot, snapshot + ".deleted"); done)
       renamed->push_back(snapshot + ".deleted");
     else if (!done.error().is_not_found())
-      return io_failure(done.error());
+      return failure(done.error());
     for (std::string& path : *renamed) environment_.deletions.add_file(std::move(path), due);
-    size_bytes_.fetch_sub(segment->size(), std::memory_order_relaxed);
     segment->close_files();
   }
-  if (!removed.empty()) names_unsynced_.store(true);
+  names_unsynced_.store(true);
   return {};
 }
 

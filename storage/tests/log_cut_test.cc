@@ -138,6 +138,27 @@ TEST_F(LogCut, TruncationDropsRecordsEpochsAndProducers) {
   EXPECT_EQ(log->log_end_offset(), 2);
 }
 
+TEST_F(LogCut, ATruncationThatLeavesOldSegmentsAcceptsNoMoreRecords) {
+  fill(3);
+  files.fail_at(files.operations() + 1, ENOSPC);
+  EXPECT_FALSE(log->truncate_to(2));
+  EXPECT_TRUE(files.content("/data/topic-0/00000000000000000004.log"));
+  EXPECT_TRUE(log->is_offline());
+  EXPECT_FALSE(append(*log, make_batch({})));
+}
+
+TEST_F(LogCut, RetentionBySizeDeletesNothingTwiceAfterAFullDisk) {
+  fill(4);
+  const std::int64_t half = log->size_bytes() / 2;
+  harness.config->retention_bytes = half;
+  files.fail_at(files.operations() + 1, ENOSPC);
+  EXPECT_FALSE(log->enforce_retention());
+  EXPECT_FALSE(log->is_offline());
+  EXPECT_EQ(log->enforce_retention().value(), 0u);
+  EXPECT_EQ(log->size_bytes(), half);
+  EXPECT_EQ(all_offsets(*log), range(8, 16));
+}
+
 TEST_F(LogCut, FullTruncationKeepsNewOffsetAfterCrash) {
   fill(2);
   ASSERT_TRUE(log->truncate_fully_and_start_at(1000));
