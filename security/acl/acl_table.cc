@@ -36,12 +36,23 @@ bool is_implied(Operation wanted, Operation allowed) {
   }
 }
 
-bool is_for(const AclRule& rule, std::string_view host) {
-  if (!rule.hosts) return rule.host == kAny || rule.host == host;
-  // As in Kafka, a range of IPv6 addresses contains no IPv4 address. The zone after '%' does not count.
-  const auto address = parse_address_range(host.substr(0, host.find('%')));
-  return address && address->is_ipv4() == rule.hosts->is_ipv4() && rule.hosts->contains(address->bytes);
-}
+// A client's host. Its address is parsed once, and only if a rule has a range.
+class ClientHost {
+ public:
+  explicit ClientHost(std::string_view host) : host_(host) {}
+
+  bool is_named_by(const AclRule& rule) {
+    if (!rule.hosts) return rule.host == kAny || rule.host == host_;
+    // The zone after '%' does not count.
+    if (!address_) address_ = parse_address_range(host_.substr(0, host_.find('%')));
+    // As in Kafka, a range of IPv6 addresses contains no IPv4 address.
+    return address_ && address_->is_ipv4() == rule.hosts->is_ipv4() && rule.hosts->contains(address_->bytes);
+  }
+
+ private:
+  std::string_view host_;
+  std::optional<AddressRange> address_;
+};
 
 bool concerns(const AclRule& rule, Operation operation) {
   return rule.operation == Operation::kAll || rule.operation == operation ||
@@ -79,6 +90,7 @@ const AclTable::OfType* AclTable::rules_of(ResourceType type) const {
 AclMatch AclTable::match(const Subject& subject, Operation operation, ResourceType type,
                          std::string_view name) const {
   AclMatch match;
+  ClientHost host(subject.host);
   // Returns whether a rule denies the operation.
   const auto look = [&](const TextMap<Rules>& names, std::string_view key) {
     const auto found = names.find(key);
@@ -88,7 +100,7 @@ AclMatch AclTable::match(const Subject& subject, Operation operation, ResourceTy
       for (const AclRule& rule : std::ranges::equal_range(found->second, principal, {}, [](const auto& one) {
              return std::string_view(one.principal);
            })) {
-        if (!is_for(rule, subject.host) || !concerns(rule, operation)) continue;
+        if (!host.is_named_by(rule) || !concerns(rule, operation)) continue;
         match.rule = &rule;
         if (!rule.allows) return true;
       }
@@ -109,12 +121,12 @@ bool AclTable::allows_any(const Subject& subject, Operation operation, ResourceT
   std::vector<const AclRule*> allowed;
   std::set<std::string_view> denied, denied_prefixes;
   bool allows_every = false;
+  ClientHost host(subject.host);
   for (const std::string_view principal : {subject.principal, kEverybody}) {
     const auto own = all->by_principal.find(principal);
     if (own == all->by_principal.end()) continue;
     for (const AclRule* rule : own->second) {
-      if (!is_for(*rule, subject.host) ||
-          (rule->operation != operation && rule->operation != Operation::kAll))
+      if (!host.is_named_by(*rule) || (rule->operation != operation && rule->operation != Operation::kAll))
         continue;
       const bool is_every = !rule->is_prefix && rule->name == kAny;
       if (is_every && !rule->allows) return false;
