@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "apps/tests/permanent_directory.h"
 #include "broker/configs/listeners.h"
 #include "broker/options/all_options.h"
 #include "common/text.h"
@@ -40,6 +41,7 @@ class ServerConfigFile : public ::testing::Test {
 };
 
 TEST_F(ServerConfigFile, DefaultsWithoutFileAreOneNodeWithLocalData) {
+  const InPermanentDirectory directory;
   const auto config = read_without_file();
   ASSERT_TRUE(config) << config.error();
   EXPECT_EQ(config->texts.at("process.roles"), "broker,controller");

@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "apps/server_config.h"
+#include "apps/tests/permanent_directory.h"
 #include "apps/tests/running_server.h"
 #include "broker/options/all_options.h"
 #include "common/text.h"
@@ -135,6 +136,7 @@ TEST_F(SettingsFile, KeepsDirectoriesOfEarlierVersions) {
 }
 
 TEST_F(SettingsFile, WarnsOfUnusualPaths) {
+  const InPermanentDirectory directory;
   const std::string here = std::filesystem::current_path();
   const std::pair<std::string, std::string> cases[] = {
       {"~/kafka-data", "'~' is not expanded"},
@@ -156,6 +158,7 @@ TEST_F(SettingsFile, WarnsOfUnusualPaths) {
 }
 
 TEST_F(SettingsFile, ReportsLogDirectoriesAndWarnsOfTemporaryOnes) {
+  const InPermanentDirectory directory;
   const auto config = read("log.dirs=data/a,/srv/b/\nmetadata.log.dir=/srv/meta\n");
   ASSERT_TRUE(config) << config.error();
   EXPECT_EQ(config->directories, concat("Log directories: ", std::filesystem::current_path().string(),
