@@ -25,36 +25,41 @@ std::string text_of(const SimulatedFileSystem& files, const std::string& path) {
   return content ? std::string(as_text(*content)) : "absent";
 }
 
-// Elections compare the epochs of logs first.
-TEST(ActiveControllerTest, ALogThatWasCleanedToItsEndKeepsItsEpoch) {
+// A node that deletes all records before its newest snapshot.
+class CleanedMetadataLog : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    node.config.retention_bytes = 0;
+    ASSERT_TRUE(node.format());
+    ASSERT_TRUE(node.start());
+  }
+  auto reopen() {
+    node.active->stop();
+    return MetadataLog::open(node.environment, {.metadata_directory = "/data"});
+  }
+
   SimulatedFileSystem files;
-  Node node(files);
-  node.config.retention_bytes = 0;
-  ASSERT_TRUE(node.format());
-  ASSERT_TRUE(node.start());
+  Node node{files};
+};
+
+// Elections compare the epochs of logs first.
+TEST_F(CleanedMetadataLog, KeepsItsEpochWithoutRecords) {
   node.join();
   ASSERT_TRUE(node.active->write_snapshot());
   const std::int64_t end = node.active->next_offset();
-  node.active->stop();
 
-  const auto log = MetadataLog::open(node.environment, {.metadata_directory = "/data"});
+  const auto log = reopen();
   ASSERT_TRUE(log) << log.error();
   EXPECT_EQ((*log)->end().offset, end);
   EXPECT_EQ((*log)->end().epoch, 1);
 }
 
-TEST(ActiveControllerTest, ALogThatIsTruncatedToItsSnapshotKeepsItsEpoch) {
-  SimulatedFileSystem files;
-  Node node(files);
-  node.config.retention_bytes = 0;
-  ASSERT_TRUE(node.format());
-  ASSERT_TRUE(node.start());
+TEST_F(CleanedMetadataLog, KeepsItsEpochWhenTruncatedToItsSnapshot) {
   ASSERT_TRUE(node.active->write_snapshot());
   const std::int64_t end = node.active->next_offset();
   node.join();
-  node.active->stop();
 
-  const auto log = MetadataLog::open(node.environment, {.metadata_directory = "/data"});
+  const auto log = reopen();
   ASSERT_TRUE(log) << log.error();
   ASSERT_TRUE((*log)->truncate(end));
   EXPECT_EQ((*log)->end().epoch, 1);
