@@ -37,6 +37,7 @@ std::uint32_t portable(std::uint32_t state, const std::uint8_t* at, std::size_t 
 // computed in parallel. To combine them, each CRC is advanced over as many zero bytes as the later streams
 // have.
 constexpr std::size_t kStream = 1024;
+constexpr std::size_t kCacheLine = 64;
 
 // advance[k][b]: the effect of value b in byte k of a CRC state after kStream zero bytes.
 constexpr auto kAdvance = [] {
@@ -74,11 +75,15 @@ __attribute__((target("sse4.2"))) std::uint32_t hardware(std::uint32_t state, co
     std::uint64_t first = state, second = 0, third = 0;
     // The processor does not foresee three short streams, so the next round's bytes are requested here.
     const std::uint8_t* next = size >= 6 * kStream ? at + 3 * kStream : at;
-    for (std::size_t i = 0; i < kStream; i += 8) {
-      __builtin_prefetch(next + 3 * i);
-      first = _mm_crc32_u64(first, word(at + i));
-      second = _mm_crc32_u64(second, word(at + kStream + i));
-      third = _mm_crc32_u64(third, word(at + 2 * kStream + i));
+    for (std::size_t line = 0; line < kStream; line += kCacheLine) {
+#pragma GCC unroll 3
+      for (std::size_t i = 0; i < 3; ++i) __builtin_prefetch(next + 3 * line + i * kCacheLine);
+#pragma GCC unroll 8
+      for (std::size_t i = 0; i < kCacheLine; i += 8) {
+        first = _mm_crc32_u64(first, word(at + line + i));
+        second = _mm_crc32_u64(second, word(at + kStream + line + i));
+        third = _mm_crc32_u64(third, word(at + 2 * kStream + line + i));
+      }
     }
     state = over_zeros(over_zeros(static_cast<std::uint32_t>(first)) ^ static_cast<std::uint32_t>(second)) ^
             static_cast<std::uint32_t>(third);
@@ -86,6 +91,7 @@ __attribute__((target("sse4.2"))) std::uint32_t hardware(std::uint32_t state, co
     size -= 3 * kStream;
   }
   std::uint64_t wide = state;
+#pragma GCC unroll 8
   for (; size >= 8; at += 8, size -= 8) wide = _mm_crc32_u64(wide, word(at));
   state = static_cast<std::uint32_t>(wide);
   for (; size > 0; --size) state = _mm_crc32_u8(state, *at++);

@@ -92,7 +92,8 @@ inline bool skip_headers(const std::uint8_t*& at, const std::uint8_t* end, std::
 
 // Reads the record that starts at `at` with its length field, and advances `at` to its end. Returns false if
 // a length exceeds `end` or the fields do not fill the record exactly.
-inline bool parse_record(const std::uint8_t*& at, const std::uint8_t* end, RawRecord& record) {
+[[gnu::always_inline]] inline bool parse_record(const std::uint8_t*& at, const std::uint8_t* end,
+                                                RawRecord& record) {
   std::int32_t length;
   if (!read_varint(at, end, length) || length < 1 || length > end - at) return false;
   end = record.end = at + length;

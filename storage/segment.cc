@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <charconv>
 #include <limits>
 
 #include "common/text.h"
@@ -29,11 +30,21 @@ std::unexpected<IoError> invalid_batch(const std::string& path, std::int64_t pos
   return std::unexpected(IoError{EBADMSG, concat("no batch at position ", position, " of ", path)});
 }
 
+constexpr std::size_t kOffsetDigits = 20;
+
+void append_offset_name(std::string& to, std::int64_t offset) {
+  std::array<char, kOffsetDigits> digits;
+  char* const end = std::to_chars(digits.data(), digits.data() + digits.size(), offset).ptr;
+  const auto count = static_cast<std::size_t>(end - digits.data());
+  to.append(kOffsetDigits - count, '0').append(digits.data(), count);
+}
+
 }  // namespace
 
 std::string offset_name(std::int64_t offset) {
-  const std::string digits = std::to_string(offset);
-  return std::string(digits.size() < 20 ? 20 - digits.size() : 0, '0') + digits;
+  std::string name;
+  append_offset_name(name, offset);
+  return name;
 }
 
 std::optional<std::int64_t> offset_of_name(std::string_view name) {
@@ -58,7 +69,13 @@ Segment::Segment(FileSystem& files, FileCache& cache, std::shared_ptr<const std:
       transactions_(cache) {}
 
 std::string Segment::path_locked(std::string_view extension) const {
-  return concat(*directory_, '/', offset_name(base_offset_), extension, suffix_);
+  // One allocation, because appends and reads need the paths of the indexes.
+  std::string path;
+  path.reserve(directory_->size() + 1 + kOffsetDigits + extension.size() + suffix_.size());
+  path.append(*directory_).push_back('/');
+  append_offset_name(path, base_offset_);
+  path.append(extension).append(suffix_);
+  return path;
 }
 
 std::string Segment::path(std::string_view extension) const {

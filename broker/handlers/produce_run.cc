@@ -4,6 +4,7 @@
 #include <atomic>
 #include <ranges>
 #include <span>
+#include <utility>
 
 #include "broker/error_mapping.h"
 #include "common/mutex.h"
@@ -51,6 +52,7 @@ struct Write {
   Produce* produce = nullptr;
   PartitionResponse* answer = nullptr;
   const ProduceRequest::TopicProduceData* topic = nullptr;
+  bool is_new = false;  // has added records to the log
 };
 
 // A response that waits for commits. Owned by the callbacks of its partitions; the last callback sends it.
@@ -160,8 +162,12 @@ class Run {
   bool append();
   void take_long() { how_.may_take_long = true; }
   void answer(Produce& produce);
+  // Call after the responses to the producer.
   void wake_fetches() const {
-    for (const auto& partition : appended_) partition->wake_fetches();
+    const Partition* woken = nullptr;
+    for (const Write& write : writes_)
+      if (write.is_new && std::exchange(woken, write.partition.get()) != write.partition.get())
+        write.partition->wake_fetches();
   }
 
  private:
@@ -183,8 +189,6 @@ class Run {
   std::vector<Write> writes_;
   std::size_t done_ = 0;            // number of completed writes; writes are sorted by partition
   std::vector<ByteView> payloads_;  // payloads of the writes to the current partition
-  std::vector<std::shared_ptr<Partition>>
-      appended_;  // wake_fetches() is called after the response to the producer
 };
 
 // Returns the coordinator's verdict on the partition, or null if no verification was needed.
@@ -283,7 +287,7 @@ void Run::plan(Produce& produce) {
 }
 
 bool Run::append() {
-  if (done_ == 0)
+  if (done_ == 0 && writes_.size() > 1)  // the sort allocates
     std::stable_sort(writes_.begin(), writes_.end(),
                      [](const Write& a, const Write& b) { return a.partition < b.partition; });
   while (done_ < writes_.size()) {
@@ -333,7 +337,7 @@ void Run::note(Write& write, Partition::Appended&& appended) {
   const std::int64_t messages = appended->last_offset - appended->first_offset + 1;
   service_.traffic.produced(topic, messages, bytes);
   if (appended->recompressed) service_.traffic.converted(topic, messages);
-  if (appended_.empty() || appended_.back() != write.partition) appended_.push_back(write.partition);
+  write.is_new = true;
 }
 
 void Run::answer(Produce& produce) {

@@ -208,7 +208,6 @@ std::optional<std::vector<Partition::Appended>> Partition::append_all(std::span<
   std::vector<Appended> answers(payloads.size());
   std::vector<records::ValidatedBatch> validated;  // owns the rewritten batches
   std::vector<BatchView> batches;
-  std::vector<std::size_t> places;  // index of the payload of each batch
   validated.reserve(payloads.size());
   for (std::size_t i = 0; i < payloads.size(); ++i) {
     auto checked = has_message_sets ? records::validate_message_set(payloads[i], options)
@@ -221,7 +220,6 @@ std::optional<std::vector<Partition::Appended>> Partition::append_all(std::span<
       continue;
     }
     batches.push_back(validated.emplace_back(std::move(*checked)).batch);
-    places.push_back(i);
   }
   std::vector<Appended> written;
   {
@@ -232,16 +230,16 @@ std::optional<std::vector<Partition::Appended>> Partition::append_all(std::span<
       written.assign(batches.size(), unexpected(not_leader()));
   }
   if (std::ranges::any_of(written, [](const Appended& one) { return one && !one->duplicate; })) advance();
-  for (std::size_t i = 0; i < places.size(); ++i) {
+  for (std::size_t i = 0, batch = 0; i < payloads.size(); ++i) {
+    if (!answers[i]) continue;  // refused by the validation
+    const auto codec = batches[batch].codec();
+    Appended& answer = answers[i] = std::move(written[batch++]);
+    if (!answer) continue;
     // The validation sets the log append time when it rewrites the batch; the log only reports it. For a
     // duplicate batch, the log returns the time of the first append.
-    if (written[i] && !written[i]->duplicate &&
-        rules->timestamp_type == records::TimestampType::kLogAppendTime)
-      written[i]->log_append_time_ms = how.now_ms;
-    if (written[i])
-      written[i]->recompressed =
-          has_message_sets || batches[i].codec() != BatchView(payloads[places[i]]).codec();
-    answers[places[i]] = std::move(written[i]);
+    if (!answer->duplicate && rules->timestamp_type == records::TimestampType::kLogAppendTime)
+      answer->log_append_time_ms = how.now_ms;
+    answer->recompressed = has_message_sets || codec != BatchView(payloads[i]).codec();
   }
   return answers;
 }
