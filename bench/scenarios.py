@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from brokers import Broker, Failure
+from counted import Counted
 from proxies import MOST_CONNECTIONS, SILENT_CONNECTIONS, Proxy
 
 KIB = 1024
@@ -300,6 +301,28 @@ def recovery(records: int) -> Sample:
     return sample
 
 
+def counted(batch: int, records: int, reads: bool = False) -> Sample:
+    """Counts two runs of the broker, with one record and with all. The difference is free of the start and
+    the stop."""
+    def run(load: Load, broker: Counted, count: int, most: int) -> tuple[int, int]:
+        topic = {"bootstrap": broker.address, "topic": "counted"}
+        with broker:
+            load.run("produce", {**topic, "size": KIB, "batch": batch, "records": most if reads else count,
+                                 "set": "max.in.flight=1"})
+            if reads:
+                load.run("consume", {**topic, "records": count,
+                                     "set": f"max.partition.fetch.bytes={batch}"})
+        return broker.counts()
+
+    def sample(load: Load, broker: Broker) -> Figures:
+        assert isinstance(broker, Counted)
+        most = int(records * load.scale)
+        few, many = run(load, broker, 1, most), run(load, broker, most, most)
+        return {"instructions/record": (many[0] - few[0]) / most,
+                "system calls/1000 rec.": (many[1] - few[1]) * 1000 / most}
+    return sample
+
+
 @dataclass
 class Scenario:
     name: str
@@ -314,6 +337,7 @@ class Scenario:
     alone: bool = False  # has no peer
     replicated: bool = False  # measures three brokers together; runs only when it is named
     encrypted: bool = False  # clients use TLS; runs only when it is named
+    counted: bool = False  # Barnabas runs under Valgrind; runs only when it is named
 
 
 SCENARIOS = [
@@ -349,6 +373,14 @@ SCENARIOS = [
     Scenario("recovery", "start after kill -9 with 5 GB in one partition", recovery(4_900_000), fresh=True,
              rounds=1),
     Scenario("partitions", "10,000 partitions in 20 topics", partitions(10_000, 20), fresh=True, rounds=0),
+    Scenario("count-produce-1mb", "under Valgrind: 1 KiB records in 1 MB batches", counted(MB, 200_000),
+             fresh=True, rounds=0, family="count", counted=True),
+    Scenario("count-produce-16k", "under Valgrind: 1 KiB records in 16 KiB batches", counted(16_384, 100_000),
+             fresh=True, rounds=0, family="count", counted=True),
+    Scenario("count-produce-1k", "under Valgrind: one record of 1 KiB in each request", counted(KIB, 10_000),
+             fresh=True, rounds=0, family="count", counted=True),
+    Scenario("count-consume", "under Valgrind: 1 KiB records in fetches of 16 KiB",
+             counted(16_384, 100_000, reads=True), fresh=True, rounds=0, family="count", counted=True),
     Scenario("tls-produce-1mb", "over TLS: 1 KiB records in 1 MB batches, acks=all",
              produce(KIB, MB, 1_000_000), warm=True, family="tls", encrypted=True),
     Scenario("tls-consume", "over TLS: 1 KiB records of 1 MB batches", consume(KIB, 1_000_000), warm=True,
