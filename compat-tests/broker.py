@@ -162,14 +162,17 @@ class Kafka(Broker):
                 f"-Dlog4j2.configurationFile={self.home}/log4j2.properties", "-cp", f"{self.home}/libs/*",
                 main, *map(str, arguments)]
 
+    def format(self, *options: str) -> None:
+        """Formats its directories; `options` are those of kafka-storage."""
+        words = self.java("kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c",
+                          self.config, *options)
+        done = subprocess.run(words, stdin=subprocess.DEVNULL, check=False, capture_output=True, text=True)
+        if done.returncode:
+            sys.exit(f"Kafka's directory could not be formatted:\n{done.stdout}{done.stderr}")
+
     def command(self) -> Command:
         if not (self.data / "meta.properties").exists():
-            format_it = self.java("kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c",
-                                  self.config)
-            done = subprocess.run(format_it, stdin=subprocess.DEVNULL, check=False, capture_output=True,
-                                  text=True)
-            if done.returncode:
-                sys.exit(f"Kafka's directory could not be formatted:\n{done.stdout}{done.stderr}")
+            self.format()
         return self.java("kafka.Kafka", self.config)
 
 

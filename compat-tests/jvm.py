@@ -90,6 +90,13 @@ class Program:
         self.input.write(line + "\n")
         self.input.flush()
 
+    def tell(self, line: str) -> None:
+        """Sends a command, which the program must answer with `done`."""
+        self.send(line)
+        answer = self.output.readline().rstrip("\n")
+        if answer != "done":
+            raise AssertionError(f"{line}: {answer or 'the program has ended'}, see {self.log}")
+
     def lines(self) -> Iterator[str]:
         for line in self.output:
             yield line.rstrip("\n")

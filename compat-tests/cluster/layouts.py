@@ -71,7 +71,7 @@ class Cluster(Brokers):
         ours = {node: Controller(folder / f"controller-{node}", node) for node in ids}
         self.voters = ",".join(f"{node}@{one.address}" for node, one in ours.items())
         for one in ours.values():
-            one.change({"controller.quorum.voters": self.voters})
+            one.change({"controller.quorum.voters": self.voters, "default.replication.factor": len(BROKERS)})
         # Both programs for each node, and the one that runs.
         self.programs = {node: (one, KafkaController(one)) for node, one in ours.items()}
         self.controllers = {node: self.programs[node][kind is Kafka]

@@ -1,4 +1,5 @@
 """Checks of run_cluster.py: what goes on under a new leader, and who may become one."""
+import jvm
 from brokers import BROKERS, wait
 from layouts import Cluster
 from produce import produce_one
@@ -13,7 +14,11 @@ READERS = {
 
 
 def check_coordinators(cluster: Cluster) -> str:
-    """Each broker is killed once, so every coordinator moves. Groups of each protocol read on."""
+    """Each broker is killed once, so every coordinator moves. Groups of each protocol read on.
+
+    New members begin at the stored offsets. Those of a Java program stay connected and keep their partitions;
+    among them is a streams group that counts exactly once, in transactions.
+    """
     cluster.tool("topics --create --topic handed-over --partitions 1 --replication-factor 3")
     cluster.tool("configs --alter --entity-type groups --entity-name moving-share "
                  "--add-config share.auto.offset.reset=earliest")
@@ -26,13 +31,21 @@ def check_coordinators(cluster: Cluster) -> str:
                                 f"--max-messages {RECORDS} --timeout-ms 40000").split()
             if read != lines:
                 raise AssertionError(f"the {protocol} group has read {read} instead of {lines}")
+        members.tell("advance")
+        members.tell("advance-streams")
 
-    write_and_read("first")
-    for node in BROKERS:
-        cluster.brokers[node].kill()
-        write_and_read(f"without-{node}")
-        cluster.brokers[node].start()
-        cluster.wait_in_sync(f"the start of broker {node}")
+    jvm.prepare()
+    members = jvm.Program(jvm.command("Volume", cluster.servers()), cluster.folder / "members.log")
+    try:
+        members.tell("join")
+        write_and_read("first")
+        for node in BROKERS:
+            cluster.brokers[node].kill()
+            write_and_read(f"without-{node}")
+            cluster.brokers[node].start()
+            cluster.wait_in_sync(f"the start of broker {node}")
+    finally:
+        members.stop()
     return ""
 
 

@@ -20,7 +20,7 @@ from nodes import CLUSTER_ID
 from produce import produce_one
 from wire import call, i8, i32, items
 
-from broker import ROOT, Broker, Kafka
+from broker import ROOT, Kafka
 
 FOLDER = ROOT / "build/compat/cluster/levels"
 LEVELS = range(7, 34)
@@ -101,13 +101,12 @@ def main() -> int:
                             formatter_class=argparse.RawDescriptionHelpFormatter).parse_args()
     shutil.rmtree(FOLDER, ignore_errors=True)
     cluster = Cluster(FOLDER, LAYOUTS["mixed"])
-    controllers: tuple[Broker, ...] = cluster.programs[CONTROLLERS[0]]
-    for node in (*controllers, *cluster.brokers.values()):
+    ours, kafka = cluster.programs[CONTROLLERS[0]]
+    for node in (ours, kafka, *cluster.brokers.values()):
         node.change({**WITH_ACLS, "group.initial.rebalance.delay.ms": 0})
     for node in (cluster.brokers[number] for number in OUR_BROKERS):
         node.change({"barnabas.cluster.id": CLUSTER_ID})  # at level 7, the controller does not tell it
-    kafka_tool(cluster, "kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", controllers[-1].config,
-               "--release-version", FIRST_RELEASE)
+    kafka.format("--release-version", FIRST_RELEASE)
     checks: dict[str, Callable[[Cluster], None]] = {
         **{f"level {level}": partial(check_level, level) for level in LEVELS},
         "ranges": check_ranges, "unregistration": check_unregistration,

@@ -59,12 +59,10 @@ class Nodes:
             return False  # there is no leader for a moment
 
     def format(self, node: Broker, voters: str) -> None:
-        words = ["format", "-t", CLUSTER_ID, "-c", str(node.config), voters]
         if isinstance(node, Kafka):
-            level = ["--release-version", "4.0"] if voters == "--standalone" else []
-            self.run(node.java("kafka.tools.StorageTool", *words, *level))
+            node.format(voters, *(["--release-version", "4.0"] if voters == "--standalone" else []))
         else:
-            self.run([node.binary, "storage", *words])
+            self.run([node.binary, "storage", "format", "-t", CLUSTER_ID, "-c", node.config, voters])
 
     def replace_leader(self) -> str:
         """Stops the first node, which leads, and starts it again when another one leads."""

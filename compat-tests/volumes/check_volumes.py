@@ -60,18 +60,12 @@ class Journey:
         self.stop_number = 0
         self.last_seen: list[str] | None = None
 
-    def tell(self, line: str) -> None:
-        self.program.send(line)
-        answer = self.program.output.readline().rstrip("\n")
-        if answer != "done":
-            raise RuntimeError(f"{line}: {answer or 'the program has ended'}, see {self.folder}/volume.log")
-
     def name(self, what: str) -> str:
         return f"{'killed' if self.killed else 'clean'}: {what}, stop {self.stop_number} ({self.broker.name})"
 
     def observe(self) -> list[str]:
         path = self.folder / f"seen-{self.stop_number}-{self.broker.name}.txt"
-        self.tell(f"observe {path}")
+        self.program.tell(f"observe {path}")
         return path.read_text().splitlines()
 
     def arrive(self, kind: type[Broker]) -> None:
@@ -86,9 +80,9 @@ class Journey:
         """Sends commands that must succeed."""
         try:
             for line in lines:
-                self.tell(line)
+                self.program.tell(line)
             self.results.check(self.name(what), None)
-        except RuntimeError as failure:
+        except AssertionError as failure:
             self.results.check(self.name(what), str(failure))
 
     def go_on(self) -> None:
@@ -173,7 +167,7 @@ def main() -> int:
         failed_before = results.failed
         try:
             journey.run()
-        except (RuntimeError, SystemExit) as failure:
+        except (AssertionError, SystemExit) as failure:
             results.check(journey.name("goes on"), str(failure))
         finally:
             journey.close()
