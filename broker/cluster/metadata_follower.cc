@@ -222,6 +222,7 @@ void MetadataFollower::fetch_snapshot(controller::OffsetAndEpoch id, std::shared
             const MutexLock lock(copying_);
             if (stopped_) return;
             if (const auto loaded = copy_.load(id, *bytes)) {
+              logger.info("Loaded metadata up to offset ", id.offset, " from the controller's snapshot");
               high_watermark_ = std::max(high_watermark_, id.offset);
               publish();
             } else {

@@ -248,13 +248,17 @@ void handle_metadata(const api::RequestContext& context, MetadataService& servic
     return reply.send(
         answer(service, *image, *context.client, access, context.api_version, request, refused));
   }
-  service.creator.create(
-      std::move(missing),
-      [&service, access, refused = std::move(refused), client = context.client, version = context.api_version,
-       request = std::move(request), reply = std::move(reply)](Errors creation) mutable {
-        creation.merge(refused);
-        reply.send(answer(service, *service.metadata.get(), *client, access, version, request, creation));
-      });
+  // Another broker may not have opened its new partitions yet. It would refuse the first batch of a producer
+  // and accept the second. So the client learns of the topic only when it asks again, as with Apache Kafka.
+  auto before = image->brokers().size() > 1 ? image : nullptr;
+  service.creator.create(std::move(missing),
+                         [&service, access, before = std::move(before), refused = std::move(refused),
+                          client = context.client, version = context.api_version,
+                          request = std::move(request), reply = std::move(reply)](Errors creation) mutable {
+                           creation.merge(refused);
+                           const auto shown = before ? before : service.metadata.get();
+                           reply.send(answer(service, *shown, *client, access, version, request, creation));
+                         });
 }
 
 }  // namespace barnabas::broker

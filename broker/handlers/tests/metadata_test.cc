@@ -11,6 +11,7 @@
 #include "broker/tests/support/partition_world.h"
 #include "common/logging.h"
 #include "protocol/messages/register_broker_record.h"
+#include "protocol/messages/topic_record.h"
 
 namespace barnabas::broker {
 namespace {
@@ -25,32 +26,61 @@ using protocol::ListOffsetsResponse;
 using protocol::MetadataRequest;
 using protocol::MetadataResponse;
 
-class NoCreator final : public TopicCreator {
+void apply(MetadataCache& metadata, const auto& record) {
+  const auto image = metadata.get();
+  controller::ImageBuilder builder(*image);
+  EXPECT_TRUE(builder.apply(record));
+  metadata.set(builder.build(image->offset() + 1, 1, 1));
+}
+
+// Adds topics without partitions to the metadata.
+class Creator final : public TopicCreator {
  public:
-  void create(std::vector<std::string>, std::move_only_function<void(Outcome)> done) override { done({}); }
+  explicit Creator(MetadataCache& metadata) : metadata_(metadata) {}
+  void create(std::vector<std::string> names, std::move_only_function<void(Outcome)> done) override {
+    for (std::string& name : names) {
+      protocol::TopicRecord topic;
+      topic.name = std::move(name);
+      topic.topic_id = Uuid::reserved(++last_id_);
+      apply(metadata_, topic);
+    }
+    done({});
+  }
+
+ private:
+  MetadataCache& metadata_;
+  std::uint8_t last_id_ = 230;
 };
 
 class TopicQuestions : public ::testing::Test {
  protected:
   void SetUp() override {
     world.create_topic("orders", 2);
-    protocol::RegisterBrokerRecord broker;
-    broker.broker_id = testing::kBrokerId;
-    broker.broker_epoch = 1;
-    broker.fenced = false;
-    auto& endpoint = broker.end_points.emplace_back();
-    endpoint.name = "PLAINTEXT";
-    endpoint.host = "broker.example";
-    endpoint.port = 9092;
-    controller::ImageBuilder builder(*world.image());
-    EXPECT_TRUE(builder.apply(broker));
-    metadata.set(builder.build(world.image()->offset() + 1, 1, 1));
+    metadata.set(world.image());
+    add_broker(testing::kBrokerId);
     apis.add<MetadataRequest, MetadataResponse>([this](const auto& context, auto&& request, auto reply) {
       handle_metadata(context, service, std::move(request), std::move(reply));
     });
     add<ListOffsetsRequest, ListOffsetsResponse>(handle_list_offsets, *world.partitions, world.clock);
     add<DescribeProducersRequest, DescribeProducersResponse>(handle_describe_producers, *world.partitions);
     add<DescribeLogDirsRequest, DescribeLogDirsResponse>(handle_describe_log_dirs, *world.logs);
+  }
+  void add_broker(std::int32_t id) {
+    protocol::RegisterBrokerRecord broker;
+    broker.broker_id = id;
+    broker.broker_epoch = 1;
+    broker.fenced = false;
+    auto& endpoint = broker.end_points.emplace_back();
+    endpoint.name = "PLAINTEXT";
+    endpoint.host = "broker.example";
+    endpoint.port = 9092;
+    apply(metadata, broker);
+  }
+  ErrorCode ask_to_create(const std::string& topic) {
+    MetadataRequest request;
+    request.topics.emplace(1).front().name = topic;
+    request.allow_auto_topic_creation = true;
+    return protocol::error_from_wire(caller.call<MetadataResponse>(request, 9).topics.at(0).error_code);
   }
   template <class Request, class Response, class Handler, class... From>
   void add(Handler handler, const From&... from) {
@@ -61,10 +91,10 @@ class TopicQuestions : public ::testing::Test {
 
   testing::PartitionWorld world;
   MetadataCache metadata;
-  NoCreator creator;
+  Creator creator{metadata};
   AdvertisedAddresses addresses{testing::kBrokerId, {}};
   UnreachedAddresses unreached{world.scheduler};
-  MetadataService service{metadata, creator, addresses, unreached, [] { return false; }};
+  MetadataService service{metadata, creator, addresses, unreached, [] { return true; }};
   api::ApiTable apis;
   api::Dispatcher dispatcher{apis, world.clock, nullptr};
   api::testing::Caller caller{dispatcher};
@@ -80,6 +110,13 @@ TEST_F(TopicQuestions, MetadataRemovesDuplicateTopics) {
   by_name.topics.emplace(3);
   for (auto& topic : *by_name.topics) topic.name = "orders";
   EXPECT_EQ(caller.call<MetadataResponse>(by_name, 9).topics.size(), 1u);
+}
+
+TEST_F(TopicQuestions, OnlyASingleBrokerShowsATopicInTheResponseThatCreatesIt) {
+  EXPECT_EQ(ask_to_create("alone"), ErrorCode::kNone);
+  add_broker(testing::kBrokerId + 1);
+  EXPECT_EQ(ask_to_create("shared"), ErrorCode::kUnknownTopicOrPartition);
+  EXPECT_EQ(ask_to_create("shared"), ErrorCode::kNone);
 }
 
 TEST_F(TopicQuestions, ChangedAddressReplacesTheRegisteredOne) {
