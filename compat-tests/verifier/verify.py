@@ -49,6 +49,7 @@ SETTINGS = {
 IMPATIENT = {"broker.session.timeout.ms": 1500, "broker.heartbeat.interval.ms": 250,
              "replica.lag.time.max.ms": 2000}
 LONGEST_PARTITION = 4.0  # seconds
+FIRST_COMMIT_SECONDS = 20
 # Additional settings of a directory's broker; the seed of its first round selects a variant.
 VARIANTS: dict[str, Settings] = {
     "plain": {},
@@ -206,6 +207,15 @@ def judge(folder: Path, number: int, silence: Silence) -> tuple[list[str], str]:
     return anomalies, counts
 
 
+def wait_for_commit(folder: Path) -> None:
+    """One network partition can last the whole round, and TCP needs some seconds to recover from that of the
+    round before. So the faults begin after a Java worker's first commit; judge() reports if none comes."""
+    deadline = time.monotonic() + FIRST_COMMIT_SECONDS
+    while time.monotonic() < deadline and not any(
+            "\ncommit " in path.read_text() for path in folder.glob("j[tb]*.history")):
+        time.sleep(0.1)
+
+
 def run_round(stage: Stage, number: int, seed: int, silence: Silence,
               args: argparse.Namespace) -> tuple[list[str], str]:
     """Returns (anomalies, text about the round)."""
@@ -218,7 +228,7 @@ def run_round(stage: Stage, number: int, seed: int, silence: Silence,
             stage.tell(stage.java, f"create {topic} {PARTITIONS}")
         stage.tell_all(f"start {folder} {number} {seed}")
         if stage.network:
-            time.sleep(1)  # one partition can last the whole round, in which nothing would be committed
+            wait_for_commit(folder)
         faults.run(args.seconds)
         stage.tell_all("stop")
         for topic in (f"append-{number}", f"bank-{number}"):

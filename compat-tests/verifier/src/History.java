@@ -8,7 +8,7 @@ final class History implements AutoCloseable {
     private final PrintWriter out;
 
     History(Path folder, String name) throws IOException {
-        out = new PrintWriter(Files.newBufferedWriter(folder.resolve(name + ".history")));
+        out = new PrintWriter(Files.newBufferedWriter(folder.resolve(name + ".history")), true);
     }
 
     synchronized void add(String kind, Object... words) {
