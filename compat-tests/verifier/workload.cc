@@ -74,7 +74,9 @@ struct InFlight {
 void delivered(rd_kafka_t*, const rd_kafka_message_t* message, void*) {
   const std::unique_ptr<InFlight> one(static_cast<InFlight*>(message->_private));
   if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
-    one->history.add("ack", message->partition, message->offset, one->value);
+    // If only the response to a later batch confirms the record, librdkafka does not know its offset.
+    const std::int64_t offset = message->offset == RD_KAFKA_OFFSET_INVALID ? -1 : message->offset;
+    one->history.add("ack", message->partition, offset, one->value);
   }
 }
 
