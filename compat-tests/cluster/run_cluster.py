@@ -5,11 +5,11 @@
 
 The brokers register, follow the metadata and replicate topics. Then one is killed, one stops, the controller
 is killed and exchanged, and all restart, while a client writes with acks=all. No acknowledged record may be
-lost. The layouts with three controllers have further checks (MORE_CHECKS). In the layout `kafka`, Barnabas
-replaces every node of an Apache Kafka cluster, one after the other, and is replaced again. With --rounds, as
-many random failures follow: killed, frozen and stopped nodes, one at a time. With --partitions, the network
-fails as many times (partitions.py). --bad-input adds wrong disks, clocks and requests (bad_input.py,
-foreign_requests.py). The last line is `N passed, N failed, N skipped`.
+lost. Most layouts have further checks (MORE_CHECKS). In the layout `kafka`, Barnabas replaces every node of
+an Apache Kafka cluster, one after the other, and is replaced again. With --rounds, as many random failures
+follow: killed, frozen and stopped nodes, one at a time. With --partitions, the network fails as many times
+(partitions.py). --bad-input adds wrong disks, clocks and requests (bad_input.py, foreign_requests.py). The
+last line is `N passed, N failed, N skipped`.
 """
 import argparse
 import contextlib
@@ -26,6 +26,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from brokers import BROKERS, wait
 from layouts import LAYOUTS, Cluster, Controller
 from leaders import check_coordinators, check_unclean_election
+from snapshots import check_snapshot
 from writer import Writer
 
 from broker import ROOT
@@ -214,6 +215,8 @@ CHECKS: tuple[Check, ...] = (check_topics, check_groups, fail_over, check_stop, 
                              check_reassignment, check_exchange, check_restart, check_records)
 MORE_CHECKS: dict[str, tuple[Check, ...]] = {
     "quorum": (check_disk_failure, check_coordinators, check_unclean_election, check_records),
+    "kafka-brokers": (check_snapshot, check_records),
+    "mixed": (check_snapshot, check_records),
     "mixed-quorum": (check_coordinators,),
 }
 REPLACEMENT: tuple[Check, ...] = (check_topics, check_replacement, check_records)
