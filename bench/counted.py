@@ -1,4 +1,4 @@
-"""Runs Barnabas under Valgrind, which counts instructions and system calls. Unlike CPU time, these do not
+"""Runs Barnabas under Valgrind, which counts instructions and system calls. Unlike CPU time, these hardly
 depend on what else the machine does."""
 import re
 
