@@ -2,8 +2,10 @@
 # libraries.sh PROGRAM: prints the Debian 12 packages of the shared libraries that PROGRAM needs and this machine
 # lacks.
 set -euo pipefail
+# Not piped into grep -q: that ends at the first match, and the broken pipe would count as no match.
+installed=$(ldconfig -p)
 objdump -p "$1" | sed -n 's/^ *NEEDED *//p' | while read -r library; do
-  if ldconfig -p | grep -qF "$library "; then continue; fi
+  if [[ $installed == *"$library "* ]]; then continue; fi
   case $library in
     libssl.so.3 | libcrypto.so.3) echo libssl3 ;;
     libz.so.1) echo zlib1g ;;
