@@ -34,7 +34,8 @@ ApiError check_assignment(const MetadataImage& image, const std::vector<std::int
 std::vector<UsableBroker> usable_brokers(const MetadataImage& image) {
   std::vector<UsableBroker> usable;
   for (const auto& [id, broker] : image.brokers()) {
-    if (!broker->in_controlled_shutdown) usable.push_back({id, broker->rack, broker->fenced});
+    // A broker that has stopped stays marked as shutting down until it registers again.
+    if (broker->fenced || broker->active()) usable.push_back({id, broker->rack, broker->fenced});
   }
   return usable;
 }

@@ -17,7 +17,7 @@ namespace barnabas::controller {
 ApiError check_assignment(const MetadataImage& image, const std::vector<std::int32_t>& brokers,
                           std::optional<std::size_t> replication_factor);
 
-// Brokers that may get new replicas: all that are not in controlled shutdown, including fenced ones.
+// Brokers that may get new replicas: all but those that are shutting down right now.
 std::vector<UsableBroker> usable_brokers(const MetadataImage& image);
 
 // Makes a new partition: all active replicas are in sync, and the first of them leads. nullopt if no replica

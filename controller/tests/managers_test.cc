@@ -228,6 +228,20 @@ TEST_F(ManagersTest, CappedReplicationFactorFitsTheBrokers) {
   EXPECT_EQ(create(topic).replication_factor, 1);
 }
 
+TEST_F(ManagersTest, BrokerGetsNewReplicasAfterItsShutdownButNotDuringIt) {
+  use_brokers(3);
+  protocol::BrokerRegistrationChangeRecord change;
+  change.broker_id = 3;
+  change.broker_epoch = 30;
+  change.in_controlled_shutdown = 1;
+  apply({change});
+  EXPECT_EQ(create("t", 1, 3).error.code, ErrorCode::kInvalidReplicationFactor);
+  change.fenced = 1;
+  apply({change});
+  ASSERT_EQ(create("t", 1, 3).replication_factor, 3);
+  EXPECT_EQ(image->topic("t")->partition(0)->isr.size(), 2u);
+}
+
 TEST_F(ManagersTest, ManualAssignmentsAreCheckedAsKafkaDoes) {
   use_brokers(2);
   EXPECT_TRUE(create_by_hand({{0, {1, 2}}, {1, {2, 1}}}).error.ok());
