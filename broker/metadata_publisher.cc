@@ -43,6 +43,8 @@ void MetadataPublisher::publish(std::shared_ptr<const MetadataImage> image, cons
     const MutexLock newest_lock(newest_mutex_);
     newest_ = image;
   }
+  parts_.groups.set_creating_topic(image->topic(kGroupMetadataTopic) &&
+                                   !parts_.metadata.get()->topic(kGroupMetadataTopic));
   apply_configs(*image, changes);
   apply_features(*image);
   parts_.share_states.set_cluster(image);
@@ -51,6 +53,7 @@ void MetadataPublisher::publish(std::shared_ptr<const MetadataImage> image, cons
   // with this view after the load.
   show_groups(image, changes);
   if (live_) apply_to_coordinators(*image, changes);
+  parts_.groups.set_creating_topic(false);
   parts_.metadata.set(std::move(image));
 }
 

@@ -186,6 +186,7 @@ void GroupCoordinator::fetch_offsets(FetchOffsetsCommand&& command, Answerer<Fet
   const auto refuse = [id = command.group_id](Answerer<FetchOffsetsReply>& to, ErrorCode error) {
     to({.group_id = id, .error = error});
   };
+  if (is_creating_topic_) return refuse(answerer, ErrorCode::kCoordinatorLoadInProgress);
   const HostPtr host = host_of(command.group_id);
   if (host == nullptr) return refuse(answerer, ErrorCode::kNotCoordinator);
   host->read([&](GroupShard& shard, Instant,

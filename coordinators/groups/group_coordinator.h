@@ -43,6 +43,9 @@ class GroupCoordinator {
   // This broker became the leader of the partition, or stopped being its leader.
   void on_leader(std::int32_t partition, std::int32_t leader_epoch) { shards_.lead(partition, leader_epoch); }
   void on_resign(std::int32_t partition) { shards_.resign(partition); }
+  // True while this broker creates its partitions of the topic. Other brokers may already send clients here,
+  // and librdkafka gives up an OffsetFetch after NOT_COORDINATOR. So it gets COORDINATOR_LOAD_IN_PROGRESS.
+  void set_creating_topic(bool creates) { is_creating_topic_ = creates; }
   // Drops every group because __consumer_offsets was deleted.
   void on_offsets_topic_deleted() { shards_.resign_all(); }
   // Appends a transaction marker to the partition. With the append, the transaction's offsets take effect
@@ -123,6 +126,7 @@ class GroupCoordinator {
   Scheduler& scheduler_;
   const coordination::CoordinatorLog& log_;
   const std::shared_ptr<RegexResolver> regexes_;
+  std::atomic<bool> is_creating_topic_ = false;
   ShardTable shards_;
 };
 

@@ -169,6 +169,14 @@ TEST_F(GroupCoordinatorTest, LoadingPartitionAnswersLoadInProgress) {
   EXPECT_FALSE(join("g").done());
 }
 
+TEST_F(GroupCoordinatorTest, OffsetFetchIsToldToWaitWhileTheTopicIsCreated) {
+  groups_.on_offsets_topic_deleted();
+  groups_.set_creating_topic(true);
+  EXPECT_EQ(fetch("g")->error, ErrorCode::kCoordinatorLoadInProgress);
+  groups_.set_creating_topic(false);
+  EXPECT_EQ(fetch("g")->error, ErrorCode::kNotCoordinator);
+}
+
 TEST_F(GroupCoordinatorTest, PartitionThatCannotBeReadIsTriedAgainWithTheNextEpoch) {
   groups_.on_resign(coordination::coordinator_partition("g", 4));
   log_.read_error = ErrorCode::kKafkaStorageError;
