@@ -1,10 +1,28 @@
 #include "broker/auto_topic_creator.h"
 
+#include <utility>
+
+#include "common/logging.h"
 #include "coordinators/internal_topics.h"
 
 namespace barnabas::broker {
+namespace {
 
 using protocol::ErrorCode;
+
+const Logger logger("broker.AutoTopicCreator");
+
+}  // namespace
+
+// A small cluster could never have Kafka's default of 3 replicas, so it gets fewer. But a topic keeps its
+// replicas for good: where the settings promise more brokers, it waits for them.
+void AutoTopicCreator::replicate(controller::CreateTopic& topic, const ConfigLayers& layers,
+                                 std::string_view key) const {
+  topic.replication_factor = static_cast<std::int16_t>(layers.integer(key));
+  const bool are_promised = (cluster_.has_other_nodes && layers.is_set(key)) ||
+                            std::cmp_less_equal(topic.replication_factor, cluster_.least_brokers);
+  topic.cap_replication_factor = !are_promised;
+}
 
 controller::CreateTopic AutoTopicCreator::description(std::string name) const {
   const auto layers = configs_.layers();
@@ -12,18 +30,14 @@ controller::CreateTopic AutoTopicCreator::description(std::string name) const {
   topic.name = std::move(name);
   if (topic.name == kGroupMetadataTopic) {
     topic.partitions = static_cast<std::int32_t>(layers->integer("offsets.topic.num.partitions"));
-    topic.replication_factor = static_cast<std::int16_t>(layers->integer("offsets.topic.replication.factor"));
-    // Kafka's default of 3 replicas would prevent the creation of this topic in a single-node cluster.
-    topic.cap_replication_factor = true;
+    replicate(topic, *layers, "offsets.topic.replication.factor");
     topic.configs.emplace_back("compression.type", "producer");
     topic.configs.emplace_back("cleanup.policy", "compact");
     topic.configs.emplace_back("segment.bytes",
                                std::to_string(layers->integer("offsets.topic.segment.bytes")));
   } else if (topic.name == kTransactionStateTopic) {
     topic.partitions = static_cast<std::int32_t>(layers->integer("transaction.state.log.num.partitions"));
-    topic.replication_factor =
-        static_cast<std::int16_t>(layers->integer("transaction.state.log.replication.factor"));
-    topic.cap_replication_factor = true;  // as above, for transactions
+    replicate(topic, *layers, "transaction.state.log.replication.factor");
     topic.configs.emplace_back("compression.type", "uncompressed");
     topic.configs.emplace_back("cleanup.policy", "compact");
     topic.configs.emplace_back("min.insync.replicas",
@@ -34,9 +48,7 @@ controller::CreateTopic AutoTopicCreator::description(std::string name) const {
   } else if (topic.name == kShareGroupStateTopic) {
     topic.partitions =
         static_cast<std::int32_t>(layers->integer("share.coordinator.state.topic.num.partitions"));
-    topic.replication_factor =
-        static_cast<std::int16_t>(layers->integer("share.coordinator.state.topic.replication.factor"));
-    topic.cap_replication_factor = true;  // as above, for share groups
+    replicate(topic, *layers, "share.coordinator.state.topic.replication.factor");
     // The share coordinator itself deletes obsolete records (KIP-932).
     topic.configs.emplace_back("cleanup.policy", "delete");
     topic.configs.emplace_back("compression.type", "producer");
@@ -54,15 +66,19 @@ controller::CreateTopic AutoTopicCreator::description(std::string name) const {
 void AutoTopicCreator::create(std::vector<std::string> topics, std::move_only_function<void(Outcome)> done) {
   controller::CreateTopicsCommand command;
   for (auto& name : topics) command.topics.push_back(description(std::move(name)));
-  controller_.create_topics(std::move(command),
-                            [done = std::move(done)](std::vector<controller::CreatedTopic> created) mutable {
-                              Outcome outcome;
-                              for (const auto& topic : created) {
-                                const bool there = topic.error.code == ErrorCode::kTopicAlreadyExists;
-                                outcome[topic.name] = there ? ErrorCode::kNone : topic.error.code;
-                              }
-                              done(std::move(outcome));
-                            });
+  controller_.create_topics(
+      std::move(command), [done = std::move(done), has_warned = has_warned_](auto created) mutable {
+        Outcome outcome;
+        for (const controller::CreatedTopic& topic : created) {
+          const ErrorCode code = topic.error.code;
+          outcome[topic.name] = code == ErrorCode::kTopicAlreadyExists ? ErrorCode::kNone : code;
+          // Clients learn only that there is no coordinator, and keep asking.
+          const bool waits = code == ErrorCode::kInvalidReplicationFactor && is_internal_topic(topic.name);
+          if (waits && !has_warned->test_and_set())
+            logger.warn("Topic ", topic.name, " waits for more brokers. ", topic.error.message);
+        }
+        done(std::move(outcome));
+      });
 }
 
 }  // namespace barnabas::broker

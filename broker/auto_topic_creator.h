@@ -1,7 +1,10 @@
 // Creates topics through the controller with the broker's default settings.
 #pragma once
 
+#include <atomic>
+#include <cstddef>
 #include <functional>
+#include <memory>
 
 #include "broker/configs/live_configs.h"
 #include "broker/topic_creator.h"
@@ -12,16 +15,26 @@ namespace barnabas::broker {
 // Thread-safe. The referenced objects must outlive the creator and its last callback.
 class AutoTopicCreator final : public TopicCreator {
  public:
-  AutoTopicCreator(controller::MetadataWriter& controller, const LiveConfigs& configs)
-      : controller_(controller), configs_(configs) {}
+  // What the settings of this node say about its cluster.
+  struct Cluster {
+    bool has_other_nodes = false;  // they name other controllers, or let such nodes join
+    std::size_t least_brokers = 1;
+  };
+
+  AutoTopicCreator(controller::MetadataWriter& controller, const LiveConfigs& configs, Cluster cluster)
+      : controller_(controller), configs_(configs), cluster_(cluster) {}
 
   void create(std::vector<std::string> topics, std::move_only_function<void(Outcome)> done) override;
 
  private:
   controller::CreateTopic description(std::string name) const;
+  // Gives an internal topic the replication factor of the setting `key`.
+  void replicate(controller::CreateTopic& topic, const ConfigLayers& layers, std::string_view key) const;
 
   controller::MetadataWriter& controller_;
   const LiveConfigs& configs_;
+  const Cluster cluster_;
+  const std::shared_ptr<std::atomic_flag> has_warned_ = std::make_shared<std::atomic_flag>();
 };
 
 }  // namespace barnabas::broker

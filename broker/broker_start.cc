@@ -220,7 +220,10 @@ Result<void, std::string> Broker::start_metadata() {
                                               environment_.controller_security);
     controller_->connect(*voter_link_);
   }
-  topic_creator_ = std::make_unique<AutoTopicCreator>(controller(), configs_);
+  AutoTopicCreator::Cluster cluster{.has_other_nodes = !follows_own_controller()};
+  // If this controller is a broker, too, the others are expected to be.
+  if (controls_) cluster.least_brokers = std::max(static_voters_.size(), bootstrap_nodes_.size() + 1);
+  topic_creator_ = std::make_unique<AutoTopicCreator>(controller(), configs_, cluster);
   make_replication();
   make_moves();
   make_membership();

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "controller/managers/assignment.h"
 #include "protocol/messages/allocate_producer_ids_request.h"
 #include "protocol/messages/allocate_producer_ids_response.h"
 #include "protocol/messages/alter_configs_request.h"
@@ -157,10 +158,8 @@ void alter(ControllerClient& client, const controller::AlterConfigsCommand& comm
 // The controller does not know this broker's wish to lower the factor to the number of brokers.
 std::int16_t RemoteController::factor_of(const controller::CreateTopic& topic) const {
   if (!topic.cap_replication_factor) return topic.replication_factor;
-  const auto image = metadata_.get();
-  const auto active =
-      std::ranges::count_if(image->brokers(), [](const auto& one) { return one.second->active(); });
-  return std::min(topic.replication_factor, static_cast<std::int16_t>(std::max<std::ptrdiff_t>(active, 1)));
+  const auto brokers = std::max<std::ptrdiff_t>(std::ssize(controller::usable_brokers(*metadata_.get())), 1);
+  return static_cast<std::int16_t>(std::min<std::ptrdiff_t>(topic.replication_factor, brokers));
 }
 
 void RemoteController::create_topics(controller::CreateTopicsCommand command,

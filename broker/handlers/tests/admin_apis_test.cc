@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <future>
 
 #include "api/tests/support/call.h"
 #include "broker/authorized_operations.h"
@@ -40,19 +39,7 @@ class AdminApis : public ::testing::Test, protected testing::ControllerWorld {
   AdminApis() {
     add_description_apis(apis, *service);
     add_change_apis(apis, *service);
-    join();
-  }
-
-  void join() {
-    controller::BrokerDescription broker;
-    broker.id = 1;
-    broker.endpoints = {controller::Endpoint("PLAINTEXT", "broker-1", 9092, 0)};
-    broker.rack = "r";
-    broker.directories = {Uuid::reserved(200)};
-    std::promise<std::int64_t> registered;
-    active->register_broker(broker, [&](auto epoch) { registered.set_value(epoch.value_or(-1)); });
-    active->unfence_broker(1, registered.get_future().get(), [](const auto&) {});
-    settle();
+    join(1);
   }
 
   template <class Response, class Request>

@@ -23,14 +23,7 @@ class PartitionQuotaTest : public ::testing::Test, protected testing::Controller
     add_change_apis(apis, *service);
     quotas.set({{{{"client-id", "tester"}}, {{"controller_mutation_rate", 1}}}});
     dispatcher.guard(nullptr, &quotas);
-    controller::BrokerDescription broker;
-    broker.id = 1;
-    broker.endpoints = {controller::Endpoint("PLAINTEXT", "broker-1", 9092, 0)};
-    broker.directories = {Uuid::reserved(200)};
-    std::promise<std::int64_t> registered;
-    active->register_broker(broker, [&](auto epoch) { registered.set_value(epoch.value_or(-1)); });
-    active->unfence_broker(1, registered.get_future().get(), [](const auto&) {});
-    settle();
+    join(1);
   }
 
   template <class Response, class Request>

@@ -14,6 +14,8 @@
 #include "broker/handlers/admin_service.h"
 #include "broker/options/all_options.h"
 #include "common/clock.h"
+#include "common/text.h"
+#include "controller/features.h"
 #include "controller/format.h"
 #include "storage/file_cache.h"
 #include "storage/log_environment.h"
@@ -47,6 +49,22 @@ class ControllerWorld {
   }
   ~ControllerWorld() { active->stop(); }
   ControllerWorld(const ControllerWorld&) = delete;
+
+  // Registers a broker and makes it active.
+  void join(std::int32_t id) const {
+    controller::BrokerDescription broker;
+    broker.id = id;
+    broker.endpoints = {controller::Endpoint("PLAINTEXT", concat("broker-", id), 9092, 0)};
+    broker.rack = "r";
+    broker.features = controller::supported_features();
+    broker.directories = {Uuid::reserved(static_cast<std::uint8_t>(199 + id))};
+    std::promise<std::int64_t> registered;
+    active->register_broker(broker, [&](auto reply) { registered.set_value(reply.value_or(-1)); });
+    const std::int64_t epoch = registered.get_future().get();
+    EXPECT_GE(epoch, 0) << "broker " << id << " was refused";
+    active->unfence_broker(id, epoch, [](const auto&) {});
+    settle();
+  }
 
   // Waits for the responses to all earlier requests. Responses are sent in order.
   void settle() const {

@@ -1,0 +1,77 @@
+#include "broker/auto_topic_creator.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "broker/tests/support/controller_world.h"
+#include "common/logging.h"
+#include "coordinators/internal_topics.h"
+
+namespace barnabas::broker {
+namespace {
+
+// A cluster in which one broker has started.
+class StartingCluster : public testing::ControllerWorld {
+ public:
+  StartingCluster(AutoTopicCreator::Cluster cluster, ConfigTexts texts)
+      : ControllerWorld(1, "CONTROLLER", std::move(texts)), creator_(*active, configs, cluster) {
+    join(1);
+  }
+
+  // Asks for the topic. Returns the replicas of its first partition; 0 if it does not exist.
+  std::size_t replicas_of(std::string_view name) {
+    creator_.create({std::string(name)}, [](const auto&) {});
+    settle();
+    const auto topic = metadata.get()->topic(name);
+    return topic ? topic->partition(0)->replicas.size() : 0;
+  }
+
+ private:
+  AutoTopicCreator creator_;
+};
+
+ConfigTexts three_replicas() {
+  return {{"offsets.topic.replication.factor", "3"},
+          {"transaction.state.log.replication.factor", "3"},
+          {"share.coordinator.state.topic.replication.factor", "3"}};
+}
+
+TEST(AutoTopicCreatorTest, SingleNodeCreatesInternalTopicsWithOneReplica) {
+  StartingCluster node({}, three_replicas());
+  EXPECT_EQ(node.replicas_of(kGroupMetadataTopic), 1u);
+}
+
+TEST(AutoTopicCreatorTest, InternalTopicsWaitForTheBrokersThatTheirFactorNeeds) {
+  for (const std::string_view name : {kGroupMetadataTopic, kTransactionStateTopic, kShareGroupStateTopic}) {
+    StartingCluster cluster({.has_other_nodes = true}, three_replicas());
+    EXPECT_EQ(cluster.replicas_of(name), 0u) << name;
+    cluster.join(2);
+    cluster.join(3);
+    EXPECT_EQ(cluster.replicas_of(name), 3u) << name;
+  }
+}
+
+TEST(AutoTopicCreatorTest, DefaultFactorFitsASmallCluster) {
+  StartingCluster cluster({.has_other_nodes = true, .least_brokers = 2}, {});
+  cluster.join(2);
+  EXPECT_EQ(cluster.replicas_of(kGroupMetadataTopic), 2u);
+}
+
+TEST(AutoTopicCreatorTest, DefaultFactorWaitsForTheThirdOfThreeNodesAndWarnsOnce) {
+  StartingCluster cluster({.has_other_nodes = true, .least_brokers = 3}, {});
+  cluster.join(2);
+  std::vector<std::string> warnings;
+  set_log_sink([&warnings](std::string_view line) {
+    if (line.contains("WARN")) warnings.emplace_back(line);
+  });
+  EXPECT_EQ(cluster.replicas_of(kGroupMetadataTopic), 0u);
+  EXPECT_EQ(cluster.replicas_of(kGroupMetadataTopic), 0u);
+  set_log_sink({});
+  EXPECT_THAT(warnings, ::testing::ElementsAre(::testing::HasSubstr("only 2 broker(s) are registered")));
+}
+
+}  // namespace
+}  // namespace barnabas::broker
