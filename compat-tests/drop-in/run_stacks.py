@@ -35,6 +35,7 @@ from refusals import REFUSALS, Refusal
 from stacks import STACKS, Stack
 
 READY_SECONDS = 15
+TOPIC = "drop-in"
 NETWORK = f"drop-in-{uuid.uuid4().hex[:8]}"
 MEMBER = Path(__file__).resolve().parents[2] / "build/migration/member"
 
@@ -127,7 +128,7 @@ def wait_for_broker(address: str) -> set[str]:
 def produce(address: str, value: bytes) -> None:
     producer = Producer({"bootstrap.servers": address, "message.timeout.ms": 10000})
     failures: list[str] = []
-    producer.produce("drop-in", value,
+    producer.produce(TOPIC, value,
                      on_delivery=lambda error, _: failures.append(str(error)) if error else None)
     if producer.flush(15) or failures:
         raise AssertionError(f"not delivered: {failures}")
@@ -136,7 +137,7 @@ def produce(address: str, value: bytes) -> None:
 def consume(address: str, count: int) -> list[bytes]:
     consumer = Consumer({"bootstrap.servers": address, "group.id": str(uuid.uuid4()),
                          "auto.offset.reset": "earliest"})
-    consumer.subscribe(["drop-in"])
+    consumer.subscribe([TOPIC])
     values: list[bytes] = []
     end = time.monotonic() + 20
     while len(values) < count and time.monotonic() < end:
@@ -167,7 +168,7 @@ def read_inside(container: Container, value: bytes) -> None:
     network = NETWORK if container.has_init else f"container:{container.name}"
     command = ["docker", "run", "--rm", "-i", "--network", network, "-v", f"{MEMBER}:/member:ro",
                "--entrypoint", "/member", container.image, container.fill(container.stack.inside), "inside",
-               "drop-in", "classic", "range"]
+               TOPIC, "classic", "range"]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as child:
         assert child.stdout and child.stdin
         timer = threading.Timer(20, child.kill)
