@@ -87,6 +87,9 @@ MIXED: dict[str, Settings] = {
     "busy": {"offsets.topic.num.partitions": 3, "share.coordinator.state.topic.num.partitions": 3},
 }
 ALONE = {"0127"}  # allows 30 ms for a fetch, so it runs when the others have ended
+# 0033 deletes its topics while its consumer asks for them with automatic creation. A busy Apache Kafka can
+# handle that request after the deletions, which take a few milliseconds, and create the topics again.
+ALONE_IF_MIXED = {"0033"}
 SUITES_OWN = {"default", "noautocreate", "ak23"}
 
 
@@ -181,11 +184,12 @@ def run_all(numbers: list[str], seconds_of: dict[str, int], env_of: dict[str, En
     extra = args.runner_option or []
     rows = []
     order = sorted(numbers, key=lambda number: -seconds_of.get(number, 60))
+    alone = ALONE | ALONE_IF_MIXED if args.mixed else ALONE
     for jobs, is_alone in ((args.jobs, False), (1, True)):
         with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
             futures = [pool.submit(run_number, number, args.out, env_of[scenario_of(number)], args.limit,
                                    extra)
-                       for number in order if (number in ALONE) == is_alone]
+                       for number in order if (number in alone) == is_alone]
             for future in concurrent.futures.as_completed(futures):
                 for name, state, seconds, reason in future.result():
                     print(f"{name:44s} {state:8s} {seconds:7.1f} s  {reason[:150]}", flush=True)
