@@ -1,6 +1,7 @@
 """An identity provider on a port of 127.0.0.1: OAuth tokens for clients, and the keys that check them."""
 import base64
 import json
+import ssl
 import subprocess
 import threading
 import time
@@ -29,7 +30,8 @@ def openssl(*words: str, data: bytes = b"") -> bytes:
 class IdentityProvider:
     """/keys has the public key; /token, /expired and /damaged issue tokens of these kinds."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, certificate: Path | None = None) -> None:
+        """With `certificate`, a PEM file that also has the key, it speaks https."""
         folder.mkdir(parents=True, exist_ok=True)
         self.key, self.client_key = folder / "provider.key", folder / "assertion.key"
         for key in (self.key, self.client_key):
@@ -67,7 +69,11 @@ class IdentityProvider:
                 pass
 
         self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.url = f"http://127.0.0.1:{self.server.server_port}"
+        if certificate:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(certificate)
+            self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
+        self.url = f"{'https' if certificate else 'http'}://127.0.0.1:{self.server.server_port}"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
     def stop(self) -> None:

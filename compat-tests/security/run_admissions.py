@@ -18,6 +18,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from any_message import frame
 from check_list import expect, run_checks
 from guarded_broker import Guarded
+from identity_provider import IdentityProvider
 from secured import Certificates
 
 from broker import ROOT, broker_kind
@@ -77,6 +78,20 @@ def tokens_for_other_services(at: Guarded) -> None:
     expect(at.admits_token(at.token(aud="payroll"), "NOAUDIENCE"), False, "an audience")
 
 
+def keys_over_https(at: Guarded) -> None:
+    """Another broker gets its keys from a provider, if its trust store covers the provider's certificate."""
+    for is_trusted in (True, False):
+        other = Guarded(type(at.broker), at.broker.folder / f"https-{is_trusted}")
+        certificate = (other if is_trusted else at).certificates.folder / "broker.pem"
+        other.provider = IdentityProvider(other.broker.folder / "keys", certificate)
+        other.broker.change({"sasl.oauthbearer.jwks.endpoint.url": f"{other.provider.url}/keys"})
+        other.broker.enter = []  # which allows only the file
+        with other.broker:
+            expect(other.admits("USERS", "PLAIN", ALICE), True, "a password")  # all ports are open then
+            expect(other.admits_token(other.token()), is_trusted, "a token of that provider")
+            expect(other.admits_token(at.token()), False, "a token of another one")
+
+
 CHECKS = (passwords, certificates, passwords_need_no_certificate, claims_of_tokens, tokens_for_other_services)
 
 
@@ -87,7 +102,7 @@ def main() -> int:
     peer = parser.parse_args().peer
     guarded = Guarded(broker_kind(peer), ROOT / "build/compat/admissions")
     with guarded.broker:
-        return run_checks(CHECKS if peer else (*CHECKS, resumed_sessions), guarded)
+        return run_checks(CHECKS if peer else (*CHECKS, resumed_sessions, keys_over_https), guarded)
 
 
 if __name__ == "__main__":
