@@ -21,8 +21,9 @@ constexpr int kConnectTimeoutMs = 1'000;
 // The system closes the ports of a killed process a little after its connections.
 constexpr int kAttempts = 4;
 constexpr std::chrono::milliseconds kBetweenAttempts(100);
-// Brokers that run find a new controller within half a second, and follow its metadata from then on. After
-// nine seconds, the others have lost their session.
+// Brokers that run find a new controller within half a second, and follow its metadata from then on. Their
+// ports alone prove nothing: an advertised `localhost` may mean another machine. After nine seconds, the
+// others have lost their session.
 constexpr std::chrono::milliseconds kFirstRound(500);
 constexpr int kRounds = 17;
 constexpr std::chrono::milliseconds kBetweenRounds(500);
@@ -80,6 +81,7 @@ void Liveness::fence(const controller::BrokerRegistration& broker, std::string_v
 }
 
 void Liveness::check_silent_brokers() {
+  scheduler_.run_blocking([this] { check_ended_controllers(); });
   scheduler_.after(kFirstRound, [this] { scheduler_.run_blocking([this] { check_silent(kRounds - 1); }); });
 }
 
@@ -102,6 +104,15 @@ void Liveness::check_later(std::int32_t broker, int attempts) {
   scheduler_.after(kBetweenAttempts, [this, broker, attempts] {
     scheduler_.run_blocking([this, broker, attempts] { check_later(broker, attempts - 1); });
   });
+}
+
+// A broker that is a controller, too, needs no time to connect: other controllers must reach it.
+void Liveness::check_ended_controllers() {
+  const auto image = metadata_.get();
+  for (const auto& [id, registration] : image->controllers())
+    if (id != own_id_ && image->broker(id) != nullptr && !is_connected(id) &&
+        std::ranges::all_of(registration->endpoints, refuses))
+      check(id);
 }
 
 void Liveness::check_silent(int rounds) {

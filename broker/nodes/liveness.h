@@ -38,6 +38,7 @@ class Liveness {
   // True if the broker needs no further checks.
   bool check(std::int32_t broker);
   void check_later(std::int32_t broker, int attempts);
+  void check_ended_controllers();
   void check_silent(int rounds);
   bool is_connected(std::int32_t broker) const;
   void fence(const controller::BrokerRegistration& broker, std::string_view reason);

@@ -73,6 +73,20 @@ class NodeApis : public ::testing::Test, protected testing::ControllerWorld {
     EXPECT_FALSE(call<BrokerHeartbeatResponse>(beat, 1).is_fenced);
     return registered.broker_epoch;
   }
+  void register_as_controller(const std::string& host) {
+    controller::ControllerRegistration node;
+    node.id = 1;
+    node.endpoints = {{"CONTROLLER", host, 1, 0}};
+    node.features = controller::supported_features();
+    active->register_controller(node, [](const controller::ApiError& error) { EXPECT_TRUE(error.ok()); });
+    settle();
+  }
+  bool is_fenced_after(std::int64_t ms) {
+    scheduler.advance_ms(ms);
+    scheduler.run_pending();
+    settle();
+    return metadata.get()->broker(1)->fenced;
+  }
   template <class Request>
   static EnvelopeRequest envelope(const Request& request, std::int16_t version) {
     EnvelopeRequest envelope;
@@ -130,9 +144,7 @@ TEST_F(NodeApis, ABrokerWhoseProcessHasEndedIsFencedAtOnce) {
   join();
   ASSERT_TRUE(caller.client().on_close);
   caller.client().on_close();
-  scheduler.run_pending();
-  settle();
-  EXPECT_TRUE(metadata.get()->broker(1)->fenced);
+  EXPECT_TRUE(is_fenced_after(0));
 }
 
 // A controller that has just started knows no connections.
@@ -140,10 +152,24 @@ TEST_F(NodeApis, ABrokerThatHasEndedBeforeTheControllerStartedIsFenced) {
   join();
   Liveness restarted(*active, metadata, scheduler, 100);
   restarted.check_silent_brokers();
-  scheduler.advance_ms(500);
-  scheduler.run_pending();
-  settle();
-  EXPECT_TRUE(metadata.get()->broker(1)->fenced);
+  EXPECT_FALSE(is_fenced_after(499)) << "it may still connect";
+  EXPECT_TRUE(is_fenced_after(1));
+}
+
+TEST_F(NodeApis, ABrokerWhoseControllerHasEndedTooIsFencedWithoutDelay) {
+  join();
+  register_as_controller("127.0.0.1");
+  Liveness restarted(*active, metadata, scheduler, 100);
+  restarted.check_silent_brokers();
+  EXPECT_TRUE(is_fenced_after(0));
+}
+
+TEST_F(NodeApis, ABrokerWhoseControllerMayStillRunGetsTimeToConnect) {
+  join();
+  register_as_controller("");  // no machine answers for it
+  Liveness restarted(*active, metadata, scheduler, 100);
+  restarted.check_silent_brokers();
+  EXPECT_FALSE(is_fenced_after(499));
 }
 
 // Its ports may belong to the new process already, so only the closed connection tells.
