@@ -244,6 +244,7 @@ class Broker {
   std::unique_ptr<storage::LogMaintenance> maintenance_;
   std::unique_ptr<storage::LogCleaner> cleaner_;
   FetchSessionCache fetch_sessions_;
+  FollowerHurry follower_hurry_{environment_.clock};
   RequestMetrics request_metrics_;
   TopicMetrics topic_metrics_;
   ClientSoftware client_software_;

@@ -33,7 +33,7 @@ void Broker::add_apis() {
                    [this](const auto& partition, controller::AlterPartition wanted) {
                      replication_->propose(partition, std::move(wanted));
                    },
-                   &quotas_.leader, &metadata_});
+                   &quotas_.leader, &metadata_, &follower_hurry_});
   share_service_ = std::make_unique<ShareService>(
       ShareService{share_partitions_, share_sessions_, metadata_, addresses_, environment_.scheduler,
                    topic_metrics_, static_cast<std::int32_t>(layers->integer("fetch.max.bytes")),

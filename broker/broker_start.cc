@@ -296,7 +296,10 @@ void Broker::make_replication() {
                                quotas_.follower},
       fetcher_settings(*layers, identity_.node_id),
       static_cast<std::size_t>(layers->integer("num.replica.fetchers")));
-  partitions_.set_on_role([this](const auto& partition) { replication_->role_changed(partition); });
+  partitions_.set_on_role([this](const auto& partition) {
+    replication_->role_changed(partition);
+    if (partition->watermark().awaits_follower()) follower_hurry_.begin();
+  });
 }
 
 Result<void, std::string> Broker::load_logs() {

@@ -25,13 +25,21 @@ constexpr std::chrono::milliseconds kFetchTimeout(2'000);  // controller.quorum.
 constexpr std::chrono::milliseconds kFetchRetryDelay(20);
 constexpr std::chrono::seconds kDelayAfterDamage(1);
 
+// During an election, the others still name the leader that has ended. A fetch that waits to connect there
+// again keeps this broker from finding the new one, so the first of those waits are short.
+client::ClusterOptions follower_options(std::int32_t id, const ControllerLocation& location) {
+  client::ClusterOptions options = Peers::options("metadata", id, location.security());
+  options.reconnect.initial = std::chrono::milliseconds(2);
+  return options;
+}
+
 }  // namespace
 
 MetadataFollower::MetadataFollower(network::IoThreads& threads, ControllerLocation& location, Node node)
     : threads_(threads),
       location_(location),
       node_(std::move(node)),
-      servers_(threads, threads.shared_loop(0), Peers::options("metadata", node_.id, location_.security())),
+      servers_(threads, threads.shared_loop(0), follower_options(node_.id, location_)),
       copy_(node_.cluster_id) {}
 
 Result<void, std::string> MetadataFollower::start(controller::Controller::Publisher publisher) {

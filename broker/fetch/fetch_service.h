@@ -6,6 +6,7 @@
 
 #include "broker/fetch/fetch_session.h"
 #include "broker/fetch/follower_fetch.h"
+#include "broker/fetch/follower_hurry.h"
 #include "broker/fetch/replica_selector.h"
 #include "broker/leader_hints.h"
 #include "broker/partition/partition_manager.h"
@@ -31,6 +32,7 @@ struct FetchService {
   ProposeReplicas propose = {};
   ReplicationQuota* quota = nullptr;        // leader.replication.throttled.rate
   const MetadataCache* metadata = nullptr;  // names the topics that clients identify by id, for their ACLs
+  FollowerHurry* hurry = nullptr;
 };
 
 }  // namespace barnabas::broker

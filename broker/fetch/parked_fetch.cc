@@ -14,6 +14,10 @@ const Logger logger("kafka.server.ReplicaManager");
 
 // Interval of the check whether the client is still connected, because max_wait_ms can be weeks.
 constexpr std::int32_t kClientCheckMs = 10'000;
+// A follower may learn of a new leader before that broker does. Apache Kafka's would pause for a second after
+// the error, so the read is repeated first. Its other partitions wait meanwhile.
+constexpr std::int32_t kEarlyFetchMs = 100;
+constexpr std::int32_t kEarlyFetchStepMs = 5;
 
 FetchPlan::Answer answer_of(const FetchedPartition& fetched) {
   FetchPlan::Answer answer;
@@ -55,12 +59,28 @@ bool ParkedFetch::enough(const FetchPass& pass) const {
          wants_.max_wait_ms <= 0 || pass.partitions.empty();
 }
 
+bool ParkedFetch::is_early(const FetchPass& pass) const {
+  return is_follower() && pass.has_news && left_ms_ > kEarlyFetchStepMs &&
+         wants_.max_wait_ms - left_ms_ < kEarlyFetchMs &&
+         std::ranges::count(pass.partitions, ErrorCode::kUnknownLeaderEpoch, &FetchedPartition::error) > 0;
+}
+
 void ParkedFetch::begin() {
   const MutexLock lock(mutex_);
   FetchPass pass = read_partitions(service_.partitions, plan_.partitions(), wants_.limits);
+  if (is_early(pass)) {
+    left_ms_ -= kEarlyFetchStepMs;
+    service_.scheduler.after(std::chrono::milliseconds(kEarlyFetchStepMs),
+                             [self = shared_from_this()] { self->begin(); });
+    return;
+  }
   if (enough(pass)) return answer(std::move(pass));
   watch(pass);
   if (moved_since(pass) && look(false)) return;
+  if (hurry() != nullptr) {
+    hurry()->held().add(shared_from_this());
+    if (hurry()->is_on()) left_ms_ = std::min(left_ms_, FollowerHurry::kLongestWaitMs);
+  }
   waits_ = true;
   service_.waiting->add(1);
   start_timer();
@@ -98,7 +118,7 @@ void ParkedFetch::data_changed(WatchList& list) {
   if (!reply_) return;
   if (client_->gone) return stop_waiting();
   list.add(shared_from_this());
-  look(false);
+  look(/*now=*/hurry() != nullptr && &list == &hurry()->held());
 }
 
 void ParkedFetch::time_out() {
@@ -140,6 +160,7 @@ void ParkedFetch::stop_waiting() {
   if (timer_ != 0) service_.scheduler.cancel(timer_);
   for (const auto& partition : watched_) list_of(*partition).remove(this);
   watched_.clear();
+  if (hurry() != nullptr) hurry()->held().remove(this);
   reply_.reset();
 }
 

@@ -14,9 +14,9 @@
 
 namespace barnabas::broker {
 
-// The response is sent by the handler, by a partition with new records or by the timer, whichever is first.
-// If the client has disconnected by then, the fetch is dropped. While it waits, the watch lists and the timer
-// own it.
+// The response is sent by the handler, by a partition with new records, by the FollowerHurry or by the timer,
+// whichever is first. If the client has disconnected by then, the fetch is dropped. While it waits, the watch
+// lists and the timer own it.
 class ParkedFetch final : public DataWatcher, public std::enable_shared_from_this<ParkedFetch> {
  public:
   struct Wants {
@@ -40,12 +40,15 @@ class ParkedFetch final : public DataWatcher, public std::enable_shared_from_thi
 
  private:
   bool enough(const FetchPass& pass) const REQUIRES(mutex_);
+  // Whether a follower knows a leader epoch that this broker will probably learn in a moment.
+  bool is_early(const FetchPass& pass) const REQUIRES(mutex_);
   void watch(const FetchPass& pass) REQUIRES(mutex_);
   bool moved_since(const FetchPass& pass) const REQUIRES(mutex_);
   bool is_follower() const { return wants_.limits.bound == storage::ReadBound::kLogEnd; }
   WatchList& list_of(Partition& partition) const {
     return is_follower() ? partition.followers() : partition.watchers();
   }
+  FollowerHurry* hurry() const { return is_follower() ? service_.hurry : nullptr; }
   void start_timer() REQUIRES(mutex_);
   void time_out();
   // Reads again. Responds if there are enough records or if `now` is true. Returns true after a response.

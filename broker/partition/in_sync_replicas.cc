@@ -63,6 +63,11 @@ bool InSyncReplicas::has_follower(std::int32_t broker) const {
   return std::ranges::find(followers_, broker, &Follower::broker) != followers_.end();
 }
 
+bool InSyncReplicas::awaits_follower() const {
+  return std::ranges::any_of(
+      followers_, [this](const Follower& follower) { return follower.end < 0 && counts(follower.broker); });
+}
+
 bool InSyncReplicas::fetched(const FollowerFetch& fetch, std::int64_t log_end, std::int64_t now_ms) {
   Follower* follower = find(fetch.broker);
   if (follower == nullptr) return false;

@@ -44,6 +44,8 @@ class InSyncReplicas {
   void update(const controller::PartitionImage& image, std::int64_t now_ms);
 
   bool has_follower(std::int32_t broker) const;
+  // Whether an in-sync follower has not fetched in this leader epoch yet. Nothing is committed until it has.
+  bool awaits_follower() const;
   // False if the broker has no replica.
   bool fetched(const FollowerFetch& fetch, std::int64_t log_end, std::int64_t now_ms);
 

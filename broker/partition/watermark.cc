@@ -135,6 +135,11 @@ bool Watermark::has_follower(std::int32_t broker) const {
   return replicas_.has_follower(broker);
 }
 
+bool Watermark::awaits_follower() const {
+  const MutexLock lock(mutex_);
+  return leads_ && replicas_.awaits_follower();
+}
+
 std::vector<ReadableReplica> Watermark::readable_at(std::int64_t offset) const {
   const MutexLock lock(mutex_);
   return leads_ ? replicas_.readable_at(offset) : std::vector<ReadableReplica>();

@@ -69,6 +69,8 @@ class Watermark {
   bool altered(const controller::AlterPartition& wanted, const controller::AlteredPartition& reply);
   std::vector<std::int32_t> in_sync() const;
   bool has_follower(std::int32_t broker) const;
+  // See InSyncReplicas::awaits_follower. False if this broker does not lead.
+  bool awaits_follower() const;
   std::vector<ReadableReplica> readable_at(std::int64_t offset) const;
 
  private:

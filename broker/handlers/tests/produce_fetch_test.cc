@@ -246,6 +246,78 @@ TEST_F(ProduceAndFetch, EmptyFetchRespondsAfterMaxWait) {
   EXPECT_EQ((*world.partitions->find("orders", 0))->watchers().size(), 0u);
 }
 
+// Broker 2 follows partition 0, which has no records.
+class HurriedFetch : public ProduceAndFetch {
+ protected:
+  void SetUp() override {
+    ProduceAndFetch::SetUp();
+    service.hurry = &hurry;
+    lead(1);
+  }
+  void lead(std::int32_t epoch) {
+    controller::PartitionImage image;
+    image.replicas = image.isr = {testing::kBrokerId, 2};
+    image.leader = testing::kBrokerId;
+    image.leader_epoch = image.partition_epoch = epoch;
+    (*world.partitions->find("orders", 0))->apply(image);
+  }
+  auto follow(std::int32_t epoch = 1) {
+    auto request = fetch_request(0, 500);
+    request.replica_id = 2;
+    request.topics[0].partitions[0].current_leader_epoch = epoch;
+    return caller.send(request, 12);
+  }
+
+  FollowerHurry hurry{world.clock};
+};
+
+TEST_F(HurriedFetch, ANewLeaderEndsTheWaitOfFollowersButNotOfConsumers) {
+  const auto follower = follow();
+  const auto consumer = caller.send(fetch_request(0, 500), 12);
+  ASSERT_FALSE(follower->answered());
+  hurry.begin();
+  EXPECT_TRUE(follower->answered());
+  EXPECT_EQ(hurry.held().size(), 0u);
+  world.scheduler.advance_ms(499);
+  EXPECT_FALSE(consumer->answered());
+  world.scheduler.advance_ms(1);
+  EXPECT_TRUE(consumer->answered());
+}
+
+TEST_F(HurriedFetch, FollowersWaitBrieflyUntilTheHurryHasEnded) {
+  hurry.begin();
+  const auto early = follow();
+  EXPECT_FALSE(early->answered()) << "it would ask again without a pause";
+  world.scheduler.advance_ms(FollowerHurry::kLongestWaitMs);
+  EXPECT_TRUE(early->answered());
+
+  world.scheduler.advance_ms(FollowerHurry::kLastsMs);
+  const auto late = follow();
+  world.scheduler.advance_ms(499);
+  EXPECT_FALSE(late->answered());
+  world.scheduler.advance_ms(1);
+  EXPECT_TRUE(late->answered());
+  EXPECT_EQ(hurry.held().size(), 0u);
+}
+
+TEST_F(HurriedFetch, AFollowerThatKnowsTheEpochFirstIsNotRefused) {
+  const auto follower = follow(2);
+  world.scheduler.advance_ms(50);
+  lead(2);
+  hurry.begin();
+  world.scheduler.advance_ms(30);
+  ASSERT_TRUE(follower->answered());
+  EXPECT_EQ(only(api::testing::Caller::decode<FetchResponse>(*follower, 12)).error_code, 0);
+}
+
+TEST_F(HurriedFetch, AnEpochThatDoesNotComeIsRefusedSoon) {
+  const auto follower = follow(2);
+  world.scheduler.advance_ms(100);
+  ASSERT_TRUE(follower->answered());
+  EXPECT_EQ(only(api::testing::Caller::decode<FetchResponse>(*follower, 12)).error_code,
+            code(ErrorCode::kUnknownLeaderEpoch));
+}
+
 TEST_F(ProduceAndFetch, FetchWaitsForMinBytes) {
   const Buffer batch = batch_of({std::string(100, 'x')});
   const auto waiting = caller.send(fetch_request(0, 500, static_cast<std::int32_t>(batch.size()) * 2), 12);

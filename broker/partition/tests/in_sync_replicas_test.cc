@@ -64,6 +64,13 @@ class InSyncReplicasTest : public ::testing::Test {
   std::function<bool(std::int32_t, std::int64_t)> may_join = [](std::int32_t, std::int64_t) { return true; };
 };
 
+TEST_F(InSyncReplicasTest, ANewLeaderAwaitsOnlyTheFollowersInSync) {
+  fetch(2, 0);
+  EXPECT_TRUE(replicas.awaits_follower());
+  replicas.update(image_of({1, 2}, 8), now);
+  EXPECT_FALSE(replicas.awaits_follower());
+}
+
 TEST_F(InSyncReplicasTest, RecordsAreCommittedWhenTheSlowestMemberHasThem) {
   EXPECT_EQ(committed(), -1) << "no follower has fetched from this leader yet";
   fetch(2, 110);
