@@ -96,10 +96,12 @@ def measure(nodes: Nodes, case: Case, turn: int) -> float:
     """Returns the seconds without an acknowledgement. Afterwards, all nodes run again."""
     cluster = nodes.cluster
     active = choose_controller(nodes)
-    # Both other brokers get their turn as the leader that ends, and as the next one.
+    # Four rounds have each pair of a leader that ends and the next one.
     order = [node for node in BROKERS if node != active][::-1 if turn % 2 else 1]
     victim = active if case.with_controller and active in BROKERS else order[0]
     others = [node for node in dict.fromkeys([*order, *BROKERS]) if node != victim]
+    if turn // 2 % 2:
+        others.reverse()
     cluster.topic = topic = f"case-{CASES.index(case)}-round-{turn}"
     cluster.tool(f"topics --create --topic {topic} --replica-assignment {victim}:{others[0]}:{others[1]}")
     leader = cluster.brokers[victim]
