@@ -106,7 +106,7 @@ void Liveness::check_later(std::int32_t broker, int attempts) {
   });
 }
 
-// A broker that is a controller, too, needs no time to connect: other controllers must reach it.
+// Controllers must reach each other. So a broker whose controller port is closed gets no time to connect.
 void Liveness::check_ended_controllers() {
   const auto image = metadata_.get();
   for (const auto& [id, registration] : image->controllers())

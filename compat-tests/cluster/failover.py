@@ -96,7 +96,7 @@ def measure(nodes: Nodes, case: Case, turn: int) -> float:
     """Returns the seconds without an acknowledgement. Afterwards, all nodes run again."""
     cluster = nodes.cluster
     active = choose_controller(nodes)
-    # Four rounds have each pair of a leader that ends and the next one.
+    # The leader that ends, unless it is the active controller, and the next one both vary with the turn.
     order = [node for node in BROKERS if node != active][::-1 if turn % 2 else 1]
     victim = active if case.with_controller and active in BROKERS else order[0]
     others = [node for node in dict.fromkeys([*order, *BROKERS]) if node != victim]
