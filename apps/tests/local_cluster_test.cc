@@ -8,12 +8,14 @@
 #include <chrono>
 #include <filesystem>
 #include <functional>
+#include <future>
 #include <set>
 #include <thread>
 
 #include "apps/cluster_program.h"
 #include "apps/tests/kafka_client.h"
 #include "apps/tests/running_server.h"
+#include "broker/fetch/follower_hurry.h"
 #include "protocol/error_code.h"
 #include "protocol/messages/create_topics_request.h"
 #include "protocol/messages/create_topics_response.h"
@@ -299,6 +301,30 @@ TEST_F(LongFetchesTest, ANewPartitionDoesNotWaitForTheFetchOfAnother) {
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(400));  // until the fetches have the full wait
   }
+}
+
+// A follower of Apache Kafka asks for a new partition only after the response to its waiting fetch.
+TEST_F(LongFetchesTest, ANewLeaderEndsTheWaitingFetchOfAFollower) {
+  create_topic("first", 3);  // each broker leads one partition
+  std::int32_t partition = 0;
+  eventually([&] { return leader_of(1, "first", partition = (partition + 1) % 3) == 1; });
+  eventually([&] { return stable_end(1, partition) == 0; });
+  std::this_thread::sleep_for(std::chrono::milliseconds(broker::FollowerHurry::kLastsMs + 200));
+
+  protocol::FetchRequest request;
+  request.replica_id = 2;
+  request.min_bytes = 1;
+  request.max_wait_ms = 25'000;
+  auto& topic = request.topics.emplace_back();
+  topic.topic_id = topic_id;
+  topic.partitions.emplace_back().partition = partition;
+  auto response =
+      std::async(std::launch::async, [&] { return ask<protocol::FetchResponse>(1, request, 13); });
+  ASSERT_EQ(response.wait_for(std::chrono::milliseconds(200)), std::future_status::timeout);
+
+  create_topic("second", 3);
+  ASSERT_EQ(response.wait_for(std::chrono::seconds(15)), std::future_status::ready);
+  EXPECT_EQ(response.get().responses.at(0).partitions.at(0).error_code, 0);
 }
 
 TEST(ClusterProgramTest, OptionsTellItFromTheToolOfThatName) {
