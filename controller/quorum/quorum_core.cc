@@ -1,6 +1,7 @@
 #include "controller/quorum/quorum_core.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <functional>
 #include <limits>
 #include <tuple>
@@ -366,7 +367,14 @@ QuorumActions QuorumCore::fetched(const ReplicaKey& replica, std::int64_t offset
   QuorumActions actions;
   // Followers without an id are brokers whose node is a controller, too.
   if (role_ != Role::kLeader || offset > log_.offset || replica.id < 0) return actions;
-  if (voters_.contains(replica)) heard_[replica.id] = now_ms_;
+  if (voters_.contains(replica)) {
+    heard_[replica.id] = now_ms_;
+    // Forgets a replaced disk. The wall clock may have been set back since its last fetch.
+    std::erase_if(others_, [&](const auto& other) {
+      return other.first.id == replica.id && other.first != replica && voters_.contains(other.first) &&
+             std::abs(now_ms - other.second.last_fetch_ms) > times_.fetch_ms;
+    });
+  }
   if (!others_.contains(replica)) {
     std::erase_if(others_, [&](const auto& other) {
       return !voters_.contains(other.first) && other.second.last_fetch_ms < now_ms - kObserverSilenceMs;
@@ -381,17 +389,21 @@ QuorumActions QuorumCore::fetched(const ReplicaKey& replica, std::int64_t offset
   return actions;
 }
 
+// A fixed voter has no directory id, so several directories can fetch in its name: a new disk, or a second
+// process with its node.id. The leader cannot tell which one will vote, so the shortest log counts.
 const ReplicaProgress* QuorumCore::progress_of(const Voter& voter) const {
   const VoterSet one({voter});
-  const auto found =
-      std::ranges::find_if(others_, [&](const auto& other) { return one.contains(other.first); });
-  return found == others_.end() ? nullptr : &found->second;
+  const ReplicaProgress* shortest = nullptr;
+  for (const auto& [key, progress] : others_)
+    if (one.contains(key) && (shortest == nullptr || progress.log_end_offset < shortest->log_end_offset))
+      shortest = &progress;
+  return shortest;
 }
 
 Uuid QuorumCore::directory_of(std::int32_t voter) const {
-  const Voter* known = voters_.find(voter);
-  const ReplicaProgress* progress = known == nullptr ? nullptr : progress_of(*known);
-  return progress == nullptr ? Uuid() : progress->key.directory_id;
+  const auto has_id = [voter](const auto& other) { return other.first.id == voter; };
+  if (std::ranges::count_if(others_, has_id) != 1) return {};
+  return std::ranges::find_if(others_, has_id)->first.directory_id;
 }
 
 bool QuorumCore::is_caught_up(const ReplicaKey& observer, std::int64_t now_ms) const {

@@ -147,7 +147,7 @@ class QuorumCore {
   std::int32_t leader_id() const { return role_ == Role::kResigned ? -1 : state_.leader_id.value_or(-1); }
   const VoterSet& voters() const { return voters_; }
   bool is_voter() const { return voters_.contains(self_); }
-  // The metadata directory of a voter that has fetched from this leader; else zero.
+  // The metadata directory of a fixed voter, if exactly one has fetched in its name lately; else zero.
   Uuid directory_of(std::int32_t voter) const;
   // Whether this node can be added to the voters without a delay of the next commits.
   bool is_caught_up(const ReplicaKey& observer, std::int64_t now_ms) const;

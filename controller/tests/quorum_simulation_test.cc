@@ -9,6 +9,7 @@
 // * NothingCommittedIsLost: every acknowledged topic is in the metadata of every node in the end.
 // * NodesAgree: in the end, all nodes show the same metadata.
 // * TheQuorumRecovers: once the faults have ended, a leader accepts changes again.
+// * AMajoritySuffices: it does so with either one of its followers.
 #include <gtest/gtest.h>
 
 #include <array>
@@ -61,6 +62,7 @@ class Quorum {
 
   // The node fails, and its next start begins with an empty disk.
   void lose_disk(std::int32_t id) {
+    ++at(id).lost_disks;
     if (at(id).node) crash(id);
     at(id).files = std::make_unique<SimulatedFileSystem>(random_->next());
   }
@@ -186,6 +188,7 @@ class Quorum {
     std::vector<Voter> voters;
     std::int64_t checked_offset = -1;  // of its image
     int life = 0;
+    int lost_disks = 0;
     bool is_cut_off = false;
     bool has_bad_disk = false;
   };
@@ -289,7 +292,7 @@ class Quorum {
     testing::Node& node = *member.node;
     node.clock.advance_ms(now_);
     node.config.node_id = id;
-    node.config.directory_id = Uuid::reserved(static_cast<std::uint64_t>(200 + id));
+    node.config.directory_id = Uuid::reserved(static_cast<std::uint8_t>(200 + id + 10 * member.lost_disks));
     // Small enough for snapshots to replace the log of a node that was down.
     node.config.snapshot_after_bytes = 1'500;
     node.config.retention_bytes = 2'000;
@@ -424,6 +427,24 @@ void check_end(Quorum& quorum) {
   ASSERT_GT(quorum.acknowledged(), before) << "TheQuorumRecovers";
   quorum.check_agreement();
   quorum.check_replies();
+  const std::int32_t leader = quorum.leaders().at(0);
+  for (std::int32_t id = 1; id <= kNodes; ++id) {
+    if (id == leader) continue;
+    quorum.crash(id);
+    const std::size_t known = quorum.acknowledged();
+    quorum.create_topic();
+    quorum.run(500);
+    ASSERT_GT(quorum.acknowledged(), known) << "AMajoritySuffices: without node " << id;
+    quorum.heal();
+  }
+}
+
+TEST(QuorumSimulationTest, AFollowerWithANewDiskCountsUnderTheSameLeader) {
+  Quorum quorum(1);
+  const std::int32_t leader = settle(quorum);
+  quorum.lose_disk(leader % kNodes + 1);
+  check_end(quorum);
+  EXPECT_EQ(quorum.leaders(), std::vector{leader});
 }
 
 TEST(QuorumSimulationTest, InvariantsHoldUnderFaults) {

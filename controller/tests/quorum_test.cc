@@ -376,6 +376,44 @@ TEST_F(Election, RecordsAreCommittedByAMajority) {
   EXPECT_EQ(find<AdvanceHighWatermark>(core.fetched({2, {}}, 7, 0))->offset, 7);
 }
 
+// The parameter is the directory of voter 2 that fetches second. Its id is below or above the first one's.
+class TwoDirectories : public Election, public ::testing::WithParamInterface<std::uint8_t> {
+ protected:
+  void SetUp() override {
+    core.start();
+    win();
+    core.appended(6);
+    core.flushed(6);
+    core.fetched(first, 6, 10'000);
+    core.fetched(second, 0, 10'000);
+    core.appended(7);
+    core.flushed(7);
+    ASSERT_EQ(core.high_watermark(), 6);
+  }
+  const ReplicaKey first{2, Uuid::reserved(200)};
+  const ReplicaKey second{2, Uuid::reserved(GetParam())};
+};
+INSTANTIATE_TEST_SUITE_P(, TwoDirectories, ::testing::Values(199, 201));
+
+TEST_P(TwoDirectories, ASecondProcessWithTheIdOfAVoterCommitsNothingByItself) {
+  core.fetched(second, 7, 10'100);
+  EXPECT_EQ(core.high_watermark(), 6);
+  EXPECT_TRUE(core.directory_of(2).is_zero());
+  core.fetched(first, 7, 10'200);
+  EXPECT_EQ(core.high_watermark(), 7);
+}
+
+TEST_P(TwoDirectories, ANewDiskCountsWhenTheOldOneIsSilent) {
+  core.fetched(second, 7, 12'001);
+  EXPECT_EQ(core.high_watermark(), 7);
+  EXPECT_EQ(core.directory_of(2), second.directory_id);
+}
+
+TEST_P(TwoDirectories, ANewDiskCountsAfterTheClockWasSetBack) {
+  core.fetched(second, 7, 0);
+  EXPECT_EQ(core.high_watermark(), 7);
+}
+
 // --- random starts, appends, flushes and crashes, with invariants ---
 
 // The disk of one node: election state, the epoch of each record, and the number of flushed records.
