@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "broker/nodes/stale_epochs.h"
+#include "broker/nodes/refusals.h"
 #include "common/logging.h"
 #include "common/text.h"
 #include "protocol/error_code.h"
@@ -37,9 +37,9 @@ void handle_broker_registration(const api::RequestContext& context, const NodeSe
                                 api::Reply<protocol::BrokerRegistrationResponse> reply) {
   protocol::BrokerRegistrationResponse response;
   const std::int32_t id = request.broker_id;
-  const std::string& host = context.client->peer_address;
+  const Applicant applicant{id, request.incarnation_id, context.client->peer_address};
   const auto refuse = [&](ErrorCode error, const std::string& why) {
-    logger.warn("Broker ", id, " at ", host, " cannot register: ", why);
+    note_refused_registration(applicant, {error, why});
     response.error_code = wire(error);
     reply.send(response);
   };
@@ -54,13 +54,13 @@ void handle_broker_registration(const api::RequestContext& context, const NodeSe
   if (known != nullptr && known->incarnation_id != request.incarnation_id) service.liveness.make_way(id);
   service.controller.register_broker(
       description_of(std::move(request)),
-      [id, host, reply = std::move(reply)](controller::ApiResult<std::int64_t> epoch) mutable {
+      [applicant, reply = std::move(reply)](controller::ApiResult<std::int64_t> epoch) mutable {
         protocol::BrokerRegistrationResponse registered;
         if (epoch) {
-          logger.info("Registered broker ", id, " at ", host, " with epoch ", *epoch);
+          logger.info("Registered broker ", applicant.id, " at ", applicant.host, " with epoch ", *epoch);
           registered.broker_epoch = *epoch;
         } else {
-          logger.warn("Broker ", id, " at ", host, " cannot register: ", epoch.error().message);
+          note_refused_registration(applicant, epoch.error());
           registered.error_code = wire(epoch.error().code);
         }
         reply.send(registered);

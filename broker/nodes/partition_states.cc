@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "broker/nodes/stale_epochs.h"
+#include "broker/nodes/refusals.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::broker {

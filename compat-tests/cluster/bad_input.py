@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Runs three nodes of Barnabas, each a broker and a controller, with disks and clocks that are wrong.
+"""Runs three nodes of Barnabas, each a broker and a controller, with wrong disks, ids and clocks.
 
-The nodes get the directory of another cluster, empty disks while others run or are down, and clocks that
-are hours apart. Nothing that the cluster has acknowledged may be lost. The last line is `N passed, N failed,
-N skipped`.
+The nodes get the directory of another cluster, a second process with their id, empty disks while others run
+or are down, and clocks that are hours apart. Nothing that the cluster has acknowledged may be lost. The last
+line is `N passed, N failed, N skipped`.
 """
 import argparse
 import hashlib
@@ -67,6 +67,33 @@ def foreign_directory(cluster: Brokers) -> str:
     return last
 
 
+def duplicate_id(cluster: Brokers) -> str:
+    """A second process with the id of a node ends with an error. The active controller logs that once."""
+    active = cluster.active_controller()
+    log = cluster.brokers[active].folder / "broker.log"
+    with Writer(cluster, "beside-duplicates") as writer:
+        for number, node in cluster.brokers.items():
+            twin = Broker(cluster.folder / f"twin-{number}", {
+                "node.id": number, "controller.quorum.voters": str(node.settings["controller.quorum.voters"]),
+                "barnabas.cluster.id": CLUSTER_ID, "initial.broker.registration.timeout.ms": 2000})
+            known = len(log.read_text())
+            twin.launch()
+            try:
+                code = twin.process.wait(timeout=30)
+            finally:
+                twin.stop()
+            last = (twin.folder / "broker.log").read_text().splitlines()[-1]
+            if code != 1 or "another process with this node.id" not in last:
+                raise AssertionError(f"the second node {number} ends with exit code {code}: {last}")
+            lines = log.read_text()[known:].count(f"Broker {number} at 127.0.0.1 cannot register")
+            if lines != 1:
+                raise AssertionError(f"the controller has logged the second node {number} {lines} times")
+    if cluster.active_controller() != active:
+        raise AssertionError("another controller has become active")
+    cluster.wait_in_sync("the duplicates")
+    return writer.check()
+
+
 def lost_disk(cluster: Brokers) -> str:
     """Node 1 has everything, node 2 loses its disk, node 3 has missed the last changes. Without node 1, the
     other two must not go on."""
@@ -101,6 +128,26 @@ def replaced_disks(cluster: Brokers) -> str:
         node.start()
         cluster.wait_in_sync("a new disk")
         cluster.write(f"after-{node.port}")
+    check_records(cluster)
+    return ""
+
+
+def majority_with_new_disk(cluster: Brokers) -> str:
+    """A follower gets a new disk, and the other one is killed. The active controller stays and can still
+    commit. Repeated, because each disk gets a random id."""
+    active = cluster.active_controller()
+    followers = [node for number, node in cluster.brokers.items() if number != active]
+    for number, (emptied, killed) in enumerate([*permutations(followers)] * 2):
+        emptied.stop()
+        shutil.rmtree(emptied.data)
+        emptied.start()
+        cluster.wait_in_sync("a new disk")
+        killed.kill()
+        try:
+            cluster.tool(f"topics --create --topic majority-{number} --replication-factor 2")
+        finally:
+            killed.start()
+        cluster.wait_in_sync("a kill")
     check_records(cluster)
     return ""
 
@@ -166,8 +213,9 @@ def wrong_clocks(cluster: Brokers) -> str:
     return writer.check()
 
 
-CHECKS: tuple[Callable[[Brokers], str], ...] = (foreign_directory, lost_disk, replaced_disks,
-                                                 crash_with_lost_disk, crash_with_stale_replica, wrong_clocks)
+CHECKS: tuple[Callable[[Brokers], str], ...] = (
+    foreign_directory, duplicate_id, lost_disk, replaced_disks, majority_with_new_disk, crash_with_lost_disk,
+    crash_with_stale_replica, wrong_clocks)
 
 
 def main() -> int:

@@ -4,6 +4,7 @@
 #include "api/tests/support/call.h"
 #include "broker/served_apis.h"
 #include "broker/tests/support/controller_world.h"
+#include "common/logging.h"
 #include "controller/features.h"
 #include "coordinators/tests/support/virtual_scheduler.h"
 #include "protocol/error_code.h"
@@ -181,6 +182,22 @@ TEST_F(NodeApis, ARestartedBrokerReplacesItsPreviousProcessAtOnce) {
             wire(ErrorCode::kDuplicateBrokerRegistration));
   caller.client().on_close();
   EXPECT_EQ(call<BrokerRegistrationResponse>(next, 4).error_code, 0);
+}
+
+TEST_F(NodeApis, ARefusedProcessIsLoggedOnce) {
+  join();
+  BrokerRegistrationRequest twin = registration();
+  const auto random = system_random();  // refusals are remembered across tests
+  int lines = 0;
+  set_log_sink([&lines](std::string_view line) { lines += line.contains("Broker 1 at") ? 1 : 0; });
+  for (const Uuid& process : {Uuid::random(*random), Uuid::random(*random)}) {
+    twin.incarnation_id = process;
+    for (int attempt = 0; attempt < 3; ++attempt)
+      EXPECT_EQ(call<BrokerRegistrationResponse>(twin, 4).error_code,
+                wire(ErrorCode::kDuplicateBrokerRegistration));
+  }
+  set_log_sink({});
+  EXPECT_EQ(lines, 2);
 }
 
 TEST_F(NodeApis, NodesReadTheMetadataLog) {
