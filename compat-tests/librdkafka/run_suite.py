@@ -7,7 +7,7 @@
 
 Without numbers it runs all in required.txt, or in required-consumer.txt for groups of the consumer protocol;
 with --quick-part, those marked quick there. A number with a scenario ("0103:ak23") runs in that scenario.
-Without --against it starts a Barnabas broker for each scenario, with num.partitions=4 and otherwise Kafka's
+Without --against it starts a Barnabas broker for each scenario, with SETTINGS and otherwise Kafka's
 defaults; SCENARIOS lists the settings that some scenarios need in addition. With --proxy the clients connect
 to a Barnabas proxy in front of the broker. With --nodes, everything is replicated over several brokers in
 racks of their own, as in the suite's own CI. With --protocol, clients and brokers use TLS, SASL or both; the
@@ -46,7 +46,8 @@ UNFINISHED = {"RUNNING": "ran out of time", "DNS": "did not start"}
 Environment = dict[str, str]
 Row = tuple[str, str, float, str]  # entry, state, seconds, reason
 LISTS = {"classic": HERE / "required.txt", "consumer": HERE / "required-consumer.txt"}
-SETTINGS = {"num.partitions": 4}
+# 0052 writes records of 1970. A retention check could delete them before the test reads them.
+SETTINGS = {"num.partitions": 4, "log.retention.ms": -1}
 # With several brokers. The suite reads from the replica in its rack, and has no time for a second replica.
 REPLICAS: Settings = {"replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector",
                       "min.insync.replicas": 1}
@@ -89,7 +90,8 @@ MIXED: dict[str, Settings] = {
 ALONE = {"0127"}  # allows 30 ms for a fetch, so it runs when the others have ended
 # 0033 deletes its topics while its consumer asks for them with automatic creation. A busy Apache Kafka can
 # handle that request after the deletions, which take a few milliseconds, and create the topics again.
-ALONE_IF_MIXED = {"0033"}
+# 0055 allows 5 ms for a write, which Apache Kafka can miss while other tests run.
+ALONE_IF_MIXED = {"0033", "0055"}
 SUITES_OWN = {"default", "noautocreate", "ak23"}
 
 
@@ -258,7 +260,8 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--protocol", choices=["SSL", "SASL_PLAINTEXT", "SASL_SSL"])
     parser.add_argument("--mechanism", default="PLAIN", help="of SASL")
     parser.add_argument("--session", type=int, default=0, metavar="MS", help="connections.max.reauth.ms")
-    parser.add_argument("--limit", type=int, default=900, metavar="SECONDS")
+    # Beside a node of Apache Kafka, 0174 takes 900 s on two cores.
+    parser.add_argument("--limit", type=int, default=1500, metavar="SECONDS")
     parser.add_argument("--group-protocol", default="classic", choices=["classic", "consumer"])
     parser.add_argument("--kafka-version", default="4.3.0")
     parser.add_argument("--runner-option", action="append", help="passed to test-runner, such as -Q")
