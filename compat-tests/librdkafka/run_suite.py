@@ -260,7 +260,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--protocol", choices=["SSL", "SASL_PLAINTEXT", "SASL_SSL"])
     parser.add_argument("--mechanism", default="PLAIN", help="of SASL")
     parser.add_argument("--session", type=int, default=0, metavar="MS", help="connections.max.reauth.ms")
-    # Beside a node of Apache Kafka, 0174 takes 900 s on two cores.
+    # Beside a node of Apache Kafka, 0174 can take over 900 s on two cores.
     parser.add_argument("--limit", type=int, default=1500, metavar="SECONDS")
     parser.add_argument("--group-protocol", default="classic", choices=["classic", "consumer"])
     parser.add_argument("--kafka-version", default="4.3.0")
