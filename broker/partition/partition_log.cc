@@ -78,7 +78,7 @@ class OpenTransactions {
 };
 
 Result<std::int64_t, ErrorCode> append_to(Partition& partition, ByteView batch,
-                                          const storage::AppendOptions& options,
+                                          const storage::AppendOptions& options, std::int32_t timeout_ms,
                                           coordination::CoordinatorLog::Committed committed) {
   const auto written = partition.append_own(batch, options);
   if (!written) {
@@ -86,7 +86,7 @@ Result<std::int64_t, ErrorCode> append_to(Partition& partition, ByteView batch,
     return unexpected(written.error().error);
   }
   // With one replica, an append is committed immediately or, with group commit, after the sync.
-  partition.when_committed(written->last_offset + 1, std::move(committed));
+  partition.when_committed(written->last_offset + 1, std::move(committed), timeout_ms);
   partition.wake_fetches();
   return written->first_offset;
 }
@@ -100,8 +100,8 @@ PartitionManager::PartitionResult PartitionLog::led(std::int32_t partition, std:
 }
 
 Result<std::int64_t, ErrorCode> PartitionLog::append(std::int32_t partition, std::int32_t leader_epoch,
-                                                     const coordination::LogBatch& batch, std::int32_t,
-                                                     Committed committed) {
+                                                     const coordination::LogBatch& batch,
+                                                     std::int32_t timeout_ms, Committed committed) {
   const auto found = led(partition, leader_epoch);
   if (!found) return unexpected(found.error());
   records::BatchOptions batch_options;
@@ -123,19 +123,30 @@ Result<std::int64_t, ErrorCode> PartitionLog::append(std::int32_t partition, std
   storage::AppendOptions options;
   options.origin = storage::AppendOrigin::kCoordinator;
   options.guard = batch.guard;
-  return append_to(**found, bytes, options, std::move(committed));
+  return append_to(**found, bytes, options, timeout_ms, std::move(committed));
 }
 
 Result<std::int64_t, ErrorCode> PartitionLog::end_transaction(std::int32_t partition,
                                                               std::int32_t leader_epoch,
                                                               const transactions::Marker& marker,
-                                                              std::int32_t, Committed committed) {
+                                                              std::int32_t timeout_ms, Committed committed) {
   const auto found = led(partition, leader_epoch);
   if (!found) return unexpected(found.error());
   storage::AppendOptions options;
   options.origin = storage::AppendOrigin::kCoordinator;
   options.transaction_version = marker.transaction_version;
-  return append_to(**found, marker_batch(marker, clock_.wall_ms()), options, std::move(committed));
+  return append_to(**found, marker_batch(marker, clock_.wall_ms()), options, timeout_ms,
+                   std::move(committed));
+}
+
+void PartitionLog::when_committed(std::int32_t partition, Committed committed) {
+  const auto found = partitions_.find(topic_, partition);
+  if (!found) return committed(found.error());
+  (*found)->when_committed(
+      (*found)->log().log_end_offset(), [committed = std::move(committed)](ErrorCode error) mutable {
+        // The high watermark has passed the records, and replicas were lost afterwards.
+        committed(error == ErrorCode::kNotEnoughReplicasAfterAppend ? ErrorCode::kNone : error);
+      });
 }
 
 Result<void, ErrorCode> PartitionLog::read(std::int32_t partition,
@@ -143,13 +154,14 @@ Result<void, ErrorCode> PartitionLog::read(std::int32_t partition,
   const auto found = partitions_.find(topic_, partition);
   if (!found) return unexpected(found.error());
   storage::SalvageReader batches((*found)->log(), static_cast<std::size_t>(load_buffer_bytes_));
+  const std::int64_t end = (*found)->log().high_watermark();
   OpenTransactions transactions;
   std::size_t damages = 0;
   for (;;) {
     const auto batch = batches.next();
     if (!batch) return unexpected(error_code_of(batch.error().code));
     if (std::exchange(damages, batches.damages()) != batches.damages()) reader.on_damage();
-    if (*batch == nullptr) break;
+    if (*batch == nullptr || (*batch)->base_offset() >= end) break;
     transactions.see(**batch);
     replay_batch((*found)->name(), **batch, reader);
   }

@@ -35,6 +35,7 @@ class PartitionLog final : public coordination::CoordinatorLog {
                                                             const transactions::Marker& marker,
                                                             std::int32_t timeout_ms,
                                                             Committed committed) override;
+  void when_committed(std::int32_t partition, Committed committed) override;
   Result<void, protocol::ErrorCode> read(std::int32_t partition,
                                          coordination::CoordinatorLogReader& reader) override;
   std::int64_t max_batch_bytes(std::int32_t partition) const override;

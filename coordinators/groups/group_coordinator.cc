@@ -60,7 +60,7 @@ std::int32_t GroupCoordinator::partition_for(std::string_view group_id) const {
 
 void GroupCoordinator::on_topics_deleted(const std::vector<DeletedTopic>& topics) {
   for (const HostPtr& host : hosts()) {
-    host->run(
+    host->run_anyway(
         [topics](GroupShard& shard, Instant, Effects& effects) { shard.topics_deleted(topics, effects); },
         [](ErrorCode) {});
   }
@@ -100,12 +100,14 @@ void GroupCoordinator::heartbeat(HeartbeatCommand&& command, Answerer<ErrorCode>
   if (command.group_id.empty()) return answerer(ErrorCode::kInvalidGroupId);
   const HostPtr host = host_of(command.group_id);
   if (host == nullptr) return answerer(ErrorCode::kNotCoordinator);
-  host->run([&](GroupShard& shard, Instant now,
-                Effects& effects) { effects.answer(std::move(answerer), shard.heartbeat(command, now)); },
-            // Sessions start only after loading, so NONE is safe until then.
-            [&](ErrorCode error) {
-              answerer(error == ErrorCode::kCoordinatorLoadInProgress ? ErrorCode::kNone : std::move(error));
-            });
+  host->run_anyway(
+      [&](GroupShard& shard, Instant now, Effects& effects) {
+        effects.answer(std::move(answerer), shard.heartbeat(command, now));
+      },
+      // Sessions start only after loading, so NONE is safe until then.
+      [&](ErrorCode error) {
+        answerer(error == ErrorCode::kCoordinatorLoadInProgress ? ErrorCode::kNone : std::move(error));
+      });
 }
 
 void GroupCoordinator::leave(LeaveCommand&& command, Answerer<LeaveReply> answerer) {
@@ -189,9 +191,13 @@ void GroupCoordinator::fetch_offsets(FetchOffsetsCommand&& command, Answerer<Fet
   if (is_creating_topic_) return refuse(answerer, ErrorCode::kCoordinatorLoadInProgress);
   const HostPtr host = host_of(command.group_id);
   if (host == nullptr) return refuse(answerer, ErrorCode::kNotCoordinator);
-  host->read([&](GroupShard& shard, Instant,
-                 Effects& effects) { effects.answer(std::move(answerer), shard.offsets().fetch(command)); },
-             [&](ErrorCode error) { refuse(answerer, error); });
+  const auto one = coordination::shared(std::move(answerer));
+  host->show(
+      [one, command = std::move(command)](GroupShard& shard, Instant, Effects& effects) {
+        effects.answers.emplace_back(
+            [one, reply = shard.offsets().fetch(command)]() mutable { (*one)(std::move(reply)); });
+      },
+      [one, refuse](ErrorCode error) { refuse(*one, error); });
 }
 
 void GroupCoordinator::delete_offsets(DeleteOffsetsCommand&& command, Answerer<DeleteOffsetsReply> answerer) {
@@ -217,7 +223,7 @@ void GroupCoordinator::list(GroupFilter filter, Answerer<ListReply> answerer) {
         answerer(std::move(reply));
       });
   for (std::size_t i = 0; i < all.size(); ++i) {
-    all[i]->read(
+    all[i]->show(
         [gathering, filter, i](GroupShard& shard, Instant, Effects& effects) {
           effects.answers.emplace_back([gathering, i, groups = shard.list(filter)]() mutable {
             gathering->part([&](auto& parts) { parts[i].groups = std::move(groups); });
@@ -247,7 +253,7 @@ void GroupCoordinator::describe_each(const std::vector<std::string>& group_ids, 
       refuse(ErrorCode::kNotCoordinator);
       continue;
     }
-    host->read(
+    host->show(
         [gathering, i, describe, id = group_ids[i]](GroupShard& shard, Instant, Effects& effects) {
           effects.answers.emplace_back([gathering, i, description = describe(shard, id)]() mutable {
             gathering->part([&](auto& parts) { parts[i] = std::move(description); });

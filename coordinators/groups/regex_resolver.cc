@@ -40,10 +40,12 @@ void RegexResolver::do_first() {
     host = find_host_(job.partition);
   }
   if (host != nullptr && found) {
-    host->run([expressions = std::move(job.expressions), found = std::move(*found)](
-                  GroupShard& shard, Instant now,
-                  Effects& effects) mutable { shard.resolved(expressions, std::move(found), now, effects); },
-              [](ErrorCode) {});
+    host->run_anyway(
+        [expressions = std::move(job.expressions), found = std::move(*found)](GroupShard& shard, Instant now,
+                                                                              Effects& effects) mutable {
+          shard.resolved(expressions, std::move(found), now, effects);
+        },
+        [](ErrorCode) {});
   }
   if (has_more) run_next();
 }

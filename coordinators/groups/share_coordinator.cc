@@ -73,10 +73,12 @@ void initialize(Persister* persister, Hosts host, const std::string& group_id,
     const auto answer = [all](ErrorCode&&) { all->first(std::move(all->second)); };
     const auto alive = host.lock();
     if (alive == nullptr) return answer(ErrorCode::kNotCoordinator);
-    alive->run([group_id, made = std::move(made), not_made = std::move(not_made), answer](
-                   GroupShard& shard, Instant,
-                   Effects& effects) { shard.share_states_made(group_id, made, not_made, answer, effects); },
-               [answer](ErrorCode error) { answer(std::move(error)); });
+    alive->run_anyway(
+        [group_id, made = std::move(made), not_made = std::move(not_made), answer](GroupShard& shard, Instant,
+                                                                                   Effects& effects) {
+          shard.share_states_made(group_id, made, not_made, answer, effects);
+        },
+        [answer](ErrorCode error) { answer(std::move(error)); });
   };
   ask_all(persister, wanted.states.size(), std::move(told_group), [&](std::size_t i, auto told) {
     const share::InitialState& state = wanted.states[i];
@@ -146,12 +148,14 @@ void GroupCoordinator::share_partitions(const std::string& group_id,
                                         Answerer<share::InitializedPartitions> answerer) {
   const HostPtr host = host_of(group_id);
   if (host == nullptr) return answerer({.error = ErrorCode::kNotCoordinator});
-  host->read(
-      [&](GroupShard& shard, Instant, Effects& effects) {
-        effects.answer(std::move(answerer),
-                       share::InitializedPartitions{.partitions = shard.shares().initialized(group_id)});
+  const auto one = shared(std::move(answerer));
+  host->show(
+      [one, group_id](GroupShard& shard, Instant, Effects& effects) {
+        effects.answers.emplace_back([one, partitions = shard.shares().initialized(group_id)]() mutable {
+          (*one)({.partitions = std::move(partitions)});
+        });
       },
-      [&](ErrorCode error) { answerer({.error = error}); });
+      [one](ErrorCode error) { (*one)({.error = error}); });
 }
 
 void GroupCoordinator::alter_share_offsets(share::AlterOffsetsCommand&& command,

@@ -60,7 +60,10 @@ class CoordinatorLog {
                                                                     const transactions::Marker& marker,
                                                                     std::int32_t timeout_ms,
                                                                     Committed committed) = 0;
-  // Reads the log from start to end, skipping damaged parts. May block on the disk.
+  // Calls `committed` once, without a time limit: with kNone when all that the log has now is committed, or
+  // with the error that prevents it. From any thread, and possibly before it returns.
+  virtual void when_committed(std::int32_t partition, Committed committed) = 0;
+  // Reads the committed records, skipping damaged parts. May block on the disk.
   virtual Result<void, protocol::ErrorCode> read(std::int32_t partition, CoordinatorLogReader& reader) = 0;
   // Larger batches are rejected.
   virtual std::int64_t max_batch_bytes(std::int32_t partition) const = 0;

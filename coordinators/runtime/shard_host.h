@@ -4,6 +4,7 @@
 #include <atomic>
 #include <concepts>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <list>
 #include <memory>
@@ -63,14 +64,16 @@ class ShardHost : public std::enable_shared_from_this<ShardHost<C>> {
   using ErrorCode = protocol::ErrorCode;
   using Operation = FunctionRef<void(C& core, Instant now, HostEffects& effects)>;
   using Refused = FunctionRef<void(ErrorCode)>;
+  using Query = std::move_only_function<void(C& core, Instant now, HostEffects& effects)>;
+  using Failed = std::move_only_function<void(ErrorCode)>;
   using MakeCore = std::function<std::unique_ptr<C>(std::int32_t partition)>;
 
   ShardHost(HostEnvironment environment, std::int32_t partition, MakeCore make)
       : environment_(std::move(environment)), partition_(partition), make_(std::move(make)) {}
   ~ShardHost();
 
-  // Leadership gained: loads the partition on the scheduler's pool. If this broker already leads the
-  // partition, only updates the epoch.
+  // Leadership gained: loads the partition on the scheduler's pool, when its records are committed. If this
+  // broker already leads the partition, only updates the epoch.
   void lead(std::int32_t leader_epoch);
   // Leadership lost: fails all waiting requests with NOT_COORDINATOR.
   void resign();
@@ -79,11 +82,19 @@ class ShardHost : public std::enable_shared_from_this<ShardHost<C>> {
 
   // Runs `operation` under the lock, appends its write, then calls its answers outside the lock. If the shard
   // is not active, calls `refused` instead, with kNotCoordinator or kCoordinatorLoadInProgress. Calls one of
-  // the two before it returns.
+  // the two before it returns. Also refuses, with kCoordinatorNotAvailable, while the core has the state of a
+  // write that has failed and is still not committed.
   void run(Operation operation, Refused refused);
-  // Like run, for operations that write nothing. Delays the answers until all earlier writes are committed,
-  // so that no client sees state that a broker failure could still undo.
-  void read(Operation operation, Refused refused);
+  // Like run, without the last refusal: for operations whose answers show no stored state.
+  void run_anyway(Operation operation, Refused refused);
+  // Runs a query that writes nothing, before it returns. Delays the answers until all earlier writes are
+  // committed, so that no client sees state that a broker failure could still undo. Calls either the answers
+  // or `failed`.
+  void read(Query query, Failed failed);
+  // Like read, but waits only for kPatience. Then `query` runs again, on a core that has replayed just the
+  // committed records, and only these answers are called.
+  void show(Query query, Failed failed);
+  static constexpr std::chrono::milliseconds kPatience{200};
   // Runs all due deadlines now instead of from the timer, so that the next operation does not see a session
   // that has already timed out.
   void catch_up();
@@ -97,10 +108,18 @@ class ShardHost : public std::enable_shared_from_this<ShardHost<C>> {
  private:
   enum class Phase : std::uint8_t { kAbsent, kLoading, kActive };
 
+  // A query whose answers wait.
+  struct Read {
+    Query query;    // empty unless it may run on the committed core
+    Failed failed;  // empty when it is answered
+    std::vector<Task> answers;
+    std::int64_t since_ms = 0;
+  };
+  using ReadPtr = std::shared_ptr<Read>;
   // A batch that is appended but not committed.
   struct Pending {
     std::vector<WriteDone<Record>> done;
-    std::vector<Task> later;  // answers of reads
+    std::vector<ReadPtr> later;
     Mutex mutex;
     bool appended GUARDED_BY(mutex) = false;
     std::optional<ErrorCode> result GUARDED_BY(mutex);
@@ -110,7 +129,17 @@ class ShardHost : public std::enable_shared_from_this<ShardHost<C>> {
 
   ErrorCode unusable() const REQUIRES(mutex_);  // kNone if active
   Instant now() const { return {environment_.clock.wall_ms(), environment_.clock.monotonic_ms()}; }
-  void submit(Operation operation, Refused refused, bool only_reads);
+  void submit(Operation operation, Refused refused, bool needs_confirmed);
+  void ask(Query query, Failed failed, bool may_lag);
+  // Sends the answers, or the error. Does nothing the second time.
+  static void answer(Read& read, ErrorCode error, Outbox& outbox);
+  void answer_from(C& core, Read& read, Outbox& outbox) const;
+  void watch_late_reads() REQUIRES(mutex_);
+  void serve_late_reads();
+  void await_confirmation(Outbox& outbox) REQUIRES(mutex_);
+  void confirmed();
+  // Blocks on the disk.
+  Result<std::unique_ptr<C>, ErrorCode> replay_log() const;
   void carry_out(HostEffects effects, Outbox& outbox) REQUIRES(mutex_);
   void write(Write<Record> write, Outbox& outbox) REQUIRES(mutex_);
   ErrorCode append(std::span<const Record> records, std::span<const EncodedRecord> encoded,
@@ -119,7 +148,7 @@ class ShardHost : public std::enable_shared_from_this<ShardHost<C>> {
   void finish(const PendingPtr& pending, ErrorCode error, Outbox& outbox) REQUIRES(mutex_);
   // Ends an operation on the core: finishes the writes in overtaken_ and sets the timer.
   void end_operation(Outbox& outbox) REQUIRES(mutex_);
-  void load(std::int32_t leader_epoch);
+  void load(std::int32_t leader_epoch, ErrorCode error);
   void arm_timer() REQUIRES(mutex_);
   void on_timer(std::uint64_t token);
   void run_all_due(Outbox& outbox) REQUIRES(mutex_);
@@ -135,6 +164,11 @@ class ShardHost : public std::enable_shared_from_this<ShardHost<C>> {
   std::int32_t leader_epoch_ GUARDED_BY(mutex_) = -1;
   std::unique_ptr<C> core_ GUARDED_BY(mutex_);
   std::list<PendingPtr> in_flight_ GUARDED_BY(mutex_);
+  int unconfirmed_ GUARDED_BY(mutex_) = 0;  // writes that have failed, but are in the log and in the core
+  std::uint64_t commits_ GUARDED_BY(mutex_) = 0;
+  std::unique_ptr<C> committed_core_ GUARDED_BY(mutex_);  // for show(); dropped at the next commit
+  std::deque<ReadPtr> late_ GUARDED_BY(mutex_);           // of show(), oldest first
+  bool watches_late_ GUARDED_BY(mutex_) = false;
   // The thread that is calling the log with mutex_ held. An append may commit earlier writes, too: their
   // results arrive in this thread and wait in overtaken_ for the end of the operation.
   std::atomic<std::thread::id> appending_;

@@ -7,6 +7,7 @@
 #include "common/logging.h"
 #include "common/topic_partition.h"
 #include "coordinators/runtime/shard_host.h"
+#include "coordinators/runtime/shard_host_reads.h"
 
 namespace barnabas::coordination {
 namespace host_detail {
@@ -71,30 +72,41 @@ void ShardHost<C>::lead(std::int32_t leader_epoch) {
     if (phase_ != Phase::kAbsent) return;
     phase_ = Phase::kLoading;
   }
-  environment_.scheduler.run_blocking([weak = this->weak_from_this(), leader_epoch] {
-    if (const auto self = weak.lock()) self->load(leader_epoch);
+  // The previous leader may have acknowledged records above this broker's high watermark.
+  environment_.log.when_committed(partition_, [weak = this->weak_from_this(), leader_epoch](ErrorCode error) {
+    const auto host = weak.lock();
+    if (host == nullptr) return;
+    host->environment_.scheduler.run_blocking([weak, leader_epoch, error] {
+      if (const auto self = weak.lock()) self->load(leader_epoch, error);
+    });
   });
 }
 
 template <Core C>
-void ShardHost<C>::load(std::int32_t leader_epoch) {
+Result<std::unique_ptr<C>, protocol::ErrorCode> ShardHost<C>::replay_log() const {
+  auto core = make_(partition_);
+  host_detail::Replayer<C> replayer(*core, now(), {environment_.topic, partition_});
+  if (const auto read = environment_.log.read(partition_, replayer); !read) return unexpected(read.error());
+  return core;
+}
+
+template <Core C>
+void ShardHost<C>::load(std::int32_t leader_epoch, ErrorCode error) {
   {
     const MutexLock lock(mutex_);
     if (phase_ != Phase::kLoading) return;  // leadership was lost meanwhile
     load_running_ = true;
   }
   const std::int64_t begun_ms = environment_.clock.monotonic_ms();
-  auto core = make_(partition_);
-  host_detail::Replayer<C> replayer(*core, now(), {environment_.topic, partition_});
-  const auto read = environment_.log.read(partition_, replayer);
+  auto core = error == ErrorCode::kNone ? replay_log() : unexpected(error);
   Outbox outbox;
   {
     const MutexLock lock(mutex_);
     load_running_ = false;
-    if (phase_ == Phase::kLoading && read) {
+    if (phase_ == Phase::kLoading && core) {
       phase_ = Phase::kActive;
       environment_.load_times->record(environment_.clock.monotonic_ms() - begun_ms);
-      core_ = std::move(core);
+      core_ = std::move(*core);
       core_->led(leader_epoch_);
       HostEffects effects;
       core_->loaded(now(), effects);
@@ -103,7 +115,7 @@ void ShardHost<C>::load(std::int32_t leader_epoch) {
     } else if (phase_ == Phase::kLoading) {
       host_detail::host_logger.error("Partition ", partition_, " of ", environment_.topic,
                                      " could not be loaded under epoch ", leader_epoch, ": ",
-                                     protocol::error_name(read.error()));
+                                     protocol::error_name(core.error()));
       phase_ = Phase::kAbsent;
       leader_epoch_ = -1;
     }
@@ -133,6 +145,8 @@ void ShardHost<C>::resign() {
       for (Task& answer : effects.answers) outbox.push_back(std::move(answer));
       overtaken_.clear();  // finished above
       core_.reset();
+      committed_core_.reset();
+      for (const ReadPtr& read : std::exchange(late_, {})) answer(*read, ErrorCode::kNotCoordinator, outbox);
     }
     phase_ = Phase::kAbsent;
     leader_epoch_ = -1;
@@ -156,32 +170,28 @@ protocol::ErrorCode ShardHost<C>::unusable() const {
 
 template <Core C>
 void ShardHost<C>::run(Operation operation, Refused refused) {
-  submit(operation, refused, false);
-}
-
-template <Core C>
-void ShardHost<C>::read(Operation operation, Refused refused) {
   submit(operation, refused, true);
 }
 
 template <Core C>
-void ShardHost<C>::submit(Operation operation, Refused refused, bool only_reads) {
+void ShardHost<C>::run_anyway(Operation operation, Refused refused) {
+  submit(operation, refused, false);
+}
+
+template <Core C>
+void ShardHost<C>::submit(Operation operation, Refused refused, bool needs_confirmed) {
   Outbox outbox;
   ErrorCode error = ErrorCode::kNone;
   {
     const MutexLock lock(mutex_);
     error = unusable();
+    if (error == ErrorCode::kNone && needs_confirmed && unconfirmed_ > 0)
+      error = ErrorCode::kCoordinatorNotAvailable;
     if (error == ErrorCode::kNone) {
       HostEffects effects;
       effects.room = std::move(room_);
       operation(*core_, now(), effects);
-      if (only_reads && !in_flight_.empty()) {
-        ASSERT(!effects.write);
-        auto& later = in_flight_.back()->later;
-        std::move(effects.answers.begin(), effects.answers.end(), std::back_inserter(later));
-      } else {
-        carry_out(std::move(effects), outbox);
-      }
+      carry_out(std::move(effects), outbox);
       end_operation(outbox);
     }
   }
@@ -304,12 +314,46 @@ void ShardHost<C>::finish(const PendingPtr& pending, ErrorCode error, Outbox& ou
   const auto place = std::find(in_flight_.begin(), in_flight_.end(), pending);
   if (place == in_flight_.end()) return;  // finished by resign()
   in_flight_.erase(place);
+  if (error == ErrorCode::kNone) {
+    ++commits_;
+    committed_core_.reset();
+  } else {
+    await_confirmation(outbox);
+  }
   for (WriteDone<Record>& done : pending->done) {
     HostEffects more;
     done(error, now(), more);
     carry_out(std::move(more), outbox);
   }
-  std::move(pending->later.begin(), pending->later.end(), std::back_inserter(outbox));
+  for (const ReadPtr& read : pending->later)
+    if (error == ErrorCode::kNone || !read->query) answer(*read, error, outbox);
+}
+
+template <Core C>
+void ShardHost<C>::await_confirmation(Outbox& outbox) {
+  ++unconfirmed_;
+  outbox.emplace_back([this] {
+    environment_.log.when_committed(partition_, [weak = this->weak_from_this()](ErrorCode error) {
+      const auto self = weak.lock();
+      // After an error, this broker loses the partition.
+      if (self != nullptr && error == ErrorCode::kNone) self->confirmed();
+    });
+  });
+}
+
+template <Core C>
+void ShardHost<C>::confirmed() {
+  const auto note = [this]() REQUIRES(mutex_) {
+    --unconfirmed_;
+    ++commits_;
+    committed_core_.reset();
+  };
+  if (appending_ == std::this_thread::get_id()) {
+    mutex_.assume_locked();  // by this thread, in append()
+    return note();
+  }
+  const MutexLock lock(mutex_);
+  note();
 }
 
 template <Core C>

@@ -80,7 +80,8 @@ void ShareStateCoordinator::ask(const SharePartitionKey& key, std::string_view f
           // Responds once the writes that the answer depends on are committed.
           auto tell = [one, answer = std::move(decision.answer)](ShareStateShard&, Instant,
                                                                  ShareStateShard::Effects& told) mutable {
-            told.answer(std::move(*one), std::move(answer));
+            told.answers.emplace_back(
+                [one, answer = std::move(answer)]() mutable { (*one)(std::move(answer)); });
           };
           effects.answers.emplace_back(
               [host, refuse, tell = std::move(tell)]() mutable { host->read(std::move(tell), refuse); });
@@ -117,8 +118,18 @@ void ShareStateCoordinator::read(SharePartitionKey key, std::int32_t leader_epoc
 
 void ShareStateCoordinator::read_summary(SharePartitionKey key, std::int32_t,
                                          Answerer<StateSummary> answerer) {
-  ask(key, "Unable to read share group state summary", std::move(answerer),
-      [key](const ShareStateShard& shard, Instant) { return shard.read_summary(key); });
+  const auto one = coordination::shared(std::move(answerer));
+  const auto refuse = [one](ErrorCode error) {
+    (*one)(failed<StateSummary>("Unable to read share group state summary", error));
+  };
+  const auto host = shards_.host(partition_for(key));
+  if (host == nullptr) return refuse(ErrorCode::kNotCoordinator);
+  host->show(
+      [one, key](ShareStateShard& shard, Instant, ShareStateShard::Effects& effects) {
+        effects.answers.emplace_back(
+            [one, summary = shard.read_summary(key).answer]() mutable { (*one)(std::move(summary)); });
+      },
+      refuse);
 }
 
 void ShareStateCoordinator::write(SharePartitionKey key, StateWrite state, Answerer<StateResult> answerer) {
@@ -142,7 +153,7 @@ void ShareStateCoordinator::remove(SharePartitionKey key, Answerer<StateResult> 
 void ShareStateCoordinator::on_topics_deleted(const std::vector<Uuid>& topic_ids) {
   const std::unordered_set<Uuid> gone(topic_ids.begin(), topic_ids.end());
   for (const auto& host : shards_.all()) {
-    host->run(
+    host->run_anyway(
         [&gone](ShareStateShard& shard, Instant, ShareStateShard::Effects& effects) {
           std::vector<ShareStateRecord> tombstones = shard.forget_topics(gone);
           if (tombstones.empty()) return;

@@ -112,11 +112,13 @@ void TransactionCoordinator::verify(AddPartitionsCommand command, Answerer<Parti
   if (host == nullptr) {
     return answerer(for_all(std::move(command.partitions), ErrorCode::kNotCoordinator));
   }
+  const auto one = coordination::shared(std::move(answerer));
   host->read(
-      [&](TransactionShard& shard, Instant, TransactionShard::Effects& effects) {
-        effects.answer(std::move(answerer), shard.verify(command));
+      [one, &command](TransactionShard& shard, Instant, TransactionShard::Effects& effects) {
+        effects.answers.emplace_back(
+            [one, results = shard.verify(command)]() mutable { (*one)(std::move(results)); });
       },
-      [&](ErrorCode error) { answerer(for_all(std::move(command.partitions), error)); });
+      [one, partitions = command.partitions](ErrorCode error) { (*one)(for_all(partitions, error)); });
 }
 
 void TransactionCoordinator::check(const std::string& transactional_id, std::int64_t producer_id,
@@ -145,7 +147,7 @@ void TransactionCoordinator::describe(std::vector<std::string> transactional_ids
       refuse(id.empty() ? ErrorCode::kInvalidRequest : ErrorCode::kNotCoordinator);
       continue;
     }
-    host->read(
+    host->show(
         [gathering, i, id](TransactionShard& shard, Instant, TransactionShard::Effects& effects) {
           effects.answers.emplace_back([gathering, i, description = shard.describe(id)]() mutable {
             gathering->part([&](auto& all) { all[i] = std::move(description); });
@@ -195,7 +197,7 @@ void TransactionCoordinator::list(TransactionFilter filter, Answerer<ListTransac
       });
   const auto wanted = std::make_shared<const TransactionFilter>(std::move(filter));
   for (std::size_t i = 0; i < hosts.size(); ++i) {
-    hosts[i]->read(
+    hosts[i]->show(
         [gathering, wanted, i](TransactionShard& shard, Instant now, TransactionShard::Effects& effects) {
           effects.answers.emplace_back([gathering, i, listed = shard.list(*wanted, now)]() mutable {
             gathering->part([&](auto& all) { all[i].transactions = std::move(listed); });
@@ -213,7 +215,7 @@ void TransactionCoordinator::send_marker(std::int32_t shard, const std::string& 
                  [weak = std::weak_ptr(host), transactional_id, marker](PartitionResults results) {
                    const auto still = weak.lock();
                    if (still == nullptr) return;
-                   still->run(
+                   still->run_anyway(
                        [&](TransactionShard& core, Instant now, TransactionShard::Effects& effects) {
                          core.markers_written(transactional_id, marker, results, now, effects);
                        },

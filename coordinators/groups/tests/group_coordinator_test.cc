@@ -243,6 +243,46 @@ TEST_F(GroupCoordinatorTest, AnswersWaitForTheCommitAndReadsForTheWritesBeforeTh
   EXPECT_EQ(read->topics.at(0).partitions.at(0).offset, 7);
 }
 
+TEST_F(GroupCoordinatorTest, ReadsShowCommittedStateWhileACommitStalls) {
+  commit("g", 10);
+  log_.hold = true;
+  log_.high_watermark = 1;
+  const auto stalled = commit("g", 999);
+  const auto read = fetch("g");
+  scheduler_.advance_ms(200);
+  scheduler_.run_pending();
+  ASSERT_TRUE(read.done());
+  EXPECT_EQ(read->topics.at(0).partitions.at(0).offset, 10);
+  log_.release(ErrorCode::kRequestTimedOut);
+  EXPECT_EQ(stalled->error, ErrorCode::kCoordinatorNotAvailable);
+  EXPECT_EQ(read.times(), 1);
+  EXPECT_EQ(fetched("g"), 10);
+  EXPECT_EQ(commit("g", 11)->error, ErrorCode::kCoordinatorNotAvailable);
+  // The followers return, and copy the record after all.
+  log_.release();
+  EXPECT_EQ(fetched("g"), 999);
+}
+
+TEST_F(GroupCoordinatorTest, AWaitingReadFailsWithTheLeadership) {
+  log_.hold = true;
+  commit("g", 999);
+  const auto read = fetch("g");
+  groups_.on_resign(groups_.partition_for("g"));
+  EXPECT_EQ(read->error, ErrorCode::kNotCoordinator);
+}
+
+TEST_F(GroupCoordinatorTest, ANewLeaderLoadsWhenItsLogIsCommitted) {
+  commit("g", 10);
+  groups_.on_resign(groups_.partition_for("g"));
+  log_.high_watermark = 0;
+  lead_all();
+  EXPECT_EQ(fetch("g")->error, ErrorCode::kCoordinatorLoadInProgress);
+  log_.high_watermark.reset();
+  log_.release();
+  scheduler_.run_pending();
+  EXPECT_EQ(fetched("g"), 10);
+}
+
 TEST_F(GroupCoordinatorTest, FailedCommitAnswersCoordinatorError) {
   log_.hold = true;
   const auto committed = commit("g", 7);

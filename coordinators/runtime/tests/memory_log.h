@@ -54,6 +54,10 @@ class MemoryLog final : public CoordinatorLog {
     if (at) markers[partition][*at] = marker;
     return at;
   }
+  void when_committed(std::int32_t, Committed committed) override {
+    if (!high_watermark) return committed(protocol::ErrorCode::kNone);
+    held.push_back(std::move(committed));
+  }
   Result<void, protocol::ErrorCode> read(std::int32_t partition, CoordinatorLogReader& reader) override {
     if (on_read) on_read();
     if (read_error != protocol::ErrorCode::kNone) return unexpected(read_error);
@@ -61,6 +65,7 @@ class MemoryLog final : public CoordinatorLog {
     for (const EncodedRecord& record : partitions[partition]) {
       const std::int64_t at = offset++;
       if (at < starts[partition]) continue;
+      if (high_watermark && at >= *high_watermark) break;
       if (const auto marker = markers[partition].find(at); marker != markers[partition].end()) {
         reader.on_end_transaction(marker->second.producer_id, marker->second.commit);
         continue;
@@ -88,8 +93,9 @@ class MemoryLog final : public CoordinatorLog {
   std::optional<storage::VerificationGuard> last_guard;
   protocol::ErrorCode append_error = protocol::ErrorCode::kNone;
   protocol::ErrorCode read_error = protocol::ErrorCode::kNone;
-  std::function<void()> on_read;       // called at the start of each read
-  std::int64_t max_bytes = 1'048'588;  // reported, not enforced
+  std::function<void()> on_read;               // called at the start of each read
+  std::int64_t max_bytes = 1'048'588;          // reported, not enforced
+  std::optional<std::int64_t> high_watermark;  // if set, later records stay uncommitted, also after a failure
   bool hold = false;
   bool append_commits_held = false;  // as when the only follower that was missing leaves the in-sync replicas
   std::vector<Committed> held;
