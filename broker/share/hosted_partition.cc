@@ -123,6 +123,9 @@ void HostedPartition::on_loaded(PartitionState&& state) {
     logger.error("Failed to initialize the share partition ", key_.group_id, ":", partition_->name().topic,
                  "-", key_.partition, ": ", result.error_message);
     lost_(*this);
+  } else if (state.start_offset < 0 && partition_->watermark().is_replicated()) {
+    // Otherwise the next leader would begin at its own log end, and skip the records in between.
+    push({{}, false, {}});
   }
   watchers_.wake();
 }

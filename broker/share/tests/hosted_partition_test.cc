@@ -52,7 +52,7 @@ class LockedPersister final : public Persister {
   testing::FakePersister kept;
 
  private:
-  std::mutex mutex_;
+  std::recursive_mutex mutex_;  // the answer to a read may write
 };
 
 class HostedPartitions : public ::testing::Test {
@@ -177,6 +177,17 @@ TEST_F(HostedPartitions, DeliversRecordsAfterACompactionGap) {
   ASSERT_TRUE(log.append_as_follower(batches));
   log.set_high_watermark(log.log_end_offset());
   EXPECT_EQ(hosted->take(wants("a", 3)).acquired, (std::vector<AcquiredRange>{{1'000'000, 1'000'001, 1}}));
+}
+
+TEST_F(HostedPartitions, TheNextLeaderBeginsWhereTheGroupHasBegun) {
+  config.auto_offset_reset = "latest";
+  controller::PartitionImage image = *world.image()->topic("orders")->partition(0);
+  image.replicas = {1, 2};
+  (*world.partitions->find("orders", 0))->apply(image);
+  produce(2);
+  host()->fence();
+  produce(3);
+  EXPECT_EQ(host()->take(wants("m", 10)).count, 3);
 }
 
 }  // namespace
