@@ -5,6 +5,51 @@
 
 namespace barnabas::api {
 
+namespace {
+
+constexpr const char* kStarting = "the node has not started yet";
+
+// It follows the API key, the version and the correlation id. Empty if the frame has none.
+std::string_view client_id_in(ByteView frame) {
+  constexpr std::size_t kStart = 10;
+  if (frame.size() < kStart) return {};
+  const auto length = std::max<std::int16_t>(load_be<std::int16_t>(frame.data() + kStart - 2), 0);
+  return as_text(frame).substr(kStart, static_cast<std::size_t>(length));
+}
+
+}  // namespace
+
+void KafkaFrames::serve(const Dispatcher& dispatcher) {
+  const MutexLock lock(mutex_);
+  for (auto& [connection, request] : std::exchange(held_, {})) {
+    connection->post([&dispatcher, client = std::static_pointer_cast<ClientConnection>(connection->session),
+                      late = std::move(request)]() mutable {
+      if (!client->gone) dispatcher.dispatch(client, std::move(late.frame), std::move(late.slot));
+    });
+  }
+  dispatcher_ = &dispatcher;
+}
+
+void KafkaFrames::stop_holding() {
+  ReleasableLock lock(mutex_);
+  holds_ = false;
+  Held held = std::exchange(held_, {});
+  lock.unlock();
+  for (auto& [connection, request] : held) request.slot.close(kStarting);
+}
+
+bool KafkaFrames::hold(network::Connection& connection, SharedBytes& frame, network::ResponseSlot& slot) {
+  ReleasableLock lock(mutex_);
+  if (dispatcher_ != nullptr) return false;
+  if (holds_) {
+    held_.emplace(&connection, network::Request{std::move(frame), std::move(slot)});
+  } else {
+    lock.unlock();
+    slot.close(kStarting);
+  }
+  return true;
+}
+
 void KafkaFrames::require_login(std::string listener, std::shared_ptr<const security::ListenerLogin> rules,
                                 const Clock& clock, Scheduler& scheduler) {
   logins_.emplace(std::move(listener), LoginRules{std::move(rules), clock, scheduler});
@@ -30,16 +75,27 @@ void KafkaFrames::on_open(network::Connection& connection) {
 void KafkaFrames::on_frame(network::Connection& connection, SharedBytes frame, network::ResponseSlot slot) {
   auto client = std::static_pointer_cast<ClientConnection>(connection.session);
   if (client->login && client->login->take(connection, *client, frame, slot)) return;
-  dispatcher_->dispatch(std::move(client), std::move(frame), std::move(slot), &connection);
+  const Dispatcher* dispatcher = choose_ ? choose_(*client, client_id_in(frame.view)) : nullptr;
+  if (dispatcher == nullptr) {
+    if (dispatcher_ == nullptr && hold(connection, frame, slot)) return;
+    dispatcher = dispatcher_;
+  }
+  dispatcher->dispatch(std::move(client), std::move(frame), std::move(slot), &connection);
 }
 
 void KafkaFrames::on_sent(std::int16_t tag, std::int64_t elapsed_ns) {
-  dispatcher_->sent(static_cast<protocol::ApiKey>(tag), elapsed_ns);
+  if (const Dispatcher* dispatcher = dispatcher_)
+    dispatcher->sent(static_cast<protocol::ApiKey>(tag), elapsed_ns);
 }
 
 void KafkaFrames::on_close(network::Connection& connection, std::string_view /*reason*/) {
   const auto client = std::static_pointer_cast<ClientConnection>(connection.session);
   if (client) client->gone = true;
+  Held::node_type dropped;  // outside the lock
+  if (dispatcher_ == nullptr) {
+    const MutexLock lock(mutex_);
+    dropped = held_.extract(&connection);
+  }
   if (client && client->on_close) std::exchange(client->on_close, nullptr)();
 }
 

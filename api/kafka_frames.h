@@ -1,11 +1,14 @@
 // Connects listeners to the dispatcher.
 #pragma once
 
+#include <atomic>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
 
 #include "api/dispatcher.h"
+#include "common/mutex.h"
 #include "common/scheduler.h"
 #include "network/connection.h"
 #include "security/listener_login.h"
@@ -13,11 +16,16 @@
 namespace barnabas::api {
 
 // One instance for all listeners that serve the same APIs; called on the connections' threads. Listeners are
-// bound before the dispatcher exists, because the broker registers their ports. Call serve() before they
-// accept connections. The dispatcher outlives the listeners.
+// bound before the dispatcher exists, because the broker registers their ports. Requests that arrive
+// before serve() wait for it. The dispatcher outlives the listeners.
 class KafkaFrames final : public network::FrameHandler {
  public:
-  void serve(const Dispatcher& dispatcher) { dispatcher_ = &dispatcher; }
+  void serve(const Dispatcher& dispatcher);
+  // Until serve(), closes the connections of such requests instead, so that clients try another node.
+  void stop_holding();
+  // `choose` returns another dispatcher for a request, or null. Call before the listeners accept connections.
+  using Choose = std::function<const Dispatcher*(ClientConnection& client, std::string_view client_id)>;
+  void divert(Choose choose) { choose_ = std::move(choose); }
   // Clients of this listener must authenticate. Call before it accepts connections; its initial limit of
   // frames should be that of the login. `clock` and `scheduler` outlive the listeners.
   void require_login(std::string listener, std::shared_ptr<const security::ListenerLogin> rules,
@@ -29,7 +37,15 @@ class KafkaFrames final : public network::FrameHandler {
   void on_close(network::Connection& connection, std::string_view reason) override;
 
  private:
-  const Dispatcher* dispatcher_ = nullptr;
+  // False if serve() has been called meanwhile.
+  bool hold(network::Connection& connection, SharedBytes& frame, network::ResponseSlot& slot);
+
+  std::atomic<const Dispatcher*> dispatcher_ = nullptr;
+  Choose choose_;
+  Mutex mutex_;
+  using Held = std::map<network::Connection*, network::Request>;  // a connection delivers one at a time
+  Held held_ GUARDED_BY(mutex_);
+  bool holds_ GUARDED_BY(mutex_) = true;
   struct LoginRules {
     std::shared_ptr<const security::ListenerLogin> rules;
     const Clock& clock;

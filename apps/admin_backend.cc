@@ -121,8 +121,7 @@ class BrokerBackend final : public admin::BrokerBackend {
 
   void readiness(std::vector<std::string> topics, std::vector<std::string> groups,
                  Answer<admin::Readiness> answer) override {
-    check_readiness(broker_.cluster_parts().controller, broker_.group_parts(), topics, std::move(groups),
-                    std::move(answer));
+    check_readiness(broker_.trouble(), broker_.group_parts(), topics, std::move(groups), std::move(answer));
   }
   std::string metrics() override { return metrics_.text(); }
 

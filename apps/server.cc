@@ -23,6 +23,8 @@ namespace {
 const Logger logger("apps.Server");
 
 constexpr std::chrono::milliseconds kGraceForRequests{2000};
+// Clients that find a port open during the start wait this long at most.
+constexpr std::chrono::milliseconds kLongestHold{3000};
 
 [[noreturn]] void halt(const std::string& reason) {
   logger.fatal(reason);
@@ -31,6 +33,20 @@ constexpr std::chrono::milliseconds kGraceForRequests{2000};
 
 std::string address_text(const broker::ListenerEndpoint& endpoint) {
   return concat(endpoint.name, "://", endpoint.host, ":", endpoint.port);
+}
+
+// The index of the inter-broker listener, if it also takes the requests of other nodes to the controller.
+// Both listeners must admit the same clients.
+std::optional<std::size_t> find_shared_listener(const broker::ListenerSettings& all,
+                                                const broker::ConfigLayers& layers) {
+  const auto told = std::ranges::find(all.advertised, all.inter_broker_name, &broker::ListenerEndpoint::name);
+  if (told == all.advertised.end() || all.advertised_controller.empty()) return std::nullopt;
+  const broker::ListenerEndpoint& controller = all.advertised_controller.front();
+  const auto like = layers.fixed().find("barnabas.controller.security.listener");
+  if (controller.host != told->host || controller.port != told->port || like == layers.fixed().end() ||
+      like->second != told->name)
+    return std::nullopt;
+  return std::ranges::find(all.broker, told->name, &broker::ListenerEndpoint::name) - all.broker.begin();
 }
 
 std::string with_setting(std::string_view error, std::string_view key) {
@@ -81,6 +97,7 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
   // Binds the ports first, so that a second broker on the same port fails before it touches the data.
   if (auto opened = open_listeners(); !opened) return opened;
 
+  shared_listener_ = find_shared_listener(endpoints_, *layers);
   auto security = secure_connections(configs_, endpoints_);
   if (!security) return unexpected(std::move(security.error()));
   broker::BrokerIdentity identity;
@@ -88,9 +105,10 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
   identity.cluster_id = wanted_cluster_id(*layers);
   identity.host_name = machine_name();
   broker_ = std::make_unique<broker::Broker>(
-      broker::BrokerEnvironment{*files_, clock_, *random_, *threads_, metrics_,
-                                [this] { serve_controllers(); }, std::move(security->brokers),
-                                std::move(security->controllers), open_files_.logs, halt},
+      broker::BrokerEnvironment{
+          *files_, clock_, *random_, *threads_, metrics_, [this] { serve_controllers(); },
+          std::move(security->brokers), std::move(security->controllers), open_files_.logs, halt,
+          [this](const api::Dispatcher& survey) { serve_survey(survey); }, found_other_cluster_, arbiter_},
       configs_, std::move(identity), endpoints_);
   broker_->consult(other_acls_);
   resources_.limits->set_address_rates(broker_->address_rates());
@@ -104,7 +122,7 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
     if (auto prepared = prepare(*this); !prepared) return prepared;
   broker_frames_.serve(broker_->dispatcher());
   listener_metrics_ = std::make_unique<ListenerMetrics>(metrics_, listeners_, *threads_, clock_);
-  for (std::size_t i = 0; i < endpoints_.broker.size(); ++i) listeners_[i]->start();
+  accept(0, endpoints_.broker.size());
   serves_ = true;
   return {};
 }
@@ -112,7 +130,29 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
 // The listeners of controllers follow those of the broker.
 void Server::serve_controllers() {
   controller_frames_.serve(broker_->controller_dispatcher());
-  for (std::size_t i = endpoints_.broker.size(); i < listeners_.size(); ++i) listeners_[i]->start();
+  serves_controllers_ = true;
+  accept(endpoints_.broker.size(), listeners_.size());
+  if (!shared_listener_) return;
+  broker_frames_.divert([this](api::ClientConnection& client, std::string_view id) -> const api::Dispatcher* {
+    if (!broker::Peers::is_for_controllers(broker::Peers::purpose_in(id))) return nullptr;
+    const std::string& name = endpoints_.controller.front().name;
+    if (client.listener == endpoints_.inter_broker_name) client.listener = name;
+    return client.listener == name ? &broker_->controller_dispatcher() : nullptr;
+  });
+  accept(*shared_listener_, *shared_listener_ + 1);
+  threads_->after(kLongestHold, [this] { broker_frames_.stop_holding(); });
+}
+
+void Server::serve_survey(const api::Dispatcher& dispatcher) {
+  controller_frames_.divert([this, &dispatcher](api::ClientConnection&, std::string_view id) {
+    return !serves_controllers_ && broker::Peers::purpose_in(id) == "start" ? &dispatcher : nullptr;
+  });
+  accept(endpoints_.broker.size(), listeners_.size());
+}
+
+void Server::accept(std::size_t first, std::size_t end) {
+  for (std::size_t i = first; i < end; ++i)
+    if (accepting_.insert(i).second) listeners_[i]->start();
 }
 
 Result<void, std::string> Server::open_listeners() {

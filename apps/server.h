@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -43,6 +44,15 @@ class Server {
   ~Server();
   Server(const Server&) = delete;
 
+  // Call these two before start(). See BrokerEnvironment.
+  void use_arbiter(controller::Arbiter& arbiter) { arbiter_ = &arbiter; }
+  void on_other_cluster(std::function<void(const std::string&)> found) {
+    found_other_cluster_ = std::move(found);
+  }
+  // As Broker::trouble and Broker::set_trouble.
+  std::string trouble() const { return broker_->trouble(); }
+  bool set_trouble(std::string reason) { return broker_->set_trouble(std::move(reason)); }
+
   // Changes a broker that has started, before it accepts clients. The error ends the start.
   using Prepare = std::function<Result<void, std::string>(Server&)>;
   // Returns when the server accepts clients. The error is a sentence for the operator.
@@ -60,9 +70,9 @@ class Server {
   const std::string& cluster_id() const { return broker_->cluster_id(); }
   bool is_broker() const { return broker_->is_broker(); }
   const broker::MetadataCache& metadata() { return broker_->cluster_parts().metadata; }
-  // The port of the first controller listener; 0: there is none.
+  // The advertised port of the first controller listener; 0: there is none.
   std::uint16_t controller_port() const {
-    return endpoints_.controller.empty() ? 0 : endpoints_.controller.front().port;
+    return endpoints_.controller.empty() ? 0 : endpoints_.advertised_controller.front().port;
   }
   // As Broker::add_controller.
   void add_controller(client::Address address) { broker_->add_controller(std::move(address)); }
@@ -70,6 +80,9 @@ class Server {
  private:
   Result<void, std::string> open_listeners();
   void serve_controllers();
+  void serve_survey(const api::Dispatcher& dispatcher);
+  // Has the listeners from `first` to before `end` accept connections, unless they do.
+  void accept(std::size_t first, std::size_t end);
   Result<void, std::string> start_admin();
   void check_user(std::string authorization, admin::UserAnswer answer);
   Result<void, std::string> open_listener(broker::ListenerEndpoint& endpoint,
@@ -102,7 +115,12 @@ class Server {
   std::unique_ptr<HttpUsers> http_users_;  // null without admin.authentication=basic
   std::unique_ptr<admin::Server> admin_;
   std::atomic<bool> serves_ = false;  // read by the HTTP endpoint
-  bool serves_controllers_ = false;
+  std::atomic<bool> serves_controllers_ = false;
+  std::set<std::size_t> accepting_;
+  // The inter-broker listener, if the controller is advertised at its address.
+  std::optional<std::size_t> shared_listener_;
+  controller::Arbiter* arbiter_ = nullptr;
+  std::function<void(const std::string&)> found_other_cluster_;
   bool stopped_ = false;
 };
 

@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "apps/discovery/stack.h"
+#include "apps/first_use.h"
+#include "apps/log_directories.h"
 #include "apps/open_files.h"
 #include "apps/seed/apply.h"
 #include "apps/seed/seed.h"
@@ -40,6 +42,64 @@ void log_start(const Server& server, const std::string& node_id, std::int64_t ms
   server_logger.info("[KafkaServer id=", node_id, "] started");
 }
 
+enum class End : std::uint8_t { kSignal, kLeftCluster };
+
+// Runs until a signal, or until the node finds the cluster that it belongs to while its own is unused.
+Result<End, std::string> run_node(ServerConfig config, const Server::Prepare& prepare, StopSignals& signals,
+                                  std::int64_t began_ns) {
+  std::optional<Stack> stack;
+  if (config.stack) {
+    stack.emplace(std::move(*config.stack),
+                  parse_number<std::int32_t>(trim(config.texts.at("node.id"))).value_or(-1), machine_name());
+    if (const auto chosen = stack->choose_role(config.texts); !chosen) return unexpected(chosen.error());
+  }
+  const auto find_user = [&stack](security::ScramHash hash, const std::string& user) {
+    return stack ? stack->users().find(hash, user) : std::nullopt;
+  };
+  std::optional<FirstUse> use;
+  std::atomic<bool> is_misplaced = false;
+  Server server(config.texts, find_user, stack ? &stack->acls() : nullptr);
+  const auto found_other = [&](const std::string& reason) {
+    is_misplaced = !reason.empty();
+    if (server.set_trouble(reason)) signals.interrupt();
+  };
+  server.on_other_cluster(found_other);
+  if (stack) server.use_arbiter(stack->arbiter());
+  const auto done = server.start([&](Server& started) {
+    use.emplace(started.group_parts());
+    // Before the topics of `prepare`, which may need the other brokers
+    if (stack)
+      stack->publish({started.metadata(), started.cluster_id(), started.controller_port(),
+                      [&started](const client::Address& address) { started.add_controller(address); },
+                      [&use] { return use->has_happened(); }, found_other});
+    auto prepared = prepare(started);
+    use->prepared();
+    return prepared;
+  });
+  if (!done) {
+    if (stack) stack->withdraw();
+    return unexpected(done.error() + (stack ? stack->advice() : ""));
+  }
+  signals.started();
+  log_start(server, config.texts.at("node.id"), (SystemClock().monotonic_ns() - began_ns) / 1'000'000);
+  bool leaves = false;
+  while (!leaves && !signals.wait()) {
+    if (!is_misplaced) continue;
+    leaves = !use->has_happened();
+    logger.warn(server.trouble(), leaves ? ". This node holds no data, and starts again to join that cluster"
+                                         : ". This node holds data of its own, and is not ready. To join "
+                                           "that cluster, start it with empty log directories");
+  }
+  if (!leaves) logger.info("Terminating: clean shutdown begins");
+  if (stack) stack->withdraw();
+  server.stop();
+  // A client may have come first. Then the next start finds the other cluster again.
+  if (leaves && !use->has_happened())
+    if (auto erased = erase_cluster(log_directory_paths(config.texts)); !erased)
+      return unexpected(erased.error());
+  return leaves ? End::kLeftCluster : End::kSignal;
+}
+
 }  // namespace
 
 int run_server(const CommandLine& line, const Server::Prepare& prepare) {
@@ -61,40 +121,21 @@ int run_server(const CommandLine& line, const Server::Prepare& prepare) {
     logger.fatal("Exiting Kafka due to fatal exception: BARNABAS_SEED: ", seed.error());
     return EXIT_FAILURE;
   }
-  std::optional<Stack> stack;
-  if (config->stack) {
-    stack.emplace(std::move(*config->stack),
-                  parse_number<std::int32_t>(trim(config->texts.at("node.id"))).value_or(-1), machine_name());
-    if (const auto chosen = stack->choose_role(config->texts); !chosen) {
-      logger.fatal("Exiting Kafka due to fatal exception: ", chosen.error());
-      return EXIT_FAILURE;
-    }
-  }
-  const std::string node_id = config->texts.at("node.id");
-  const auto find_user = [&stack](security::ScramHash hash, const std::string& user) {
-    return stack ? stack->users().find(hash, user) : std::nullopt;
-  };
-  Server server(std::move(config->texts), find_user, stack ? &stack->acls() : nullptr);
-  const auto done = server.start([&](Server& started) -> Result<void, std::string> {
-    // Before the topics of `prepare`, which may need the other brokers
-    if (stack)
-      stack->publish({started.metadata(), started.cluster_id(), started.controller_port(),
-                      [&started](const client::Address& address) { started.add_controller(address); }});
+  const auto fill = [&](Server& started) -> Result<void, std::string> {
     if (prepare)
       if (auto prepared = prepare(started); !prepared) return prepared;
     return apply_seed(*seed, started.backend(), started.group_parts());
-  });
-  if (!done) {
-    logger.fatal("Exiting Kafka due to fatal exception: ", done.error(), stack ? stack->advice() : "");
-    if (stack) stack->withdraw();
+  };
+  auto end = run_node(*config, fill, signals, began_ns);
+  while (end == End::kLeftCluster) {
+    signals.starts_again();
+    if (config->stack) config->stack->expects_others = true;
+    end = run_node(*config, fill, signals, clock.monotonic_ns());
+  }
+  if (!end) {
+    logger.fatal("Exiting Kafka due to fatal exception: ", end.error());
     return EXIT_FAILURE;
   }
-  signals.started();
-  log_start(server, node_id, (clock.monotonic_ns() - began_ns) / 1'000'000);
-  signals.wait();
-  logger.info("Terminating: clean shutdown begins");
-  if (stack) stack->withdraw();
-  server.stop();
   logger.info("Kafka Server stopped");
   return EXIT_SUCCESS;
 }

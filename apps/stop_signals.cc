@@ -3,11 +3,12 @@
 #include <atomic>
 #include <chrono>
 #include <cstdlib>
-#include <future>
 #include <string_view>
 #include <thread>
+#include <utility>
 
 #include "common/logging.h"
+#include "common/mutex.h"
 
 namespace barnabas::apps {
 namespace {
@@ -46,10 +47,18 @@ struct StopSignals::Shared {
     }
   }
 
+  void wake() {
+    const MutexLock lock(mutex);
+    is_interrupted = true;
+    woken.notify_all();
+  }
+
   std::function<void()> on_hangup;
   std::atomic<bool> started = false;
   std::atomic<bool> stopping = false;
-  std::promise<void> asked;
+  Mutex mutex;
+  Condition woken;
+  bool is_interrupted GUARDED_BY(mutex) = false;
 };
 
 StopSignals::StopSignals(std::function<void()> on_hangup) : shared_(std::make_shared<Shared>()) {
@@ -63,7 +72,7 @@ void StopSignals::take(const sigset_t& signals, Shared& shared) {
   shared.wait_for_one(signals);
   if (!shared.started) exit_at_once("Stopped while starting: the next start recovers as after a crash");
   shared.stopping = true;
-  shared.asked.set_value();
+  shared.wake();
   const auto first = std::chrono::steady_clock::now();
   do shared.wait_for_one(signals);
   while (std::chrono::steady_clock::now() - first < kOneRequest);
@@ -74,8 +83,21 @@ void StopSignals::started() {
   shared_->started = true;
 }
 
-void StopSignals::wait() {
-  shared_->asked.get_future().wait();
+void StopSignals::starts_again() {
+  shared_->started = false;
+  if (shared_->stopping) exit_at_once("Stopped before the next start");
+}
+
+bool StopSignals::wait() {
+  Shared& shared = *shared_;
+  ReleasableLock lock(shared.mutex);
+  shared.woken.wait(
+      lock, [&shared]() REQUIRES(shared.mutex) { return std::exchange(shared.is_interrupted, false); });
+  return shared_->stopping;
+}
+
+void StopSignals::interrupt() {
+  shared_->wake();
 }
 
 }  // namespace barnabas::apps

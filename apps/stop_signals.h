@@ -21,8 +21,12 @@ class StopSignals {
   // Call after the start: before it, a signal ends the process immediately, because an unfinished start
   // cannot be stopped cleanly.
   void started();
-  // Returns after the first signal. A second one ends the process immediately.
-  void wait();
+  // Call before another start.
+  void starts_again();
+  // Returns true after the first signal. A second one ends the process immediately.
+  bool wait();
+  // Lets the current or the next wait() return false. Any thread.
+  void interrupt();
 
  private:
   struct Shared;

@@ -97,6 +97,20 @@ Broker::~Broker() {
   stop();
 }
 
+std::string Broker::trouble() const {
+  if (const std::string_view own = controller_->trouble(); !own.empty()) return std::string(own);
+  if (remote_ && remote_->refuses_leader())
+    return "The metadata log of the active controller has another history.";
+  const MutexLock lock(trouble_mutex_);
+  return trouble_;
+}
+
+bool Broker::set_trouble(std::string reason) {
+  const MutexLock lock(trouble_mutex_);
+  trouble_.swap(reason);
+  return trouble_ != reason;
+}
+
 ClusterParts Broker::cluster_parts() {
   ASSERT(controller_ != nullptr);  // start() creates it
   return {identity_.node_id, metadata_, configs_, controller(), authorization_.authorizer()};

@@ -52,6 +52,7 @@
 #include "broker/partition/partition_manager.h"
 #include "broker/partition/replica_moves.h"
 #include "broker/partition/transaction_verifier.h"
+#include "broker/replication/replica_reporter.h"
 #include "broker/replication/replication.h"
 #include "broker/replication_quota.h"
 #include "broker/share/share_partition_manager.h"
@@ -93,6 +94,11 @@ struct BrokerEnvironment {
   // Ends the process immediately, for the given reason. If empty, the broker continues without the failed
   // directories.
   std::function<void(const std::string& reason)> halt = {};
+  // Called from start() if a new controller waits for a cluster: others that do the same need these APIs.
+  std::function<void(const api::Dispatcher&)> serve_survey = {};
+  // This node has founded a cluster, but is a voter of an older one. Any thread, and repeatedly.
+  std::function<void(const std::string& reason)> found_other_cluster = {};
+  controller::Arbiter* arbiter = nullptr;
 };
 
 struct BrokerIdentity {
@@ -148,6 +154,11 @@ class Broker {
     own_authorization_.consult(other);
   }
 
+  // Why the node is not ready, although it has started, as a sentence; empty if nothing is known.
+  std::string trouble() const;
+  // Adds such a reason; an empty one removes it. Also before start(). Returns whether it has changed.
+  bool set_trouble(std::string reason);
+
   ClusterParts cluster_parts();
   LogParts log_parts();
   GroupParts group_parts();
@@ -156,6 +167,8 @@ class Broker {
   Result<void, std::string> find_cluster();
   Result<std::vector<ControllerLocation::Node>, std::string> own_quorum_node() const;
   Result<void, std::string> find_founder(const std::vector<ControllerLocation::Node>& quorum);
+  void answer_surveys();
+  void addressed_as_voter(const Uuid& directory);
   Result<void, std::string> open_directories();
   Result<void, std::string> start_metadata();
   controller::ControllerConfig own_controller_config() const;
@@ -238,6 +251,9 @@ class Broker {
   // One connection to each other broker for each kind of request.
   std::unique_ptr<Peers> marker_peers_, verification_peers_, share_peers_;
   std::unique_ptr<Replication> replication_;
+  ReplicaReporter reporter_{environment_.scheduler, *logs_, [this](controller::ReplicaReport report) {
+                              if (broker_epoch() >= 0) membership_->report(std::move(report));
+                            }};
   std::shared_ptr<ReplicaMoves> moves_;
   const LeaderHints leader_hints_;
   const RackSelector rack_selector_;
@@ -266,6 +282,10 @@ class Broker {
   api::ApiTable controller_apis_;
   api::Dispatcher dispatcher_;
   api::Dispatcher controller_dispatcher_;
+  api::ApiTable survey_apis_;
+  api::Dispatcher survey_dispatcher_{survey_apis_, environment_.clock, nullptr};
+  mutable Mutex trouble_mutex_;
+  std::string trouble_ GUARDED_BY(trouble_mutex_);
   std::unique_ptr<StateMetrics> state_metrics_;
   std::atomic<bool> left_ = false;
   std::atomic<bool> stopped_ = false;

@@ -7,6 +7,7 @@
 #include "broker/configs/cluster_settings.h"
 #include "broker/configs/component_settings.h"
 #include "broker/configs/initial_users.h"
+#include "broker/held_replicas.h"
 #include "common/assert.h"
 #include "common/logging.h"
 #include "common/text.h"
@@ -67,81 +68,6 @@ Result<void, std::string> Broker::start() {
   return {};
 }
 
-// A broker joins the cluster of the quorum that it is configured with, unless its own controller is all of
-// it.
-Result<void, std::string> Broker::find_cluster() {
-  const auto layers = configs_.layers();
-  auto voters = static_voters(*layers);
-  if (!voters) return unexpected(std::move(voters.error()));
-  static_voters_ = std::move(*voters);
-  controls_ = is_controller(*layers);
-  const bool names_others =
-      !static_voters_.empty() || !layers->list("controller.quorum.bootstrap.servers").empty();
-  may_have_peers_ =
-      static_voters_.size() > 1 || (static_voters_.empty() && layers->flag("barnabas.controllers.may.join"));
-  if (controls_ && !names_others && !may_have_peers_) return {};
-  auto quorum = names_others ? quorum_nodes(*layers, static_voters_) : own_quorum_node();
-  if (!quorum) return unexpected(std::move(quorum.error()));
-  if (controls_ && static_voters_.empty())
-    if (auto found = find_founder(*quorum); !found) return found;
-  if (controls_ && (!may_have_peers_ || !is_broker())) return {};
-  if (controls_ && static_voters_.empty())
-    if (const auto own = own_quorum_node()) quorum->push_back(own->front());  // it knows the others
-  remote_ = std::make_unique<RemoteCluster>(environment_.scheduler, metadata_, std::move(*quorum),
-                                            identity_.node_id, environment_.controller_security);
-  if (controls_ || !identity_.cluster_id.empty()) return {};
-  auto id = remote_->find_cluster_id(membership_settings(*layers).join_timeout);
-  if (!id) return unexpected(std::move(id.error()));
-  identity_.cluster_id = std::move(*id);
-  return {};
-}
-
-// The controller of this node knows where the others are.
-Result<std::vector<ControllerLocation::Node>, std::string> Broker::own_quorum_node() const {
-  if (listeners_.advertised_controller.empty())
-    return unexpected(std::string("barnabas.controllers.may.join needs a controller listener"));
-  const ListenerEndpoint& own = listeners_.advertised_controller.front();
-  return std::vector<ControllerLocation::Node>{
-      {identity_.node_id, {own.host.empty() ? identity_.host_name : own.host, own.port}}};
-}
-
-// Of several new controllers with the same bootstrap servers, the first one founds the quorum, and the others
-// join it. If it comes back with an empty disk, the others have the quorum, and it joins, too.
-Result<void, std::string> Broker::find_founder(const std::vector<ControllerLocation::Node>& quorum) {
-  bool is_first = false;
-  for (const ControllerLocation::Node& node : quorum) {
-    if (is_own_listener(node.address, listeners_, identity_.host_name)) {
-      is_first |= &node == &quorum.front();
-      continue;
-    }
-    controller::VoterEndpoint endpoint;
-    endpoint.host = node.address.host;
-    endpoint.port = node.address.port;
-    bootstrap_nodes_.emplace_back().endpoints = {endpoint};
-  }
-  if (bootstrap_nodes_.empty()) return {};
-  may_have_peers_ = true;
-  const auto formatted = controller::is_formatted(environment_.files, logs_->metadata_directory());
-  if (!formatted) return unexpected(formatted.error());
-  if (*formatted) return {};
-  RemoteCluster others(environment_.scheduler, metadata_, quorum, identity_.node_id,
-                       environment_.controller_security);
-  std::optional<std::string> id = others.find_existing_cluster();
-  if (!id && is_first) return {};
-  if (!id) {
-    auto found = others.find_cluster_id(membership_settings(*configs_.layers()).join_timeout);
-    if (!found) return unexpected(std::move(found.error()));
-    id = std::move(*found);
-  }
-  if (!identity_.cluster_id.empty() && identity_.cluster_id != *id)
-    return unexpected(concat("The controllers in controller.quorum.bootstrap.servers belong to cluster ", *id,
-                             ", but this node was started for cluster ", identity_.cluster_id));
-  identity_.cluster_id = std::move(*id);
-  joins_quorum_ = true;
-  logger.info("Joining the controllers of cluster ", identity_.cluster_id);
-  return {};
-}
-
 Result<void, std::string> Broker::open_directories() {
   logs_->environment().flush_times = environment_.metrics.summary(
       "kafka_log_logflushstats_logflushrateandtimems", "Duration of log flushes in milliseconds.", {}, 0.001);
@@ -167,6 +93,11 @@ Result<void, std::string> Broker::open_directories() {
   logs_->set_on_offline([this](const Uuid&, const std::string& path) { directory_failed(path); });
   if (!controls_) return {};
 
+  if (joins_quorum_)
+    if (auto noted = storage::replace_file(environment_.files,
+                                           storage::join_path(metadata, controller::kJoiningFile), {});
+        !noted)
+      return unexpected(noted.error().to_string());
   controller::FormatRequest format;
   format.directories = directories;
   format.metadata_directory = metadata;
@@ -201,6 +132,7 @@ controller::ControllerConfig Broker::own_controller_config() const {
   config.static_voters = static_voters_;
   config.bootstrap_nodes = bootstrap_nodes_;
   config.joins_voters = joins_quorum_;
+  config.arbiter = environment_.arbiter;
   config.keeps_joining = configs_.layers()->flag("controller.quorum.auto.join.enable");
   for (const auto& endpoint : listeners_.advertised_controller) {
     config.controller_endpoints.push_back(registered(endpoint, identity_.host_name));
@@ -211,10 +143,11 @@ controller::ControllerConfig Broker::own_controller_config() const {
 Result<void, std::string> Broker::start_metadata() {
   controller_ = std::make_unique<controller::Controller>(
       logs_->environment(), environment_.clock, environment_.random, schema_, own_controller_config());
-  controller_services_ = std::make_unique<ControllerServices>(ControllerServices::Environment{
-      *controller_, follows_own_controller() ? metadata_ : own_metadata_, configs_, addresses_,
-      controller_dispatcher_, environment_.scheduler, identity_.node_id, is_broker(),
-      is_broker() && follows_own_controller()});
+  controller_services_ = std::make_unique<ControllerServices>(
+      ControllerServices::Environment{*controller_, follows_own_controller() ? metadata_ : own_metadata_,
+                                      configs_, addresses_, controller_dispatcher_, environment_.scheduler,
+                                      identity_.node_id, is_broker(), is_broker() && follows_own_controller(),
+                                      [this](const Uuid& directory) { addressed_as_voter(directory); }});
   if (controls_ && (may_have_peers_ || !is_broker())) {
     voter_link_ = std::make_unique<VoterLink>(environment_.scheduler, identity_.node_id, identity_.cluster_id,
                                               environment_.controller_security);
@@ -227,6 +160,7 @@ Result<void, std::string> Broker::start_metadata() {
   make_replication();
   make_moves();
   make_membership();
+  logs_->set_on_full([this] { reporter_.wake(); });
   auto publish = [this](auto image, const auto& changes) { published(std::move(image), changes); };
   if (follows_own_controller()) return controller_->start(std::move(publish));
   if (controls_)
@@ -234,6 +168,7 @@ Result<void, std::string> Broker::start_metadata() {
   // Without an id on a controller, because fetches of a voter confirm that its log is on disk.
   return remote_->follow(
       {controls_ ? -1 : identity_.node_id, logs_->metadata_directory_id(), identity_.cluster_id},
+      controller::HistoryFile(environment_.files, logs_->metadata_directory(), !controls_),
       std::move(publish));
 }
 
@@ -244,8 +179,15 @@ Result<void, std::string> Broker::start_own_controller() {
     own_metadata_.set(std::move(image));
     controller_services_->published();
   });
-  if (started) add_controller_apis();
-  return started;
+  if (!started) return started;
+  add_controller_apis();
+  // With a full disk, its own controller does not learn who leads.
+  controller_->describe_quorum([this](const controller::QuorumDescription& quorum) {
+    for (const controller::Voter& voter : quorum.nodes)
+      if (!voter.endpoints.empty())
+        add_controller({voter.endpoints.front().host, voter.endpoints.front().port});
+  });
+  return {};
 }
 
 void Broker::make_membership() {
@@ -298,12 +240,17 @@ void Broker::make_replication() {
       static_cast<std::size_t>(layers->integer("num.replica.fetchers")));
   partitions_.set_on_role([this](const auto& partition) {
     replication_->role_changed(partition);
+    reporter_.role_changed(*partition);
     if (partition->watermark().awaits_follower()) follower_hurry_.begin();
   });
 }
 
 Result<void, std::string> Broker::load_logs() {
   const auto image = publisher_.newest();
+  if (remote_ && is_of_other_history(*image, identity_.node_id, environment_.files, logs_->directories()))
+    return unexpected(std::string(
+        "The metadata log of the controllers has another history: it knows neither this broker nor a topic "
+        "in its log directories. Restore the controllers' directories, or empty those of this broker"));
   storage::LoadPlan plan;
   plan.default_config = build_topic_rules(*configs_.layers(), {})->log;
   plan.config_of = [this](const std::string& topic) { return publisher_.rules_of(topic)->log; };
@@ -344,12 +291,19 @@ Result<void, std::string> Broker::enter_cluster() {
   description.endpoints = registered_endpoints();
   description.rack = rack(*configs_.layers());
   description.directories = logs_->online_directory_ids();
-  description.previous_broker_epoch = logs_->previous_broker_epoch().value_or(-1);
+  const auto layers = configs_.layers();
+  const ConfigLayers of_file(layers->registry(), std::make_shared<const ConfigTexts>(layers->fixed()),
+                             nullptr, nullptr);
+  description.min_isr =
+      static_cast<std::int16_t>(std::min<std::int64_t>(of_file.integer("min.insync.replicas"), INT16_MAX));
+  if (has_complete_replicas(*publisher_.newest(), identity_.node_id, *logs_))
+    description.previous_broker_epoch = logs_->previous_broker_epoch().value_or(-1);
   if (auto joined = membership_->join(description); !joined) return joined;
   publisher_.go_live();
   assign_directories(controller::all_of(*publisher_.newest()));
   moves_->resume();
   if (auto served = membership_->serve(); !served) return served;
+  reporter_.wake();
   publisher_.enter_cluster();
   return {};
 }
@@ -372,6 +326,7 @@ void Broker::stop() {
   share_partitions_.shut_down();
   persister_.shut_down();
   share_states_->shut_down();
+  reporter_.stop();
   if (replication_) replication_->stop();
   if (moves_) moves_->stop();
   if (remote_) remote_->stop();

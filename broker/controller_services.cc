@@ -16,8 +16,9 @@ ControllerServices::ControllerServices(const Environment& environment)
              environment.metadata,
              environment.addresses,
              environment.dispatcher,
-             liveness_},
-      admin_{environment.controller, environment.metadata, environment.configs, environment.addresses},
+             liveness_,
+             environment.addressed_as_voter},
+      admin_{environment.controller, environment.metadata, environment.configs, environment.addresses, true},
       configs_{environment.metadata, environment.configs, environment.is_broker ? environment.node_id : -1,
                [&controller = environment.controller](controller::AlterConfigsCommand command,
                                                       ConfigService::Altered done) {

@@ -32,7 +32,8 @@ class ControllerServices {
     Scheduler& scheduler;
     std::int32_t node_id;
     bool is_broker;
-    bool has_own_broker;  // see NodeService
+    bool has_own_broker;                                  // see NodeService
+    std::function<void(const Uuid&)> addressed_as_voter;  // likewise
   };
   explicit ControllerServices(const Environment& environment);
 

@@ -16,13 +16,14 @@ namespace {
 
 const Logger logger("controller.Controller");
 constexpr std::size_t kMaxBatchBytes = 8 << 20;
+constexpr std::int64_t kCheckSpaceMs = 500;
 
 // Leaders that may lack records are marked as recovering.
 std::int64_t count_unclean_elections(const MetadataRecords& records) {
   constexpr auto kRecovering = static_cast<std::int8_t>(LeaderRecoveryState::kRecovering);
   return std::ranges::count_if(records, [](const MetadataRecord& record) {
     const auto* change = std::get_if<protocol::PartitionChangeRecord>(&record);
-    return change != nullptr && change->leader_recovery_state == kRecovering;
+    return change != nullptr && change->leader >= 0 && change->leader_recovery_state == kRecovering;
   });
 }
 
@@ -42,7 +43,7 @@ ActiveController::ActiveController(storage::LogEnvironment& environment, const C
       topics_(config_.settings, schema, random),
       configs_(schema),
       features_(config_.settings),
-      brokers_(config_.settings, random),
+      brokers_(config_.settings, random, &log_elections_),
       in_sync_(config_.settings),
       reassignments_(config_.settings),
       acls_(random),
@@ -61,11 +62,42 @@ void ActiveController::stop() {
 }
 
 ApiError ActiveController::fail(std::string_view what, const std::string& why) {
+  if (log_->take_shortage() && link_ != nullptr && !waits_for_space_.exchange(true)) {
+    logger.error("Metadata log disk is full; this controller leaves the quorum until space is freed: ", why);
+    check_space_ms_ = clock_.monotonic_ms() + kCheckSpaceMs;
+  }
+  if (waits_for_space_) return ApiError(ErrorCode::kNotController);
   failed_ = true;
   measurements_.errors.add();
   uncommitted_ = true;  // what memory holds is no longer what the log holds: never to be shown
   logger.fatal(what, ": ", why, ". No change of metadata is possible any more; restart when this is solved");
   return {ErrorCode::kKafkaStorageError, "The metadata log cannot be written."};
+}
+
+// The election state in memory may be ahead of the disk. Nothing was sent that depends on it.
+void ActiveController::wait_for_space() {
+  resign();
+  if (is_active_) {
+    step_down();
+    committed_->set_controller_id(-1);
+  }
+  if (clock_.monotonic_ms() < check_space_ms_) return;
+  check_space_ms_ = clock_.monotonic_ms() + kCheckSpaceMs;
+  if (!log_->has_space()) return;
+  logger.info("Metadata log disk has free space again; this controller returns to the quorum");
+  waits_for_space_ = false;
+  auto done = log_->flush();
+  if (done) done = use_named_voters();
+  if (done) done = perform(core_->restate());
+  if (!done) fail("The return to the quorum", done.error());
+}
+
+std::string_view ActiveController::trouble() const {
+  if (failed_)
+    return "The metadata log could not be written: nothing can be created or changed until a restart.";
+  if (waits_for_space_) return "The disk that holds the metadata log is full.";
+  if (refuses_leader_) return "The metadata log of the active controller has another history.";
+  return {};
 }
 
 // Logs once per full disk, not per rejected request.
@@ -98,10 +130,12 @@ ApiError ActiveController::unwritable() const {
 
 ApiError ActiveController::write(ByteView batch) {
   auto done = log_->append(batch, core_->epoch());
-  if (done) return {};
+  if (done) {
+    last_batch_ = HistoryMark::of(records::BatchView(batch));
+    return {};
+  }
   const std::string why = done.error().to_string();
-  return done.error().code == storage::StorageErrorCode::kNoSpace ? refuse_for_space(why)
-                                                                  : fail("Append", why);
+  return is_only_voter() && log_->take_shortage() ? refuse_for_space(why) : fail("Append", why);
 }
 
 void ActiveController::written(std::size_t bytes) {
@@ -117,7 +151,7 @@ void ActiveController::written(std::size_t bytes) {
 
 void ActiveController::remember(std::int64_t end_offset) {
   ImageChanges changes = loader_->take_changes();
-  PendingState& state = pending_.emplace_back(end_offset, *loader_);
+  PendingState& state = pending_.emplace_back(end_offset, *loader_, last_batch_);
   state.state.replace_changes(std::move(changes));
   applied_end_ = end_offset;
 }
@@ -130,6 +164,7 @@ void ActiveController::show_committed(std::int64_t high_watermark) {
     *committed_ = std::move(next);
     committed_->replace_changes(std::move(changes));
     committed_end_ = pending_.front().end_offset;
+    if (history_) history_->note(pending_.front().mark);
     pending_.pop_front();
   }
 }
@@ -216,6 +251,8 @@ Result<void, std::string> ActiveController::perform(QuorumActions actions) {
 }
 
 std::optional<std::int64_t> ActiveController::housekeep() {
+  if (waits_for_space_) wait_for_space();
+  if (waits_for_space_) return kCheckSpaceMs;
   if (failed_) {
     // Brokers would go on asking this node, until the next leader fences them all.
     if (!is_only_voter()) resign();
@@ -237,16 +274,18 @@ std::optional<std::int64_t> ActiveController::housekeep() {
   if (snapshot_due()) {
     if (auto done = write_snapshot(); !done)
       logger.error("Writing a metadata snapshot failed: ", done.error());
+    log_->take_shortage();  // the quorum works without a snapshot
   }
   if (config_.snapshot_after_ms > 0 && bytes_since_snapshot_ > 0)
     until(last_snapshot_ms_ + config_.snapshot_after_ms);
-  if (!leads()) return wait;
+  if (!leads()) return waits_for_space_ ? 1 : wait;
   keep_own_vote();
+  inform_arbiter();
   fence_silent_brokers();
   balance_leaders();
   elect_unclean_leaders();
   if (const auto expiry = sessions_.next_expiry_ms()) {
-    until(*expiry);
+    until(std::min(*expiry, clock_.monotonic_ms() + BrokerSessions::kWatchMs));
     if (config_.settings.balance_after_ms > 0) until(last_balance_ms_ + config_.settings.balance_after_ms);
   }
   if (const auto left = remove_expired_tokens()) until(clock_.monotonic_ms() + *left);
@@ -258,7 +297,7 @@ std::optional<std::int64_t> ActiveController::housekeep() {
     }
     until(last_append_ms_ + config_.no_op_after_ms);
   }
-  return wait;
+  return waits_for_space_ ? 1 : wait;
 }
 
 bool ActiveController::is_settled() const {

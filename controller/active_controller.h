@@ -14,6 +14,7 @@
 
 #include "controller/controller.h"
 #include "controller/image/metadata_loader.h"
+#include "controller/log/history_file.h"
 #include "controller/log/metadata_log.h"
 #include "controller/log/voter_history.h"
 #include "controller/managers/acls.h"
@@ -29,6 +30,7 @@
 #include "controller/managers/topics.h"
 #include "controller/measurements.h"
 #include "controller/node_commands.h"
+#include "controller/quorum/arbiter.h"
 #include "controller/quorum/quorum_core.h"
 #include "controller/quorum/quorum_link.h"
 
@@ -37,8 +39,9 @@ namespace barnabas::controller {
 // Used by one thread at a time: Controller's worker, or a test. Decisions see all appended records, committed
 // or not. Send a reply only when high_watermark() has reached the end that the log had after the decision.
 //
-// If the disk is full, a write fails with KAFKA_STORAGE_ERROR and can be retried. After any other failure of
-// the log, all writes fail until the next start, and a leader leaves its work to the other voters.
+// If the disk is full, a write of the only voter fails with KAFKA_STORAGE_ERROR and can be retried; one of
+// several voters leaves its work to the others until it has space. After any other failure of the log, it
+// does so until the next start.
 class ActiveController {
  public:
   ActiveController(storage::LogEnvironment& environment, const Clock& clock, Random& random,
@@ -80,7 +83,7 @@ class ActiveController {
   // majority of the voters must fetch them first.
   ApiError commit();
   // Whether decisions can be made here.
-  bool leads() const { return core_ && core_->is_leader() && is_active_; }
+  bool leads() const { return core_ && core_->is_leader() && is_active_ && !waits_for_space_; }
   std::int32_t epoch() const { return core_->epoch(); }
   // All records below are committed; -1 if unknown.
   std::int64_t high_watermark() const { return core_->high_watermark(); }
@@ -88,6 +91,8 @@ class ActiveController {
   std::int64_t uncommitted_bytes() const { return uncommitted_bytes_; }
   // Whether all writes fail until the next start. Thread-safe.
   bool failed() const { return failed_; }
+  // See Controller::trouble. Thread-safe.
+  std::string_view trouble() const;
 
   // --- other nodes ---
   // The errors of decide(): the reply holds if it is not set.
@@ -97,6 +102,7 @@ class ActiveController {
   Decided<std::int64_t> register_broker(const BrokerDescription& broker);
   std::pair<ApiError, ApiError> fence_broker(std::int32_t broker, std::int64_t epoch);
   Decided<HeartbeatReply> heartbeat(const BrokerHeartbeat& beat);
+  ApiError report_replicas(std::int32_t broker, const ReplicaReport& report);
   // Shows committed records.
   FetchedMetadata fetch(const MetadataFetch& fetch);
   FetchedSnapshot fetch(const SnapshotFetch& fetch);
@@ -149,6 +155,14 @@ class ActiveController {
   struct PendingState {
     std::int64_t end_offset;
     MetadataLoader state;  // with the changes of this batch
+    HistoryMark mark;
+  };
+  struct Arbitration {
+    bool is_busy = false;                 // one update at a time
+    std::int64_t next_ms = 0;             // monotonic: when the leader informs the arbiter again
+    std::int64_t withdraws_until_ms = 0;  // monotonic: a change of the voters is wanted
+    std::int32_t informed_epoch = -1;
+    std::int32_t withdrawn_epoch = -1;  // in which the arbiter is known to have no pair
   };
   struct Download {
     OffsetAndEpoch id;
@@ -160,6 +174,8 @@ class ActiveController {
   Result<void, std::string> replay_batch(const records::BatchView& batch);
   void learn(const QuorumFacts& facts, std::int64_t offset);
   Result<VoterSet, std::string> choose_voters() const;
+  Result<void, std::string> open_history(ElectionState& stored);
+  Result<void, std::string> begin_work();
   Result<void, std::string> join_quorum();
   Result<void, std::string> write_first_records();
   Result<MetadataRecords, std::string> bootstrap_records() const;
@@ -173,6 +189,8 @@ class ActiveController {
   void written(std::size_t bytes);
   ApiError refuse_for_space(const std::string& why);
   ApiError fail(std::string_view what, const std::string& why);
+  bool is_out() const { return failed_ || waits_for_space_; }
+  void wait_for_space();
   // Everything in the log is committed and replayed.
   bool is_settled() const;
   bool snapshot_due() const;
@@ -203,12 +221,13 @@ class ActiveController {
   void send(const AnnounceLeader& news);
   void send(const AnnounceResignation& leaving);
   void fetch_from_leader();
-  void fetched(const LeaderNotice& asked, std::optional<FetchedMetadata> answer);
+  void check_history(const FetchedMetadata& answer);
+  void fetched(const LeaderNotice& asked, bool checks_history, std::optional<FetchedMetadata> answer);
   Result<void, std::string> copy(const FetchedMetadata& answer);
   Result<void, std::string> lost(std::int64_t offset) const;  // the error: the leader lacks committed records
   Result<void, std::string> truncate(const OffsetAndEpoch& leader_end);
   Result<void, std::string> apply_until(std::int64_t offset);
-  void download();
+  void download(const Voter& leader);
   void downloaded(const LeaderNotice& asked, std::optional<FetchedSnapshot> part);
   Result<void, std::string> take_snapshot(const Download& snapshot);
   void register_with_leader();
@@ -230,6 +249,13 @@ class ActiveController {
   void keep_own_vote();
   void ask_to_vote();
 
+  // --- two voters with an arbiter (active_controller_pair.cc) ---
+  bool is_arbitrated() const;
+  void ask_arbiter(const VoteRequest& request);
+  void inform_arbiter();
+  // An error until the arbiter lets neither voter go on alone.
+  ApiError withdraw_pair();
+
   void fence_silent_brokers();
   void balance_leaders();
   void elect_unclean_leaders();
@@ -243,6 +269,7 @@ class ActiveController {
   const TopicManager topics_;
   const ConfigManager configs_;
   const FeatureManager features_;
+  LogElections log_elections_{config_.settings};
   const BrokerManager brokers_;
   const InSyncManager in_sync_;
   const ReassignmentManager reassignments_;
@@ -261,7 +288,7 @@ class ActiveController {
   std::map<std::int32_t, Voter> addresses_;  // by node id, also of nodes that are no voters any more
   std::size_t next_bootstrap_ = 0;
   bool leader_is_silent_ = false;    // so that an observer asks other nodes
-  bool wants_to_vote_ = false;       // adds itself to the voters
+  bool is_joining_ = false;          // adds itself to the voters once
   std::int64_t ask_to_vote_ms_ = 0;  // monotonic
   std::unique_ptr<QuorumCore> core_;
   QuorumLink* link_ = nullptr;
@@ -276,6 +303,13 @@ class ActiveController {
   std::int32_t registered_epoch_ = 0;  // in which the leader knows this controller
   ControllerMeasurements measurements_;
   std::atomic<bool> failed_ = false;
+  std::atomic<bool> waits_for_space_ = false;
+  std::int64_t check_space_ms_ = 0;           // monotonic
+  std::optional<HistoryFile> history_;        // with other controllers
+  HistoryMark last_batch_;                    // that the loader has replayed
+  std::int32_t checked_epoch_ = -1;           // whose leader has the history's mark
+  std::atomic<bool> refuses_leader_ = false;  // because it lacks the mark
+  Arbitration arbitration_;
   bool is_full_ = false;           // the last append found no space
   bool has_new_settings_ = false;  // that may allow unclean elections
   bool uncommitted_ = false;

@@ -103,9 +103,19 @@ ActiveController::Decided<HeartbeatReply> ActiveController::heartbeat(const Brok
     logger.info("Broker ", beat.broker, " has caught up and serves from now on");
     error = change(&BrokerManager::unfence);
   }
+  if (error.ok()) error = report_replicas(beat.broker, beat.replicas);
   const BrokerRegistration* after = loader_->latest()->broker(beat.broker);
   reply.is_fenced = after == nullptr || after->fenced;
   return {reply, error};
+}
+
+ApiError ActiveController::report_replicas(std::int32_t broker, const ReplicaReport& report) {
+  if (loader_->latest()->broker(broker) == nullptr) return ApiError(ErrorCode::kBrokerIdNotRegistered);
+  MetadataRecords relieved = brokers_.relieve(*loader_->latest(), broker, report.full_directories);
+  if (!relieved.empty())
+    logger.warn("Broker ", broker, " has a full disk; ", relieved.size(), " partitions go on without it");
+  if (ApiError error = append(std::move(relieved)); !error.ok()) return error;
+  return append(log_elections_.report(*loader_->latest(), broker, report.leaderless, clock_.monotonic_ms()));
 }
 
 std::pair<ApiError, ApiError> ActiveController::fence_broker(std::int32_t broker, std::int64_t epoch) {
@@ -115,7 +125,9 @@ std::pair<ApiError, ApiError> ActiveController::fence_broker(std::int32_t broker
 }
 
 void ActiveController::fence_silent_brokers() {
-  const std::vector<std::int32_t> silent = sessions_.expired(clock_.monotonic_ms());
+  const std::int64_t now_ms = clock_.monotonic_ms();
+  sessions_.watch(now_ms);
+  const std::vector<std::int32_t> silent = sessions_.expired(now_ms);
   for (const std::int32_t id : silent) {
     sessions_.forget(id);
     const BrokerRegistration* broker = loader_->latest()->broker(id);

@@ -15,7 +15,7 @@ namespace {
 
 const Logger logger("controller.Quorum");
 constexpr std::int64_t kRetryMs = 20;  // controller.quorum.retry.backoff.ms
-constexpr std::int64_t kFullDiskRetryMs = 1'000;
+constexpr std::int64_t kOtherHistoryRetryMs = 500;
 constexpr std::int64_t kFetchWaitMs = 500;
 constexpr std::int64_t kFetchBytes = 1 << 20;  // controller.quorum.fetch.max.bytes
 
@@ -38,6 +38,7 @@ Result<void, std::string> ActiveController::take_over() {
   if (const std::string why = unsupported_reason(loader_->latest()->features()); !why.empty())
     return unexpected(why);
   is_active_ = true;
+  refuses_leader_ = false;
   last_append_ms_ = last_balance_ms_ = clock_.monotonic_ms();
   return write_first_records();
 }
@@ -67,18 +68,23 @@ void ActiveController::resign() {
 // --- elections ---
 
 void ActiveController::send(const AskForVotes& ask) {
-  for (const std::int32_t id : ask.voters)
-    link_->ask_for_vote(addresses_.at(id), ask.request,
-                        here<VoteAnswer>([this, id, request = ask.request](std::optional<VoteAnswer> answer) {
-                          if (answer) react(core_->vote_answered(id, request, *answer));
+  for (const std::int32_t id : ask.voters) {
+    VoteRequest request = ask.request;
+    request.voter_directory = core_->voters().find(id)->key.directory_id;
+    link_->ask_for_vote(addresses_.at(id), request,
+                        here<VoteAnswer>([this, id, request](std::optional<VoteAnswer> answer) {
+                          if (answer && !is_out()) react(core_->vote_answered(id, request, *answer));
                         }));
+  }
+  if (ask.asks_arbiter) ask_arbiter(ask.request);
 }
 
 void ActiveController::send(const AnnounceLeader& news) {
   for (const std::int32_t id : news.voters)
     link_->announce_leader(addresses_.at(id), {news.epoch, config_.node_id, own_voter().endpoints},
                            here<LeaderNotice>([this](std::optional<LeaderNotice> known) {
-                             if (known) react(core_->leader_announced(known->epoch, known->leader_id));
+                             if (known && !is_out())
+                               react(core_->leader_announced(known->epoch, known->leader_id));
                            }));
 }
 
@@ -91,21 +97,27 @@ void ActiveController::send(const AnnounceResignation& leaving) {
 // The only voter ignores nodes that take it for one of several.
 VoteAnswer ActiveController::vote(const VoteRequest& request) {
   VoteAnswer answer{false, core_->epoch(), core_->leader_id()};
-  if (failed_ || is_only_voter()) return answer;
+  answer.is_replaced = !request.voter_directory.is_zero() && request.voter_directory != config_.directory_id;
+  if (is_out()) return answer;
+  if (is_only_voter()) {
+    // A voter that this one has left behind follows no leader of an earlier epoch than its own.
+    if (config_.arbiter != nullptr && !answer.is_replaced) react(core_->leader_announced(request.epoch, -1));
+    return answer;
+  }
   react(core_->vote_requested(request, answer));
-  if (failed_) answer.granted = false;
+  if (is_out()) answer.granted = false;
   return answer;
 }
 
 LeaderNotice ActiveController::note_leader(const LeaderNotice& leader) {
   learn_address(leader.leader_id, leader.endpoints);
-  if (!failed_ && !is_only_voter()) react(core_->leader_announced(leader.epoch, leader.leader_id));
+  if (!is_out() && !is_only_voter()) react(core_->leader_announced(leader.epoch, leader.leader_id));
   return {core_->epoch(), core_->leader_id()};
 }
 
 void ActiveController::note_resignation(const LeaderNotice& leader,
                                         const std::vector<ReplicaKey>& successors) {
-  if (!failed_ && !is_only_voter())
+  if (!is_out() && !is_only_voter())
     react(core_->resignation_announced(leader.epoch, leader.leader_id, successors));
 }
 
@@ -125,14 +137,15 @@ const Voter* ActiveController::node_to_fetch_from() {
 
 void ActiveController::fetch_from_leader() {
   const bool follows = core_->role() == QuorumCore::Role::kFollower || !core_->is_voter();
-  if (!follows || core_->is_leader() || fetches_ || clock_.monotonic_ms() < fetch_again_ms_) return;
+  if (is_out() || !follows || core_->is_leader() || fetches_ || clock_.monotonic_ms() < fetch_again_ms_)
+    return;
   const Voter* node = node_to_fetch_from();
   if (node == nullptr) {
     fetch_again_ms_ = clock_.monotonic_ms() + kRetryMs;
     return;
   }
   fetches_ = true;
-  if (download_ && node->key.id == core_->leader_id()) return download();
+  if (download_ && node->key.id == core_->leader_id()) return download(*node);
   const LeaderNotice asked{core_->epoch(), node->key.id};
   MetadataFetch fetch;
   fetch.replica = {config_.node_id, config_.directory_id};
@@ -142,32 +155,50 @@ void ActiveController::fetch_from_leader() {
   fetch.bytes_max = kFetchBytes;
   fetch.high_watermark = core_->high_watermark();
   fetch.wait_ms = kFetchWaitMs;
-  link_->fetch(*node, fetch, here<FetchedMetadata>([this, asked](std::optional<FetchedMetadata> answer) {
-    fetched(asked, std::move(answer));
-  }));
+  const bool checks = history_->mark().is_set() && checked_epoch_ != asked.epoch;
+  if (checks) history_->mark().ask_in(fetch);
+  link_->fetch(*node, fetch,
+               here<FetchedMetadata>([this, asked, checks](std::optional<FetchedMetadata> answer) {
+                 fetched(asked, checks, std::move(answer));
+               }));
 }
 
-void ActiveController::fetched(const LeaderNotice& asked, std::optional<FetchedMetadata> answer) {
+void ActiveController::fetched(const LeaderNotice& asked, bool checks_history,
+                               std::optional<FetchedMetadata> answer) {
   fetches_ = false;
   fetch_again_ms_ = clock_.monotonic_ms() + kRetryMs;
-  if (failed_) return;
-  leader_is_silent_ = !answer;
+  if (!answer) checked_epoch_ = -1;  // another process may take the leader's address
+  if (is_out()) return;
+  leader_is_silent_ = !answer || answer->leader_id < 0 || answer->leader_epoch < core_->epoch();
   if (!answer) return core_->leader_disconnected();
   if (answer->error == ErrorCode::kInconsistentClusterId)
     logger.error("Node ", asked.leader_id, " of the quorum belongs to another cluster than this one, ",
                  config_.cluster_id);
   learn_address(answer->leader_id, answer->leader_endpoints);
   react(core_->leader_announced(answer->leader_epoch, answer->leader_id));
-  if (answer->error != ErrorCode::kNone || asked.epoch != core_->epoch() ||
+  if (is_out() || answer->error != ErrorCode::kNone || asked.epoch != core_->epoch() ||
       core_->role() != QuorumCore::Role::kFollower)
     return;
-  core_->leader_answered();
   fetch_again_ms_ = 0;
+  if (checks_history) return check_history(*answer);
+  checked_epoch_ = asked.epoch;
+  core_->leader_answered();
   if (auto done = copy(*answer); !done) {
     fail("Copying the metadata log", done.error());
     return;
   }
   register_with_leader();
+}
+
+void ActiveController::check_history(const FetchedMetadata& answer) {
+  if (!history_->mark().is_missing_in(answer)) {
+    checked_epoch_ = core_->epoch();
+    refuses_leader_ = false;
+    return;
+  }
+  if (!refuses_leader_.exchange(true)) logger.error(history_->refusal(concat(answer.leader_id)));
+  leader_is_silent_ = true;
+  fetch_again_ms_ = clock_.monotonic_ms() + kOtherHistoryRetryMs;
 }
 
 Result<void, std::string> ActiveController::lost(std::int64_t offset) const {
@@ -184,17 +215,11 @@ Result<void, std::string> ActiveController::copy(const FetchedMetadata& answer) 
   if (answer.diverging) return truncate(*answer.diverging);
   if (!answer.records.empty()) {
     const std::int64_t from = log_->end().offset;
-    if (auto done = log_->copy(answer.records); !done) {
-      if (done.error().code != storage::StorageErrorCode::kNoSpace)
-        return unexpected(done.error().to_string());
-      refuse_for_space(done.error().to_string());
-      fetch_again_ms_ = clock_.monotonic_ms() + kFullDiskRetryMs;
-      return {};
-    }
-    if (auto done = log_->flush(); !done) return done;
-    is_full_ = false;
+    if (auto done = log_->copy(answer.records); !done) return unexpected(done.error().to_string());
+    // The flush comes last, because a full disk repeats only that.
     core_->log_changed(log_->end());
     if (auto done = learn_voters(answer.records, from); !done) return done;
+    if (auto done = log_->flush(); !done) return done;
   }
   return perform(core_->committed(answer.high_watermark));
 }
@@ -211,7 +236,8 @@ Result<void, std::string> ActiveController::truncate(const OffsetAndEpoch& leade
   if (auto done = log_->truncate(target); !done) return done;
   core_->log_changed(log_->end());
   named_voters_.truncate(target);
-  return use_named_voters();
+  if (auto done = use_named_voters(); !done) return done;
+  return log_->flush();
 }
 
 Result<void, std::string> ActiveController::apply_until(std::int64_t offset) {
@@ -227,8 +253,7 @@ Result<void, std::string> ActiveController::apply_until(std::int64_t offset) {
 
 // --- snapshots of the leader ---
 
-void ActiveController::download() {
-  const Voter& leader = addresses_.at(core_->leader_id());
+void ActiveController::download(const Voter& leader) {
   const LeaderNotice asked{core_->epoch(), leader.key.id};
   SnapshotFetch fetch;
   fetch.replica = {config_.node_id, config_.directory_id};
@@ -244,7 +269,7 @@ void ActiveController::download() {
 
 void ActiveController::downloaded(const LeaderNotice& asked, std::optional<FetchedSnapshot> part) {
   fetches_ = false;
-  if (failed_ || !download_) return;
+  if (is_out() || !download_) return;
   if (!part || part->error != ErrorCode::kNone || part->bytes.empty() || asked.epoch != core_->epoch() ||
       core_->role() != QuorumCore::Role::kFollower) {
     // The next fetch names a newer snapshot if this one is gone.

@@ -7,6 +7,7 @@
 #include "controller/active_controller.h"
 #include "controller/features.h"
 #include "controller/image/image_records.h"
+#include "controller/managers/cluster_view.h"
 
 namespace barnabas::controller {
 
@@ -32,6 +33,12 @@ Result<void, std::string> ActiveController::start() {
   if (const std::string why = unsupported_reason(loader_->latest()->features()); !why.empty()) {
     return unexpected(why);
   }
+  auto begun = begin_work();
+  if (!begun && core_ && link_ != nullptr && !failed_) fail("Start", begun.error());
+  return waits_for_space_ ? Result<void, std::string>() : begun;
+}
+
+Result<void, std::string> ActiveController::begin_work() {
   if (auto done = join_quorum(); !done) return done;
   // A follower's fetches say that its whole log is durable. After kill -9, its end may be in memory only.
   if (!core_->is_leader()) return log_->flush();
@@ -73,6 +80,7 @@ Result<void, std::string> ActiveController::load_snapshot(const SnapshotId& id) 
 
 Result<void, std::string> ActiveController::replay_batch(const records::BatchView& batch) {
   bytes_since_snapshot_ += static_cast<std::int64_t>(batch.size_in_bytes());
+  last_batch_ = HistoryMark::of(batch);
   if (batch.is_control()) {
     const ControlContent content = read_control_batch(batch);
     if (content.malformed) {
@@ -108,7 +116,7 @@ Result<VoterSet, std::string> ActiveController::choose_voters() const {
   if (voters.empty()) {
     // Without configured voters, this node may form a quorum alone only if the log has no other voters.
     const bool alone = last_leader_change_ ? *last_leader_change_ == std::vector<std::int32_t>{self.id}
-                                           : log_->end().offset == 0;
+                                           : log_->end().offset == 0 && !is_joining_;
     if (!alone) {
       return unexpected(
           std::string("controller.quorum.voters is not set, and the metadata log was written by a "
@@ -135,11 +143,39 @@ Result<VoterSet, std::string> ActiveController::choose_voters() const {
                                             : "), which is not one of them"));
 }
 
+// Call it while the loader has the whole log.
+Result<void, std::string> ActiveController::open_history(ElectionState& stored) {
+  history_.emplace(environment_.files, config_.metadata_directory, true);
+  const HistoryMark mark = history_->mark();
+  if (history_->was_copied() || mark.offset >= log_->end().offset) {
+    logger.warn(
+        "The metadata directory is a copy, and may be outdated. Until it has caught up, this "
+        "controller takes part only in elections of all voters");
+    stored.is_catching_up = true;
+  }
+  if (stored.epoch < mark.epoch) {
+    stored.epoch = mark.epoch;
+    stored.leader_id.reset();
+    stored.voted.reset();
+  }
+  // Another program has written this log. Topics follow committed records, so its first batch is committed.
+  if (mark.is_set() || log_->start_offset() > 0 || loader_->latest()->topic_count() == 0) return {};
+  const auto bytes = log_->read(0, 1);
+  if (!bytes) return unexpected(bytes.error());
+  if (records::BatchView first; records::BatchSplitter(*bytes).next(first) == records::SplitOutcome::kBatch)
+    history_->note(HistoryMark::of(first));
+  return {};
+}
+
 Result<void, std::string> ActiveController::join_quorum() {
+  is_joining_ = config_.joins_voters;
   auto voters = choose_voters();
   if (!voters) return unexpected(std::move(voters.error()));
   auto stored = log_->load_election_state();
   if (!stored) return unexpected(std::move(stored.error()));
+  ElectionState election = stored->value_or(ElectionState());
+  if (link_ != nullptr)
+    if (auto opened = open_history(election); !opened) return opened;
   const bool is_alone = voters->is_only(own_key());
   if (!is_alone && log_->end().offset == 0)
     logger.info("This controller has no metadata yet, or has lost it, and gets it from the others");
@@ -157,9 +193,9 @@ Result<void, std::string> ActiveController::join_quorum() {
     must_name_voters_ = true;
   }
   remember_addresses(*voters);
-  wants_to_vote_ = config_.joins_voters || config_.keeps_joining;
-  core_ = std::make_unique<QuorumCore>(own_key(), *voters, stored->value_or(ElectionState()), log_->end(),
-                                       config_.quorum_times, &random_);
+  core_ =
+      std::make_unique<QuorumCore>(own_key(), *voters, election, log_->end(), config_.quorum_times, &random_);
+  if (config_.arbiter != nullptr) core_->use_arbiter();
   const std::int64_t begun_ns = clock_.monotonic_ns();
   // Made durable together with the first records.
   auto elected = perform(core_->start(clock_.monotonic_ms()));
@@ -169,13 +205,19 @@ Result<void, std::string> ActiveController::join_quorum() {
 
 Result<void, std::string> ActiveController::append_leader_change(const AppendLeaderChange& change) {
   QuorumFacts facts;
-  if (std::exchange(must_name_voters_, false)) {
+  const bool has_fewer =
+      named_voters_.kraft_version() >= 1 && core_->voters().size() < named_voters_.voters().size();
+  if (has_fewer)
+    logger.warn("The quorum goes on with ", core_->voters().size(), " of its ", named_voters_.voters().size(),
+                " voters. The others become voters again when they have caught up");
+  if (must_name_voters_ || has_fewer) {
     facts.kraft_version = named_voters_.kraft_version();
     facts.voters = core_->voters();
   }
   const ControlBatchContext context{log_->end().offset, change.epoch, clock_.wall_ms()};
   const Buffer batch = leader_change_batch(context, config_.node_id, change.voters, change.granted_by, facts);
   if (auto done = log_->append(batch, change.epoch); !done) return unexpected(done.error().to_string());
+  must_name_voters_ = false;
   named_voters_.add(context.base_offset, facts);
   core_->appended(log_->end().offset);
   bytes_since_snapshot_ += static_cast<std::int64_t>(batch.size());
@@ -227,14 +269,9 @@ Result<void, std::string> ActiveController::write_first_records() {
     if (in_transaction)
       first.emplace_back().emplace<protocol::BeginTransactionRecord>().name = "Bootstrap records";
     std::move(bootstrap->begin(), bootstrap->end(), std::back_inserter(first));
-    if (features->elr_enabled()) {
-      protocol::ConfigRecord min_isr;
-      min_isr.resource_type = static_cast<std::int8_t>(ConfigResourceType::kBroker);
-      min_isr.resource_name = "";
-      min_isr.name = "min.insync.replicas";
-      min_isr.value = concat(config_.settings.default_min_isr);
-      first.emplace_back(std::move(min_isr));
-    }
+    // A directory that Apache Kafka has formatted begins as it would there.
+    if (features->elr_enabled() && features->metadata_version() != kFormatMetadataVersion)
+      first.emplace_back(cluster_min_isr_record(config_.settings.default_min_isr));
     if (in_transaction) first.emplace_back(protocol::EndTransactionRecord());
     if (ApiError error = append(std::move(first)); !error.ok()) return unexpected(error.message);
   }

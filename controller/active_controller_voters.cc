@@ -5,6 +5,7 @@
 #include "common/logging.h"
 #include "common/text.h"
 #include "controller/active_controller.h"
+#include "controller/format.h"
 #include "records/batch.h"
 
 namespace barnabas::controller {
@@ -70,10 +71,8 @@ Result<void, std::string> ActiveController::use_named_voters() {
   if (named_voters_.kraft_version() < 1 || core_->voters() == named_voters_.voters()) return {};
   must_name_voters_ = false;
   remember_addresses(named_voters_.voters());
-  const bool had_vote = core_->is_voter();
   QuorumActions actions = core_->change_voters(own_key(), named_voters_.voters(), clock_.monotonic_ms());
   logger.info("The voters of the quorum are ", ids_of(core_->voters()));
-  if (core_->is_voter() && !had_vote) wants_to_vote_ = config_.keeps_joining;
   return perform(std::move(actions));
 }
 
@@ -129,6 +128,7 @@ ApiError ActiveController::add_voter(const Voter& voter) {
     return {ErrorCode::kRequestTimedOut,
             concat("Node ", voter.key.id, " with directory ", voter.key.directory_id,
                    " has not caught up with the metadata log; try again when it has.")};
+  if (ApiError error = withdraw_pair(); !error.ok()) return error;
   QuorumFacts facts;
   facts.voters = core_->voters().with(voter);
   return append_facts(facts);
@@ -141,6 +141,7 @@ ApiError ActiveController::remove_voter(const ReplicaKey& voter) {
     return {ErrorCode::kVoterNotFound, concat("Node ", voter.id, " with directory ", voter.directory_id,
                                               " is no voter; the voters are ", ids_of(core_->voters()), ".")};
   if (core_->voters().size() == 1) return {ErrorCode::kInvalidRequest, "The only voter cannot be removed."};
+  if (ApiError error = withdraw_pair(); !error.ok()) return error;
   QuorumFacts facts;
   facts.voters = core_->voters().without(voter.id);
   return append_facts(facts);
@@ -220,16 +221,24 @@ ApiError ActiveController::raise_kraft_version(std::int16_t version) {
 
 // A new node becomes a voter when it has caught up. If it lost its disk, its vote from before goes first.
 void ActiveController::ask_to_vote() {
-  if (failed_ || core_->role() != QuorumCore::Role::kFollower || named_voters_.kraft_version() < 1) return;
+  if (is_joining_ && core_->is_voter() && named_voters_.offset() < core_->high_watermark()) {
+    is_joining_ = false;
+    (void)environment_.files.remove_file(storage::join_path(config_.metadata_directory, kJoiningFile));
+  }
+  if (is_out() || checked_epoch_ != core_->epoch()) return;
+  if (core_->role() != QuorumCore::Role::kFollower || named_voters_.kraft_version() < 1) return;
   const auto leader = addresses_.find(core_->leader_id());
   const Voter* own = core_->voters().find(config_.node_id);
   const bool is_known = own != nullptr && *own == own_voter();
   if (leader == addresses_.end() || is_known || clock_.monotonic_ms() < ask_to_vote_ms_) return;
-  if (!core_->is_voter() && (!wants_to_vote_ || core_->high_watermark() < 0)) return;
+  if (!core_->is_voter() && (!(is_joining_ || config_.keeps_joining) || core_->high_watermark() < 0)) return;
   ask_to_vote_ms_ = clock_.monotonic_ms() + kAnswerMs;
   auto done = here<ApiError>([this](const std::optional<ApiError>& refusal) {
     ask_to_vote_ms_ = clock_.monotonic_ms() + kAskToVoteAgainMs;
-    if (!refusal || refusal->ok() || refusal->code == ErrorCode::kRequestTimedOut) return;
+    // The last two mean that this node has not copied the latest change yet.
+    if (!refusal || refusal->ok() || protocol::is_retriable(refusal->code) ||
+        refusal->code == ErrorCode::kDuplicateVoter || refusal->code == ErrorCode::kVoterNotFound)
+      return;
     logger.warn("The leader does not change the voters: ", refusal->message);
     ask_to_vote_ms_ += kAskAfterRefusalMs;
   });

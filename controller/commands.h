@@ -201,9 +201,10 @@ struct BrokerDescription {
   std::vector<Uuid> directories;  // online log directories
   Uuid incarnation_id;            // of the broker's process; zero: the controller chooses one
   FeatureRanges features;         // empty: those of this program
-  // From .kafka_cleanshutdown; -1 after an unclean shutdown. With ELR enabled, a value other than the
-  // previous broker epoch removes the broker from the eligible leader replicas.
+  // From .kafka_cleanshutdown; -1 after an unclean shutdown. With a value other than the previous broker
+  // epoch, its logs are no longer known to be complete.
   std::int64_t previous_broker_epoch = -1;
+  std::int16_t min_isr = 0;  // added to `features` as kMinIsrOfBroker, unless it is 0
 };
 
 struct ReplicaDirectory {

@@ -71,7 +71,7 @@ class Controller::Worker {
   bool is_active() const { return is_active_; }
 
   std::shared_ptr<const MetadataImage> image() const { return image_.load(); }
-  bool failed() const { return active_.failed(); }
+  std::string_view trouble() const { return active_.trouble(); }
   const ControllerMeasurements& measurements() const { return active_.measurements(); }
 
   // Queues `decide(const ActiveController&, image)` and passes its reply to `done` after the commit. On
@@ -284,8 +284,8 @@ std::shared_ptr<const MetadataImage> Controller::image() const {
   return worker_->image();
 }
 
-bool Controller::failed() const {
-  return worker_->failed();
+std::string_view Controller::trouble() const {
+  return worker_->trouble();
 }
 
 const ControllerMeasurements& Controller::measurements() const {
@@ -302,6 +302,14 @@ void Controller::heartbeat(BrokerHeartbeat beat, Done<ApiResult<HeartbeatReply>>
   worker_->act<ApiResult<HeartbeatReply>>(
       [beat = std::move(beat)](ActiveController& active) { return active.heartbeat(beat); },
       [](const ApiError& error) { return ApiResult<HeartbeatReply>(unexpected(error)); }, std::move(done));
+}
+
+void Controller::report_replicas(std::int32_t broker, ReplicaReport report) {
+  worker_->act<ApiError>(
+      [broker, report = std::move(report)](ActiveController& active) {
+        return std::pair(ApiError(), active.report_replicas(broker, report));
+      },
+      same_error, [](const ApiError&) {});
 }
 
 void Controller::alter_partitions(std::int32_t broker, std::int64_t broker_epoch,

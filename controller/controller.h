@@ -31,6 +31,8 @@ struct LogEnvironment;
 
 namespace barnabas::controller {
 
+class Arbiter;
+
 struct ControllerConfig {
   ControllerConfig() = default;
 
@@ -46,6 +48,7 @@ struct ControllerConfig {
   bool keeps_joining = false;                  // controller.quorum.auto.join.enable: whenever it is none
   std::vector<Endpoint> controller_endpoints;  // of this node's controller listeners
   QuorumTimes quorum_times;
+  Arbiter* arbiter = nullptr;  // optional; must not call back after the end of the controller
   ControllerSettings settings;
   std::int64_t segment_bytes = 1 << 30;                // metadata.log.segment.bytes
   std::int64_t segment_ms = 7LL * 24 * 3600 * 1000;    // metadata.log.segment.ms
@@ -91,8 +94,8 @@ class Controller final : public MetadataWriter {
 
   // The newest published image; never null after start().
   std::shared_ptr<const MetadataImage> image() const;
-  // True after a failed write to the metadata log: every change is rejected until the next start.
-  bool failed() const override;
+  // Why this controller takes no part in the quorum, as a sentence; empty if it does.
+  std::string_view trouble() const;
   const ControllerMeasurements& measurements() const;
 
   // --- brokers ---
@@ -106,6 +109,8 @@ class Controller final : public MetadataWriter {
   // Moves leadership away from the broker and removes it from all in-sync replica sets.
   void begin_controlled_shutdown(std::int32_t broker, std::int64_t broker_epoch, Done<ApiError> done);
   void heartbeat(BrokerHeartbeat beat, Done<ApiResult<HeartbeatReply>> done);
+  // For the broker of this process, which sends no heartbeats. It repeats the report while that applies.
+  void report_replicas(std::int32_t broker, ReplicaReport report);
   void unregister_broker(std::int32_t broker, Done<ApiError> done);
   // `online` holds the broker's log directories that have not failed.
   void change_directories(std::int32_t broker, std::int64_t broker_epoch, std::vector<Uuid> online,

@@ -10,7 +10,7 @@ namespace barnabas::controller {
 namespace {
 
 constexpr KnownFeature kFeatures[] = {
-    {"eligible.leader.replicas.version", {0, 1}, 0},
+    {"eligible.leader.replicas.version", {0, 1}, 1},
     {"group.version", {0, 1}, 1},
     {"kraft.version", {0, 1}, 0},  // stored in control records, never in a FeatureLevel record
     {"metadata.version", {kMinMetadataVersion, kMaxMetadataVersion}, kFormatMetadataVersion},

@@ -24,6 +24,11 @@ inline constexpr std::int16_t kLevelDirectoryAssignment = 17;
 // From this level on, the host of an ACL can be a range of addresses.
 inline constexpr std::int16_t kLevelAddressRanges = 32;
 
+// No feature of a cluster. A broker registers with the range from 0 to the min.insync.replicas of its
+// settings file, because every controller stores such ranges, also Apache Kafka's. Such a broker also sends
+// a ReplicaReport.
+inline constexpr std::string_view kMinIsrOfBroker = "barnabas.min.insync.replicas";
+
 struct KnownFeature {
   std::string_view name;
   VersionRange range;         // levels that Barnabas reads

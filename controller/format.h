@@ -23,6 +23,9 @@ Result<std::string, std::string> choose_cluster_id(storage::FileSystem& files,
 // Depends only on the ids and addresses of the voters, so that all of them get the same result.
 std::uint64_t fingerprint_of(const std::vector<Voter>& voters);
 
+// An empty file in the metadata directory of a controller that adds itself to the voters, until it is one.
+inline constexpr std::string_view kJoiningFile = "barnabas.joining";
+
 struct FormatRequest {
   std::vector<std::string> directories;  // log.dirs and metadata.log.dir
   std::string metadata_directory;

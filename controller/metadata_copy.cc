@@ -54,6 +54,7 @@ Result<void, std::string> MetadataCopy::apply(const BatchView& batch) {
     if (auto replayed = loader_.replay(*records, position); !replayed) return replayed;
   }
   applied_ = {batch.next_offset(), batch.leader_epoch()};
+  last_applied_ = HistoryMark::of(batch);
   return {};
 }
 

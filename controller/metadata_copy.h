@@ -10,6 +10,7 @@
 #include "common/result.h"
 #include "controller/image/metadata_loader.h"
 #include "controller/log/control_records.h"
+#include "controller/log/history_file.h"
 #include "controller/node_commands.h"
 #include "records/batch.h"
 
@@ -35,6 +36,7 @@ class MetadataCopy {
 
   // The offset after the last applied record.
   std::int64_t applied_end() const { return applied_.offset; }
+  const HistoryMark& last_applied() const { return last_applied_; }
   std::shared_ptr<const MetadataImage> image() const { return loader_.stable(); }
   ImageChanges take_changes() { return loader_.take_changes(); }
   // From the log; empty if the quorum is configured with controller.quorum.voters.
@@ -48,6 +50,7 @@ class MetadataCopy {
   MetadataLoader loader_;
   VoterSet voters_;
   OffsetAndEpoch applied_{0, 0};
+  HistoryMark last_applied_;
   std::deque<Buffer> waiting_;  // batches that are not committed yet, as far as is known here
 };
 

@@ -19,9 +19,6 @@ class MetadataWriter {
 
   virtual ~MetadataWriter() = default;
 
-  // True if every change is rejected until the next start of this process.
-  virtual bool failed() const = 0;
-
   virtual void create_topics(CreateTopicsCommand command, Done<std::vector<CreatedTopic>> done) = 0;
   // Topics are looked up by id if it is not zero, else by name.
   virtual void delete_topics(std::vector<DeletedTopic> topics, Done<std::vector<DeletedTopic>> done) = 0;

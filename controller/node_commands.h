@@ -16,6 +16,25 @@ namespace barnabas::controller {
 
 // --- brokers ---
 
+// The end of a replica's log. It does not change while the partition has no leader.
+struct LeaderlessLog {
+  Uuid topic_id;
+  std::int32_t partition = 0;
+  std::int32_t leader_epoch = -1;  // of the partition, without a leader
+  std::int32_t last_epoch = -1;    // of the log
+  std::int64_t last_epoch_start = 0;
+  std::int64_t end_offset = 0;
+  bool operator==(const LeaderlessLog&) const = default;
+};
+
+// What the metadata does not show of a broker's replicas. Each report replaces the previous one. Apache
+// Kafka's brokers send none.
+struct ReplicaReport {
+  std::vector<LeaderlessLog> leaderless;
+  std::vector<Uuid> full_directories;
+  bool operator==(const ReplicaReport&) const = default;
+};
+
 struct BrokerHeartbeat {
   BrokerHeartbeat() = default;
   std::int32_t broker = -1;
@@ -24,6 +43,7 @@ struct BrokerHeartbeat {
   bool wants_fence = false;
   bool wants_shutdown = false;
   std::vector<Uuid> offline_directories;
+  ReplicaReport replicas;
 };
 
 struct HeartbeatReply {

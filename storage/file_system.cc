@@ -98,6 +98,18 @@ IoResult<void> remove_tree(FileSystem& files, const std::string& directory) {
   return removed;
 }
 
+bool has_space(FileSystem& files, const std::string& path) {
+  constexpr std::int64_t kBytes = 1 << 20;
+  // Looks first, so that the attempt does not take the last blocks from a log.
+  if (const auto space = files.disk_space(parent_path(path)); space && space->usable_bytes < kBytes)
+    return false;
+  const auto file = files.open(path, OpenMode::kTruncate);
+  if (!file) return false;
+  const bool is_written = (*file)->write_at(0, Buffer(kBytes)).has_value();
+  (void)files.remove_file(path);  // otherwise, the next attempt replaces it
+  return is_written;
+}
+
 bool exists(FileSystem& files, const std::string& path) {
   return files.info(path).has_value();
 }

@@ -78,7 +78,8 @@ struct FileInfo {
   std::int64_t size = 0;
   std::int64_t modified_ms = 0;  // milliseconds since 1970
   bool is_directory = false;
-  bool is_read_only = false;  // see FileSystem::make_read_only
+  bool is_read_only = false;   // see FileSystem::make_read_only
+  std::uint64_t identity = 0;  // stays with the file, also after a rename; a copy has another one
 };
 
 struct DiskSpace {
@@ -127,6 +128,9 @@ IoResult<void> exchange_file(FileSystem& files, const std::string& path, ByteVie
 IoResult<void> make_directories(FileSystem& files, const std::string& path);
 // Removes the directory and everything in it. Succeeds if it does not exist.
 IoResult<void> remove_tree(FileSystem& files, const std::string& directory);
+// Whether a full disk has space again: tries to write 1 MiB to a temporary file at `path`. A write also
+// respects quotas.
+bool has_space(FileSystem& files, const std::string& path);
 bool exists(FileSystem& files, const std::string& path);
 // join_path("a", "b") is "a/b"; parent_path("a/b") is "a".
 std::string join_path(std::string_view directory, std::string_view name);

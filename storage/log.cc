@@ -92,6 +92,7 @@ StorageResult<void> Log::check_open() const {
 }
 
 std::unexpected<StorageError> Log::io_failure(const IoError& error) const {
+  if (error.is_no_space() && environment_.on_full) environment_.on_full(parent_path(directory()));
   if (error.is_no_space() || error.is_too_many_files()) return std::unexpected(to_storage_error(error));
   // Damaged records affect only their partition, not the disk.
   if (error.code == EBADMSG) return fail(StorageErrorCode::kCorruptRecord, error.to_string());
@@ -188,6 +189,18 @@ std::optional<ProducerEntry> Log::producer(std::int64_t producer_id) const {
 VerificationGuard Log::begin_verification(const VerificationRequest& request) {
   const MutexLock state(state_);
   return producers_.begin_verification(request, environment_.clock.wall_ms());
+}
+
+// Entries that expired before this process started have left no trace, except for the age of the log.
+bool Log::may_have_expired(std::int64_t producer_id) const {
+  {
+    const MutexLock lock(state_);
+    if (producer_id <= producers_.highest_expired()) return true;
+  }
+  if (log_end_offset() == 0) return false;
+  const auto oldest = offset_for_timestamp(0);
+  return !oldest || !*oldest || (*oldest)->offset > 0 ||
+         environment_.clock.wall_ms() - (*oldest)->timestamp >= environment_.producer_expiration_ms;
 }
 
 std::size_t Log::expire_producers() {

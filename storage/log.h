@@ -205,6 +205,8 @@ class Log {
   std::vector<ActiveProducer> active_producers() const;
   // The entry of a producer, for verification and tests.
   std::optional<ProducerEntry> producer(std::int64_t producer_id) const;
+  // For a producer without an entry: whether it may have had one that has expired. Reads the oldest record.
+  bool may_have_expired(std::int64_t producer_id) const;
 
   std::int64_t size_bytes() const { return size_bytes_.load(std::memory_order_relaxed); }
   std::vector<SegmentInfo> segments() const;
@@ -281,6 +283,9 @@ class Log {
   // kDirectoryOffline.
   bool is_offline() const { return offline_.load(std::memory_order_acquire); }
   void set_offline() { offline_.store(true, std::memory_order_release); }
+  // Whether the directory was full at the last LogManager::check_space. Does not prevent writes.
+  bool lacks_space() const { return lacks_space_.load(std::memory_order_relaxed); }
+  void set_lacks_space(bool lacks) { lacks_space_ = lacks; }
   // Renames the directory (to -delete, from -future); the log stays usable. The caller makes the new name
   // durable.
   StorageResult<void> rename_directory(const std::string& directory);
@@ -424,6 +429,7 @@ class Log {
   std::atomic<bool> names_unsynced_{false};     // files were created or renamed in the directory
   std::atomic<bool> rolled_{false};             // since the last flush
   mutable std::atomic<bool> offline_{false};
+  std::atomic<bool> lacks_space_{false};
   std::atomic<bool> moving_{false};
   std::atomic<bool> closed_{false};  // changed under writer_
   bool abandoned_ GUARDED_BY(flusher_) = false;

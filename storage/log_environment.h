@@ -26,6 +26,8 @@ struct LogEnvironment {
   std::function<void(const std::string& log_directory, const IoError& error)> on_io_error;
   // Records the microseconds of each flush. May be null; set before the first log is opened.
   std::shared_ptr<Summary> flush_times = {};
+  // Called when a write finds no space, on its thread. May be empty.
+  std::function<void(const std::string& log_directory)> on_full = {};
 };
 
 }  // namespace barnabas::storage

@@ -41,6 +41,9 @@ LogManager::LogManager(FileSystem& files, const Clock& clock, Random& random, Lo
                    [this](const std::string& directory, const IoError& error) {
                      set_offline(directory, error.to_string());
                    }} {
+  environment_.on_full = [this](const std::string& path) {
+    if (LogDirectory* directory = directory_by_path(path)) set_full(*directory);
+  };
   if (config_.metadata_directory.empty() && !config_.directories.empty())
     config_.metadata_directory = config_.directories.front();
 }
@@ -120,6 +123,27 @@ Uuid LogManager::metadata_directory_id() const {
 
 void LogManager::set_on_offline(std::function<void(const Uuid&, const std::string&)> listener) {
   on_offline_ = std::move(listener);
+}
+
+void LogManager::set_full(LogDirectory& directory) {
+  if (directory.is_full.exchange(true)) return;
+  logger.error("Log directory ", directory.path(), " is full; free some space");
+  if (on_full_) on_full_();
+}
+
+std::vector<Uuid> LogManager::check_space() {
+  std::vector<Uuid> full;
+  for (const auto& directory : directories_) {
+    if (!directory->is_full || !directory->is_online()) continue;
+    const bool is_full = !has_space(files_, join_path(directory->path(), "barnabas.space"));
+    directory->is_full = is_full;
+    for (const auto& log : logs_in(*directory)) log->set_lacks_space(is_full);
+    if (is_full)
+      full.push_back(directory->id());
+    else
+      logger.info("Log directory ", directory->path(), " has free space again");
+  }
+  return full;
 }
 
 void LogManager::set_offline(const std::string& path, const std::string& reason) {
@@ -212,7 +236,10 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
   if (auto made = files_.make_directory(path); !made) {
     if (made.error().code == EEXIST)
       return fail(StorageErrorCode::kAlreadyExists, concat(path, " exists but could not be loaded"));
-    if (!made.error().is_no_space()) set_offline(directory->path(), made.error().to_string());
+    if (made.error().is_no_space())
+      set_full(*directory);
+    else
+      set_offline(directory->path(), made.error().to_string());
     return std::unexpected(to_storage_error(made.error()));
   }
   auto log = Log::open(environment_, {partition, topic_id, path}, std::move(config),

@@ -126,6 +126,12 @@ class LogManager {
   // kDirectoryOffline from then on.
   void set_on_offline(std::function<void(const Uuid& directory_id, const std::string& path)> listener);
 
+  // `listener` is called when a write finds a directory full, under the same conditions. Writes to it are
+  // still tried.
+  void set_on_full(std::function<void()> listener) { on_full_ = std::move(listener); }
+  // Returns the ids of the directories that are still full, and sets Log::lacks_space(). Blocks.
+  std::vector<Uuid> check_space();
+
   // --- moves between the directories (log_manager_moves.cc) ---
 
   struct DirectoryState {
@@ -200,6 +206,7 @@ class LogManager {
   // With future replicas.
   std::vector<std::shared_ptr<Log>> logs_in(const LogDirectory& directory) const;
   std::string free_name(const std::string& partition, std::string_view suffix) REQUIRES(creation_);
+  void set_full(LogDirectory& directory);
   bool failed(LogDirectory& directory, const StorageResult<void>& done);
   void sync_new_partitions(LogDirectory& directory);
   void write_recovery_points(LogDirectory& directory) REQUIRES(checkpoints_);
@@ -239,6 +246,7 @@ class LogManager {
   mutable Mutex checkpoints_;  // one checkpoint at a time
   std::unordered_map<const LogDirectory*, OffsetMap> cleaner_offsets_ GUARDED_BY(checkpoints_);
   std::function<void(const Uuid&, const std::string&)> on_offline_;
+  std::function<void()> on_full_;
 };
 
 }  // namespace barnabas::storage

@@ -134,12 +134,16 @@ class PosixFileSystem final : public FileSystem {
   }
 
   IoResult<FileInfo> info(const std::string& path) override {
-    struct stat state;
-    if (::stat(path.c_str(), &state) != 0) return failed("looking at", path);
-    return FileInfo{.size = state.st_size,
-                    .modified_ms = state.st_mtim.tv_sec * 1000LL + state.st_mtim.tv_nsec / 1'000'000,
-                    .is_directory = S_ISDIR(state.st_mode),
-                    .is_read_only = (state.st_mode & 0222) == 0};
+    struct statx state{};
+    if (::statx(AT_FDCWD, path.c_str(), 0, STATX_BASIC_STATS | STATX_BTIME, &state) != 0)
+      return failed("looking at", path);
+    // A new file often gets the inode of one that was just deleted.
+    const std::uint64_t born = (state.stx_mask & STATX_BTIME) != 0 ? state.stx_btime.tv_nsec : 0;
+    return FileInfo{.size = static_cast<std::int64_t>(state.stx_size),
+                    .modified_ms = state.stx_mtime.tv_sec * 1000LL + state.stx_mtime.tv_nsec / 1'000'000,
+                    .is_directory = S_ISDIR(state.stx_mode),
+                    .is_read_only = (state.stx_mode & 0222) == 0,
+                    .identity = state.stx_ino ^ (born << 32)};
   }
 
   IoResult<std::vector<DirectoryEntry>> list(const std::string& directory) override {

@@ -287,7 +287,9 @@ std::size_t ProducerState::expire(std::int64_t now_ms, std::int64_t age_ms) {
   std::erase_if(verifications_, [&](const auto& item) { return now_ms - item.second.started_ms >= age_ms; });
   return std::erase_if(producers_, [&](const auto& item) {
     const ProducerEntry& entry = item.second;
-    return entry.transaction_first_offset < 0 && now_ms - entry.last_timestamp >= age_ms;
+    if (entry.transaction_first_offset >= 0 || now_ms - entry.last_timestamp < age_ms) return false;
+    highest_expired_ = std::max(highest_expired_, entry.producer_id);
+    return true;
   });
 }
 

@@ -132,6 +132,8 @@ class ProducerState {
  public:
   const ProducerEntry* find(std::int64_t producer_id) const;
   std::size_t size() const { return producers_.size(); }
+  // The highest producer id that expire() has removed; -1: none.
+  std::int64_t highest_expired() const { return highest_expired_; }
   std::vector<ProducerEntry> entries() const;
 
   // Returns the known batch that `batch` repeats, or null.
@@ -180,6 +182,7 @@ class ProducerState {
   ProducerChanges::Update& update_of(std::int64_t producer_id, ProducerChanges& changes) const;
 
   std::unordered_map<std::int64_t, ProducerEntry> producers_;
+  std::int64_t highest_expired_ = -1;
   std::unordered_map<std::int64_t, ProducerVerification> verifications_;
   VerificationGuard last_guard_ = kNoGuard;
   std::map<std::int64_t, std::int64_t> ongoing_;  // first offset -> producer id

@@ -21,11 +21,8 @@ admin::Readiness missing(std::string reason) {
   return {false, std::move(reason)};
 }
 
-std::optional<std::string> missing_of_broker(const controller::MetadataWriter& controller,
-                                             const controller::MetadataImage& image, std::int32_t id) {
+std::optional<std::string> missing_of_broker(const controller::MetadataImage& image, std::int32_t id) {
   if (image.controller_id() < 0) return "There is no active controller.";
-  if (controller.failed())
-    return "The metadata log could not be written: nothing can be created or changed until a restart.";
   const bool is_only_controller = image.controllers().contains(id) && image.broker(id) == nullptr;
   if (!image.broker_active(id) && !is_only_controller) return concat("Broker ", id, " is fenced.");
   return std::nullopt;
@@ -73,12 +70,12 @@ void check_groups(groups::GroupCoordinator& coordinator, std::vector<std::string
 
 }  // namespace
 
-void check_readiness(const controller::MetadataWriter& controller, const broker::GroupParts& parts,
+void check_readiness(std::string trouble, const broker::GroupParts& parts,
                      const std::vector<std::string>& topics, std::vector<std::string> groups,
                      admin::Answer<admin::Readiness> answer) {
+  if (!trouble.empty()) return answer(missing(std::move(trouble)));
   const auto image = parts.metadata.get();
-  if (auto reason = missing_of_broker(controller, *image, parts.node_id))
-    return answer(missing(std::move(*reason)));
+  if (auto reason = missing_of_broker(*image, parts.node_id)) return answer(missing(std::move(*reason)));
   for (const std::string& topic : topics) {
     if (auto reason = missing_of_topic(parts, *image, topic)) return answer(missing(std::move(*reason)));
   }

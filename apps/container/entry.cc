@@ -106,7 +106,7 @@ void wait_for_brokers(Server& server, std::int32_t count) {
     return std::ranges::count_if(image->brokers(), [](const auto& one) { return one.second->active(); }) >=
            count;
   };
-  while (!are_there() && std::chrono::steady_clock::now() < deadline)
+  while (!are_there() && server.trouble().empty() && std::chrono::steady_clock::now() < deadline)
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
 }
 

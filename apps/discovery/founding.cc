@@ -15,6 +15,7 @@ namespace {
 
 constexpr const char* kFounderPath = "/barnabas/founder";
 constexpr const char* kMembersPath = "/barnabas/members";
+constexpr const char* kRivalPath = "/barnabas/rival";
 
 std::string text_in(const nlohmann::json& json, const char* key) {
   const auto found = json.find(key);
@@ -123,6 +124,21 @@ Result<std::vector<Founding::Member>, Error> Founding::others_of(const Founder& 
 
 Result<void, Error> Founding::note_member(const Member& member, const std::string& cluster_id) const {
   return put_node(nodes_, concat(kMembersPath, "/", member.node_id), json_of(member, cluster_id));
+}
+
+Result<void, Error> Founding::note_rival(const Founder& self) const {
+  const auto exists = nodes_.exists(kRivalPath);
+  if (!exists) return unexpected(exists.error());
+  return *exists ? Result<void, Error>() : nodes_.create(kRivalPath, json_of(self), Lifetime::kEphemeral);
+}
+
+Result<void, Error> Founding::give_way(const Founder& self) const {
+  const auto node = nodes_.get(kRivalPath);
+  if (has_failed(node)) return unexpected(node.error());
+  const auto rival = node ? parse_founder(node->data) : std::nullopt;
+  if (!rival || *rival == self) return {};
+  if (auto changed = nodes_.set(kFounderPath, node->data); !changed) return changed;
+  return nodes_.remove(kRivalPath);
 }
 
 Result<std::int32_t, Error> Founding::take_id(std::int32_t lowest) const {

@@ -28,6 +28,8 @@ std::optional<Founder> parse_founder(std::string_view json);
 //   /barnabas/founder    the JSON of the founder; who creates it founds the cluster
 //   /barnabas/members/N  the id of the cluster that the directories of broker N belong to, empty: of none;
 //                        and the address of its controller, if it has one
+// While its session lasts, a broker with data of another cluster than the founder's has:
+//   /barnabas/rival      its JSON as a founder
 // Blocks; not for I/O threads.
 class Founding {
  public:
@@ -62,10 +64,14 @@ class Founding {
   // Makes the caller a member without data, under the lowest id from `lowest` on that no member has had.
   Result<std::int32_t, client::zookeeper::Error> take_id(std::int32_t lowest) const;
 
- private:
+  Result<void, client::zookeeper::Error> note_rival(const Founder& self) const;
+  // For a founder whose cluster is unused: makes the rival the founder, if there is one.
+  Result<void, client::zookeeper::Error> give_way(const Founder& self) const;
+  // The members with data of the founder's cluster, except these two.
   Result<std::vector<Member>, client::zookeeper::Error> others_of(const Founder& founder,
                                                                   std::int32_t self) const;
 
+ private:
   const client::zookeeper::Nodes& nodes_;
 };
 

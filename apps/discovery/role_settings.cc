@@ -11,6 +11,7 @@
 #include "broker/options/all_options.h"
 #include "common/properties.h"
 #include "common/text.h"
+#include "controller/format.h"
 #include "network/socket_address.h"
 #include "network/unique_socket.h"
 
@@ -106,13 +107,22 @@ Result<client::Address, std::string> make_founder(broker::ConfigTexts& texts, co
   const broker::ListenerEndpoint& advertised = *std::ranges::find_if(settings->advertised, named);
   const bool is_anywhere = advertised.host.empty() || advertised.host == "0.0.0.0";
   const std::string host = is_anywhere ? host_name : advertised.host;
-  if (!settings->controller.empty()) return client::Address{host, settings->controller.front().port};
-
-  const std::uint16_t port = controller_port(*settings, inter);
-  const std::string name = define_controller_listener(texts, *settings);
-  append(texts, "listeners", concat(name, "://", in_brackets(inter.host), ":", port));
-  append(texts, "advertised.listeners", concat(name, "://", in_brackets(host), ":", port));
-  return client::Address{host, port};
+  if (settings->controller.empty()) {
+    const std::uint16_t port = controller_port(*settings, inter);
+    append(texts, "listeners",
+           concat(define_controller_listener(texts, *settings), "://", in_brackets(inter.host), ":", port));
+  } else if (inter.protocol == "PLAINTEXT" && settings->controller.front().protocol == "PLAINTEXT") {
+    texts["barnabas.controller.security.listener"] = inter.name;
+  } else {
+    return client::Address{host, settings->controller.front().port};
+  }
+  const auto text_of = [](const std::string& name, const broker::ListenerEndpoint& at) {
+    return concat(name, "://", in_brackets(at.host), ":", at.port);
+  };
+  std::string& told = texts["advertised.listeners"] = "";
+  for (const broker::ListenerEndpoint& one : settings->advertised) told += text_of(one.name, one) + ",";
+  told += text_of(texts["controller.listener.names"], advertised);
+  return client::Address{host, advertised.port};
 }
 
 void make_member(broker::ConfigTexts& texts, const client::Address& controller) {
@@ -140,11 +150,13 @@ void share_control(broker::ConfigTexts& texts, const std::vector<client::Address
 
 HeldData held_data(const broker::ConfigTexts& texts) {
   HeldData held;
+  bool is_joining = false;
   const std::vector<std::string> directories = log_directory_paths(texts);
   for (const std::string& directory : directories) {
     const fs::path path(directory);
     if (is_file(path / "bootstrap.checkpoint") || is_file(path / "__cluster_metadata-0"))
       held.kind = HeldData::Kind::kMetadata;
+    is_joining |= is_file(path / controller::kJoiningFile);
     if (held.kind == HeldData::Kind::kNothing && is_file(path / "recovery-point-offset-checkpoint"))
       held.kind = HeldData::Kind::kRecords;
     std::ifstream in(path / "meta.properties");
@@ -159,6 +171,7 @@ HeldData held_data(const broker::ConfigTexts& texts) {
     if (const std::string* id = find_property(properties, "node.id"); id && !held.node_id)
       held.node_id = parse_number<std::int32_t>(*id);
   }
+  if (is_joining) held.kind = HeldData::Kind::kRecords;
   return held;
 }
 

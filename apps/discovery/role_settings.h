@@ -12,10 +12,10 @@
 
 namespace barnabas::apps {
 
-// Makes the broker the only controller, too, with a listener that other brokers can reach: on the host of the
-// inter-broker listener, at its port plus 1000 or the next free one. Keeps a controller listener that is
-// there. Returns the address for others, whose port is 0 if the system will choose it. The error is a
-// sentence for the operator.
+// Makes the broker the only controller, too. Other brokers reach that at the advertised address of the
+// inter-broker listener. It also listens at that listener's port plus 1000 or the next free one, where nodes
+// of earlier versions have recorded it. Keeps a controller listener that is there. Returns the address for
+// others, whose port is 0 if the system will choose it. The error is a sentence for the operator.
 Result<client::Address, std::string> make_founder(broker::ConfigTexts& texts, const std::string& host_name);
 
 // Makes the broker a member of the cluster of that controller.
@@ -30,7 +30,7 @@ struct HeldData {
   enum class Kind : std::uint8_t {
     kNothing,   // or no more than a start that was interrupted
     kMetadata,  // those of a founder, or of anything that this program refuses to start with
-    kRecords,   // only partitions: those of a member
+    kRecords,   // those of a member, or of a controller that is no voter yet
   };
   Kind kind{};
   std::string cluster_id = {};  // empty if unknown

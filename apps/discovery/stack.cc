@@ -31,9 +31,8 @@ namespace {
 const Logger logger("apps.Stack");
 
 constexpr milliseconds kBetweenLooks{50};
-// Broker 1 of a stack without replication founds the cluster without waiting, so the others leave it the time
-// to publish that.
-constexpr milliseconds kTimeForFirst{10'000};
+constexpr milliseconds kTimeForLone{1'000};   // for the one attempt of a broker that is probably alone
+constexpr milliseconds kTimeToListen{2'000};  // of a founder, after it has published itself
 // A member that knows its controller from an earlier start needs ZooKeeper only if the controller has moved.
 constexpr milliseconds kTimeForKnown{2'000};
 constexpr milliseconds kTimeForNodes{2'000};  // of users and ACLs
@@ -51,7 +50,8 @@ std::string orphans_text(const Founding::Outcome& outcome) {
       "Broker ", outcome.founder.node_id, " has founded cluster ", outcome.founder.cluster_id,
       " and kept its metadata, but its log directories are empty, while these brokers still have data "
       "of that cluster: ",
-      joined(outcome.members), ". Restore its volume; or empty theirs, too, for a new cluster");
+      joined(outcome.members),
+      ". Restore its volume; or, for a new cluster, empty theirs, too, or delete /barnabas in ZooKeeper");
 }
 
 bool offers_scram(const broker::ConfigTexts& texts) {
@@ -114,6 +114,7 @@ void Stack::connect() {
     if (std::exchange(is_connected_, false))
       logger.info("The connection to ZooKeeper has ended: ", why, ". The broker goes on without it");
     failure_ = why;
+    changed_.notify_all();
   };
   options.on_change = [this](const std::string&) {
     const MutexLock lock(mutex_);
@@ -122,31 +123,35 @@ void Stack::connect() {
   };
   client_ = zookeeper::Client::open(*threads_, threads_->shared_loop(0), std::move(options));
   nodes_ = std::make_unique<zookeeper::Nodes>(client_);
+  arbiter_.use(client_);
 }
 
 Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
   const HeldData held = held_data(texts);
-  if (settings_.lowest_id) {
-    if (auto chosen = choose_id(held); !chosen) return chosen;
-    texts["broker.id"] = texts["node.id"] = concat(node_id_);
-  }
   memory_ = concat(log_directory_paths(texts).front(), "/barnabas.founder");
   broker::ConfigTexts of_founder = texts;
   auto controller = make_founder(of_founder, host_name_);
   if (!controller) return unexpected(std::move(controller.error()));
-  self_.node_id = node_id_;
-  self_.controller = std::move(*controller);
-
-  const bool is_one_of_several = settings_.has_later_id || settings_.is_replicated;
-  const bool must_wait =
-      held.kind == HeldData::Kind::kRecords || (held.kind == HeldData::Kind::kNothing && is_one_of_several);
-  if (must_wait) {
+  self_ = {held.cluster_id, node_id_, std::move(*controller)};
+  const bool needs_cluster = held.kind != HeldData::Kind::kMetadata;
+  if (needs_cluster) {
     std::string& wanted = of_founder["barnabas.cluster.id"];
     if (!held.cluster_id.empty()) wanted = held.cluster_id;
     if (wanted.empty()) wanted = Uuid::random(*system_random()).to_string();
     self_.cluster_id = wanted;
-    if (auto found = wait_for_founder(held); !found) return found;
   }
+  connect();
+  const bool is_alone = may_be_alone(held) && !(connects_at_once() && decide({}));
+  if (settings_.lowest_id) {
+    node_id_ = held.node_id.value_or(node_id_);
+    if (!is_alone)
+      if (auto chosen = choose_id(held); !chosen) return chosen;
+    self_.node_id = node_id_;
+    for (const char* key : {"broker.id", "node.id"}) texts[key] = of_founder[key] = concat(node_id_);
+  }
+  if (needs_cluster && !is_alone)
+    if (auto found = wait_for_founder(held); !found) return found;
+  if (!needs_cluster && settings_.is_replicated && !self_.cluster_id.empty()) claim_early();
   if (founds_ || settings_.is_replicated) {
     texts = std::move(of_founder);
     // The cluster survives the loss of any broker, so all of them are controllers.
@@ -155,13 +160,11 @@ Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
     make_member(texts, founder_.controller);
   }
   if (offers_scram(texts)) {
-    connect();
     users_.follow(*nodes_, kTimeForNodes);
   }
   const auto acl_settings = broker::acl_settings(texts);
   if (!acl_settings) return unexpected(acl_settings.error());
   if (*acl_settings) {
-    connect();
     StackAcls::Patience patience{kTimeForNodes};
     if ((*acl_settings)->allows_without_rules) patience.if_required = settings_.connection_timeout;
     if (auto known = acls_.follow(*nodes_, log_directory_paths(texts).front(), patience); !known)
@@ -174,11 +177,50 @@ Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
   return {};
 }
 
-// Without replication the broker is probably alone, and keeps the default rather than wait for ZooKeeper.
+bool Stack::may_be_alone(const HeldData& held) const {
+  return held.kind == HeldData::Kind::kNothing && !settings_.is_replicated && !settings_.expects_others;
+}
+
+bool Stack::connects_at_once() {
+  ReleasableLock lock(mutex_);
+  changed_.wait_for(lock, kTimeForLone,
+                    [this]() REQUIRES(mutex_) { return is_connected_ || !failure_.empty(); });
+  return is_connected_;
+}
+
+Result<Founding::Outcome, zookeeper::Error> Stack::decide(Founding::Rights rights) const {
+  const Founding founding(*nodes_);
+  auto outcome = founding.decide(self_, {.may_found = rights.may_found, .replaces_lost = false});
+  if (!outcome || outcome->kind != Kind::kJoins || outcome->founder.node_id != self_.node_id ||
+      !rights.replaces_lost)
+    return outcome;
+  const auto deadline = std::chrono::steady_clock::now() + kTimeToListen;
+  while (outcome->founder.controller != self_.controller && std::chrono::steady_clock::now() < deadline) {
+    if (listens(outcome->founder.controller)) return outcome;
+    std::this_thread::sleep_for(kBetweenLooks);
+  }
+  return founding.decide(self_, rights);
+}
+
+// After ZooKeeper has lost its data, a broker with a new directory would otherwise keep a cluster of its own.
+void Stack::claim_early() {
+  early_claim_.start(
+      [founding = Founding(*nodes_), self = self_]() -> std::optional<milliseconds> {
+        const auto outcome = founding.decide(self, {.replaces_lost = false});
+        if (!outcome) return std::nullopt;
+        // A failure is repeated with the next read.
+        if (outcome->kind == Kind::kJoins && outcome->founder.cluster_id != self.cluster_id)
+          (void)founding.note_rival(self);
+        return kBetweenUpdates;
+      },
+      {});
+}
+
+// Without replication, the founder keeps the default id, as a broker without ZooKeeper does.
 Result<void, std::string> Stack::choose_id(const HeldData& held) {
-  if (held.node_id) node_id_ = *held.node_id;
-  if (held.node_id || held.kind != HeldData::Kind::kNothing || !settings_.is_replicated) return {};
-  connect();
+  if (held.node_id || held.kind != HeldData::Kind::kNothing) return {};
+  if (!settings_.is_replicated && connects_at_once())
+    if (const auto outcome = decide({}); outcome && outcome->kind != Kind::kJoins) return {};
   const auto deadline = std::chrono::steady_clock::now() + settings_.connection_timeout;
   node_id_ = -1;
   std::string refusal;
@@ -199,7 +241,6 @@ Result<void, std::string> Stack::choose_id(const HeldData& held) {
 
 Result<void, std::string> Stack::wait_for_founder(const HeldData& held) {
   using Clock = std::chrono::steady_clock;
-  connect();
   const auto known = held.cluster_id.empty() ? std::nullopt : read_founder(memory_);
   auto began = Clock::now();  // to wait for ZooKeeper, then for a founder
   bool had_connection = false;
@@ -207,7 +248,7 @@ Result<void, std::string> Stack::wait_for_founder(const HeldData& held) {
   while (true) {
     if (is_connected()) {
       if (!std::exchange(had_connection, true)) began = Clock::now();
-      open = look_for_founder(held, Clock::now() - began);
+      open = look_for_founder(held);
       if (open.empty()) return {};
     }
     const auto waited = Clock::now() - began;
@@ -224,8 +265,7 @@ Result<void, std::string> Stack::wait_for_founder(const HeldData& held) {
       logger.warn(explain_silence(), ". It starts as a cluster of its own");
       return {};
     }
-    // A little longer, so that a broker that may found the cluster after this time does so.
-    if (had_connection && waited >= settings_.connection_timeout + kBetweenUpdates)
+    if (had_connection && waited >= settings_.connection_timeout)
       return unexpected(concat("The brokers of this stack find no cluster in ZooKeeper at ",
                                settings_.ensemble.to_string(), ": ", open));
     std::this_thread::sleep_for(kBetweenLooks);
@@ -239,15 +279,21 @@ bool Stack::is_connected() {
   return is_connected_;
 }
 
-std::string Stack::look_for_founder(const HeldData& held, std::chrono::nanoseconds waited) {
+std::string Stack::look_for_founder(const HeldData& held) {
   const Founding founding(*nodes_);
   const bool is_new = held.cluster_id.empty();
   // Tells the founder, which may have lost its data, that nothing here depends on them.
   if (is_new && !has_noted_) has_noted_ = founding.note_member({node_id_, {}}, "").has_value();
-  const bool may_found =
-      is_new && (settings_.is_replicated || waited >= std::min(kTimeForFirst, settings_.connection_timeout));
-  const auto outcome = founding.decide(self_, {.may_found = may_found});
+  const bool may_found = is_new || may_be_alone(held);
+  auto outcome = decide({.may_found = may_found});
   if (!outcome) return outcome.error().message;
+  // A broker that knows the cluster's id finds its own entry also after it has lost the metadata.
+  if (outcome->kind == Kind::kFounds) {
+    auto members = founding.others_of(self_, node_id_);
+    if (!members) return members.error().message;
+    if (!members->empty() || held.kind == HeldData::Kind::kRecords)
+      *outcome = {Kind::kOrphans, self_, std::move(*members)};
+  }
   founds_ = outcome->kind == Kind::kFounds;
   founder_ = outcome->founder;
   controllers_.clear();
@@ -294,12 +340,12 @@ void Stack::publish(Running running) {
   running_ = std::make_unique<Running>(std::move(running));
   self_.cluster_id = running_->cluster_id;
   if (running_->controller_port != 0) self_.controller.port = running_->controller_port;
-  connect();
   publication_ = std::make_unique<Publication>(*nodes_, clock_, node_id_);
   publisher_ = std::thread([this] { keep_published(); });
 }
 
 void Stack::keep_published() {
+  early_claim_.stop();
   bool is_done = false;
   while (true) {
     {
@@ -322,25 +368,24 @@ void Stack::keep_published() {
   }
 }
 
-// Returns false if it has to be tried again.
 bool Stack::publish_once() {
   const Founding founding(*nodes_);
-  const auto outcome = founding.decide(self_, {.may_found = founds_, .replaces_lost = !is_founder_});
+  const bool controls = running_->controller_port != 0;
+  const bool may_give_way = (founds_ || is_founder_) && !running_->is_used();
+  if (is_founder_ && may_give_way && !founding.give_way(self_)) return false;
+  const auto outcome = decide({.may_found = controls, .replaces_lost = !is_founder_});
   if (!outcome) return false;
-  std::string remark;
-  const bool is_same = outcome->founder.cluster_id == self_.cluster_id;
-  if (founds_ && outcome->kind == Kind::kJoins && !is_same) {
-    remark = concat("Broker ", node_id_, " has cluster ", self_.cluster_id, " of its own, but broker ",
-                    outcome->founder.node_id, " has founded cluster ", outcome->founder.cluster_id,
-                    " for this ZooKeeper. To join it, start with empty log directories");
-  } else if (outcome->kind == Kind::kOrphans) {
-    remark = concat("This is the new cluster ", self_.cluster_id, ". ", orphans_text(*outcome));
+  // Two sole controllers are two clusters, also with one cluster id.
+  const bool is_same =
+      outcome->founder.cluster_id == self_.cluster_id && (!controls || settings_.is_replicated);
+  if (outcome->kind == Kind::kOrphans || (outcome->kind == Kind::kJoins && !is_same)) {
+    running_->found_other_cluster(concat("Broker ", node_id_, " belongs to cluster ", self_.cluster_id,
+                                         ", but broker ", outcome->founder.node_id, " has founded cluster ",
+                                         outcome->founder.cluster_id, " for this ZooKeeper"));
+    if (controls && running_->is_used()) (void)founding.note_rival(self_);
+    return false;
   }
-  if (!remark.empty()) {
-    if (remark != told_) logger.warn(remark);
-    told_ = remark;
-    return true;
-  }
+  running_->found_other_cluster("");
   is_founder_ = outcome->kind == Kind::kFounds;
   if (!founds_ && outcome->kind == Kind::kJoins && is_same) {
     if (outcome->founder != founder_ && outcome->founder.controller.port != 0)
@@ -349,13 +394,14 @@ bool Stack::publish_once() {
     std::ofstream(memory_, std::ios::trunc) << json_of(founder_);
   }
   Founding::Member self{node_id_, {}};
-  if (running_->controller_port != 0) self.controller = self_.controller;
+  if (controls) self.controller = self_.controller;
   if (!founding.note_member(self, self_.cluster_id)) return false;
   const auto image = running_->metadata.get();
-  return publication_->update(image, image->controller_id() == node_id_).has_value();
+  return publication_->update(image, image->controller_id() == node_id_) && !may_give_way;
 }
 
 void Stack::withdraw() {
+  arbiter_.use(nullptr);
   {
     const MutexLock lock(mutex_);
     stops_ = true;
@@ -368,6 +414,7 @@ void Stack::withdraw() {
     end.wait_for(kGraceForEnd);
   }
   if (publisher_.joinable()) publisher_.join();
+  early_claim_.stop();
   users_.stop();
   acls_.stop();
   nodes_.reset();

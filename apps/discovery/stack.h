@@ -13,6 +13,7 @@
 #include "apps/discovery/publication.h"
 #include "apps/discovery/role_settings.h"
 #include "apps/discovery/stack_acls.h"
+#include "apps/discovery/stack_arbiter.h"
 #include "apps/discovery/stack_settings.h"
 #include "apps/discovery/stack_users.h"
 #include "broker/configs/config_layers.h"
@@ -27,7 +28,7 @@
 namespace barnabas::apps {
 
 // Chooses the role of a broker before it starts, and publishes it while it runs. A broker that is probably
-// alone does not wait for ZooKeeper, and does not need one. Created and used by one thread.
+// alone tries ZooKeeper only once, and does not need one. Created and used by one thread.
 class Stack {
  public:
   // `node_id` is a default if the settings have `lowest_id`. `host_name` is for listeners without an
@@ -46,12 +47,18 @@ class Stack {
   // The same, if there is an authorizer.
   const security::OtherAcls& acls() const { return acls_.rules(); }
 
+  controller::Arbiter& arbiter() { return arbiter_; }
+
   struct Running {
     const broker::MetadataCache& metadata;  // outlives the publication
     std::string cluster_id;
     std::uint16_t controller_port = 0;  // 0: the broker is no controller
     // Another address of the controller, for members. Any thread.
     std::function<void(const client::Address&)> controller_moved;
+    // Whether the broker's cluster has data of clients. Any thread.
+    std::function<bool()> is_used = [] { return true; };
+    // Gets a sentence while ZooKeeper names another cluster, and otherwise an empty one. Any thread.
+    std::function<void(const std::string&)> found_other_cluster = [](const std::string&) {};
   };
   // Publishes the broker in the background until withdraw().
   void publish(Running running);
@@ -62,13 +69,21 @@ class Stack {
   void connect();
   // For a broker without an id in its settings: sets `node_id_`.
   Result<void, std::string> choose_id(const HeldData& held);
+  bool may_be_alone(const HeldData& held) const;
+  // Waits for the first attempt to connect.
+  bool connects_at_once();
+  // Founding::decide for this broker. Replaces a founder with its id only if that has ended.
+  Result<Founding::Outcome, client::zookeeper::Error> decide(Founding::Rights rights) const;
+  // Claims ZooKeeper for the cluster of a controller that may still wait for its quorum.
+  void claim_early();
   // Returns when this broker or another one is the founder, and sets `founder_`.
   Result<void, std::string> wait_for_founder(const HeldData& held);
   // One look at ZooKeeper. Returns why the role is still open; empty: `founds_` and `founder_` are set.
-  std::string look_for_founder(const HeldData& held, std::chrono::nanoseconds waited);
+  std::string look_for_founder(const HeldData& held);
   bool is_connected();
   std::string explain_silence() const;
   void keep_published();
+  // Returns false if it has to be called again.
   bool publish_once();
 
   const StackSettings settings_;
@@ -82,13 +97,14 @@ class Stack {
   bool founds_ = true;
   bool is_founder_ = false;  // has been published as such
   bool has_noted_ = false;   // in ZooKeeper, that this broker has no data
-  std::string told_;         // the last remark in the log about another founder
 
   std::unique_ptr<network::IoThreads> threads_;
   std::shared_ptr<client::zookeeper::Client> client_;
   std::unique_ptr<client::zookeeper::Nodes> nodes_;
   StackUsers users_;
   StackAcls acls_;
+  StackArbiter arbiter_;
+  RepeatedRead early_claim_;
   std::unique_ptr<Publication> publication_;
   std::unique_ptr<Running> running_;
   std::shared_ptr<const controller::MetadataImage> published_;

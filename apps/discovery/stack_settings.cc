@@ -71,7 +71,7 @@ Result<std::optional<StackSettings>, std::string> take_stack_settings(broker::Co
   const auto above_one = [&texts](const char* key) {
     return parse_number<std::int64_t>(text_of(texts, key)).value_or(1) > 1;
   };
-  settings.has_later_id = above_one("broker.id") || above_one("node.id");
+  settings.expects_others = above_one("broker.id") || above_one("node.id");
   settings.is_replicated = std::ranges::any_of(kOfSeveral, above_one);
   if (text_of(texts, "broker.id") == "-1") texts.erase("broker.id");
   if (!texts.contains("broker.id") && !texts.contains("node.id")) {

@@ -16,8 +16,8 @@ struct StackSettings {
   client::zookeeper::Ensemble ensemble;
   std::chrono::milliseconds session_timeout{18'000};
   std::chrono::milliseconds connection_timeout{18'000};
-  bool has_later_id = false;   // broker.id is 2 or more, so there is probably a broker 1
-  bool is_replicated = false;  // a replication factor or min.insync.replicas above 1 is set
+  bool expects_others = false;  // broker.id is 2 or more, or the broker has met another cluster
+  bool is_replicated = false;   // a replication factor or min.insync.replicas above 1 is set
   // Without broker.id, or with -1: the lowest id that ZooKeeper may give this broker.
   std::optional<std::int32_t> lowest_id = {};
 };

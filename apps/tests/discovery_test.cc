@@ -44,9 +44,9 @@ TEST(StackSettings, BrokersThatAreProbablyAloneDoNotWait) {
   for (const char* id : {"0", "1"}) {
     const StackSettings alone = settings_of(
         {{"broker.id", id}, {"offsets.topic.replication.factor", "1"}, {"min.insync.replicas", "1"}});
-    EXPECT_FALSE(alone.has_later_id || alone.is_replicated);
+    EXPECT_FALSE(alone.expects_others || alone.is_replicated);
   }
-  EXPECT_TRUE(settings_of({{"broker.id", "2"}}).has_later_id);
+  EXPECT_TRUE(settings_of({{"broker.id", "2"}}).expects_others);
   EXPECT_TRUE(settings_of({{"min.insync.replicas", "2"}}).is_replicated);
   EXPECT_TRUE(settings_of({{"default.replication.factor", " 3 "}}).is_replicated);
 }
@@ -90,14 +90,15 @@ TEST(RoleSettings, FounderGetsAControllerListenerForOthers) {
   texts.erase("controller.listener.names");
   const auto address = make_founder(texts, "f00d");
   ASSERT_TRUE(address) << address.error();
-  // The first choice, 42234, belongs to the other listener.
-  EXPECT_EQ(*address, (client::Address{"kafka1", 42235}));
+  EXPECT_EQ(*address, (client::Address{"kafka1", 41234}));
   const OptionRegistry options = broker::all_options();
   const auto listeners =
       broker::parse_listeners({options, std::make_shared<broker::ConfigTexts>(texts), nullptr, nullptr});
   ASSERT_TRUE(listeners) << listeners.error();
+  // The first choice, 42234, belongs to the other listener.
   EXPECT_EQ(listeners->controller.at(0).port, 42235);
   EXPECT_EQ(listeners->advertised_controller.at(0).host, "kafka1");
+  EXPECT_EQ(listeners->advertised_controller.at(0).port, 41234);
   EXPECT_EQ(listeners->broker.size(), 2u);
 }
 

@@ -15,8 +15,7 @@ namespace {
 
 admin::Readiness readiness_of(broker::Broker& broker) {
   admin::Readiness readiness;
-  check_readiness(broker.cluster_parts().controller, broker.group_parts(), {}, {},
-                  [&](auto answer) { readiness = *answer; });
+  check_readiness(broker.trouble(), broker.group_parts(), {}, {}, [&](auto answer) { readiness = *answer; });
   return readiness;
 }
 

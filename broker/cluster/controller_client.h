@@ -62,8 +62,9 @@ class ControllerClient {
     const auto left =
         std::chrono::ceil<std::chrono::milliseconds>(question->deadline - std::chrono::steady_clock::now());
     if (left.count() <= 0) return question->done(unexpected(question->last));
-    const auto address = location_.leader().address;
-    if (!address) return again(std::move(question));
+    const ControllerLocation::Leader leader = location_.leader();
+    const auto& address = leader.address;
+    if (!address || !leader.is_confirmed) return again(std::move(question));
     servers_.send<Response>(*address, Request(question->request), {.timeout = left},
                             [this, question, at = *address](Result<Response, client::Error> response) {
                               answered(question, at, std::move(response));

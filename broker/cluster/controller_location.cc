@@ -12,6 +12,7 @@ ControllerLocation::Leader ControllerLocation::leader() const {
 void ControllerLocation::found(std::int32_t id, std::int32_t epoch, std::optional<client::Address> address) {
   const MutexLock lock(mutex_);
   if (epoch < leader_.epoch) return;
+  if (leader_.is_confirmed && id == leader_.id && epoch == leader_.epoch) return;
   if (!address) {
     const auto known = std::ranges::find(nodes_, id, &Node::id);
     if (id >= 0 && known != nodes_.end()) address = known->address;
@@ -19,9 +20,20 @@ void ControllerLocation::found(std::int32_t id, std::int32_t epoch, std::optiona
   leader_ = {id, epoch, std::move(address)};
 }
 
+void ControllerLocation::confirm(client::Address address) {
+  const MutexLock lock(mutex_);
+  leader_.address = std::move(address);
+  leader_.is_confirmed = true;
+}
+
+void ControllerLocation::start_over(std::int32_t epoch) {
+  const MutexLock lock(mutex_);
+  leader_ = {-1, epoch, std::nullopt};
+}
+
 void ControllerLocation::lost(const client::Address& address) {
   const MutexLock lock(mutex_);
-  if (leader_.address == address) leader_.address.reset();
+  if (leader_.address == address) leader_ = {leader_.id, leader_.epoch, std::nullopt};
 }
 
 void ControllerLocation::add(client::Address address) {

@@ -26,6 +26,7 @@ class ControllerLocation {
     std::int32_t id = -1;
     std::int32_t epoch = 0;
     std::optional<client::Address> address;  // none if the quorum has no leader that can be reached
+    bool is_confirmed = false;               // its log continues what this node has seen
   };
 
   explicit ControllerLocation(std::vector<Node> nodes,
@@ -38,6 +39,9 @@ class ControllerLocation {
   Leader leader() const;
   // Without an address, the one from the configuration applies.
   void found(std::int32_t id, std::int32_t epoch, std::optional<client::Address> address);
+  void confirm(client::Address address);
+  // Forgets the leader. Those from `epoch` on count again.
+  void start_over(std::int32_t epoch);
   // The leader does not answer there, or does not lead any more.
   void lost(const client::Address& address);
   // Another address to ask for the leader, when the configured ones do not lead to it any more.

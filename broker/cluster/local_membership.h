@@ -20,6 +20,9 @@ class LocalMembership final : public Membership {
   void leave() override;
   std::int64_t epoch() const override { return epoch_; }
   void directories_changed(std::vector<Uuid> online) override;
+  void report(controller::ReplicaReport replicas) override {
+    controller_.report_replicas(broker_id_, std::move(replicas));
+  }
 
  private:
   controller::Controller& controller_;

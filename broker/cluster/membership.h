@@ -8,6 +8,7 @@
 #include "common/result.h"
 #include "common/uuid.h"
 #include "controller/commands.h"
+#include "controller/node_commands.h"
 
 namespace barnabas::broker {
 
@@ -27,6 +28,7 @@ class Membership {
   virtual std::int64_t epoch() const = 0;
   // `online` holds the log directories that have not failed.
   virtual void directories_changed(std::vector<Uuid> online) = 0;
+  virtual void report(controller::ReplicaReport replicas) = 0;
   // The metadata has published changes of brokers. One that stops waits until all others know.
   virtual void brokers_changed() {}
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/cluster/metadata_fetch.h"
 #include "broker/cluster/peers.h"
 #include "common/logging.h"
 #include "common/text.h"
@@ -18,12 +19,14 @@ using protocol::ErrorCode;
 const Logger logger("broker.MetadataFollower");
 
 constexpr std::string_view kTopic = "__cluster_metadata";
-constexpr Uuid kTopicId = Uuid::reserved(1);
 constexpr std::int32_t kBytesMax = 8 << 20;
 constexpr std::chrono::milliseconds kWait(500);
 constexpr std::chrono::milliseconds kFetchTimeout(2'000);  // controller.quorum.request.timeout.ms
 constexpr std::chrono::milliseconds kFetchRetryDelay(20);
 constexpr std::chrono::seconds kDelayAfterDamage(1);
+// A leader that was replaced also lacks committed records, but resigns within three seconds.
+constexpr std::chrono::milliseconds kDelayAfterDoubt(100);
+constexpr int kDoubtsToRefuse = 40;
 
 // During an election, the others still name the leader that has ended. A fetch that waits to connect there
 // again keeps this broker from finding the new one, so the first of those waits are short.
@@ -35,12 +38,16 @@ client::ClusterOptions follower_options(std::int32_t id, const ControllerLocatio
 
 }  // namespace
 
-MetadataFollower::MetadataFollower(network::IoThreads& threads, ControllerLocation& location, Node node)
+MetadataFollower::MetadataFollower(network::IoThreads& threads, ControllerLocation& location, Node node,
+                                   controller::HistoryFile history)
     : threads_(threads),
       location_(location),
       node_(std::move(node)),
       servers_(threads, threads.shared_loop(0), follower_options(node_.id, location_)),
-      copy_(node_.cluster_id) {}
+      copy_(node_.cluster_id),
+      history_(std::move(history)) {
+  location_.start_over(history_.mark().epoch);
+}
 
 Result<void, std::string> MetadataFollower::start(controller::Controller::Publisher publisher) {
   publisher_ = std::move(publisher);
@@ -79,83 +86,93 @@ void MetadataFollower::fetch_after(std::chrono::milliseconds delay) {
 
 void MetadataFollower::fetch() {
   const ControllerLocation::Leader leader = location_.leader();
-  protocol::FetchRequest request;
-  request.cluster_id = node_.cluster_id;
-  request.replica_state.replica_id = node_.id;
-  request.max_wait_ms = static_cast<std::int32_t>(kWait.count());
-  request.max_bytes = kBytesMax;
-  auto& topic = request.topics.emplace_back();
-  topic.topic = kTopic;
-  topic.topic_id = kTopicId;
-  auto& partition = topic.partitions.emplace_back();
-  partition.current_leader_epoch = leader.epoch;
-  partition.partition_max_bytes = kBytesMax;
-  partition.replica_directory_id = node_.directory_id;
+  controller::MetadataFetch wanted;
+  wanted.replica = {node_.id, node_.directory_id};
+  wanted.leader_epoch = leader.epoch;
+  wanted.wait_ms = kWait.count();
+  wanted.bytes_max = kBytesMax;
+  controller::HistoryMark mark;
   {
     const MutexLock lock(copying_);
     if (stopped_) return;
-    const controller::OffsetAndEpoch end = copy_.end();
-    partition.fetch_offset = end.offset;
-    partition.last_fetched_epoch = end.epoch;
-    partition.high_watermark = high_watermark_;
+    wanted.offset = copy_.end().offset;
+    wanted.last_epoch = copy_.end().epoch;
+    wanted.high_watermark = high_watermark_;
+    if (!leader.is_confirmed) mark = history_.mark();
   }
+  if (mark.is_set()) mark.ask_in(wanted);
   const client::Address to = leader.address ? *leader.address : location_.next_node();
-  servers_.send<protocol::FetchResponse>(to, std::move(request), {.timeout = kFetchTimeout},
-                                         [this, to](Result<protocol::FetchResponse, client::Error> response) {
-                                           answered(to, std::move(response));
-                                         });
+  servers_.send<protocol::FetchResponse>(
+      to, metadata_fetch_request(node_.cluster_id, wanted), {.timeout = kFetchTimeout},
+      [this, to, mark](const Result<protocol::FetchResponse, client::Error>& response) {
+        if (response) return answered(to, mark, fetched_metadata(*response));
+        if (response.error().kind == client::Error::Kind::kStopped) return;
+        location_.lost(to);
+        fetch_after(kFetchRetryDelay);
+      });
 }
 
-void MetadataFollower::note_leader(const protocol::FetchResponse& response) {
-  const auto& leader = response.responses.front().partitions.front().current_leader;
-  const auto node = std::ranges::find(response.node_endpoints, leader.leader_id,
-                                      &protocol::FetchResponse::NodeEndpoint::node_id);
+void MetadataFollower::note_leader(const controller::FetchedMetadata& answer) {
   std::optional<client::Address> address;
-  if (node != response.node_endpoints.end())
-    address = client::Address{node->host, static_cast<std::uint16_t>(node->port)};
-  location_.found(leader.leader_id, leader.leader_epoch, std::move(address));
+  if (!answer.leader_endpoints.empty())
+    address = client::Address{answer.leader_endpoints.front().host, answer.leader_endpoints.front().port};
+  location_.found(answer.leader_id, answer.leader_epoch, std::move(address));
 }
 
-void MetadataFollower::answered(const client::Address& from,
-                                Result<protocol::FetchResponse, client::Error> response) {
-  if (!response) {
-    if (response.error().kind == client::Error::Kind::kStopped) return;
-    location_.lost(from);
-    return fetch_after(kFetchRetryDelay);
-  }
-  const ErrorCode refusal = protocol::error_from_wire(response->error_code);
-  if (refusal != ErrorCode::kNone || response->responses.empty() ||
-      response->responses.front().partitions.empty()) {
+void MetadataFollower::doubt(const client::Address& leader) {
+  const MutexLock lock(copying_);
+  if (++doubts_ >= kDoubtsToRefuse && !refuses_leader_.exchange(true))
+    logger.error(history_.refusal(leader.to_string()));
+  location_.start_over(std::max(history_.mark().epoch, copy_.end().epoch));
+  fetch_after(kDelayAfterDoubt);
+}
+
+void MetadataFollower::answered(const client::Address& from, const controller::HistoryMark& asked_for,
+                                controller::FetchedMetadata answer) {
+  if (answer.error != ErrorCode::kNone && answer.error != ErrorCode::kBrokerNotAvailable &&
+      answer.leader_epoch < 0) {
     const std::string why = concat("The controller at ", from.to_string(),
-                                   " refuses to show its metadata: ", protocol::error_name(refusal));
+                                   " refuses to show its metadata: ", protocol::error_name(answer.error));
     logger.error(why);
-    if (refusal == ErrorCode::kInconsistentClusterId)
-      give_up(concat(why, ". This broker belongs to cluster ", node_.cluster_id));
+    if (answer.error == ErrorCode::kInconsistentClusterId) {
+      strangers_.insert(from.to_string());
+      const auto is_stranger = [this](const auto& node) {
+        return strangers_.contains(node.address.to_string());
+      };
+      // One node alone may have lost its disk.
+      const auto nodes = location_.nodes();
+      if (2 * std::ranges::count_if(nodes, is_stranger) >= std::ssize(nodes))
+        give_up(concat(why, ". This broker belongs to cluster ", node_.cluster_id));
+    }
+    location_.lost(from);
     return fetch_after(kDelayAfterDamage);
   }
   const std::int32_t epoch_before = location_.leader().epoch;
-  note_leader(*response);
-  const auto& data = response->responses.front().partitions.front();
-  if (data.error_code != 0) {
+  note_leader(answer);
+  if (answer.error == ErrorCode::kUnknownLeaderEpoch) return doubt(from);
+  if (answer.error != ErrorCode::kNone) {
     const bool is_news = location_.leader().epoch != epoch_before;
-    if (!is_news && location_.leader().id < 0) location_.lost(from);
+    if (!is_news) location_.lost(from);
     return fetch_after(is_news ? std::chrono::milliseconds(0) : kFetchRetryDelay);
   }
-  if (data.snapshot_id.end_offset >= 0)
-    return fetch_snapshot({data.snapshot_id.end_offset, data.snapshot_id.epoch}, std::make_shared<Buffer>());
-  threads_.run_blocking([this, answer = std::move(*response)] {
-    take(answer.responses.front().partitions.front());
+  if (asked_for.is_set() && asked_for.is_missing_in(answer)) return doubt(from);
+  location_.confirm(from);
+  doubts_ = 0;
+  refuses_leader_ = false;
+  if (asked_for.is_set()) return fetch();
+  if (answer.snapshot) return fetch_snapshot(*answer.snapshot, std::make_shared<Buffer>());
+  threads_.run_blocking([this, answer = std::move(answer)] {
+    take(answer);
     fetch();
   });
 }
 
-void MetadataFollower::take(const protocol::FetchResponse::PartitionData& data) {
+void MetadataFollower::take(const controller::FetchedMetadata& answer) {
   const MutexLock lock(copying_);
   if (stopped_) return;
-  if (data.diverging_epoch.end_offset >= 0) return copy_.truncate();
-  high_watermark_ = std::max(high_watermark_, data.high_watermark);
-  const ByteView records = data.records ? data.records->contiguous() : ByteView();
-  if (const auto taken = copy_.take(records, high_watermark_); !taken) {
+  if (answer.diverging) return copy_.truncate();
+  high_watermark_ = std::max(high_watermark_, answer.high_watermark);
+  if (const auto taken = copy_.take(answer.records, high_watermark_); !taken) {
     logger.fatal("Cannot follow the metadata after offset ", copy_.applied_end() - 1, ": ", taken.error(),
                  ". This broker keeps the state that it has until the next start");
     stopped_ = true;
@@ -163,8 +180,11 @@ void MetadataFollower::take(const protocol::FetchResponse::PartitionData& data) 
   }
   {
     const MutexLock state(state_);
-    if (start_offset_ < 0) start_offset_ = data.high_watermark;
+    // A new leader's high watermark can be below what this node has seen. Its newer logs would be strays.
+    if (start_offset_ < 0 && answer.high_watermark > history_.mark().offset)
+      start_offset_ = answer.high_watermark;
   }
+  history_.note(copy_.last_applied());
   publish();
 }
 

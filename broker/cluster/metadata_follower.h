@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "broker/cluster/controller_location.h"
@@ -28,7 +29,8 @@ class MetadataFollower {
     Uuid directory_id;  // of the metadata directory
     std::string cluster_id;
   };
-  MetadataFollower(network::IoThreads& threads, ControllerLocation& location, Node node);
+  MetadataFollower(network::IoThreads& threads, ControllerLocation& location, Node node,
+                   controller::HistoryFile history);
 
   // Blocks until the state of the cluster at this time is published. The error says why it cannot be read.
   Result<void, std::string> start(controller::Controller::Publisher publisher);
@@ -36,15 +38,20 @@ class MetadataFollower {
   bool await(std::int64_t offset, std::chrono::milliseconds timeout);
   // The offset of the last published record.
   std::int64_t published() const { return published_; }
+  // Whether it waits because the controller's log has another history.
+  bool refuses_leader() const { return refuses_leader_; }
   // Publishes nothing more after it has returned. Not from an I/O thread. Idempotent.
   void stop();
 
  private:
   void fetch();
   void fetch_after(std::chrono::milliseconds delay);
-  void answered(const client::Address& from, Result<protocol::FetchResponse, client::Error> response);
-  void note_leader(const protocol::FetchResponse& response);
-  void take(const protocol::FetchResponse::PartitionData& data);
+  // `asked_for` is not set in a fetch of new records.
+  void answered(const client::Address& from, const controller::HistoryMark& asked_for,
+                controller::FetchedMetadata answer);
+  void note_leader(const controller::FetchedMetadata& answer);
+  void doubt(const client::Address& leader);
+  void take(const controller::FetchedMetadata& answer);
   void fetch_snapshot(controller::OffsetAndEpoch id, std::shared_ptr<Buffer> bytes);
   void publish() REQUIRES(copying_);
   void note_controllers(const controller::ImageChanges& changes) REQUIRES(copying_);
@@ -58,6 +65,10 @@ class MetadataFollower {
 
   Mutex copying_;  // held while an answer is applied and published
   controller::MetadataCopy copy_ GUARDED_BY(copying_);
+  controller::HistoryFile history_ GUARDED_BY(copying_);
+  std::atomic<int> doubts_ = 0;  // since the last answer of a leader with this node's history
+  std::atomic<bool> refuses_leader_ = false;
+  std::set<std::string> strangers_;  // addresses of nodes with another cluster id; only for answered()
   std::int64_t high_watermark_ GUARDED_BY(copying_) = -1;
   bool stopped_ GUARDED_BY(copying_) = false;
 

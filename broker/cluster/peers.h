@@ -1,6 +1,8 @@
 // Requests to the other brokers of the cluster.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -64,6 +66,16 @@ class Peers {
     options.connect_timeout = std::chrono::milliseconds(3'000);
     options.security = std::move(security);
     return options;
+  }
+
+  // The purpose in such a client id; empty for other clients.
+  static std::string_view purpose_in(std::string_view client_id) {
+    return client_id.starts_with("broker-") ? client_id.substr(client_id.rfind('-') + 1) : "";
+  }
+  static bool is_for_controllers(std::string_view purpose) {
+    constexpr std::array<std::string_view, 7> kPurposes{"start",      "votes",   "quorum",    "metadata",
+                                                        "heartbeats", "changes", "forwarding"};
+    return std::ranges::count(kPurposes, purpose) > 0;
   }
 
  private:

@@ -64,7 +64,7 @@ Result<std::string, std::string> RemoteCluster::find_cluster_id(std::chrono::mil
   }
 }
 
-std::optional<std::string> RemoteCluster::find_existing_cluster() {
+RemoteCluster::Survey RemoteCluster::survey() {
   using Response = Result<protocol::DescribeClusterResponse, client::Error>;
   client::Servers servers(threads_, threads_.shared_loop(0),
                           Peers::options("start", broker_id_, location_.security()));
@@ -78,17 +78,18 @@ std::optional<std::string> RemoteCluster::find_existing_cluster() {
         node.address, request, {.timeout = kQuickAnswer},
         [promise](Response response) { promise->set_value(std::move(response)); });
   }
-  std::optional<std::string> id;
+  Survey found;
   for (std::future<Response>& coming : responses) {
     const Response response = coming.get();
-    if (response && response->error_code == 0 && !id) id = response->cluster_id;
+    if (response && response->error_code == 0) found.cluster_id = response->cluster_id;
+    if (response && response->error_code == protocol::wire(kWaitsForCluster)) ++found.empty_nodes;
   }
-  return id;
+  return found;
 }
 
-Result<void, std::string> RemoteCluster::follow(MetadataFollower::Node node,
+Result<void, std::string> RemoteCluster::follow(MetadataFollower::Node node, controller::HistoryFile history,
                                                 controller::Controller::Publisher publisher) {
-  follower_ = std::make_unique<MetadataFollower>(threads_, location_, std::move(node));
+  follower_ = std::make_unique<MetadataFollower>(threads_, location_, std::move(node), std::move(history));
   return follower_->start(std::move(publisher));
 }
 

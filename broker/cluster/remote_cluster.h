@@ -16,6 +16,9 @@
 
 namespace barnabas::broker {
 
+// The answer to DescribeCluster of a controller with a new directory.
+inline constexpr protocol::ErrorCode kWaitsForCluster = protocol::ErrorCode::kLeaderNotAvailable;
+
 // Created, started and stopped by the thread that does the same with the broker. The references must outlive
 // the last callback of the threads.
 class RemoteCluster {
@@ -27,10 +30,15 @@ class RemoteCluster {
 
   // Asks the quorum for the cluster's id. Blocks until a node answers; the error is for the operator.
   Result<std::string, std::string> find_cluster_id(std::chrono::milliseconds timeout);
-  // The id of the cluster that a node of the quorum belongs to, if one answers at once.
-  std::optional<std::string> find_existing_cluster();
+  // Asks all nodes of the quorum once, and waits only briefly.
+  struct Survey {
+    std::optional<std::string> cluster_id;  // of a node that has one
+    std::size_t empty_nodes = 0;            // wait for a cluster themselves
+  };
+  Survey survey();
   // Begins to follow the metadata; see MetadataFollower::start.
-  Result<void, std::string> follow(MetadataFollower::Node node, controller::Controller::Publisher publisher);
+  Result<void, std::string> follow(MetadataFollower::Node node, controller::HistoryFile history,
+                                   controller::Controller::Publisher publisher);
   // Call its join() after follow().
   std::unique_ptr<Membership> membership(RemoteMembership::Settings settings);
   void stop();
@@ -38,6 +46,7 @@ class RemoteCluster {
   // Call when a controller may have moved to an address that is not configured. Any thread.
   void add_controller(client::Address address) { location_.add(std::move(address)); }
 
+  bool refuses_leader() const { return follower_ && follower_->refuses_leader(); }
   RemoteController& controller() { return controller_; }
   // For the requests of clients.
   ControllerClient& forwarding() { return forwarding_; }

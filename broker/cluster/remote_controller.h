@@ -19,8 +19,6 @@ class RemoteController final : public controller::MetadataWriter {
   RemoteController(ControllerClient& client, Scheduler& scheduler, const MetadataCache& metadata)
       : client_(client), scheduler_(scheduler), metadata_(metadata) {}
 
-  bool failed() const override { return false; }
-
   // Calls back when this broker knows the topics, too, because clients use them at once.
   void create_topics(controller::CreateTopicsCommand command,
                      Done<std::vector<controller::CreatedTopic>> done) override;

@@ -66,7 +66,9 @@ Result<void, std::string> RemoteMembership::join(const controller::BrokerDescrip
       listener.port = endpoint.port;
       listener.security_protocol = endpoint.security_protocol;
     }
-    for (const auto& [name, range] : controller::readable_features()) {
+    controller::FeatureRanges features = controller::readable_features();
+    features[std::string(controller::kMinIsrOfBroker)] = {0, broker.min_isr};
+    for (const auto& [name, range] : features) {
       auto& feature = registration_.features.emplace_back();
       feature.name = name;
       feature.min_supported_version = range.min;
@@ -91,7 +93,8 @@ Result<void, std::string> RemoteMembership::join(const controller::BrokerDescrip
     const std::string why =
         response ? refusal_text(error, settings_.cluster_id) : response.error().to_string();
     // After a crash, Apache Kafka's controller waits until the session of the previous process has ended.
-    const bool may_pass = !response || error == ErrorCode::kDuplicateBrokerRegistration;
+    const bool may_pass = !response || error == ErrorCode::kDuplicateBrokerRegistration ||
+                          error == ErrorCode::kKafkaStorageError;
     if (!may_pass || std::chrono::steady_clock::now() >= deadline)
       return unexpected(
           concat("Broker ", settings_.broker_id, " cannot register with the controller: ", why));
@@ -144,6 +147,20 @@ void RemoteMembership::directories_changed(std::vector<Uuid> online) {
   if (epoch_ >= 0) beat();
 }
 
+void RemoteMembership::report(controller::ReplicaReport replicas) {
+  {
+    const MutexLock lock(mutex_);
+    replicas_ = std::move(replicas);
+    has_news_ = true;
+  }
+  if (epoch_ >= 0) beat();
+}
+
+// Apache Kafka's controller can only move all partitions away from a broker with a full disk.
+bool RemoteMembership::needs_fence() const {
+  return wants_fence_ || (!controller_knows_full_ && !replicas_.full_directories.empty());
+}
+
 void RemoteMembership::brokers_changed() {
   {
     const MutexLock lock(mutex_);
@@ -175,16 +192,26 @@ void RemoteMembership::beat() {
     // The answer to the heartbeat under way begins the next one.
     if (stopped_ || std::exchange(beating_, true)) return;
     has_news_ = false;
-    request.want_fence = wants_fence_;
+    request.want_fence = needs_fence();
     request.want_shut_down = wants_stop_;
     request.offline_log_dirs = offline_;
+    request.full_log_dirs = replicas_.full_directories;
+    for (const controller::LeaderlessLog& log : replicas_.leaderless) {
+      auto& told = request.leaderless_logs.emplace_back();
+      told.topic_id = log.topic_id;
+      told.partition_index = log.partition;
+      told.leader_epoch = log.leader_epoch;
+      told.last_epoch = log.last_epoch;
+      told.last_epoch_start_offset = log.last_epoch_start;
+      told.end_offset = log.end_offset;
+    }
   }
   environment_.controller.ask<protocol::BrokerHeartbeatResponse>(
       std::move(request), settings_.session_timeout / 2, [this](const Heard& response) { heard(response); });
 }
 
 std::chrono::milliseconds RemoteMembership::pause() {
-  const bool waits = (is_fenced_ && !wants_fence_) || (wants_stop_ && !may_stop_);
+  const bool waits = (is_fenced_ && !needs_fence()) || (wants_stop_ && !may_stop_);
   return waits || has_news_ ? kShortPause : settings_.interval;
 }
 
@@ -199,6 +226,7 @@ void RemoteMembership::heard(const Heard& response) {
       if (is_fenced_ != response->is_fenced && !wants_stop_)
         logger.info(response->is_fenced ? "The broker has been fenced" : "The broker has been unfenced");
       is_fenced_ = response->is_fenced;
+      controller_knows_full_ = response->knows_full_log_dirs;
       may_stop_ |= response->should_shut_down;
       ++answers_;
       changed_.notify_all();

@@ -45,6 +45,7 @@ class RemoteMembership final : public Membership {
   void leave() override;
   std::int64_t epoch() const override { return epoch_; }
   void directories_changed(std::vector<Uuid> online) override;
+  void report(controller::ReplicaReport replicas) override;
   void brokers_changed() override;
 
  private:
@@ -56,6 +57,7 @@ class RemoteMembership final : public Membership {
   void beat();
   void beat_after(std::chrono::milliseconds delay);
   void heard(const Heard& response);
+  bool needs_fence() const REQUIRES(mutex_);
   std::chrono::milliseconds pause() REQUIRES(mutex_);
 
   const Environment environment_;
@@ -66,6 +68,8 @@ class RemoteMembership final : public Membership {
   protocol::BrokerRegistrationRequest registration_ GUARDED_BY(mutex_);
   std::vector<Uuid> directories_ GUARDED_BY(mutex_);  // all that were online at the start
   std::vector<Uuid> offline_ GUARDED_BY(mutex_);
+  controller::ReplicaReport replicas_ GUARDED_BY(mutex_);
+  bool controller_knows_full_ GUARDED_BY(mutex_) = true;  // according to its last answer
   bool wants_fence_ GUARDED_BY(mutex_) = true;
   bool wants_stop_ GUARDED_BY(mutex_) = false;
   bool is_fenced_ GUARDED_BY(mutex_) = true;

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "broker/cluster/metadata_fetch.h"
 #include "broker/cluster/peers.h"
 #include "client/versions.h"
 #include "protocol/error_code.h"
@@ -32,7 +33,6 @@ namespace {
 using controller::Voter;
 
 constexpr std::string_view kLog = "__cluster_metadata";
-constexpr Uuid kLogId = Uuid::reserved(1);
 constexpr std::chrono::milliseconds kTimeout(2'000);  // controller.quorum.request.timeout.ms
 
 client::Address address_of(const Voter& voter) {
@@ -79,33 +79,6 @@ client::Callback<Response> error_to(controller::QuorumLink::Done<controller::Api
   };
 }
 
-controller::FetchedMetadata fetched(protocol::FetchResponse&& response) {
-  controller::FetchedMetadata out;
-  out.error = protocol::error_from_wire(response.error_code);
-  if (response.responses.empty() || response.responses.front().partitions.empty()) {
-    if (response.error_code == 0) out.error = protocol::ErrorCode::kUnknownServerError;
-    return out;
-  }
-  auto& partition = response.responses.front().partitions.front();
-  out.error = protocol::error_from_wire(partition.error_code);
-  out.leader_id = partition.current_leader.leader_id;
-  out.leader_epoch = partition.current_leader.leader_epoch;
-  for (const auto& node : response.node_endpoints) {
-    if (node.node_id != out.leader_id) continue;
-    auto& endpoint = out.leader_endpoints.emplace_back();
-    endpoint.host = node.host;
-    endpoint.port = static_cast<std::uint16_t>(node.port);
-  }
-  out.high_watermark = partition.high_watermark;
-  out.start_offset = partition.log_start_offset;
-  if (partition.snapshot_id.end_offset >= 0)
-    out.snapshot = {partition.snapshot_id.end_offset, partition.snapshot_id.epoch};
-  if (partition.diverging_epoch.end_offset >= 0)
-    out.diverging = {partition.diverging_epoch.end_offset, partition.diverging_epoch.epoch};
-  if (partition.records) out.records = partition.records->to_buffer();
-  return out;
-}
-
 }  // namespace
 
 VoterLink::VoterLink(network::IoThreads& threads, std::int32_t own_id, std::string cluster_id,
@@ -129,7 +102,7 @@ void VoterLink::ask_for_vote(const Voter& voter, const controller::VoteRequest& 
   partition.replica_epoch = request.epoch;
   partition.replica_id = request.candidate.id;
   partition.replica_directory_id = request.candidate.directory_id;
-  partition.voter_directory_id = voter.key.directory_id;
+  partition.voter_directory_id = request.voter_directory;
   partition.last_offset_epoch = request.last_epoch;
   partition.last_offset = request.end_offset;
   partition.pre_vote = request.preliminary;
@@ -138,7 +111,9 @@ void VoterLink::ask_for_vote(const Voter& voter, const controller::VoteRequest& 
       [done = std::move(done)](const Result<protocol::VoteResponse, client::Error>& response) mutable {
         const auto* answer = part_of(response);
         if (answer == nullptr) return done(std::nullopt);
-        done(controller::VoteAnswer{answer->vote_granted, answer->leader_epoch, answer->leader_id});
+        done(controller::VoteAnswer{
+            answer->vote_granted, answer->leader_epoch, answer->leader_id,
+            answer->error_code == protocol::wire(protocol::ErrorCode::kInvalidVoterKey)});
       });
 }
 
@@ -181,25 +156,12 @@ void VoterLink::announce_resignation(const Voter& voter, const controller::Leade
 
 void VoterLink::fetch(const Voter& leader, const controller::MetadataFetch& fetch,
                       Done<controller::FetchedMetadata> done) {
-  protocol::FetchRequest message;
-  message.cluster_id = cluster_id_;
-  message.replica_state.replica_id = own_id_;
-  message.max_wait_ms = static_cast<std::int32_t>(fetch.wait_ms);
-  message.max_bytes = static_cast<std::int32_t>(fetch.bytes_max);
-  auto& topic = message.topics.emplace_back();
-  topic.topic = kLog;
-  topic.topic_id = kLogId;
-  auto& partition = topic.partitions.emplace_back();
-  partition.current_leader_epoch = fetch.leader_epoch;
-  partition.fetch_offset = fetch.offset;
-  partition.last_fetched_epoch = fetch.last_epoch;
-  partition.replica_directory_id = fetch.replica.directory_id;
-  partition.high_watermark = fetch.high_watermark;
+  protocol::FetchRequest message = metadata_fetch_request(cluster_id_, fetch);
   fetches_.send<protocol::FetchResponse>(
       address_of(leader), std::move(message), {.timeout = kTimeout},
       [done = std::move(done)](Result<protocol::FetchResponse, client::Error> response) mutable {
         if (!response) return done(std::nullopt);
-        done(fetched(std::move(*response)));
+        done(fetched_metadata(*response));
       });
 }
 

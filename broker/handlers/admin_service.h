@@ -14,6 +14,7 @@ struct AdminService {
   const MetadataCache& metadata;
   const LiveConfigs& configs;
   const AdvertisedAddresses& addresses;
+  bool is_of_controller = false;  // serves a controller listener
 };
 
 }  // namespace barnabas::broker

@@ -19,14 +19,6 @@ using protocol::ErrorCode;
 constexpr std::int8_t kBrokers = 1;
 constexpr std::int8_t kControllers = 2;
 
-bool is_controller_listener(const MetadataImage& image, const std::string& listener) {
-  return std::any_of(image.controllers().begin(), image.controllers().end(), [&](const auto& entry) {
-    const auto& endpoints = entry.second->endpoints;
-    return std::any_of(endpoints.begin(), endpoints.end(),
-                       [&](const controller::Endpoint& at) { return at.listener == listener; });
-  });
-}
-
 std::string endpoint_name(std::int8_t type) {
   return type == kControllers ? "CONTROLLER" : "BROKER";
 }
@@ -80,7 +72,7 @@ void add_controllers(DescribeClusterResponse& response, const MetadataImage& ima
 void handle_describe_cluster(const api::RequestContext& context, const AdminService& service,
                              DescribeClusterRequest&& request, api::Reply<DescribeClusterResponse> reply) {
   const auto image = service.metadata.get();
-  const bool on_controller = is_controller_listener(*image, context.client->listener);
+  const bool on_controller = service.is_of_controller;
   const Access access(context);
   if (on_controller && !access.allows_cluster(Operation::kAlter))
     return refuse_request(reply, ErrorCode::kClusterAuthorizationFailed);

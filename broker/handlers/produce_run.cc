@@ -219,10 +219,12 @@ bool Run::overtakes_retry(const Partition& partition, const Write& write) const 
   if (!is_new_leader && service_.retries->empty()) return false;
   const auto batch = sequenced(write);
   if (!batch) return false;
-  const bool may_overtake = !service_.retries->admits(batch->stream, batch->sequence, service_.clock) ||
-                            (is_new_leader && batch->sequence != 0);
-  return may_overtake && !partition.log().producer(batch->stream.producer_id) &&
-         !is_planned(partition, *batch);
+  const bool is_admitted = service_.retries->admits(batch->stream, batch->sequence, service_.clock);
+  if (is_admitted && (!is_new_leader || batch->sequence == 0)) return false;
+  const storage::Log& log = partition.log();
+  const std::int64_t producer = batch->stream.producer_id;
+  if (log.producer(producer) || is_planned(partition, *batch)) return false;
+  return !is_admitted || !log.may_have_expired(producer);
 }
 
 void Run::expect_retry(const Write& write, ErrorCode error) const {

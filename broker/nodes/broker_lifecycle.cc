@@ -78,6 +78,10 @@ void handle_broker_heartbeat(const api::RequestContext& context, const NodeServi
   beat.wants_fence = request.want_fence;
   beat.wants_shutdown = request.want_shut_down;
   beat.offline_directories = std::move(request.offline_log_dirs);
+  beat.replicas.full_directories = std::move(request.full_log_dirs);
+  for (const auto& log : request.leaderless_logs)
+    beat.replicas.leaderless.push_back({log.topic_id, log.partition_index, log.leader_epoch, log.last_epoch,
+                                        log.last_epoch_start_offset, log.end_offset});
   service.controller.heartbeat(
       std::move(beat),
       [reply = std::move(reply)](controller::ApiResult<controller::HeartbeatReply> heard) mutable {
@@ -86,6 +90,7 @@ void handle_broker_heartbeat(const api::RequestContext& context, const NodeServi
           response.is_caught_up = heard->is_caught_up;
           response.is_fenced = heard->is_fenced;
           response.should_shut_down = heard->may_shut_down;
+          response.knows_full_log_dirs = true;
         } else {
           note_stale_epoch(heard.error());
           response.error_code = wire(heard.error().code);

@@ -1,6 +1,7 @@
 // The dependencies of the handlers for other nodes.
 #pragma once
 
+#include <functional>
 #include "api/dispatcher.h"
 #include "broker/advertised_addresses.h"
 #include "broker/metadata_cache.h"
@@ -18,6 +19,8 @@ struct NodeService {
   const AdvertisedAddresses& addresses;
   const api::Dispatcher& dispatcher;  // of the controller listeners, for forwarded requests
   Liveness& liveness;
+  // Another controller takes this node for its voter with that directory. Any thread.
+  std::function<void(const Uuid& directory)> addressed_as_voter;
 };
 
 }  // namespace barnabas::broker

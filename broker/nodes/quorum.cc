@@ -30,11 +30,14 @@ bool is_foreign(const api::RequestContext& context, const NodeService& service, 
 // Why a request about the metadata log cannot be answered.
 template <class Request>
 ErrorCode refusal_of(const api::RequestContext& context, const NodeService& service, const Request& request) {
-  if (is_foreign(context, service, request)) return ErrorCode::kInconsistentClusterId;
   const bool is_metadata = request.topics.size() == 1 &&
                            request.topics.front().topic_name == kMetadataTopic &&
                            request.topics.front().partitions.size() == 1 &&
                            request.topics.front().partitions.front().partition_index == 0;
+  if constexpr (requires { request.voter_id; })
+    if (is_metadata && request.voter_id == service.node_id)
+      service.addressed_as_voter(request.topics.front().partitions.front().voter_directory_id);
+  if (is_foreign(context, service, request)) return ErrorCode::kInconsistentClusterId;
   if (!is_metadata) return ErrorCode::kInvalidRequest;
   // From version 1 on, the request names the voter that it is for.
   if constexpr (requires { request.voter_id; })
@@ -89,6 +92,7 @@ void handle_vote(const api::RequestContext& context, const NodeService& service,
   vote.last_epoch = asked.last_offset_epoch;
   vote.end_offset = asked.last_offset;
   vote.preliminary = asked.pre_vote;
+  vote.voter_directory = asked.voter_directory_id;
   const bool is_possible = vote.last_epoch >= 0 && vote.end_offset >= 0 && vote.candidate.id >= 0 &&
                            (vote.preliminary ? vote.last_epoch <= vote.epoch : vote.last_epoch < vote.epoch);
   if (!is_possible) return refuse(reply, ErrorCode::kInvalidRequest);
@@ -98,6 +102,8 @@ void handle_vote(const api::RequestContext& context, const NodeService& service,
         auto& partition = part_of(response);
         fill(partition, epoch, answer.epoch, answer.leader_id);
         partition.vote_granted = answer.granted;
+        // With this error, Apache Kafka's candidates do not count the vote.
+        if (answer.is_replaced) partition.error_code = protocol::wire(ErrorCode::kInvalidVoterKey);
         reply.send(response);
       });
 }

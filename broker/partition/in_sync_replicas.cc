@@ -24,7 +24,9 @@ void InSyncReplicas::set_followers(const controller::PartitionImage& image, std:
   std::vector<Follower> next;
   for (const std::int32_t broker : image.replicas) {
     if (broker == self_) continue;
-    if (const Follower* known = find(broker)) {
+    // The high watermark must not wait for a follower that the controller has removed.
+    const bool is_removed = contains(isr_, broker) && !contains(image.isr, broker);
+    if (const Follower* known = find(broker); known != nullptr && !is_removed) {
       next.push_back(*known);
       continue;
     }

@@ -151,6 +151,8 @@ class Partition {
   };
   // Nullopt if this broker leads the partition, if it has no leader, or after retire().
   std::optional<Following> following() const;
+  // Nullopt unless the partition has several replicas and no leader.
+  std::optional<controller::LeaderlessLog> leaderless_log() const;
   // Where the next fetch from the leader begins.
   struct Position {
     std::int64_t offset = 0;

@@ -36,6 +36,15 @@ std::optional<Partition::Following> Partition::following() const {
   return Following{now.leader, now.leader_epoch};
 }
 
+std::optional<controller::LeaderlessLog> Partition::leaderless_log() const {
+  const Leadership now = leadership();
+  if (retired_ || now.leader >= 0 || now.replica_count < 2) return std::nullopt;
+  const std::vector<storage::EpochEntry> epochs = log_->epochs();
+  const storage::EpochEntry last = epochs.empty() ? storage::EpochEntry{-1, 0} : epochs.back();
+  return controller::LeaderlessLog{topic_id_,  name_.partition,   now.leader_epoch,
+                                   last.epoch, last.start_offset, log_->log_end_offset()};
+}
+
 Partition::Position Partition::position() const {
   return {log_->log_end_offset(), log_->latest_epoch(), log_->log_start_offset()};
 }

@@ -71,6 +71,8 @@ LeaderSession::Wanted ReplicaFetcher::wanted(Time now) const {
   const bool is_quota_exceeded = environment_.quota.is_exceeded();
   for (const auto& [key, source] : sources_) {
     if (source.not_before > now) continue;
+    // A fetch would bring the replica back among the in-sync ones, where it holds up the next write.
+    if (source.partition->log().lacks_space()) continue;
     if (is_quota_exceeded && !source.is_caught_up && source.partition->is_throttled_follower()) continue;
     const Partition::Position from = source.partition->position();
     wanted[key] = {source.leader_epoch, from.offset, from.last_epoch, from.log_start_offset,

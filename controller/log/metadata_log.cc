@@ -122,7 +122,7 @@ Result<void, std::string> MetadataLog::store_election_state(const ElectionState&
   const std::string text = election_state_text(state, kraft_version, voters);
   const auto done =
       storage::replace_file(environment_.files, storage::join_path(directory_, kQuorumState), as_bytes(text));
-  if (!done) return failed(kQuorumState, done.error());
+  if (!done) return failed(kQuorumState, noted(storage::to_storage_error(done.error())));
   return {};
 }
 
@@ -131,13 +131,22 @@ storage::StorageResult<void> MetadataLog::append(ByteView bytes, std::int32_t ep
   storage::AppendOptions options;
   options.origin = storage::AppendOrigin::kRaftLeader;
   auto done = log_->append_as_leader(std::span(&batch, 1), epoch, options);
-  if (!done) return unexpected(std::move(done.error()));
+  if (!done) return unexpected(noted(std::move(done.error())));
   return {};
 }
 
 Result<void, std::string> MetadataLog::flush() {
-  if (auto done = log_->flush(); !done) return failed("flush of the metadata log", done.error());
+  if (auto done = log_->flush(); !done) return failed("flush of the metadata log", noted(done.error()));
   return {};
+}
+
+storage::StorageError MetadataLog::noted(storage::StorageError error) {
+  has_shortage_ = error.code == storage::StorageErrorCode::kNoSpace;
+  return error;
+}
+
+bool MetadataLog::has_space() const {
+  return storage::has_space(environment_.files, storage::join_path(directory_, "space.checkpoint.tmp"));
 }
 
 std::int64_t MetadataLog::start_offset() const {
@@ -167,14 +176,14 @@ storage::StorageResult<void> MetadataLog::copy(ByteView bytes) {
   }
   if (batches.empty()) return {};
   auto done = log_->append_as_follower(batches);
-  if (!done) return unexpected(std::move(done.error()));
+  if (!done) return unexpected(noted(std::move(done.error())));
   return {};
 }
 
 Result<void, std::string> MetadataLog::truncate(std::int64_t offset) {
   if (auto done = log_->truncate_to(offset); !done)
     return failed("truncation of the metadata log", done.error());
-  return flush();
+  return {};
 }
 
 Result<void, std::string> MetadataLog::restart(const SnapshotId& id, ByteView content) {
@@ -251,7 +260,7 @@ Result<SnapshotContent, std::string> MetadataLog::load_snapshot(const SnapshotId
 Result<void, std::string> MetadataLog::write_snapshot(const SnapshotId& id, ByteView content) {
   // Written under a temporary name first, so that a file with the final name is always complete.
   if (auto done = storage::write_final_file(environment_.files, path_of(id), content); !done) {
-    return failed("snapshot", done.error());
+    return failed("snapshot", noted(storage::to_storage_error(done.error())));
   }
   if (snapshots_.empty() || snapshots_.back() < id) snapshots_.push_back(id);
   logger.info("Wrote the metadata snapshot ", snapshot_name(id), " (", content.size(), " bytes)");

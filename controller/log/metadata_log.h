@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/bytes.h"
@@ -52,11 +53,14 @@ class MetadataLog {
   // Appends one batch at the log's end; durable after flush(). A kNoSpace error leaves the log unchanged.
   storage::StorageResult<void> append(ByteView batch, std::int32_t epoch);
   Result<void, std::string> flush();
+  // Whether the last failure was a full disk, which damages nothing: the call can be repeated. Resets that.
+  bool take_shortage() { return std::exchange(has_shortage_, false); }
+  bool has_space() const;
 
   // --- on followers ---
   // Appends the leader's batches, with their offsets and epochs. Those that the log has already are skipped.
   storage::StorageResult<void> copy(ByteView batches);
-  Result<void, std::string> truncate(std::int64_t offset);
+  Result<void, std::string> truncate(std::int64_t offset);  // durable after flush()
   // Stores the leader's snapshot, and continues the log after it.
   Result<void, std::string> restart(const SnapshotId& id, ByteView content);
 
@@ -90,6 +94,7 @@ class MetadataLog {
   MetadataLog(storage::LogEnvironment& environment, MetadataLogConfig config);
   Result<void, std::string> prepare_directory();
   Result<void, std::string> open_log();
+  storage::StorageError noted(storage::StorageError error);
   bool is_behind(const SnapshotId& snapshot) const;
   Result<void, std::string> check_snapshots();
   Result<void, std::string> remove_snapshot(const SnapshotId& id);
@@ -104,6 +109,7 @@ class MetadataLog {
   // A deletion has failed, and may have left files that log_ has forgotten. No later segment is deleted until
   // the next start, whose recovery would end the log at the gap.
   bool has_stray_segments_ = false;
+  bool has_shortage_ = false;
 };
 
 }  // namespace barnabas::controller

@@ -15,6 +15,12 @@ bool BrokerSessions::is_alive(std::int32_t broker, std::int64_t now_ms) const {
   return found != sessions_.end() && now_ms < found->second.heard_ms + timeout_ms_;
 }
 
+void BrokerSessions::watch(std::int64_t now_ms) {
+  const std::int64_t gap_ms = now_ms - std::exchange(watched_ms_, now_ms);
+  if (gap_ms <= 4 * kWatchMs) return;
+  for (auto& [broker, session] : sessions_) session.heard_ms = std::min(session.heard_ms + gap_ms, now_ms);
+}
+
 std::vector<std::int32_t> BrokerSessions::expired(std::int64_t now_ms) const {
   std::vector<std::int32_t> brokers;
   for (const auto& [broker, session] : sessions_)

@@ -18,6 +18,10 @@ class BrokerSessions {
   void touch(std::int32_t broker, std::int64_t metadata_offset, std::int64_t now_ms);
   void forget(std::int32_t broker) { sessions_.erase(broker); }
   bool is_alive(std::int32_t broker, std::int64_t now_ms) const;
+  // Call before expired(), and again within kWatchMs. If the call is much later, this process has stood still
+  // and could not receive heartbeats, so that time does not count.
+  void watch(std::int64_t now_ms);
+  static constexpr std::int64_t kWatchMs = 250;
   // Brokers that were not heard for too long.
   std::vector<std::int32_t> expired(std::int64_t now_ms) const;
   // When the next broker expires; nullopt without brokers.
@@ -44,6 +48,7 @@ class BrokerSessions {
   };
 
   std::int64_t timeout_ms_;
+  std::int64_t watched_ms_ = 0;
   std::map<std::int32_t, Session> sessions_;
 };
 

@@ -38,6 +38,17 @@ bool is_emptied(const PartitionImage& partition, const BrokerRegistration& befor
          std::ranges::any_of(now.directories, is_new);
 }
 
+// Takes the broker out of the in-sync replicas, and elects another leader if necessary.
+PartitionChange change_without(const ClusterView& view, const TopicImage& topic, std::int32_t number,
+                               std::int32_t broker) {
+  PartitionChange change = change_of(view, topic, number);
+  std::erase(change.target_isr, broker);
+  change.is_acceptable_leader = [&view, partition = change.partition, broker](std::int32_t candidate) {
+    return candidate != broker && view.may_lead(candidate, *partition);
+  };
+  return change;
+}
+
 }  // namespace
 
 ApiError BrokerManager::check_epoch(const MetadataImage& image, std::int32_t broker,
@@ -62,17 +73,41 @@ void BrokerManager::remove_from_isrs(const MetadataImage& image, std::int32_t br
       if (!has(partition->isr, broker) && !((unclean || emptied) && has(partition->elr, broker)) &&
           !(emptied && has(partition->last_known_elr, broker)))
         continue;
-      PartitionChange change = change_of(view, *topic, i);
-      std::erase(change.target_isr, broker);
+      PartitionChange change = change_without(view, *topic, i, broker);
       if (unclean || emptied) change.unclean_shutdown_replicas = {broker};
       if (emptied) change.emptied_replica = broker;
-      if (view.unclean_election(topic->name)) change.election = Election::kUnclean;
-      change.is_acceptable_leader = [&view, partition, broker](std::int32_t candidate) {
-        return candidate != broker && view.may_lead(candidate, *partition);
-      };
+      // Where the logs can be compared, LogElections holds the unclean election.
+      if (view.unclean_election(topic->name) && !view.all_report(partition->replicas))
+        change.election = Election::kUnclean;
+      if (next != nullptr && next->features.contains(kMinIsrOfBroker)) {
+        change.are_comparable = [&view, broker](std::vector<std::int32_t> brokers) {
+          std::erase(brokers, broker);
+          return view.all_report(brokers);
+        };
+      }
       if (auto record = change.build()) records.emplace_back(std::move(*record));
     }
   });
+}
+
+// Eligible leader replicas are right only if the controller knows the min.insync.replicas of every broker.
+void BrokerManager::prepare_elr(const MetadataImage& image, const BrokerRegistration& next,
+                                MetadataRecords& records) const {
+  if (!next.features.contains(kMinIsrOfBroker)) {
+    if (image.elr_enabled() && settings_.default_min_isr > 1 &&
+        !image.config({ConfigResourceType::kBroker, ""}, kMinIsr))
+      records.emplace_back(cluster_min_isr_record(settings_.default_min_isr));
+    return;
+  }
+  // A cluster that an earlier version has formatted gets the feature when its last broker is upgraded.
+  if (image.elr_enabled() || image.metadata_version() != kFormatMetadataVersion) return;
+  std::vector<std::int32_t> earlier;
+  for (const auto& [id, broker] : image.brokers())
+    if (!broker->features.contains(kMinIsrOfBroker)) earlier.push_back(id);
+  if (image.brokers().size() == 1 || earlier != std::vector{next.id}) return;
+  auto& feature = records.emplace_back().emplace<protocol::FeatureLevelRecord>();
+  feature.name = kElrFeature;
+  feature.feature_level = 1;
 }
 
 Decision<ApiResult<std::int64_t>> BrokerManager::register_broker(const MetadataImage& image,
@@ -90,6 +125,7 @@ Decision<ApiResult<std::int64_t>> BrokerManager::register_broker(const MetadataI
   registration.endpoints = broker.endpoints;
   registration.features =
       broker.features.empty() ? supported_features(image.metadata_version()) : broker.features;
+  if (broker.min_isr > 0) registration.features[std::string(kMinIsrOfBroker)] = {0, broker.min_isr};
   registration.rack = broker.rack;
   registration.fenced = true;
   if (image.metadata_version() >= kLevelDirectoryAssignment) registration.directories = broker.directories;
@@ -106,9 +142,10 @@ Decision<ApiResult<std::int64_t>> BrokerManager::register_broker(const MetadataI
   if (old != nullptr) {
     // Partitions that the broker's previous process led have no leader until this process is unfenced, unless
     // another replica can lead.
-    const bool unclean = image.elr_enabled() && old->epoch != broker.previous_broker_epoch;
+    const bool unclean = old->epoch != broker.previous_broker_epoch;
     remove_from_isrs(image, broker.id, unclean, decision.records, &registration);
   }
+  prepare_elr(image, registration, decision.records);
   registration.epoch = next_offset + static_cast<std::int64_t>(decision.records.size());
   decision.records.emplace_back(to_record(registration));
   decision.reply = registration.epoch;
@@ -202,15 +239,29 @@ Decision<ApiError> BrokerManager::change_directories(const MetadataImage& image,
       const PartitionImage* partition = topic->partition(i);
       if (!partition || !has(partition->isr, broker) || !is_offline(partition->directory_of(broker)))
         continue;
-      PartitionChange change = change_of(view, *topic, i);
-      std::erase(change.target_isr, broker);
-      change.is_acceptable_leader = [&view, partition, broker](std::int32_t candidate) {
-        return candidate != broker && view.may_lead(candidate, *partition);
-      };
+      PartitionChange change = change_without(view, *topic, i, broker);
       if (auto record = change.build()) decision.records.emplace_back(std::move(*record));
     }
   });
   return decision;
+}
+
+MetadataRecords BrokerManager::relieve(const MetadataImage& image, std::int32_t broker,
+                                       const std::vector<Uuid>& full) const {
+  MetadataRecords records;
+  if (full.empty()) return records;
+  const ClusterView view(image, settings_);
+  image.for_each_topic([&](const std::shared_ptr<const TopicImage>& topic) {
+    for (std::int32_t i = 0; i < topic->partition_count(); ++i) {
+      const PartitionImage* partition = topic->partition(i);
+      if (!partition || partition->isr.size() < 2 || !has(partition->isr, broker)) continue;
+      const Uuid directory = partition->directory_of(broker);
+      if (names_directory(directory) && std::ranges::count(full, directory) == 0) continue;
+      if (auto record = change_without(view, *topic, i, broker).build())
+        records.emplace_back(std::move(*record));
+    }
+  });
+  return records;
 }
 
 Decision<ApiError> BrokerManager::assign_directories(const MetadataImage& image, std::int32_t broker,
@@ -256,6 +307,8 @@ ApiError BrokerManager::elect_one(const MetadataImage& image, ElectionType type,
   if (!needed) return ApiError(ErrorCode::kElectionNotNeeded);
   PartitionChange change = change_of(ClusterView(image, settings_), topic, number);
   change.election = preferred ? Election::kPreferred : Election::kUnclean;
+  if (!preferred && logs_ != nullptr && change.are_comparable(partition->replicas))
+    change.most_recent = logs_->most_recent(image, topic, number);
   auto record = change.build();
   const bool elected =
       record && record->leader >= 0 && (!preferred || record->leader == partition->replicas.front());

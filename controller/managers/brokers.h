@@ -10,6 +10,7 @@
 #include "controller/commands.h"
 #include "controller/image/metadata_image.h"
 #include "controller/managers/decision.h"
+#include "controller/managers/log_elections.h"
 #include "controller/managers/settings.h"
 
 namespace barnabas::controller {
@@ -17,7 +18,9 @@ namespace barnabas::controller {
 // Computes metadata records from an image; has no state of its own. Called on the controller's thread.
 class BrokerManager {
  public:
-  BrokerManager(const ControllerSettings& settings, Random& random) : settings_(settings), random_(random) {}
+  // With `logs`, unclean elections choose the most recent log.
+  BrokerManager(const ControllerSettings& settings, Random& random, const LogElections* logs = nullptr)
+      : settings_(settings), random_(random), logs_(logs) {}
 
   // `next_offset` is the log offset of the first record of the decision. The broker epoch is the offset of
   // the RegisterBroker record, so that it always increases.
@@ -32,6 +35,9 @@ class BrokerManager {
   Decision<ApiError> unregister(const MetadataImage& image, std::int32_t broker) const;
   Decision<ApiError> change_directories(const MetadataImage& image, std::int32_t broker, std::int64_t epoch,
                                         const std::vector<Uuid>& online) const;
+  // Takes the replicas in full directories out of the in-sync replicas, where others can go on.
+  MetadataRecords relieve(const MetadataImage& image, std::int32_t broker,
+                          const std::vector<Uuid>& full) const;
   Decision<ApiError> assign_directories(const MetadataImage& image, std::int32_t broker, std::int64_t epoch,
                                         const std::vector<ReplicaDirectory>& replicas) const;
   Decision<std::vector<ElectedPartition>> elect(const MetadataImage& image,
@@ -49,11 +55,14 @@ class BrokerManager {
   // `next` is the registration that replaces the broker's, if any.
   void remove_from_isrs(const MetadataImage& image, std::int32_t broker, bool unclean,
                         MetadataRecords& records, const BrokerRegistration* next = nullptr) const;
+  void prepare_elr(const MetadataImage& image, const BrokerRegistration& next,
+                   MetadataRecords& records) const;
   ApiError elect_one(const MetadataImage& image, ElectionType type, const TopicImage& topic,
                      std::int32_t number, MetadataRecords& records) const;
 
   const ControllerSettings& settings_;
   Random& random_;
+  const LogElections* const logs_;
 };
 
 }  // namespace barnabas::controller

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "common/text.h"
+#include "controller/features.h"
 
 namespace barnabas::controller {
 
@@ -28,12 +29,38 @@ Uuid ClusterView::default_directory(std::int32_t broker) const {
   return registration->directories.size() == 1 ? registration->directories.front() : kDirectoryUnassigned;
 }
 
-std::int32_t ClusterView::min_isr(std::string_view topic) const {
-  constexpr std::string_view kName = "min.insync.replicas";
-  auto value = image_.config({ConfigResourceType::kTopic, std::string(topic)}, kName);
-  if (!value) value = image_.config({ConfigResourceType::kBroker, ""}, kName);
-  if (!value) return settings_.default_min_isr;
-  return parse_number<std::int32_t>(trim(*value)).value_or(settings_.default_min_isr);
+bool ClusterView::reports(std::int32_t broker) const {
+  const BrokerRegistration* registration = image_.broker(broker);
+  return registration != nullptr && registration->features.contains(kMinIsrOfBroker);
+}
+
+bool ClusterView::all_report(const std::vector<std::int32_t>& brokers) const {
+  return std::ranges::all_of(brokers, [this](std::int32_t broker) { return reports(broker); });
+}
+
+std::int32_t ClusterView::min_isr_of(std::int32_t broker) const {
+  auto value = image_.config({ConfigResourceType::kBroker, concat(broker)}, kMinIsr);
+  if (!value) value = image_.config({ConfigResourceType::kBroker, ""}, kMinIsr);
+  if (value) return parse_number<std::int32_t>(trim(*value)).value_or(1);
+  return reports(broker) ? image_.broker(broker)->features.find(kMinIsrOfBroker)->second.max
+                         : settings_.default_min_isr;
+}
+
+std::int32_t ClusterView::min_isr(std::string_view topic, const PartitionImage& partition) const {
+  auto fewest = static_cast<std::int32_t>(partition.replicas.size());
+  if (const auto value = image_.config({ConfigResourceType::kTopic, std::string(topic)}, kMinIsr))
+    return std::min(fewest, parse_number<std::int32_t>(trim(*value)).value_or(1));
+  for (const std::int32_t broker : partition.replicas) fewest = std::min(fewest, min_isr_of(broker));
+  return fewest;
+}
+
+protocol::ConfigRecord cluster_min_isr_record(std::int32_t value) {
+  protocol::ConfigRecord record;
+  record.resource_type = static_cast<std::int8_t>(ConfigResourceType::kBroker);
+  record.resource_name = "";
+  record.name = kMinIsr;
+  record.value = concat(value);
+  return record;
 }
 
 bool ClusterView::unclean_election(std::string_view topic) const {

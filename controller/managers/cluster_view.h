@@ -6,8 +6,13 @@
 
 #include "controller/image/metadata_image.h"
 #include "controller/managers/settings.h"
+#include "controller/record.h"
 
 namespace barnabas::controller {
+
+inline constexpr std::string_view kMinIsr = "min.insync.replicas";
+// Sets it for the whole cluster, which overrides the brokers' settings files.
+protocol::ConfigRecord cluster_min_isr_record(std::int32_t value);
 
 // Holds references to the image and the settings, which must outlive it. Cheap to copy.
 class ClusterView {
@@ -22,11 +27,16 @@ class ClusterView {
   bool may_lead(std::int32_t broker, const PartitionImage& partition) const;
   // The log directory of a new replica: the broker's only one, or kDirectoryUnassigned if it has several.
   Uuid default_directory(std::int32_t broker) const;
-  // min.insync.replicas of the topic, else of the cluster, else from the static configuration.
-  std::int32_t min_isr(std::string_view topic) const;
+  // Whether the broker sends a ReplicaReport.
+  bool reports(std::int32_t broker) const;
+  bool all_report(const std::vector<std::int32_t>& brokers) const;
+  // The fewest in-sync replicas with which any leader of the partition commits records.
+  std::int32_t min_isr(std::string_view topic, const PartitionImage& partition) const;
   bool unclean_election(std::string_view topic) const;
 
  private:
+  std::int32_t min_isr_of(std::int32_t broker) const;
+
   const MetadataImage& image_;
   const ControllerSettings& settings_;
 };

@@ -4,14 +4,14 @@
 #include <cstdint>
 
 #include "common/text.h"
+#include "controller/features.h"
+#include "controller/managers/cluster_view.h"
 
 namespace barnabas::controller {
 
 using protocol::ErrorCode;
 
 namespace {
-
-constexpr std::string_view kMinIsr = "min.insync.replicas";
 
 std::vector<std::string> list_items(const std::string& text) {
   std::vector<std::string> items;
@@ -150,7 +150,10 @@ ApiError ConfigManager::alter_one(const MetadataImage& image, const AlterResourc
   }
   const bool clears_cluster_min_isr = resource.type == ConfigResourceType::kBroker && resource.name.empty() &&
                                       before->contains(kMinIsr) && !after.contains(kMinIsr);
-  if (image.elr_enabled() && clears_cluster_min_isr) {
+  const auto hides_own = [](const auto& broker) {
+    return !broker.second->features.contains(kMinIsrOfBroker);
+  };
+  if (image.elr_enabled() && clears_cluster_min_isr && std::ranges::any_of(image.brokers(), hides_own)) {
     return {ErrorCode::kInvalidConfig,
             "Cluster-level min.insync.replicas cannot be removed while ELR is enabled."};
   }
@@ -169,8 +172,7 @@ ApiError ConfigManager::alter_one(const MetadataImage& image, const AlterResourc
     min_isr_changed |= name == kMinIsr;
   }
   const bool of_topic = resource.type == ConfigResourceType::kTopic;
-  const bool of_cluster = resource.type == ConfigResourceType::kBroker && resource.name.empty();
-  if (image.elr_enabled() && min_isr_changed && (of_topic || of_cluster)) {
+  if (image.elr_enabled() && min_isr_changed && (of_topic || resource.type == ConfigResourceType::kBroker)) {
     protocol::ClearElrRecord cleared;
     if (of_topic) cleared.topic_name = resource.name;
     records.emplace_back(std::move(cleared));

@@ -4,6 +4,7 @@
 
 #include "common/text.h"
 #include "controller/features.h"
+#include "controller/managers/cluster_view.h"
 
 namespace barnabas::controller {
 
@@ -126,16 +127,10 @@ Decision<ApiResult<std::vector<NamedResult>>> FeatureManager::update(
     record.name = update.name;
     record.feature_level = update.level;
     decision.records.emplace_back(record);
-    // Eligible leader replicas are computed with the cluster-wide min.insync.replicas, so it must be stored.
+    // As in Kafka, whose controllers compute eligible leader replicas with the cluster-wide value.
     const ConfigResource cluster(ConfigResourceType::kBroker, "");
-    if (update.name == kElrFeature && update.level > 0 && !image.config(cluster, "min.insync.replicas")) {
-      protocol::ConfigRecord config;
-      config.resource_type = static_cast<std::int8_t>(ConfigResourceType::kBroker);
-      config.resource_name = "";
-      config.name = "min.insync.replicas";
-      config.value = concat(settings_.default_min_isr);
-      decision.records.emplace_back(std::move(config));
-    }
+    if (update.name == kElrFeature && update.level > 0 && !image.config(cluster, kMinIsr))
+      decision.records.emplace_back(cluster_min_isr_record(settings_.default_min_isr));
   }
   if (command.validate_only) {
     decision.records.clear();

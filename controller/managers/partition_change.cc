@@ -13,6 +13,13 @@ bool has(const Brokers& brokers, std::int32_t broker) {
   return std::find(brokers.begin(), brokers.end(), broker) != brokers.end();
 }
 
+// Without eligible leader replicas, the last in-sync replica stays in the set. If it has crashed, the
+// partition is marked as recovering while it has no leader. Other controllers elect that replica as usual.
+bool is_marked(const PartitionImage& partition) {
+  return !partition.has_leader() && !partition.isr.empty() &&
+         partition.recovery_state == LeaderRecoveryState::kRecovering;
+}
+
 struct Elected {
   std::int32_t leader = kNoLeader;
   bool unclean = false;
@@ -28,7 +35,8 @@ class Draft {
             partition_.replicas, partition_.removing_replicas, partition_.adding_replicas})),
         isr_(change.target_isr),
         elr_(partition_.elr),
-        last_known_elr_(partition_.last_known_elr) {
+        last_known_elr_(partition_.last_known_elr),
+        is_marked_(is_marked(partition_) && has_others() && change.are_comparable(partition_.isr)) {
     record_.topic_id = change.topic_id;
     record_.partition_id = change.number;
   }
@@ -36,21 +44,25 @@ class Draft {
   std::optional<protocol::PartitionChangeRecord> finish() {
     complete_reassignment();
     if (change_.elr_enabled) update_elr();
-    pass_over_emptied();
+    const bool is_emptied = forget_emptied();
     elect();
+    mark_crashed();
     if (change_.recovers && partition_.recovery_state == LeaderRecoveryState::kRecovering &&
         record_.leader_recovery_state == blank().leader_recovery_state)
       record_.leader_recovery_state = static_cast<std::int8_t>(LeaderRecoveryState::kRecovered);
     record_assignment();
     record_elr();
     // With ELR disabled, the last in-sync replica stays in the set even if it is offline.
-    if (!record_.isr && (!isr_.empty() || change_.elr_enabled) && isr_ != partition_.isr) record_.isr = isr_;
+    if (!record_.isr && (!isr_.empty() || change_.elr_enabled || is_emptied) && isr_ != partition_.isr)
+      record_.isr = isr_;
     const protocol::PartitionChangeRecord untouched = blank();
     if (record_ == untouched) return std::nullopt;
     return record_;
   }
 
  private:
+  bool has_others() const { return assignment_.replicas.size() > 1; }
+
   void complete_reassignment() {
     const auto is_removed = [this](std::int32_t broker) { return has(assignment_.removing, broker); };
     if (assignment_.removing.empty() && assignment_.adding.empty()) return;
@@ -105,13 +117,14 @@ class Draft {
     candidates.insert(partition_.isr.begin(), partition_.isr.end());
     elr_.clear();
     for (const std::int32_t broker : candidates) {
-      if (!has(isr_, broker) && !has(change_.unclean_shutdown_replicas, broker)) elr_.push_back(broker);
+      const bool is_in_doubt = has_others() && (is_marked_ || has(change_.unclean_shutdown_replicas, broker));
+      if (!has(isr_, broker) && !is_in_doubt) elr_.push_back(broker);
     }
     update_last_known(candidates);
   }
 
   // The last leader comes first. It is followed by the replicas that had all committed records until they
-  // crashed: they take over if the leader returns without its data. Kafka notes only the leader.
+  // crashed: their logs are compared. Kafka notes only the leader.
   void update_last_known(const std::set<std::int32_t>& had_everything) {
     Brokers& known = last_known_elr_;
     if (isr_.empty() && partition_.has_leader()) {
@@ -126,20 +139,27 @@ class Draft {
     });
   }
 
-  // The followers of an empty leader would delete their records. So any other replica is a better choice,
-  // even if none is known to be complete.
-  void pass_over_emptied() {
-    if (!change_.emptied_replica) return;
-    Brokers others = assignment_.replicas;
-    std::erase(others, *change_.emptied_replica);
-    if (others.empty()) return;
+  // The followers of an empty leader would delete their records. True if there is such a replica.
+  bool forget_emptied() {
+    if (!change_.emptied_replica || !has_others()) return false;
     std::erase(last_known_elr_, *change_.emptied_replica);
-    if (!isr_.empty() || !elr_.empty() || !last_known_elr_.empty()) return;
-    (change_.elr_enabled ? last_known_elr_ : isr_) = {others.front()};
+    return true;
+  }
+
+  // See is_marked().
+  void mark_crashed() {
+    const Brokers& crashed = change_.unclean_shutdown_replicas;
+    if (!change_.elr_enabled && has_others() && !crashed.empty() && partition_.isr == crashed &&
+        change_.are_comparable(crashed))
+      set_recovery_state(LeaderRecoveryState::kRecovering);
+  }
+
+  void set_recovery_state(LeaderRecoveryState state) {
+    if (state != partition_.recovery_state) record_.leader_recovery_state = static_cast<std::int8_t>(state);
   }
 
   bool may_lead(std::int32_t broker) const {
-    const bool in_sync = has(isr_, broker);
+    const bool in_sync = has(isr_, broker) && !is_marked_;
     const bool eligible = change_.elr_enabled && isr_.empty() && has(elr_, broker);
     return (in_sync || eligible) && change_.is_acceptable_leader(broker);
   }
@@ -154,9 +174,13 @@ class Draft {
       if (may_lead(broker)) return {broker, false};
     }
     if (change_.election == Election::kPreferred) return {};
-    if (change_.elr_enabled && isr_.empty() && elr_.empty() && !last_known_elr_.empty() &&
-        change_.is_acceptable_leader(last_known_elr_.front())) {
-      return {last_known_elr_.front(), true};
+    if (change_.most_recent) return {*change_.most_recent, change_.election == Election::kUnclean};
+    if (isr_.empty() && elr_.empty()) {
+      if (!has_others() && change_.is_acceptable_leader(replicas.front())) return {replicas.front(), false};
+      // Kafka's rule, for its brokers.
+      if (!last_known_elr_.empty() && !change_.are_comparable(last_known_elr_) &&
+          change_.is_acceptable_leader(last_known_elr_.front()))
+        return {last_known_elr_.front(), true};
     }
     if (change_.election == Election::kUnclean) {
       for (const std::int32_t broker : replicas) {
@@ -172,13 +196,14 @@ class Draft {
     record_.leader = elected.leader;
     if (elected.unclean) {
       record_.isr = Brokers{elected.leader};
-      if (partition_.recovery_state != LeaderRecoveryState::kRecovering) {
-        record_.leader_recovery_state = static_cast<std::int8_t>(LeaderRecoveryState::kRecovering);
-      }
-    } else if (has(elr_, elected.leader)) {
+      set_recovery_state(LeaderRecoveryState::kRecovering);
+    } else if (elected.leader != kNoLeader && (is_marked_ || !has(isr_, elected.leader))) {
       isr_ = {elected.leader};
-      std::erase(elr_, elected.leader);
-      std::erase(last_known_elr_, elected.leader);
+      // A leader that commits alone leaves all others behind.
+      const auto is_void = [&](std::int32_t one) { return one == elected.leader || change_.min_isr <= 1; };
+      std::erase_if(elr_, is_void);
+      std::erase_if(last_known_elr_, is_void);
+      if (change_.most_recent) set_recovery_state(LeaderRecoveryState::kRecovered);
     }
   }
 
@@ -198,10 +223,17 @@ class Draft {
   Brokers isr_;
   Brokers elr_;
   Brokers last_known_elr_;
+  const bool is_marked_;
   protocol::PartitionChangeRecord record_;
 };
 
 }  // namespace
+
+std::optional<Brokers> crashed_keepers(const PartitionImage& partition) {
+  if (is_marked(partition)) return partition.isr;
+  if (partition.isr.empty() && partition.elr.empty()) return partition.last_known_elr;
+  return std::nullopt;
+}
 
 PartitionChange change_of(const ClusterView& view, const TopicImage& topic, std::int32_t number) {
   PartitionChange change;
@@ -210,7 +242,8 @@ PartitionChange change_of(const ClusterView& view, const TopicImage& topic, std:
   change.partition = topic.partition(number);
   change.target_isr = change.partition->isr;
   change.elr_enabled = view.image().elr_enabled();
-  change.min_isr = view.min_isr(topic.name);
+  change.min_isr = view.min_isr(topic.name, *change.partition);
+  change.are_comparable = [view](const Brokers& brokers) { return view.all_report(brokers); };
   change.is_acceptable_leader = [view, partition = change.partition](std::int32_t broker) {
     return view.may_lead(broker, *partition);
   };

@@ -30,8 +30,12 @@ struct PartitionChange {
   // The log directory of a new replica: see ClusterView::default_directory.
   std::function<Uuid(std::int32_t broker)> default_directory;
   std::vector<std::int32_t> target_isr;
-  std::vector<std::int32_t> unclean_shutdown_replicas;  // removed from the ELR
+  std::vector<std::int32_t> unclean_shutdown_replicas;  // may have lost the end of their logs
   std::optional<std::int32_t> emptied_replica;          // is back on a new disk, without its records
+  // Whether the logs of these replicas can be compared: see ClusterView::all_report.
+  std::function<bool(const std::vector<std::int32_t>&)> are_comparable = [](const auto&) { return false; };
+  // Has the most recent log. Leads if no replica is known to be complete.
+  std::optional<std::int32_t> most_recent;
   std::int32_t min_isr = 1;
   bool elr_enabled = false;
   Election election = Election::kOnline;
@@ -49,6 +53,10 @@ struct PartitionChange {
   // nullopt if nothing changes.
   std::optional<protocol::PartitionChangeRecord> build() const;
 };
+
+// If the partition has no leader and no replica is known to have all committed records: those that had them
+// until they crashed. Otherwise nullopt.
+std::optional<std::vector<std::int32_t>> crashed_keepers(const PartitionImage& partition);
 
 // Returns a change that keeps everything; the caller adjusts it. `view` and the topic must outlive it.
 PartitionChange change_of(const ClusterView& view, const TopicImage& topic, std::int32_t number);

@@ -18,7 +18,6 @@ using protocol::ErrorCode;
 namespace {
 
 constexpr std::string_view kMetadataTopic = "__cluster_metadata";
-constexpr std::string_view kMinIsr = "min.insync.replicas";
 
 ApiError too_many_partitions() {
   return {ErrorCode::kPolicyViolation, "Excessively large number of partitions per request."};

@@ -24,6 +24,9 @@ constexpr std::int64_t kSplitAheadMs = 50;
 constexpr std::int64_t kSplitBehindMs = 250;
 // A leader whose connections fail twice within this time has ended. Timeouts take longer.
 constexpr std::int64_t kLeaderGoneMs = 500;
+// Voters without data wait this long for the others, one of which may have data, before they found a cluster.
+constexpr std::int64_t kFoundingMs = 1'000;
+constexpr std::int64_t kArbiterAfterMs = 500;
 constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
 
 }  // namespace
@@ -55,7 +58,7 @@ void QuorumCore::campaign_after(std::int64_t delay_ms) {
 }
 
 QuorumActions QuorumCore::start(std::int64_t now_ms) {
-  now_ms_ = now_ms;
+  started_ms_ = now_ms_ = now_ms;
   QuorumActions actions;
   // The stored state was lost or is older than the log, so its vote does not apply to the log's epoch.
   const bool is_outdated = log_.epoch > state_.epoch;
@@ -75,8 +78,17 @@ QuorumActions QuorumCore::start(std::int64_t now_ms) {
           : state_.leader_id           ? Role::kFollower
                                        : Role::kUnattached;
   campaign_after(random_ms(kStartMs));
-  if (is_outdated) store(actions);
+  if (is_outdated || state_.is_catching_up) store(actions);
   actions.emplace_back(ChangeLeader{state_.epoch, leader_id()});
+  return actions;
+}
+
+QuorumActions QuorumCore::restate() {
+  ASSERT(role_ != Role::kLeader);
+  QuorumActions actions;
+  store(actions);
+  actions.emplace_back(ChangeLeader{state_.epoch, leader_id()});
+  if (high_watermark_ > 0) actions.emplace_back(AdvanceHighWatermark{high_watermark_});
   return actions;
 }
 
@@ -124,6 +136,8 @@ void QuorumCore::campaign(Campaign kind, QuorumActions& actions) {
   }
   granted_by_ = {self_.id};
   refused_by_.clear();
+  replaced_.clear();
+  if (!ask_arbiter_ms_) ask_arbiter_ms_ = now_ms_ + kArbiterAfterMs;
   if (granted_by_.size() >= voters_.majority()) return win(kind, actions);
   ask(actions);
 }
@@ -139,6 +153,7 @@ void QuorumCore::ask(QuorumActions& actions) {
   ask_again_ms_ = now_ms_ + kAskAgainMs;
   AskForVotes ask;
   ask.request = {self_, state_.epoch, log_.epoch, log_.offset, campaign_ == Campaign::kPreliminary};
+  ask.asks_arbiter = is_arbitrated() && ask_arbiter_ms_ && now_ms_ >= *ask_arbiter_ms_;
   for (const Voter& voter : voters_.voters()) {
     // A follower refuses preliminary votes until it misses the leader, too.
     const bool has_answered =
@@ -146,22 +161,43 @@ void QuorumCore::ask(QuorumActions& actions) {
         (campaign_ == Campaign::kElection && std::ranges::count(refused_by_, voter.key.id) > 0);
     if (!has_answered) ask.voters.push_back(voter.key.id);
   }
-  if (!ask.voters.empty()) actions.emplace_back(std::move(ask));
+  if (!ask.voters.empty() || ask.asks_arbiter) actions.emplace_back(std::move(ask));
+}
+
+bool QuorumCore::is_current(const VoteRequest& request) const {
+  return request.epoch == state_.epoch &&
+         campaign_ == (request.preliminary ? Campaign::kPreliminary : Campaign::kElection);
+}
+
+bool QuorumCore::has_won() const {
+  if (granted_by_.size() + replaced_.size() >= voters_.size()) return true;  // no disk has more
+  if (granted_by_.size() < voters_.majority()) return false;
+  return !is_new_ || (log_.offset == 0 && !has_met_cluster_ && now_ms_ >= started_ms_ + kFoundingMs);
+}
+
+QuorumActions QuorumCore::arbiter_agreed(const VoteRequest& request) {
+  QuorumActions actions;
+  if (is_current(request) && is_arbitrated()) win(campaign_, actions);
+  return actions;
 }
 
 QuorumActions QuorumCore::vote_answered(std::int32_t voter, const VoteRequest& request,
                                         const VoteAnswer& answer) {
   QuorumActions actions = leader_announced(answer.epoch, answer.leader_id);
-  const Campaign asked = request.preliminary ? Campaign::kPreliminary : Campaign::kElection;
-  if (!actions.empty() || campaign_ != asked || request.epoch != state_.epoch) return actions;
-  std::vector<std::int32_t>& count = answer.granted ? granted_by_ : refused_by_;
+  if (!actions.empty() || !is_current(request)) return actions;
+  if (std::ranges::count(granted_by_, voter) > 0) return actions;
+  std::erase(replaced_, voter);
+  if (answer.is_replaced && answer.granted) candidates_.try_emplace(voter);
+  if (answer.is_replaced && !answer.granted) return actions;
+  auto& count = answer.is_replaced ? replaced_ : answer.granted ? granted_by_ : refused_by_;
   if (std::ranges::count(count, voter) == 0) count.push_back(voter);
-  if (granted_by_.size() >= voters_.majority()) {
-    if (is_new_ && log_.offset > 0) return actions;
-    win(asked, actions);
+  if (answer.leader_id == voter) ask_arbiter_ms_.reset();
+  if (has_won()) {
+    win(campaign_, actions);
   } else if (may_skip_preliminary_votes()) {
     campaign(Campaign::kElection, actions);
-  } else if (refused_by_.size() > voters_.size() - voters_.majority()) {
+  } else if (refused_by_.size() > voters_.size() - voters_.majority() &&
+             !(is_arbitrated() && ask_arbiter_ms_)) {
     // Another leader is alive, or another candidate is ahead.
     campaign_after(role_ == Role::kFollower ? times_.fetch_ms : kBackoffMinMs + random_ms(times_.backoff_ms));
   }
@@ -183,7 +219,13 @@ bool QuorumCore::may_skip_preliminary_votes() const {
 }
 
 void QuorumCore::become_leader(QuorumActions& actions) {
-  ASSERT(granted_by_.size() >= voters_.majority());
+  if (granted_by_.size() < voters_.majority()) {
+    std::vector<Voter> left = voters_.voters();
+    std::erase_if(left,
+                  [this](const Voter& one) { return std::ranges::count(granted_by_, one.key.id) == 0; });
+    voters_ = VoterSet(std::move(left));
+  }
+  ask_arbiter_ms_.reset();
   state_.leader_id = self_.id;
   state_.voted = std::nullopt;
   role_ = Role::kLeader;
@@ -238,9 +280,12 @@ void QuorumCore::outrun(const VoteRequest& rival) {
 QuorumActions QuorumCore::vote_requested(const VoteRequest& request, VoteAnswer& answer) {
   QuorumActions actions;
   if (request.epoch > state_.epoch) become_unattached(request.epoch, actions);
+  has_met_cluster_ |= request.end_offset > 0;
   const bool up_to_date = is_complete(request);
   if (request.preliminary) {
-    const bool has_leader = role_ == Role::kLeader || (role_ == Role::kFollower && is_following_);
+    // An observer begins no campaign that would end is_following_.
+    const bool has_leader =
+        role_ == Role::kLeader || (role_ == Role::kFollower && is_following_ && now_ms_ < campaign_ms_);
     answer.granted = request.epoch == state_.epoch && up_to_date && !has_leader;
   } else {
     const bool free = !state_.voted || *state_.voted == request.candidate;
@@ -265,6 +310,7 @@ QuorumActions QuorumCore::vote_requested(const VoteRequest& request, VoteAnswer&
 
 QuorumActions QuorumCore::leader_announced(std::int32_t epoch, std::int32_t leader_id) {
   QuorumActions actions;
+  has_met_cluster_ |= leader_id >= 0;
   if (epoch < state_.epoch || leader_id == self_.id) return actions;
   if (leader_id < 0) {
     if (epoch > state_.epoch) become_unattached(epoch, actions);
@@ -451,6 +497,7 @@ void QuorumCore::advance(QuorumActions& actions) {
 void QuorumCore::leader_answered() {
   if (role_ != Role::kFollower) return;
   is_following_ = true;
+  ask_arbiter_ms_.reset();
   failed_fetches_ = 0;
   campaign_after(times_.fetch_ms);
 }

@@ -40,6 +40,7 @@ struct VoteAnswer {
   bool granted = false;
   std::int32_t epoch = 0;
   std::int32_t leader_id = -1;
+  bool is_replaced = false;  // the node has another directory than the voter that was asked
 };
 struct VoteRequest {
   ReplicaKey candidate;
@@ -49,11 +50,13 @@ struct VoteRequest {
   // Asks whether the voter would grant its vote in the next epoch (KIP-996). Changes nothing there, so that a
   // node without a majority does not disturb the others.
   bool preliminary = false;
+  Uuid voter_directory = {};  // as the candidate knows it; zero: any
 };
 // Each response goes to vote_answered().
 struct AskForVotes {
   VoteRequest request;
   std::vector<std::int32_t> voters;
+  bool asks_arbiter = false;  // its consent goes to arbiter_agreed()
 };
 // To voters that do not follow this leader yet (BeginQuorumEpoch).
 struct AnnounceLeader {
@@ -87,6 +90,8 @@ struct QuorumTimes {
 // With several voters, a node that misses its leader asks the others for preliminary votes, and only with a
 // majority of them begins an election; may_skip_preliminary_votes() has the one exception. A node without
 // data may have lost records that it had confirmed, so it votes only if it knows the logs of all others.
+// The same holds for a node whose directory is a copy. A candidate without a majority wins only if the other
+// voters' disks are known to be lost, or with an arbiter's consent; it then removes those voters.
 // Times are monotonic milliseconds.
 class QuorumCore {
  public:
@@ -96,6 +101,8 @@ class QuorumCore {
   QuorumCore(ReplicaKey self, VoterSet voters, ElectionState stored, LogEnd log, QuorumTimes times = {},
              Random* random = nullptr);
 
+  // The quorum has an arbiter (arbiter.h).
+  void use_arbiter() { has_arbiter_ = true; }
   // Call once, before all other functions.
   QuorumActions start(std::int64_t now_ms = 0);
   // Begins and repeats elections, and ends a leadership without followers. Call it at the time of
@@ -104,6 +111,8 @@ class QuorumCore {
   std::int64_t next_tick_ms() const;  // the highest number if there is nothing to wait for
   // Delays that later events begin count from this time, or from that of the last tick().
   void set_time(std::int64_t now_ms) { now_ms_ = now_ms; }
+  // The actions that lead to the current state, after earlier ones have failed. Not on a leader.
+  QuorumActions restate();
   // Gives up leadership. No records may be appended afterwards.
   QuorumActions resign();
 
@@ -124,6 +133,7 @@ class QuorumCore {
   QuorumActions change_voters(const ReplicaKey& self, VoterSet voters, std::int64_t now_ms);
   // The response of a voter to `request`.
   QuorumActions vote_answered(std::int32_t voter, const VoteRequest& request, const VoteAnswer& answer);
+  QuorumActions arbiter_agreed(const VoteRequest& request);
   // Another node reported an epoch, and its leader or -1.
   QuorumActions leader_announced(std::int32_t epoch, std::int32_t leader_id);
   // The leader of the epoch stops.
@@ -169,6 +179,9 @@ class QuorumCore {
   void win(Campaign kind, QuorumActions& actions);
   void ask(QuorumActions& actions);
   void campaign_after(std::int64_t delay_ms);
+  bool is_current(const VoteRequest& request) const;
+  bool has_won() const;
+  bool is_arbitrated() const { return has_arbiter_ && voters_.size() == 2 && !is_new_; }
   void outrun(const VoteRequest& rival);
   bool may_skip_preliminary_votes() const;
   std::int64_t random_ms(std::int64_t below) const;
@@ -184,6 +197,11 @@ class QuorumCore {
   std::int64_t campaign_ms_ = 0;  // when to begin the next one
   std::int64_t ask_again_ms_ = 0;
   std::vector<std::int32_t> refused_by_;
+  std::vector<std::int32_t> replaced_;  // would grant their vote, but have a new directory
+  bool has_arbiter_ = false;
+  std::optional<std::int64_t> ask_arbiter_ms_;  // set from the first campaign until there is a leader
+  std::int64_t started_ms_ = 0;
+  bool has_met_cluster_ = false;                // another voter has had records or a leader
   bool is_following_ = false;                   // the leader has answered, and not disconnected since
   std::int64_t leader_lost_ms_ = 0;             // when failed_fetches_ became 1
   std::int32_t failed_fetches_ = 0;             // since the leader's last answer; counts up to 2
@@ -191,8 +209,8 @@ class QuorumCore {
   std::int64_t announce_ms_ = 0;                // as leader: the next announcement
   std::map<std::int32_t, std::int64_t> heard_;  // as leader: the last fetch of each voter
 
-  // True from a start without a stored state until this node has all committed records: its disk may have
-  // been lost. Survives a restart.
+  // True from a start without a stored state, or with a copied one, until this node has all committed
+  // records. Survives a restart.
   bool is_new_;
   std::map<std::int32_t, LogEnd> candidates_;  // while is_new_
 

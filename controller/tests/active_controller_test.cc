@@ -113,14 +113,14 @@ TEST(ActiveControllerTest, FirstStartWritesKafkasFirstRecords) {
   EXPECT_EQ(batch.leader_epoch(), 1);
   ASSERT_EQ(splitter.next(batch), records::SplitOutcome::kBatch);
   EXPECT_EQ(batch.base_offset(), 3);
-  EXPECT_EQ(batch.count(), 7);
+  EXPECT_EQ(batch.count(), 8);
   const auto first = read_records(batch);
   ASSERT_TRUE(first);
   EXPECT_EQ(record_name(first->front()), "BeginTransaction");
   EXPECT_EQ(record_name(first->at(1)), "FeatureLevel");
   EXPECT_EQ(record_name(first->back()), "EndTransaction");
   ASSERT_EQ(splitter.next(batch), records::SplitOutcome::kBatch);
-  EXPECT_EQ(batch.base_offset(), 10);
+  EXPECT_EQ(batch.base_offset(), 11);
   EXPECT_EQ(splitter.next(batch), records::SplitOutcome::kEnd);
 
   EXPECT_EQ(
@@ -304,7 +304,7 @@ TEST(ActiveControllerTest, RestartOfABrokerRaisesLeaderEpochsTwice) {
   node.run([&](const MetadataImage& now) { return node.active->brokers().begin_shutdown(now, 1, epoch); });
   const auto stopped = node.image().topic("t");
   EXPECT_EQ(stopped->partition(0)->leader, kNoLeader);
-  EXPECT_EQ(stopped->partition(0)->isr, std::vector<std::int32_t>{1});
+  EXPECT_EQ(stopped->partition(0)->elr, std::vector<std::int32_t>{1});
   EXPECT_TRUE(node.image().broker(1)->in_controlled_shutdown);
   node.active->stop();
 
@@ -410,6 +410,7 @@ TEST(ActiveControllerTest, MeasuresElectionsAndCommits) {
   protocol::PartitionChangeRecord change;
   change.topic_id = node.image().topic("t")->id;
   change.partition_id = 0;
+  change.leader = 1;
   change.leader_recovery_state = 1;
   ASSERT_TRUE(node.active->append({change}).ok());
   EXPECT_EQ(measured.unclean_elections.value(), 1);

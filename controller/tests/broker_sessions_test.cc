@@ -34,5 +34,15 @@ TEST(BrokerSessionsTest, AStopWaitsForTheOthers) {
   EXPECT_EQ(sessions.lowest_offset([](std::int32_t) { return false; }), INT64_MAX);
 }
 
+TEST(BrokerSessionsTest, APauseOfTheControllerDoesNotCount) {
+  BrokerSessions sessions(9'000);
+  sessions.touch(1, 10, 0);
+  sessions.watch(250);
+  sessions.touch(2, 10, 12'250);
+  sessions.watch(12'250);
+  EXPECT_EQ(sessions.expired(20'999), Ids());
+  EXPECT_EQ(sessions.expired(21'250), (Ids{1, 2}));
+}
+
 }  // namespace
 }  // namespace barnabas::controller

@@ -17,7 +17,10 @@ class LostDisk : public ::testing::Test {
  protected:
   // One partition on the first brokers, all in sync; broker 1 leads.
   void begin(std::int32_t replicas, std::int32_t min_isr, bool has_elr = true) {
-    settings.default_min_isr = min_isr;
+    min_in_sync = static_cast<std::int16_t>(min_isr);
+    if (are_kafka) settings.default_min_isr = min_isr;
+    logs.clear();
+    elections.emplace(settings);
     image = std::make_shared<const MetadataImage>();
     apply(format_features());
     protocol::FeatureLevelRecord elr;
@@ -54,28 +57,53 @@ class LostDisk : public ::testing::Test {
     BrokerDescription description;
     description.id = broker;
     description.directories = {disk};
+    if (!are_kafka) description.min_isr = min_in_sync;
     apply(manager.register_broker(*image, description, image->offset() + 1).records);
     apply(manager.unfence(*image, broker, epoch(broker)).records);
+    report();
+  }
+  // All running brokers report their logs.
+  void report() {
+    if (are_kafka || !image->topic("t")) return;
+    for (const std::int32_t broker : Brokers(partition().replicas)) {
+      const auto [last_epoch, start, end] = logs[broker];
+      if (image->broker_active(broker))
+        apply(elections->report(*image, broker,
+                                {{testing::kTopicId, 0, partition().leader_epoch, last_epoch, start, end}},
+                                now_ms));
+    }
+  }
+  void wait_long() {
+    now_ms += settings.session_timeout_ms;
+    report();
   }
   void restart(std::int32_t broker) { start_on(broker, old_disk(broker)); }
   void replace_disk(std::int32_t broker) {
+    logs[broker] = {-1, 0, 0};
     start_on(broker, new_disk(broker));
     std::vector<ReplicaDirectory> found(1);
     found[0].topic_id = testing::kTopicId;
     found[0].directory = new_disk(broker);
     apply(manager.assign_directories(*image, broker, epoch(broker), found).records);
+    report();
   }
 
   void apply(const MetadataRecords& records) { testing::apply_to(image, records); }
 
   ControllerSettings settings;
+  bool are_kafka = false;  // the brokers report nothing
+  std::int16_t min_in_sync = 1;
+  std::map<std::int32_t, std::array<std::int32_t, 3>> logs;  // last epoch, its start, log end
+  std::optional<LogElections> elections;
+  std::int64_t now_ms = 0;
   const std::unique_ptr<Random> random = seeded_random(1);
   const BrokerManager manager{settings, *random};
   std::shared_ptr<const MetadataImage> image;
 };
 
 // Broker 1 has missed records. Brokers 2 and 3 have all that were committed, and 3 led last.
-TEST_F(LostDisk, ACompleteReplicaLeadsInWhateverOrderTheyReturn) {
+TEST_F(LostDisk, ACompleteReplicaOfKafkaLeadsInWhateverOrderTheyReturn) {
+  are_kafka = true;
   for (const std::int32_t emptied : {1, 2, 3}) {
     Brokers order{1, 2, 3};
     do {
@@ -89,6 +117,7 @@ TEST_F(LostDisk, ACompleteReplicaLeadsInWhateverOrderTheyReturn) {
 }
 
 TEST_F(LostDisk, TheSameIfTheControllerHasNotNoticedTheCrashes) {
+  are_kafka = true;
   for (const std::int32_t emptied : {1, 2, 3}) {
     begin(3, 2);
     for (const std::int32_t broker : {1, 2, 3}) broker == emptied ? replace_disk(broker) : restart(broker);
@@ -124,6 +153,89 @@ TEST_F(LostDisk, TheOnlyReplicaBeginsAgainWithoutRecords) {
     replace_disk(1);
     EXPECT_EQ(partition().leader, 1) << "ELR: " << has_elr;
   }
+}
+
+TEST_F(LostDisk, TheLongestLogLeadsWhateverTheLastLeaderHasLost) {
+  for (const bool has_elr : {true, false}) {
+    for (const bool loses_all : {true, false}) {
+      Brokers order{1, 2, 3};
+      do {
+        begin(3, 2, has_elr);
+        logs = {{1, {0, 0, 100}}, {2, {1, 100, 1000}}, {3, {1, 100, 500}}};
+        for (const std::int32_t broker : {1, 2, 3}) crash(broker);
+        for (const std::int32_t broker : order) {
+          broker == 3 && loses_all ? replace_disk(broker) : restart(broker);
+          wait_long();
+        }
+        EXPECT_EQ(partition().leader, 2) << has_elr << loses_all << order[0] << order[1];
+        EXPECT_EQ(partition().isr, Brokers{2});
+      } while (std::ranges::next_permutation(order).found);
+    }
+  }
+}
+
+TEST_F(LostDisk, AStaleReplicaThatStaysAwayIsAwaitedForOneSession) {
+  begin(3, 2);
+  for (const std::int32_t broker : {1, 2, 3}) crash(broker);
+  restart(2);
+  restart(3);
+  EXPECT_FALSE(partition().has_leader());
+  wait_long();
+  EXPECT_EQ(partition().leader, 2);
+  EXPECT_EQ(partition().recovery_state, LeaderRecoveryState::kRecovered);
+}
+
+TEST_F(LostDisk, ALaterEpochInPlaceOfCommittedRecordsDoesNotWin) {
+  begin(3, 2);
+  logs = {{1, {2, 90, 95}}, {2, {1, 0, 100}}, {3, {1, 0, 100}}};
+  for (const std::int32_t broker : {1, 2, 3}) crash(broker);
+  for (const std::int32_t broker : {1, 2, 3}) restart(broker);
+  EXPECT_EQ(partition().leader, 2);
+}
+
+TEST_F(LostDisk, AnUncleanElectionTakesTheLongestLog) {
+  settings.unclean_leader_election = true;
+  begin(3, 1);
+  logs = {{1, {0, 0, 100}}, {2, {0, 0, 200}}};
+  restart(1);
+  restart(2);
+  crash(3);
+  report();
+  EXPECT_EQ(partition().leader, 2);
+  EXPECT_EQ(partition().recovery_state, LeaderRecoveryState::kRecovering);
+}
+
+TEST_F(LostDisk, ALowerMinimumInASettingsFileEndsTheEligibilityOfOthers) {
+  begin(3, 2);
+  for (const std::int32_t broker : {1, 2, 3}) crash(broker);
+  BrokerDescription clean;
+  clean.id = 3;
+  clean.directories = {old_disk(3)};
+  clean.previous_broker_epoch = epoch(3);
+  clean.min_isr = 1;
+  apply(manager.register_broker(*image, clean, image->offset() + 1).records);
+  apply(manager.unfence(*image, 3, epoch(3)).records);
+  EXPECT_EQ(partition().leader, 3);
+  EXPECT_EQ(partition().elr, Brokers());
+}
+
+TEST_F(LostDisk, AnUpgradeOfAllBrokersTurnsEligibleReplicasOn) {
+  are_kafka = true;
+  begin(3, 2, false);
+  are_kafka = false;
+  for (const std::int32_t broker : {1, 2, 3}) {
+    EXPECT_FALSE(image->elr_enabled());
+    restart(broker);
+  }
+  EXPECT_TRUE(image->elr_enabled());
+}
+
+TEST_F(LostDisk, TheLastInSyncReplicaLeadsWithAFullDisk) {
+  begin(3, 2);
+  EXPECT_TRUE(manager.relieve(*image, 1, {new_disk(1)}).empty());
+  for (const std::int32_t broker : {1, 2, 3}) apply(manager.relieve(*image, broker, {old_disk(broker)}));
+  EXPECT_EQ(partition().leader, 3);
+  EXPECT_EQ(partition().isr, Brokers{3});
 }
 
 }  // namespace

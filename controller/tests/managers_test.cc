@@ -399,6 +399,7 @@ TEST_F(ManagersTest, FeaturesRiseAndFallByKafkasRules) {
 }
 
 TEST_F(ManagersTest, EnablingElrSetsClusterMinIsr) {
+  set_level("eligible.leader.replicas.version", 0);
   EXPECT_TRUE(update("eligible.leader.replicas.version", 1).ok());
   EXPECT_EQ(image->config({ConfigResourceType::kBroker, ""}, "min.insync.replicas"), "1");
 }
@@ -529,7 +530,7 @@ TEST_F(ManagersTest, BrokerRestartedWithoutADirectoryDoesNotLeadItsReplicas) {
   EXPECT_EQ(partition("t").leader, 1);
 }
 
-TEST_F(ManagersTest, KilledSingleNodeLeadsAgainAsLastKnownLeader) {
+TEST_F(ManagersTest, KilledSingleNodeLeadsAgainWithoutAnUncleanElection) {
   set_level("eligible.leader.replicas.version", 1);
   create("t");
   BrokerDescription back;
@@ -538,11 +539,10 @@ TEST_F(ManagersTest, KilledSingleNodeLeadsAgainAsLastKnownLeader) {
   const auto registered = brokers.register_broker(*image, back, 500);
   apply(registered.records);
   EXPECT_FALSE(partition("t").has_leader());
-  EXPECT_TRUE(partition("t").elr.empty());
-  EXPECT_EQ(partition("t").last_known_elr, std::vector<std::int32_t>{1});
+  EXPECT_EQ(partition("t").elr, std::vector<std::int32_t>{1});
   apply(brokers.unfence(*image, 1, *registered.reply).records);
   EXPECT_EQ(partition("t").leader, 1);
-  EXPECT_EQ(partition("t").recovery_state, LeaderRecoveryState::kRecovering);
+  EXPECT_EQ(partition("t").recovery_state, LeaderRecoveryState::kRecovered);
 }
 
 TEST_F(ManagersTest, FailedDirectoryRemovesItsReplicasFromIsr) {

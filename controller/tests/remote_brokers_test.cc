@@ -100,10 +100,14 @@ TEST_F(RemoteBrokersTest, SilentOnesLoseTheirLeaderships) {
   join(2);
   create(2);
   const std::int32_t leader = partition().leader, other = 3 - leader;
-  node.clock.advance_ms(5'000);
+  const auto wait = [this](std::int64_t ms) {
+    for (const std::int64_t end = node.clock.monotonic_ms() + ms; node.clock.monotonic_ms() < end;)
+      node.clock.advance_ms(*node.active->housekeep());
+  };
+  wait(5'000);
   send(beat(other));
-  EXPECT_EQ(node.active->housekeep(), 4'000);
-  node.clock.advance_ms(4'000);
+  wait(4'000);
+  EXPECT_FALSE(node.image().broker(leader)->fenced);
   node.active->housekeep();
   EXPECT_TRUE(node.image().broker(leader)->fenced);
   EXPECT_EQ(partition().leader, other);

@@ -25,6 +25,11 @@ class Field:
     plain: bool = False  # never compact, even in flexible versions
 
     @property
+    def is_own(self) -> bool:
+        """Whether Barnabas has added this tagged field. Apache Kafka skips it."""
+        return self.tag is not None and self.tag >= 10_000
+
+    @property
     def is_struct(self) -> bool:
         return self.type not in PRIMITIVES
 

@@ -150,7 +150,7 @@ class Parser:
         for struct in [message.body, *message.structs.values()]:
             if not struct.fields and struct is not message.body:
                 self.fail(f"{message.name}: {struct.name} has no fields")
-            tags = sorted(field.tag for field in struct.fields if field.tag is not None)
+            tags = sorted(field.tag for field in struct.fields if field.tag is not None and not field.is_own)
             if tags != list(range(len(tags))):
                 self.fail(f"{message.name}: the tags of {struct.name} are not 0, 1, 2, ...")
             for field in struct.fields:

@@ -27,7 +27,7 @@ class Comparison:
             print(f"{where}: ours {ours}, Kafka's {theirs}")
 
     def fields(self, where: str, ours: Struct, theirs: Struct) -> None:
-        self.same(f"{where}: fields", [each.name for each in ours.fields],
+        self.same(f"{where}: fields", [each.name for each in ours.fields if not each.is_own],
                   [each.name for each in theirs.fields])
         known = {each.name: each for each in theirs.fields}
         for field in ours.fields:
@@ -40,7 +40,8 @@ class Comparison:
         for attribute in ("kind", "versions", "flexible", "key"):
             self.same(f"{ours.name} {attribute}", getattr(ours, attribute), getattr(theirs, attribute))
         self.fields(ours.name, ours.body, theirs.body)
-        self.same(f"{ours.name}: structs", sorted(ours.structs), sorted(theirs.structs))
+        own = {field.type for field in ours.body.fields if field.is_own}
+        self.same(f"{ours.name}: structs", sorted(set(ours.structs) - own), sorted(theirs.structs))
         for name, struct in ours.structs.items():
             if name in theirs.structs:
                 self.fields(f"{ours.name}.{name}", struct, theirs.structs[name])

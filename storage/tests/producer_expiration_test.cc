@@ -49,5 +49,16 @@ TEST_F(ProducerExpiration, ExpiresVerifications) {
   EXPECT_NE(log->begin_verification(request), guard);
 }
 
+TEST_F(ProducerExpiration, OnlyAnOldLogOrAnExpiryCanHaveForgottenAProducer) {
+  EXPECT_FALSE(log->may_have_expired(2));
+  ASSERT_TRUE(append(*log, data_batch(1, 0, 0)));
+  harness.environment.producer_expiration_ms = age_ms();
+  EXPECT_TRUE(log->may_have_expired(2));
+  log->expire_producers();
+  harness.environment.producer_expiration_ms = age_ms() + 1;
+  EXPECT_TRUE(log->may_have_expired(1));
+  EXPECT_FALSE(log->may_have_expired(2));
+}
+
 }  // namespace
 }  // namespace barnabas::storage

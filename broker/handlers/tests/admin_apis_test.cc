@@ -281,6 +281,7 @@ TEST_F(AdminApis, ClusterIsDescribedOnEachListener) {
   EXPECT_EQ(response.error_code, static_cast<std::int16_t>(ErrorCode::kUnsupportedEndpointType));
 
   caller.client().listener = "CONTROLLER";
+  service->is_of_controller = true;
   request.endpoint_type = 2;
   response = call<DescribeClusterResponse>(request, 2);
   ASSERT_EQ(response.brokers.size(), 1u);

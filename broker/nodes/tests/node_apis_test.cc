@@ -33,7 +33,7 @@ class NodeApis : public ::testing::Test, protected testing::ControllerWorld {
  protected:
   NodeApis() : ControllerWorld(100, "PLAINTEXT") {
     nodes = std::make_unique<NodeService>(
-        NodeService{100, true, *active, metadata, addresses, dispatcher, liveness});
+        NodeService{100, true, *active, metadata, addresses, dispatcher, liveness, [](const Uuid&) {}});
     add_node_apis(apis, *nodes);
     add_description_apis(apis, *service);
     add_change_apis(apis, *service);

@@ -1,0 +1,44 @@
+// Tells the controller about full directories, and about the logs of partitions without a leader.
+#pragma once
+
+#include <functional>
+#include <map>
+
+#include "broker/partition/partition.h"
+#include "common/mutex.h"
+#include "common/scheduler.h"
+#include "controller/node_commands.h"
+#include "storage/log_manager.h"
+
+namespace barnabas::broker {
+
+// Repeats the report while it is not empty, and costs nothing otherwise. Thread-safe. It and the references
+// must outlive the last callback of the scheduler.
+class ReplicaReporter {
+ public:
+  using Send = std::function<void(controller::ReplicaReport)>;  // must not block
+  ReplicaReporter(Scheduler& scheduler, storage::LogManager& logs, Send send)
+      : scheduler_(scheduler), logs_(logs), send_(std::move(send)) {}
+
+  // See PartitionManager::set_on_role.
+  void role_changed(const Partition& partition);
+  // Reports soon, on the pool.
+  void wake();
+  // Waits for a running report; there are none afterwards.
+  void stop();
+
+ private:
+  void report();
+
+  Scheduler& scheduler_;
+  storage::LogManager& logs_;
+  const Send send_;
+  std::atomic<bool> is_woken_ = false;
+  std::atomic<bool> repeats_ = false;
+  Mutex reporting_;  // taken before mutex_
+  bool stopped_ GUARDED_BY(reporting_) = false;
+  Mutex mutex_;
+  std::map<const Partition*, controller::LeaderlessLog> leaderless_ GUARDED_BY(mutex_);
+};
+
+}  // namespace barnabas::broker
