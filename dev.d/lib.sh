@@ -44,6 +44,20 @@ need() {
   rm -f "$log"
 }
 
+# python_tools FOLDER PACKAGE...: keeps a virtual environment with exactly these packages in FOLDER.
+python_tools() {
+  local home=$1
+  shift
+  [ "$(cat "$home/stamp" 2>/dev/null)" != "$*" ] || return 0
+  need python
+  rm -rf "$home"
+  mkdir -p "$home"
+  say "installing $*"
+  { python3 -m venv "$home" && "$home/bin/python" -m pip install --disable-pip-version-check "$@"; } \
+    >"$home.log" 2>&1 </dev/null || { tail -20 "$home.log" >&2; die "the installation failed"; }
+  echo "$*" >"$home/stamp"
+}
+
 # build_preset PRESET [-DOPTION=VALUE...] [-- TARGET...]: configures if necessary, then builds.
 build_preset() {
   local preset=$1 options=() targets=(all)

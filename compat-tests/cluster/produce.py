@@ -23,11 +23,11 @@ def length(value: int) -> bytes:
     return size(value << 1)
 
 
-def batch_of(value_bytes: int) -> bytes:
+def batch_of(value_bytes: int, time_ms: int = 1, producer: int = -1, sequence: int = -1) -> bytes:
     """A record batch with one record."""
     record = b"\0\0\0" + b"\1" + length(value_bytes) + b"x" * value_bytes + b"\0"
-    rest = (i16(0) + i32(0) + i64(1) + i64(1) + i64(-1) + i16(-1) + i32(-1) + i32(1)
-            + length(len(record)) + record)
+    rest = (i16(0) + i32(0) + i64(time_ms) + i64(time_ms) + i64(producer) + i16(min(producer, 0))
+            + i32(sequence) + i32(1) + length(len(record)) + record)
     return i64(0) + i32(len(rest) + 9) + i32(-1) + i8(2) + crc32c(rest).to_bytes(4, "big") + rest
 
 

@@ -10,6 +10,7 @@ A history is a text file of a worker or a reader, with a line for each event:
     stable|end PARTITION OFFSET    last stable offset and log end, requested one after the other
     position PARTITION OFFSET      position of a read_committed reader before the stable offset that follows
     committed|found PARTITION OFFSET   a group's offset, as committed and as fetched later
+    shared|settled PARTITION OFFSET    a record of a share group: delivered; acknowledged with success
     error TEXT                     an error that must not occur in this client
 
 A VALUE is WORKER:NUMBER, for a bank OWNER:NUMBER:ACCOUNT:BALANCE; the numbers of a worker ascend.
@@ -219,6 +220,22 @@ class Judge:
                 self.say(f"{reader.name}: found the group's offset {offset} of {partition}, committed was "
                          f"{highest[('committed', partition)]}")
             highest[(kind, partition)] = max(before, offset)
+
+
+def share_anomalies(member: Reader, everything: Reader) -> list[str]:
+    """Checks that the only member of a share group got every record, and none after it was settled."""
+    anomalies = [f"share group: {error}" for error in member.errors]
+    missing = {(partition, offset) for partition, offset, _ in everything.records}
+    settled: set[Place] = set()
+    for kind, partition, offset in member.marks:
+        missing.discard((partition, offset))
+        if kind == "settled":
+            settled.add((partition, offset))
+        elif (partition, offset) in settled:
+            anomalies.append(f"share group: {(partition, offset)} was settled and came again")
+    if missing:
+        anomalies.append(f"share group: {len(missing)} records were not delivered: {sorted(missing)[:20]}")
+    return anomalies
 
 
 class Silence:

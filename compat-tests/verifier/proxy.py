@@ -1,4 +1,4 @@
-"""A TCP proxy on 127.0.0.1 that can delay or drop replies and close its connections."""
+"""A TCP proxy that can delay or drop replies and close its connections."""
 import asyncio
 import threading
 from typing import Never
@@ -8,7 +8,8 @@ class Proxy:
     """Forwards connections to the target. Its event loop has its own thread. Another thread sets the
     faults, which apply to open and to new connections."""
 
-    def __init__(self, port: int, target_host: str, target_port: int) -> None:
+    def __init__(self, port: int, target_host: str, target_port: int, host: str = "127.0.0.1") -> None:
+        self.host = host
         self.port = port
         self.target_host = target_host
         self.target_port = target_port
@@ -23,7 +24,7 @@ class Proxy:
 
     def run(self, started: threading.Event) -> None:
         asyncio.set_event_loop(self.loop)
-        server = self.loop.run_until_complete(asyncio.start_server(self.connected, "127.0.0.1", self.port))
+        server = self.loop.run_until_complete(asyncio.start_server(self.connected, self.host, self.port))
         started.set()
         self.loop.run_forever()
         server.close()

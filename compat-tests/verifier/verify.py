@@ -39,6 +39,7 @@ History = TypeVar("History", Worker, Reader)
 # failure.
 ROUNDS_A_DIRECTORY = 5
 PARTITIONS = 3
+WORKLOAD = ROOT / "build/release/compat_workload"
 SETTINGS = {
     "transaction.abort.timed.out.transaction.cleanup.interval.ms": 200,
     "group.initial.rebalance.delay.ms": 0,
@@ -60,36 +61,13 @@ VARIANTS: dict[str, Settings] = {
 }
 
 
-class Stage:
-    """Brokers, each behind a proxy, with the two programs that produce the load."""
+class Clients:
+    """The two programs that produce the load. Their logs are in `folder`."""
 
-    def __init__(self, folder: Path, seed: int, network: Network | None, args: argparse.Namespace) -> None:
-        self.folder = folder
-        self.network = network
-        self.variant = args.variant or random.Random(seed).choice(sorted(VARIANTS))
-        shutil.rmtree(folder, ignore_errors=True)
-        given = dict(pair.split("=", 1) for pair in args.settings)
-        settings = {**SETTINGS, **(IMPATIENT if network else {}), **VARIANTS[self.variant], **given}
-        self.brokers: Sequence[Broker] = (
-            nodes_in(network, folder / "broker", settings) if network
-            else new_nodes([broker_kind(args.peer)] * args.nodes, folder / "broker", settings))
-        self.proxies = [self.proxy_of(broker) for broker in self.brokers]
-        start_all(self.brokers)
-        address = ",".join(f"127.0.0.1:{proxy.port}" for proxy in self.proxies)
+    def __init__(self, address: str, folder: Path, workload: Path) -> None:
         self.programs = [jvm.Program(jvm.command("Verifier", address), folder / "java.log"),
-                         jvm.Program([str(args.workload), address], folder / "librdkafka.log")]
+                         jvm.Program([str(workload), address], folder / "librdkafka.log")]
         self.java = self.programs[0]
-
-    @staticmethod
-    def proxy_of(broker: Broker) -> Proxy:
-        """Gives the broker a listener that clients reach through a proxy."""
-        proxied, outside = free_ports(2)
-        host = broker.address.partition(":")[0]
-        broker.change({"listeners": f"{broker.settings['listeners']},PROXIED://{host}:{proxied}",
-                       "advertised.listeners": f"PLAINTEXT://{broker.address},PROXIED://127.0.0.1:{outside}",
-                       "listener.security.protocol.map":
-                           "PLAINTEXT:PLAINTEXT,PROXIED:PLAINTEXT,CONTROLLER:PLAINTEXT"})
-        return Proxy(outside, host, proxied)
 
     def tell(self, program: jvm.Program, line: str) -> None:
         """Sends a command to a program and waits for its answer; raises if it failed."""
@@ -107,6 +85,49 @@ class Stage:
             program.send(line)
         for program in self.programs:
             self.answer(program, line)
+
+    def begin(self, folder: Path, number: int, seed: int) -> None:
+        """Starts the workers of a round, which write their histories to `folder`."""
+        for topic in (f"append-{number}", f"bank-{number}"):
+            self.tell(self.java, f"create {topic} {PARTITIONS}")
+        self.tell_all(f"start {folder} {number} {seed}")
+
+    def end(self, folder: Path, number: int, silence: Silence) -> tuple[list[str], str]:
+        """Stops them, reads the topics, and returns the result of judge()."""
+        self.tell_all("stop")
+        for topic in (f"append-{number}", f"bank-{number}"):
+            self.tell(self.java, f"read {folder} {topic}")
+        return judge(folder, number, silence)
+
+
+class Stage(Clients):
+    """Brokers, each behind a proxy, with the two programs that produce the load."""
+
+    def __init__(self, folder: Path, seed: int, network: Network | None, args: argparse.Namespace) -> None:
+        self.folder = folder
+        self.network = network
+        self.variant = args.variant or random.Random(seed).choice(sorted(VARIANTS))
+        shutil.rmtree(folder, ignore_errors=True)
+        given = dict(pair.split("=", 1) for pair in args.settings)
+        settings = {**SETTINGS, **(IMPATIENT if network else {}), **VARIANTS[self.variant], **given}
+        self.brokers: Sequence[Broker] = (
+            nodes_in(network, folder / "broker", settings) if network
+            else new_nodes([broker_kind(args.peer)] * args.nodes, folder / "broker", settings))
+        self.proxies = [self.proxy_of(broker) for broker in self.brokers]
+        start_all(self.brokers)
+        address = ",".join(f"127.0.0.1:{proxy.port}" for proxy in self.proxies)
+        super().__init__(address, folder, args.workload)
+
+    @staticmethod
+    def proxy_of(broker: Broker) -> Proxy:
+        """Gives the broker a listener that clients reach through a proxy."""
+        proxied, outside = free_ports(2)
+        host = broker.address.partition(":")[0]
+        broker.change({"listeners": f"{broker.settings['listeners']},PROXIED://{host}:{proxied}",
+                       "advertised.listeners": f"PLAINTEXT://{broker.address},PROXIED://127.0.0.1:{outside}",
+                       "listener.security.protocol.map":
+                           "PLAINTEXT:PLAINTEXT,PROXIED:PLAINTEXT,CONTROLLER:PLAINTEXT"})
+        return Proxy(outside, host, proxied)
 
     def must_run(self) -> None:
         for broker in self.brokers:
@@ -224,17 +245,12 @@ def run_round(stage: Stage, number: int, seed: int, silence: Silence,
     dice = random.Random(seed)
     faults = Faults(stage, dice, args.faults)
     try:
-        for topic in (f"append-{number}", f"bank-{number}"):
-            stage.tell(stage.java, f"create {topic} {PARTITIONS}")
-        stage.tell_all(f"start {folder} {number} {seed}")
+        stage.begin(folder, number, seed)
         if stage.network:
             wait_for_commit(folder)
         faults.run(args.seconds)
-        stage.tell_all("stop")
-        for topic in (f"append-{number}", f"bank-{number}"):
-            stage.tell(stage.java, f"read {folder} {topic}")
+        anomalies, counts = stage.end(folder, number, silence)
         stage.must_run()
-        anomalies, counts = judge(folder, number, silence)
     except RuntimeError as failure:
         anomalies, counts = [str(failure)], "not judged"
     return anomalies, f"{stage.variant}, {counts}; {' '.join(faults.done)}"
@@ -254,7 +270,7 @@ def main() -> int:
                         help="of the broker")
     parser.add_argument("--nodes", type=int, default=1, help="number of brokers")
     parser.add_argument("--keep-going", action="store_true", help="do not end with the first failing round")
-    parser.add_argument("--workload", type=Path, default=ROOT / "build/release/compat_workload")
+    parser.add_argument("--workload", type=Path, default=WORKLOAD)
     parser.add_argument("--out", type=Path, default=ROOT / "build/compat/verifier")
     args = parser.parse_args()
     if unknown := set(args.faults) - {*Faults.KINDS, "partition"}:

@@ -40,16 +40,17 @@ def lasting_ports(count: int) -> list[int]:
 
 
 class ZooKeeper:
-    """One server on a free port of 127.0.0.1 with its data in `folder`, which the next start uses again."""
+    """One server on a free port of `host` with its data in `folder`, which the next start uses again."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, host: str = "127.0.0.1") -> None:
+        self.host = host
         self.folder = folder
         (folder / "data").mkdir(parents=True)
         self.port = lasting_ports(1)[0]
-        self.address = f"127.0.0.1:{self.port}"
+        self.address = f"{host}:{self.port}"
         self.child: subprocess.Popen[bytes] | None = None
         (folder / "zoo.cfg").write_text(f"tickTime=500\ndataDir={folder}/data\nclientPort={self.port}\n"
-                                        "clientPortAddress=127.0.0.1\nadmin.enableServer=false\n")
+                                        f"clientPortAddress={host}\nadmin.enableServer=false\n")
 
     def launch(self) -> None:
         """Starts it and does not wait."""
@@ -63,8 +64,11 @@ class ZooKeeper:
         self.launch()
         self.children("/")
 
+    def runs(self) -> bool:
+        return self.child is not None and self.child.poll() is None
+
     def stop(self) -> None:
-        if self.child and self.child.poll() is None:
+        if self.child and self.runs():
             self.child.send_signal(signal.SIGTERM)
             self.child.wait(timeout=30)
 
@@ -80,7 +84,7 @@ class ZooKeeper:
 
     def ask_once(self, operation: int, path: str) -> bytes | None:
         """Sends one request in a session of its own."""
-        with socket.create_connection(("127.0.0.1", self.port), timeout=5) as server:
+        with socket.create_connection((self.host, self.port), timeout=5) as server:
             def exchange(body: bytes) -> bytes:
                 server.sendall(struct.pack(">i", len(body)) + body)
                 stream = server.makefile("rb")

@@ -20,6 +20,7 @@ import org.apache.kafka.common.errors.TopicExistsException;
  * create TOPIC PARTITIONS       creates a topic
  * start FOLDER ROUND SEED       starts the workers and readers of a round, which write histories to FOLDER
  * stop                          stops them after ending all transactions
+ * share FOLDER TOPIC            starts a member of a share group, which reads until the program ends
  * read FOLDER TOPIC             reads a whole topic with both isolation levels into FOLDER
  * </pre>
  * Answers each with a line, {@code done} or {@code failed reason}.
@@ -52,6 +53,11 @@ public final class Verifier {
             case "create" -> create(words[1], Integer.parseInt(words[2]));
             case "start" -> start(Path.of(words[1]), words[2], Long.parseLong(words[3]));
             case "stop" -> stop();
+            case "share" -> {
+                Thread member = new Thread(new ShareReader(address, Path.of(words[1]), words[2]));
+                member.setDaemon(true);
+                member.start();
+            }
             case "read" -> {
                 for (String isolation : List.of("read_committed", "read_uncommitted")) {
                     WholeReader.read(address, Path.of(words[1]), words[2], isolation);

@@ -5,7 +5,7 @@ import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
-from checker import Judge, Silence, parse_reader, parse_worker
+from checker import Judge, Silence, parse_reader, parse_worker, share_anomalies
 
 COMMITTED = ["record 0 0 w:0", "record 1 0 w:1"]
 WORKER = ["send 1 0 w:0", "send 1 1 w:1", "ack 0 0 w:0", "ack 1 0 w:1", "commit 1",
@@ -87,6 +87,15 @@ class CheckerTest(unittest.TestCase):
 
     def test_wrong_balance_read_back_is_found(self):
         self.found("bank: b read", [*BANK, "readback 1 90 110 100 100 100 100"], BANK_RECORDS, BANK_RECORDS)
+
+    def test_a_share_group_that_skips_or_repeats_is_found(self):
+        def said(*lines):
+            return share_anomalies(parse_reader("share", lines), parse_reader("all", COMMITTED))
+
+        self.assertEqual(said("shared 0 0", "shared 0 0", "settled 0 0", "shared 1 0"), [])
+        self.assertEqual(said("shared 0 0", "settled 0 0", "shared 0 0"),
+                         ["share group: (0, 0) was settled and came again",
+                          "share group: 1 records were not delivered: [(1, 0)]"])
 
     def test_a_client_that_never_commits_is_found(self):
         java, librdkafka = parse_worker("jb0", ["commit 1"]), parse_worker("rb0", ["abort 1", "unknown 2"])

@@ -1,0 +1,104 @@
+"""Disks without free space."""
+import time
+
+import calls
+import pytest
+from machines import eventually
+
+from broker import Kafka
+
+KAFKA_STORAGE_ERROR = 56
+LARGE = 10_000  # more than the rest of a file's last block
+
+
+@pytest.mark.parametrize("victim", [1, 2], ids=["leader", "follower"])
+def test_writes_go_on_beside_a_full_replica(cluster, victim):
+    cluster[victim].disk.fill()
+    began = time.monotonic()
+    cluster.write("orders", 3, size=LARGE)
+    assert time.monotonic() - began < 5
+    assert cluster.leader("orders").id != victim
+    cluster[victim].disk.free()
+    cluster.wait_whole()
+    assert cluster.count("orders") >= 103
+
+
+def test_a_full_leader_is_replaced_under_kafkas_controller(new_cluster):
+    cluster = new_cluster("sole", ids=(1, 2, 3, 9))
+    cluster[9].command = Kafka(cluster[9].folder).command
+    cluster[9].change({})
+    cluster.launch()
+    cluster.wait_ready(1, 2, 3)
+    cluster.create("orders", [1, 2, 3])
+    cluster.write("orders", 1)
+    cluster[1].disk.fill()
+    began = time.monotonic()
+    cluster.write("orders", 3, size=LARGE)
+    assert time.monotonic() - began < 5
+    cluster[1].disk.free()
+    eventually("all replicas are in sync", lambda: cluster.sees_all_in_sync(cluster[1]))
+
+
+def test_a_full_active_controller_resigns(cluster):
+    cluster.create("wide", *[[1, 2, 3], [2, 3, 1], [3, 1, 2]] * 50)
+    cluster.write("wide", 1, 149)
+    full = cluster.active()
+    full.disk.fill()
+    began = time.monotonic()
+    for partition in range(0, 150, 7):
+        cluster.write("wide", 1, partition, LARGE)
+    assert time.monotonic() - began < 10
+    assert cluster.active() is not full
+    cluster.create("meanwhile", [full.id, *(node.id for node in cluster.nodes if node is not full)])
+    cluster.write("meanwhile", 1)
+    full.disk.free()
+    cluster.wait_whole()
+
+
+def test_a_voter_that_is_full_during_an_election_recovers(cluster):
+    active = cluster.active()
+    full = next(node for node in cluster.nodes if node is not active)
+    full.disk.fill()
+    active.kill()
+    eventually("it is not ready", lambda: not full.is_ready(), 10)
+    time.sleep(1)
+    assert not full.is_ready()
+    full.disk.free()
+    cluster.create("later", [full.id])  # needs its vote
+    cluster.wait_ready(full.id)
+    assert cluster.start().count("orders") == 100
+
+
+def test_a_node_starts_with_a_full_disk(cluster):
+    cluster[1].kill()
+    cluster[1].disk.fill()
+    cluster.launch()
+    cluster.write("orders", 3, size=LARGE)
+    time.sleep(1)
+    cluster[1].disk.free()
+    cluster.wait_whole()
+
+
+def test_records_stay_readable_while_all_disks_are_full(cluster):
+    for node in cluster.nodes:
+        node.disk.fill()
+    for _ in range(10):
+        assert all(calls.produce(node.address, "orders", size=LARGE) != 0 for node in cluster.nodes)
+        time.sleep(0.3)
+    assert cluster.count("orders") == 100
+    for node in cluster.nodes:
+        node.disk.free()
+    cluster.write("orders", 1, size=LARGE)
+    cluster.wait_whole()
+
+
+def test_a_single_node_waits_for_space(new_cluster):
+    cluster = new_cluster("fixed", ids=(1,), settings={}).start()
+    cluster.create("orders", [1])
+    cluster.write("orders", 1)
+    cluster[1].disk.fill()
+    assert calls.produce(cluster.address(), "orders", size=LARGE) == KAFKA_STORAGE_ERROR
+    time.sleep(1)
+    assert cluster.count("orders") == 1
+    cluster[1].disk.free()
+    assert calls.produce(cluster.address(), "orders", size=LARGE) == 0

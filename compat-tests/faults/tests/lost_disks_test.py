@@ -1,0 +1,190 @@
+"""Disks that lose all or some of their data."""
+import random
+import shutil
+import time
+
+import calls
+import pytest
+from machines import eventually
+from nodes import REPLICATED
+
+NOT_ENOUGH_REPLICAS = 19
+
+
+def leave_node_1_behind(cluster):
+    """Returns the number of records, of which node 1 has 100."""
+    cluster[1].stop()
+    cluster.write("orders", 900)
+    return cluster.count("orders")
+
+
+@pytest.mark.parametrize("end_of_node_2", ["stop", "kill"])
+def test_last_leader_loses_its_disk(cluster, end_of_node_2):
+    records = leave_node_1_behind(cluster)
+    getattr(cluster[2], end_of_node_2)()
+    cluster[3].kill()
+    cluster[3].disk.wipe()
+    cluster.launch(1, 3)
+    time.sleep(2)
+    assert cluster.start().count("orders") == records
+
+
+@pytest.mark.parametrize("victim", [2, 3])
+def test_all_crash_and_one_loses_its_tail(cluster, victim):
+    records = leave_node_1_behind(cluster)
+    cluster[2].kill()
+    cluster[3].kill()
+    cluster[victim].disk.lose_tails(random.Random(1))
+    cluster.launch(1, 5 - victim)
+    time.sleep(2)
+    assert cluster.start().count("orders") == records
+
+
+def test_a_partition_directory_is_deleted_after_a_clean_stop(cluster):
+    records = leave_node_1_behind(cluster)
+    cluster[2].stop()
+    cluster[3].stop()
+    shutil.rmtree(cluster[2].data / "orders-0")
+    cluster.launch(1, 2)
+    cluster.wait_ready(1, 2)
+    assert cluster.start().count("orders") == records
+
+
+def test_first_two_return_after_a_stop_one_by_one(cluster):
+    records = leave_node_1_behind(cluster)
+    cluster[2].stop()
+    cluster[3].stop()
+    cluster.launch(1, 2)
+    assert cluster.count("orders") == records
+    assert cluster.leader("orders").id == 2
+
+
+def test_an_old_copy_forms_no_majority_with_a_stale_node(cluster):
+    cluster[3].stop()
+    backup = cluster[3].disk.backup()
+    cluster.start()
+    cluster[1].kill()
+    cluster.create("later", [2, 3])
+    cluster.write("later", 10)
+    cluster.write("orders", 100)
+    records = cluster.count("orders")
+    cluster[2].kill()
+    cluster[3].kill()
+    cluster[3].disk.restore(backup)
+    cluster.launch(1, 3)
+    time.sleep(3)
+    assert not cluster[1].is_ready()
+    assert cluster.start().count("orders") == records
+    assert cluster.count("later") == 10
+
+
+def test_all_disks_are_restored_from_one_backup(cluster):
+    for node in cluster.nodes:
+        node.stop()
+    for node in cluster.nodes:
+        node.disk.restore(node.disk.backup())
+    assert cluster.start().count("orders") == 100
+
+
+@pytest.mark.parametrize("head_start", [0, 12])
+def test_first_node_loses_its_disk_while_all_are_down(cluster, head_start):
+    for node in cluster.nodes:
+        node.stop()
+    cluster[1].disk.wipe()
+    cluster.launch(1)
+    time.sleep(head_start)
+    assert cluster.start().count("orders") == 100
+    assert not cluster[2].strays()
+
+
+def test_two_disks_are_lost_together(cluster):
+    for node in (1, 2):
+        cluster[node].kill()
+        cluster[node].disk.wipe()
+    assert cluster.start().count("orders") == 100
+
+
+def test_the_last_node_goes_on_with_a_copy_of_its_metadata(new_cluster):
+    """The steps of docs/cluster.md for one empty disk and one machine that is gone."""
+    cluster = new_cluster("fixed").start()
+    cluster.create("orders", [1, 2, 3])
+    cluster.write("orders", 100)
+    for node in cluster.nodes:
+        node.kill()
+    cluster[2].disk.wipe()
+    shutil.copytree(cluster[3].data / "__cluster_metadata-0", cluster[2].data / "__cluster_metadata-0")
+    cluster.launch(2, 3)
+    cluster.wait_ready(2, 3)
+    time.sleep(1)
+    assert calls.partitions(cluster.address())["orders", 0]["LeaderId"] == -1
+    calls.ask(cluster.address(), "ElectLeaders", {"ElectionType": 1, "TopicPartitions": None})
+    assert cluster.count("orders") == 100
+
+
+def test_the_first_node_rejoins_without_a_given_cluster_id(new_cluster):
+    cluster = new_cluster("changing", settings={**REPLICATED, "barnabas.cluster.id": ""}).start()
+    cluster.create("orders", [1, 2, 3])
+    cluster.write("orders", 100)
+    for node in cluster.nodes:
+        node.kill()
+    cluster[1].disk.wipe()
+    cluster.launch(1)
+    cluster.wait_ready(1)
+    assert cluster.start().count("orders") == 100
+
+
+def test_a_voter_with_data_refuses_another_history(new_cluster):
+    cluster = new_cluster("fixed").start()
+    cluster.create("orders", [1, 2, 3])
+    cluster.write("orders", 100)
+    for node in cluster.nodes:
+        node.kill()
+    for node in (1, 2):
+        cluster[node].disk.wipe()
+    cluster.launch(1, 2)
+    cluster.create("other", [1, 2])
+    cluster.launch(3)
+    eventually("a refusal", lambda: any("another history" in node.log() for node in cluster.nodes))
+    assert not cluster[3].is_ready()
+    for node in (1, 2):
+        cluster[node].kill()
+        cluster[node].disk.wipe()
+    assert cluster.start().count("orders") == 100
+
+
+@pytest.mark.parametrize("loss", ["empty", "old_copy"])
+def test_brokers_refuse_a_sole_controller_that_lost_metadata(new_cluster, loss):
+    cluster = new_cluster("sole", ids=(1, 2, 3, 9)).start()
+    cluster[9].stop()
+    old = cluster[9].disk.backup()
+    cluster.start().create("orders", [1, 2, 3])
+    cluster.write("orders", 100)
+    cluster[1].stop()
+    cluster[9].stop()
+    current = cluster[9].disk.backup()
+    if loss == "empty":
+        cluster[9].disk.wipe()
+    else:
+        cluster[9].disk.restore(old)
+    cluster.launch()
+    for node in cluster.brokers:
+        eventually("a refusal", lambda node=node: "another history" in node.log() and not node.is_ready())
+    cluster[9].stop()
+    cluster[9].disk.restore(current)
+    assert cluster.start().count("orders") == 100
+
+
+def test_min_insync_replicas_follows_the_settings_file(new_cluster):
+    cluster = new_cluster("fixed", settings={**REPLICATED, "min.insync.replicas": 1}).start()
+    features = calls.ask(cluster.address(), "ApiVersions",
+                         {"ClientSoftwareName": "test", "ClientSoftwareVersion": "1"})["FinalizedFeatures"]
+    assert "eligible.leader.replicas.version" in [feature["Name"] for feature in features]
+    cluster.create("orders", [1, 2])
+    for minimum, answer in ((2, NOT_ENOUGH_REPLICAS), (1, 0)):
+        for node in cluster.nodes:
+            node.stop()
+            node.change({"min.insync.replicas": minimum})
+            cluster.start()
+        cluster[2].stop()
+        assert calls.produce(cluster[1].address, "orders") == answer
+        cluster.start()

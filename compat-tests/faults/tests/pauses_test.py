@@ -1,0 +1,70 @@
+"""Nodes and clients that stand still for a while."""
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import calls
+import pytest
+from machines import eventually
+from nodes import REPLICATED
+
+COORDINATOR_NOT_AVAILABLE = 15
+
+
+def test_a_coordinator_without_followers_shows_committed_state(new_cluster):
+    settings = {**REPLICATED, "offsets.topic.num.partitions": 1, "offsets.commit.timeout.ms": 3000}
+    cluster = new_cluster("fixed", settings=settings).start()
+    cluster.create("orders", [1, 2, 3])
+    eventually("a commit",
+               lambda: calls.commit(calls.coordinator(cluster.address(), "red"), "red", "orders", 10) == 0)
+    address = calls.coordinator(cluster.address(), "red")
+    assert calls.commit(address, "blue", "orders", 20) == 0
+
+    def check_reads():
+        asked = time.monotonic()
+        assert calls.committed(address, "red", "orders") == 10
+        assert calls.committed(address, "blue", "orders") == 20
+        assert {one["GroupId"] for one in calls.ask(address, "ListGroups", {})["Groups"]} == {"red", "blue"}
+        assert time.monotonic() - asked < 1
+
+    followers = [node for node in cluster.nodes if node.address != address]
+    for node in followers:
+        node.pause()
+    time.sleep(0.1)
+    with ThreadPoolExecutor() as pool:
+        began = time.monotonic()
+        commits = [pool.submit(calls.commit, address, group, "orders", 999) for group in ("red", "new")]
+        time.sleep(0.5)
+        check_reads()
+        assert [commit.result() for commit in commits] == [COORDINATOR_NOT_AVAILABLE] * 2
+        assert 2.9 < time.monotonic() - began < 5
+    check_reads()
+    for node in followers:
+        node.resume()
+    eventually("a commit", lambda: calls.commit(calls.coordinator(address, "red"), "red", "orders", 11) == 0)
+    assert calls.committed(calls.coordinator(address, "red"), "red", "orders") == 11
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_new_leader_accepts_an_expired_producer(new_cluster, restarts):
+    cluster = new_cluster("fixed", settings={**REPLICATED, "producer.id.expiration.ms": 500,
+                                             "producer.id.expiration.check.interval.ms": 100}).start()
+    cluster.create("orders", [1, 2, 3])
+    eventually("a record", lambda: calls.produce(cluster[1].address, "orders", producer=7, sequence=0) == 0)
+    time.sleep(1.5)
+    if restarts:
+        cluster[2].stop()
+        cluster.start()
+    cluster[1].stop()
+    assert calls.produce(cluster[2].address, "orders", producer=7, sequence=1) == 0
+
+
+def test_the_pause_of_a_sole_controller_fences_no_broker(new_cluster):
+    cluster = new_cluster("sole", ids=(1, 2, 3, 9)).start()
+    cluster.create("orders", [1, 2, 3], [2, 3, 1], [3, 1, 2])
+    cluster.write("orders", 1)
+    before = calls.partitions(cluster.address())
+    cluster[9].pause()
+    time.sleep(12)
+    cluster[9].resume()
+    time.sleep(3)
+    assert calls.partitions(cluster.address()) == before
