@@ -59,6 +59,9 @@ def check_unclean_election(cluster: Cluster) -> str:
     wait("a first record", lambda: produce_one(one.address, "risky") == 0)
     three.stop()
     wait("a refusal with one replica", lambda: produce_one(one.address, "risky") == NOT_ENOUGH_REPLICAS)
+    # Broker 3 has all committed records, and so may lead, until broker 1 commits one alone.
+    cluster.tool("configs --alter --topic risky --add-config min.insync.replicas=1")
+    wait("a record with one replica", lambda: produce_one(one.address, "risky") == 0)
     one.stop()
     three.start()
     wait("broker 3", lambda: cluster.tool("broker-api-versions").count("isFenced: false") == len(BROKERS) - 1)
@@ -67,6 +70,7 @@ def check_unclean_election(cluster: Cluster) -> str:
     cluster.tool("configs --alter --topic risky --add-config unclean.leader.election.enable=true")
     wait("an unclean election", lambda: leader() == "3", 5)
     one.start()
+    cluster.tool("configs --alter --topic risky --add-config min.insync.replicas=2")
     wait("a record with both replicas", lambda: produce_one(three.address, "risky") == 0)
     cluster.wait_in_sync("the start of broker 1")
     return ""
