@@ -1,4 +1,4 @@
-// Keeps the first batches of an idempotent producer in order while a partition becomes available.
+// Keeps the batches of an idempotent producer in order while a partition becomes available.
 #pragma once
 
 #include <atomic>

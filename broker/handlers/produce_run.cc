@@ -135,6 +135,11 @@ std::optional<Sequenced> sequenced(const Write& write) {
                    batch.base_sequence()};
 }
 
+AppendRefusal earlier_batch_first() {
+  return refusal(ErrorCode::kNotLeaderOrFollower,
+                 "An earlier batch of this producer must be sent again first");
+}
+
 // Whether the partition may accept the same batch a moment later.
 bool is_temporary(ErrorCode error) {
   return error == ErrorCode::kNotLeaderOrFollower || error == ErrorCode::kUnknownTopicOrPartition ||
@@ -248,9 +253,7 @@ std::optional<AppendRefusal> Run::plan_write(TransactionalWrites::Place place, W
   }
   if (is_internal_topic(name))
     return refusal(ErrorCode::kInvalidTopicException, concat("Cannot append to internal topic ", name));
-  if (overtakes_retry(**partition, write))
-    return refusal(ErrorCode::kNotLeaderOrFollower,
-                   "An earlier batch of this producer must be sent again first");
+  if (overtakes_retry(**partition, write)) return earlier_batch_first();
   write.partition = std::move(*partition);
   if (verdict != nullptr) write.guard = verdict->guard;
   return std::nullopt;
@@ -322,6 +325,13 @@ void Run::note(Write& write, Partition::Appended&& appended) {
   const auto bytes = static_cast<std::int64_t>(write.payload.size());
   if (!appended) {
     service_.traffic.produce_failed(topic, bytes);
+    // After a gap, librdkafka changes its epoch for all partitions, and then writes the batches twice that
+    // are stored but not yet acknowledged. So a gap that this broker has caused gets an error without that
+    // effect.
+    const auto batch =
+        appended.error().error == ErrorCode::kOutOfOrderSequenceNumber ? sequenced(write) : std::nullopt;
+    if (batch && !service_.retries->admits(batch->stream, batch->sequence, service_.clock))
+      appended.error() = earlier_batch_first();
     expect_retry(write, appended.error().error);
     answer.log_start_offset =
         log_start_offset_for(appended.error().error, partition, write.payload, how_.produce_version);

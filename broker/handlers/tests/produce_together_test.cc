@@ -151,6 +151,29 @@ TEST_F(ProducesTogether, NoBatchOvertakesTheRetryOfTheFirstOne) {
   EXPECT_EQ(values(), (std::vector<std::string>{"a", "b", "c"}));
 }
 
+TEST_F(ProducesTogether, AGapAfterARefusalIsNoErrorOfTheProducer) {
+  const auto send = [this](std::int32_t sequence, const std::string& value) {
+    return answer(*caller.send_together({frame(sequenced(sequence, value))}).at(0)).error_code;
+  };
+  const auto partition = *world.partitions->find("orders", 0);
+  controller::PartitionImage image = *world.image()->topic("orders")->partition(0);
+  const auto elect = [&](std::int32_t leader) {
+    image.leader = leader;
+    ++image.leader_epoch;
+    ++image.partition_epoch;
+    partition->apply(image);
+  };
+  EXPECT_EQ(send(0, "a"), 0);
+  elect(-1);
+  EXPECT_EQ(send(1, "b"), code(ErrorCode::kNotLeaderOrFollower));
+  elect(1);
+  EXPECT_EQ(send(2, "c"), code(ErrorCode::kNotLeaderOrFollower));
+  EXPECT_EQ(send(1, "b"), 0);
+  EXPECT_EQ(send(3, "gap"), code(ErrorCode::kOutOfOrderSequenceNumber));
+  EXPECT_EQ(send(2, "c"), 0);
+  EXPECT_EQ(values(), (std::vector<std::string>{"a", "b", "c"}));
+}
+
 TEST_F(ProducesTogether, ARetryIsNotAwaitedForEver) {
   written_to = "new";
   caller.send_together({frame(sequenced(0, "given up"))});

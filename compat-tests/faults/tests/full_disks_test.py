@@ -7,6 +7,7 @@ from machines import eventually
 
 from broker import Kafka
 
+NOT_LEADER_OR_FOLLOWER = 6
 KAFKA_STORAGE_ERROR = 56
 LARGE = 10_000  # more than the rest of a file's last block
 
@@ -90,6 +91,21 @@ def test_records_stay_readable_while_all_disks_are_full(cluster):
         node.disk.free()
     cluster.write("orders", 1, size=LARGE)
     cluster.wait_whole()
+
+
+def test_a_small_batch_after_a_refused_one_is_sent_again(new_cluster):
+    """OUT_OF_ORDER_SEQUENCE_NUMBER would let librdkafka write other batches twice."""
+    cluster = new_cluster("fixed", ids=(1,), settings={}).start()
+    cluster.create("orders", [1])
+
+    def send(sequence, size=100):
+        return calls.produce(cluster.address(), "orders", size=size, producer=7, sequence=sequence)
+
+    eventually("a record", lambda: send(0) == 0)
+    cluster[1].disk.fill()
+    assert [send(1, LARGE), send(2)] == [KAFKA_STORAGE_ERROR, NOT_LEADER_OR_FOLLOWER]
+    cluster[1].disk.free()
+    assert [send(1, LARGE), send(2)] == [0, 0]
 
 
 def test_a_single_node_waits_for_space(new_cluster):
