@@ -163,7 +163,7 @@ Result<void, std::string> ActiveController::open_history(ElectionState& stored) 
   const auto bytes = log_->read(0, 1);
   if (!bytes) return unexpected(bytes.error());
   if (records::BatchView first; records::BatchSplitter(*bytes).next(first) == records::SplitOutcome::kBatch)
-    history_->note(HistoryMark::of(first));
+    history_->assume(HistoryMark::of(first));
   return {};
 }
 

@@ -41,6 +41,8 @@ class HistoryFile {
   bool was_copied() const { return was_copied_; }
   // Ignores older marks. After a failed write, the next call tries again.
   void note(const HistoryMark& mark);
+  // For a mark that every start derives from the log. Writes nothing: the directory may be another cluster's.
+  void assume(const HistoryMark& mark) { mark_ = mark; }
   // The sentences for the operator about a leader that lacks the mark.
   std::string refusal(std::string_view leader) const;
 
