@@ -1,11 +1,14 @@
 """Runs a broker, Barnabas or Apache Kafka, as a child process for the scripts in this folder."""
+import contextlib
+import itertools
 import os
+import random
 import signal
 import socket
 import subprocess
 import sys
 import time
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Self
 
@@ -14,16 +17,28 @@ Settings = Mapping[str, object]
 Command = list[str | Path]
 
 
+def port_candidates() -> Iterator[int]:
+    """Below the ports that Linux gives to outgoing connections. Each process of pytest has its own."""
+    worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
+    step = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
+    ports = [port for port in range(10_000 + worker, 32_000, step) if port % 10_000 < 9_000]  # not like 19092
+    random.SystemRandom().shuffle(ports)
+    return itertools.cycle(ports)
+
+
+CANDIDATES = port_candidates()
+
+
 def free_ports(count: int) -> list[int]:
     """Returns different unused ports of 127.0.0.1."""
-    sockets = [socket.socket() for _ in range(count)]
-    try:
-        for one in sockets:
-            one.bind(("127.0.0.1", 0))
-        return [one.getsockname()[1] for one in sockets]
-    finally:
-        for one in sockets:
-            one.close()
+    found: list[int] = []
+    for port in itertools.islice(CANDIDATES, 20_000):
+        if len(found) == count:
+            return found
+        with socket.socket() as probe, contextlib.suppress(OSError):
+            probe.bind(("127.0.0.1", port))
+            found.append(port)
+    raise OSError("no port of 127.0.0.1 is free")
 
 
 class Broker:
