@@ -21,8 +21,8 @@ enable_testing()
 
 # A folder comes after those that it includes. cmake/floors.txt lists what each may include, and a
 # test checks every #include.
-foreach(folder common records protocol network storage simulation controller security api client coordinators broker
-        coordinators/simulation proxy admin tools apps)
+foreach(folder common records protocol network http storage simulation controller security api client coordinators
+        broker coordinators/simulation proxy admin tools apps)
   if(EXISTS ${CMAKE_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()
@@ -35,8 +35,8 @@ if(BARNABAS_COMPAT)
   endforeach()
 endif()
 if(BARNABAS_UNITY)
-  foreach(library common records protocol network storage simulation controller security api client coordinators broker
-          coordinators_simulation proxy admin tools apps)
+  foreach(library common records protocol network http storage simulation controller security api client coordinators
+          broker coordinators_simulation proxy admin tools apps)
     foreach(target ${library} ${library}_tests)
       if(TARGET ${target})
         barnabas_unity(${target})

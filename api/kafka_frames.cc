@@ -52,7 +52,17 @@ bool KafkaFrames::hold(network::Connection& connection, SharedBytes& frame, netw
 
 void KafkaFrames::require_login(std::string listener, std::shared_ptr<const security::ListenerLogin> rules,
                                 const Clock& clock, Scheduler& scheduler) {
-  logins_.emplace(std::move(listener), LoginRules{std::move(rules), clock, scheduler});
+  logins_.try_emplace(std::move(listener), clock, scheduler).first->second.rules = std::move(rules);
+}
+
+std::shared_ptr<const security::ListenerLogin> KafkaFrames::login_of(const std::string& listener) const {
+  const auto found = logins_.find(listener);
+  return found == logins_.end() ? nullptr : found->second.rules.load();
+}
+
+void KafkaFrames::replace_login(const std::string& listener,
+                                std::shared_ptr<const security::ListenerLogin> rules) {
+  logins_.at(listener).rules = std::move(rules);
 }
 
 void KafkaFrames::on_open(network::Connection& connection) {
@@ -67,7 +77,7 @@ void KafkaFrames::on_open(network::Connection& connection) {
   client->local_port = info.local_port;
   if (const auto found = logins_.find(info.listener); found != logins_.end()) {
     const LoginRules& login = found->second;
-    client->login = std::make_shared<Login>(login.rules, login.clock, login.scheduler);
+    client->login = std::make_shared<Login>(login.rules.load(), login.clock, login.scheduler);
   }
   connection.session = std::move(client);
 }

@@ -30,6 +30,9 @@ class KafkaFrames final : public network::FrameHandler {
   // frames should be that of the login. `clock` and `scheduler` outlive the listeners.
   void require_login(std::string listener, std::shared_ptr<const security::ListenerLogin> rules,
                      const Clock& clock, Scheduler& scheduler);
+  // The rules for new connections; null if the listener needs no login. Any thread.
+  std::shared_ptr<const security::ListenerLogin> login_of(const std::string& listener) const;
+  void replace_login(const std::string& listener, std::shared_ptr<const security::ListenerLogin> rules);
 
   void on_open(network::Connection& connection) override;
   void on_frame(network::Connection& connection, SharedBytes frame, network::ResponseSlot slot) override;
@@ -47,9 +50,11 @@ class KafkaFrames final : public network::FrameHandler {
   Held held_ GUARDED_BY(mutex_);
   bool holds_ GUARDED_BY(mutex_) = true;
   struct LoginRules {
-    std::shared_ptr<const security::ListenerLogin> rules;
+    std::atomic<std::shared_ptr<const security::ListenerLogin>> rules;
     const Clock& clock;
     Scheduler& scheduler;
+
+    LoginRules(const Clock& time, Scheduler& timers) : clock(time), scheduler(timers) {}
   };
   std::map<std::string, LoginRules> logins_;  // by listener
 };

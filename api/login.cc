@@ -106,12 +106,11 @@ bool Login::take(network::Connection& connection, ClientConnection& client, cons
 // False if the client was refused.
 bool Login::identify_by_certificate(network::Connection& connection, ClientConnection& client,
                                     network::ResponseSlot& slot) {
-  const std::string subject = connection.peer_name();
-  if (!subject.empty()) {
-    const auto name = rules_->name_of_subject ? rules_->name_of_subject(subject) : subject;
+  if (const auto subject = connection.peer_name()) {
+    const auto name = rules_->name_of_subject ? rules_->name_of_subject(*subject) : subject;
     if (!name) {
       state_ = State::kRefused;
-      slot.close(concat("Failed to map name for '", subject, "' based on SSL principal mapping rules"));
+      slot.close(concat("Failed to map name for '", *subject, "' based on SSL principal mapping rules"));
       return false;
     }
     client.principal = concat("User:", *name);
@@ -202,6 +201,8 @@ std::string Login::finish(network::Connection& connection, ClientConnection& cli
     const std::int64_t left = std::max<std::int64_t>(expires - clock_.wall_ms(), 1);
     lifetime_ms = lifetime_ms == 0 ? left : std::min(lifetime_ms, left);
   }
+  constexpr std::int64_t kCenturyMs = 100LL * 365 * 24 * 3600 * 1000;  // fits in nanoseconds
+  lifetime_ms = std::min(lifetime_ms, kCenturyMs);
   session_ends_ns_ = lifetime_ms == 0 ? 0 : clock_.monotonic_ns() + lifetime_ms * 1'000'000;
   client.principal = std::move(principal);
   client.has_token = exchange_->has_token();

@@ -10,8 +10,9 @@ if(TCMALLOC_LIBRARY)
 endif()
 
 # The archive of ./dev package includes shared libraries. DT_RPATH, unlike DT_RUNPATH, also applies when these
-# libraries load each other.
-set_target_properties(barnabas PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/barnabas")
+# libraries load each other. The built file has the same path: CMake would otherwise reserve room for it with empty
+# entries, which stand for the working directory.
+set_target_properties(barnabas PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/barnabas" BUILD_WITH_INSTALL_RPATH ON)
 target_link_options(barnabas PRIVATE LINKER:--disable-new-dtags)
 install(TARGETS barnabas RUNTIME DESTINATION bin)
 install(SCRIPT ${CMAKE_SOURCE_DIR}/packaging/install.cmake)

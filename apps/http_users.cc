@@ -6,8 +6,8 @@
 
 #include "admin/gate.h"
 #include "common/base64.h"
+#include "common/digest.h"
 #include "common/letter_case.h"
-#include "common/sha2.h"
 #include "common/text.h"
 #include "controller/image/metadata_image.h"
 #include "controller/managers/scram.h"

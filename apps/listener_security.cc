@@ -23,6 +23,14 @@ std::optional<std::string> setting_in(const broker::ConfigLayers& layers, std::s
                                       std::string_view name) {
   const std::string prefix = prefix_of(listener);
   std::string key = concat(prefix, name.starts_with("sasl.oauthbearer.") ? "oauthbearer." : "", name);
+  // Only the operator chooses addresses. A client that may change settings must not make the broker read one.
+  if (name.ends_with(".url")) {
+    const std::string of_listener = concat(prefix, name);
+    for (const std::string_view one : {std::string_view(key), std::string_view(of_listener), name})
+      if (const auto found = layers.fixed().find(one); found != layers.fixed().end())
+        return std::string(trim(found->second));
+    return std::nullopt;
+  }
   if (!layers.is_set(key)) key = concat(prefix, without_listener_prefix(key));
   const auto value = layers.find(key);
   return value ? std::optional(option_text(*value)) : std::nullopt;
@@ -52,15 +60,12 @@ security::SettingLookup settings_of(const broker::LiveConfigs& configs, const st
       [&configs, listener](std::string_view name) { return setting_in(*configs.layers(), listener, name); };
 }
 
-Result<std::shared_ptr<security::ListenerTls>, std::string> open_tls(broker::LiveConfigs& configs,
-                                                                     const std::string& listener,
-                                                                     bool has_passwords,
-                                                                     Scheduler& scheduler) {
-  const security::AllowedChanges allowed{.subject = configs.layers()->flag("ssl.allow.dn.changes"),
-                                         .names = configs.layers()->flag("ssl.allow.san.changes")};
-  auto tls = security::ListenerTls::open(
-      listener, [=, &configs] { return tls_in(*configs.layers(), listener, has_passwords); }, allowed,
-      scheduler);
+Result<std::shared_ptr<security::RenewedTls>, std::string> open_tls(broker::LiveConfigs& configs,
+                                                                    const std::string& listener,
+                                                                    bool has_passwords,
+                                                                    Scheduler& scheduler) {
+  auto tls = security::RenewedTls::for_server(
+      listener, [=, &configs] { return tls_in(*configs.layers(), listener, has_passwords); }, scheduler);
   if (!tls) return tls;
   configs.observe(
       [tls = *tls](const broker::ConfigLayers&, const broker::ConfigLayers&) { tls->look_soon(); });
@@ -91,6 +96,10 @@ Result<std::shared_ptr<const security::ClientSecurity>, std::string> secure_clie
   return security;
 }
 
+std::unexpected<std::string> failure_of(const broker::ListenerEndpoint& endpoint, std::string_view error) {
+  return unexpected(concat("Listener ", endpoint.name, " (", endpoint.protocol, "): ", error));
+}
+
 }  // namespace
 
 Result<std::shared_ptr<const security::ListenerLogin>, std::string> secure_listener(
@@ -99,30 +108,45 @@ Result<std::shared_ptr<const security::ListenerLogin>, std::string> secure_liste
   const auto protocol =
       security::protocol_by_name(endpoint.protocol).value_or(security::Protocol::kPlaintext);
   if (protocol == security::Protocol::kPlaintext) return nullptr;
-  const std::string model = model_of(configs, endpoint.name);
-  const security::SettingLookup settings = settings_of(configs, model);
-  const auto failed = [&](std::string_view error) {
-    return unexpected(concat("Listener ", endpoint.name, " (", endpoint.protocol, "): ", error));
-  };
   if (security::uses_tls(protocol)) {
-    const auto tls = open_tls(configs, model, security::uses_sasl(protocol), environment.scheduler);
-    if (!tls) return failed(tls.error());
+    const auto tls = open_tls(configs, model_of(configs, endpoint.name), security::uses_sasl(protocol),
+                              environment.scheduler);
+    if (!tls) return failure_of(endpoint, tls.error());
     options.make_transport = (*tls)->transports();
   }
-  const auto contexts = security::jaas_contexts_of_environment();
-  if (!contexts) return failed(contexts.error());
-  auto login = security::read_listener_login(model, protocol, settings, *contexts, environment);
-  if (!login) return failed(login.error());
-  security::ListenerLogin rules = **login;
-  rules.request_bytes_max = options.max_frame_bytes;
+  auto login = read_login(configs, endpoint, environment, options.max_frame_bytes);
+  if (!login) return login;
   options.login_timeout_ms = kLoginTimeoutMs;
-  if (!rules.mechanisms.empty())
-    options.max_frame_bytes = std::min(rules.message_bytes_max, options.max_frame_bytes);
+  if (!(*login)->mechanisms.empty())
+    options.max_frame_bytes = std::min((*login)->message_bytes_max, options.max_frame_bytes);
+  return login;
+}
+
+Result<std::shared_ptr<const security::ListenerLogin>, std::string> read_login(
+    const broker::LiveConfigs& configs, const broker::ListenerEndpoint& endpoint,
+    const security::LoginEnvironment& environment, std::int32_t request_bytes_max) {
+  const auto contexts = security::jaas_contexts_of_environment();
+  if (!contexts) return failure_of(endpoint, contexts.error());
+  const std::string model = model_of(configs, endpoint.name);
+  const auto login = security::read_listener_login(model, *security::protocol_by_name(endpoint.protocol),
+                                                   settings_of(configs, model), *contexts, environment);
+  if (!login) return failure_of(endpoint, login.error());
+  security::ListenerLogin rules = **login;
+  rules.request_bytes_max = request_bytes_max;
   return std::make_shared<const security::ListenerLogin>(std::move(rules));
 }
 
-Result<std::shared_ptr<security::ListenerTls>, std::string> secure_admin(broker::LiveConfigs& configs,
-                                                                         Scheduler& scheduler) {
+bool has_stored_login(const broker::ConfigLayers& layers, const broker::ListenerEndpoint& endpoint) {
+  const auto applies = [&](const auto& setting) {
+    const std::string_view name = without_listener_prefix(setting.first);
+    return (name.starts_with("sasl.") || name == "principal.builder.class") &&
+           (name == setting.first || setting.first.starts_with(prefix_of(endpoint.name)));
+  };
+  return std::ranges::any_of(layers.own(), applies) || std::ranges::any_of(layers.cluster(), applies);
+}
+
+Result<std::shared_ptr<security::RenewedTls>, std::string> secure_admin(broker::LiveConfigs& configs,
+                                                                        Scheduler& scheduler) {
   auto tls = open_tls(configs, "admin", true, scheduler);
   if (!tls) return unexpected(concat("admin.listeners: ", tls.error()));
   return tls;

@@ -9,7 +9,7 @@
 #include "common/result.h"
 #include "network/listener.h"
 #include "security/settings.h"
-#include "security/tls/listener_tls.h"
+#include "security/tls/renewed_tls.h"
 
 namespace barnabas::apps {
 
@@ -19,9 +19,16 @@ Result<std::shared_ptr<const security::ListenerLogin>, std::string> secure_liste
     broker::LiveConfigs& configs, const broker::ListenerEndpoint& endpoint,
     const security::LoginEnvironment& environment, network::ListenerOptions& options);
 
+// Only the login of a listener with TLS or SASL.
+Result<std::shared_ptr<const security::ListenerLogin>, std::string> read_login(
+    const broker::LiveConfigs& configs, const broker::ListenerEndpoint& endpoint,
+    const security::LoginEnvironment& environment, std::int32_t request_bytes_max);
+// Whether the cluster's metadata has settings for that login.
+bool has_stored_login(const broker::ConfigLayers& layers, const broker::ListenerEndpoint& endpoint);
+
 // The certificate of the HTTP endpoint, with the settings ssl.* or listener.name.admin.ssl.*.
-Result<std::shared_ptr<security::ListenerTls>, std::string> secure_admin(broker::LiveConfigs& configs,
-                                                                         Scheduler& scheduler);
+Result<std::shared_ptr<security::RenewedTls>, std::string> secure_admin(broker::LiveConfigs& configs,
+                                                                        Scheduler& scheduler);
 
 struct NodeSecurity {
   std::shared_ptr<const security::ClientSecurity> brokers;      // null: PLAINTEXT

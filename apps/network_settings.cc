@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "common/letter_case.h"
 #include "common/text.h"
 #include "network/socket_address.h"
 
@@ -35,18 +36,16 @@ std::vector<std::string> addresses_of(const std::string& host) {
   return addresses;
 }
 
-// The limits of listener.name.NAME.max.connections, by listener name.
-std::map<std::string, std::int64_t, std::less<>> limits_of_listeners(const broker::ConfigLayers& layers) {
+// The limits of listener.name.NAME.SETTING, by listener name.
+std::map<std::string, std::int64_t, std::less<>> limits_of_listeners(const broker::ConfigLayers& layers,
+                                                                     std::string_view setting) {
   constexpr std::string_view kPrefix = "listener.name.";
-  constexpr std::string_view kSuffix = ".max.connections";
   std::map<std::string, std::int64_t, std::less<>> limits;
   for (const broker::ConfigTexts* texts : {&layers.fixed(), &layers.cluster(), &layers.own()}) {
     for (const auto& [key, value] : *texts) {
-      if (!key.starts_with(kPrefix) || without_listener_prefix(key) != kSuffix.substr(1)) continue;
-      std::string name = key.substr(kPrefix.size(), key.size() - kPrefix.size() - kSuffix.size());
-      for (char& c : name) {
-        if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
-      }
+      if (!key.starts_with(kPrefix) || without_listener_prefix(key) != setting) continue;
+      const std::string name =
+          upper_case(key.substr(kPrefix.size(), key.size() - kPrefix.size() - setting.size() - 1));
       const std::int64_t limit = layers.integer(key);
       if (is_stored_zero(layers, key, limit)) continue;
       limits[name] = limit;
@@ -81,7 +80,9 @@ network::ConnectionLimits::Limits connection_limits(const broker::ConfigLayers& 
         limits.per_address_overrides[address] = *count;
     }
   }
-  limits.per_listener = limits_of_listeners(layers);
+  limits.per_listener = limits_of_listeners(layers, "max.connections");
+  for (const auto& [listener, rate] : limits_of_listeners(layers, "max.connection.creation.rate"))
+    limits.creations_per_listener[listener] = static_cast<double>(rate);
   // Kafka's default means no limit. A token bucket of that size would only add overhead.
   constexpr std::int64_t kNoRate = 2'147'483'647;
   const std::int64_t rate = layers.integer("max.connection.creation.rate");

@@ -2,7 +2,7 @@
 
 #include <cstdlib>
 
-#include "apps/settings_file.h"
+#include "common/file_reader.h"
 
 namespace barnabas::apps {
 
@@ -13,8 +13,8 @@ broker::ProviderSources provider_sources() {
     if (value == nullptr) return std::nullopt;
     return value;
   };
-  sources.text = [](const std::string& path) { return read_settings_text(path, FileKind::kRegular); };
-  sources.bytes = [](const std::string& path) { return read_settings_bytes(path, FileKind::kRegular); };
+  sources.text = [](const std::string& path) { return read_file_text(path, FileKind::kRegular); };
+  sources.bytes = [](const std::string& path) { return read_file_bytes(path, FileKind::kRegular); };
   return sources;
 }
 

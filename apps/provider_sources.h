@@ -5,7 +5,7 @@
 
 namespace barnabas::apps {
 
-// Files are limited to the size in settings_file.h.
+// Files are limited to the size in common/file_reader.h.
 broker::ProviderSources provider_sources();
 
 }  // namespace barnabas::apps

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "apps/settings_file.h"
+#include "common/file_reader.h"
 #include "common/name_hint.h"
 #include "common/text.h"
 #include "proxy/settings_file.h"
@@ -25,7 +25,7 @@ std::string unknown_option(std::string_view word) {
 }
 
 Result<ProxyCommand, std::string> read_file(ProxyCommand command) {
-  const auto text = read_settings_text(*command.file, FileKind::kAny);
+  const auto text = read_file_text(*command.file, FileKind::kAny);
   if (!text) return unexpected(text.error());
   auto settings = proxy::parse_settings(*text, *command.file);
   if (!settings) {

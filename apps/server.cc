@@ -110,11 +110,22 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
           std::move(security->brokers), std::move(security->controllers), open_files_.logs, halt,
           [this](const api::Dispatcher& survey) { serve_survey(survey); }, found_other_cluster_, arbiter_},
       configs_, std::move(identity), endpoints_);
-  broker_->consult(other_acls_);
+  if (other_acls_ != nullptr)
+    broker_->consult(*other_acls_, [this](const controller::ScramKey& key) {
+      const auto hash = key.second == 1 ? security::ScramHash::kSha256 : security::ScramHash::kSha512;
+      return other_users_ && other_users_(hash, key.first);
+    });
   resources_.limits->set_address_rates(broker_->address_rates());
   backend_ = make_admin_backend(*broker_, *threads_, metrics_);
   if (auto started = start_admin(); !started) return started;
   if (auto started = broker_->start(); !started) return started;
+  if (auto applied = apply_stored_logins(); !applied) return applied;
+  if (layers->text("admin.authentication") == "basic") {
+    std::vector<std::shared_ptr<const security::ListenerLogin>> logins;
+    for (const auto& endpoint : endpoints_.broker)
+      if (auto login = broker_frames_.login_of(endpoint.name)) logins.push_back(std::move(login));
+    http_users_ = std::make_unique<HttpUsers>(std::move(logins), *threads_, clock_, *random_);
+  }
   if (admin_token_)
     if (auto published = admin_token_->publish(broker_->metadata_directory()); !published)
       logger.warn("Changes over HTTP are not possible until the next start: ", published.error());
@@ -170,13 +181,8 @@ Result<void, std::string> Server::open_listener(broker::ListenerEndpoint& endpoi
                                                 std::vector<broker::ListenerEndpoint>& advertised,
                                                 api::KafkaFrames& frames) {
   network::ListenerOptions options = listener_options(*configs_.layers(), endpoint);
-  const security::LoginEnvironment environment{
-      clock_, *threads_,
-      [this](security::ScramHash hash, const std::string& user) { return scram_keys(hash, user); },
-      [this](security::ScramHash hash, const std::string& id) { return broker_->token_keys(hash, id); }};
-  auto login = secure_listener(configs_, endpoint, environment, options);
+  auto login = secure_listener(configs_, endpoint, login_environment(), options);
   if (!login) return unexpected(std::move(login.error()));
-  if (*login && &frames == &broker_frames_) logins_.push_back(*login);
   if (*login) frames.require_login(endpoint.name, std::move(*login), clock_, *threads_);
   auto listener = network::Listener::open(std::move(options), resources_, frames);
   if (!listener) return unexpected(with_setting(listener.error(), "listeners"));
@@ -185,6 +191,24 @@ Result<void, std::string> Server::open_listener(broker::ListenerEndpoint& endpoi
   }
   endpoint.port = (*listener)->port();
   listeners_.push_back(std::move(*listener));
+  return {};
+}
+
+security::LoginEnvironment Server::login_environment() {
+  return {clock_, *threads_,
+          [this](security::ScramHash hash, const std::string& user) { return scram_keys(hash, user); },
+          [this](security::ScramHash hash, const std::string& id) { return broker_->token_keys(hash, id); }};
+}
+
+// As in Kafka, settings of SASL that kafka-configs has stored apply from the next start on.
+Result<void, std::string> Server::apply_stored_logins() {
+  for (const auto& endpoint : endpoints_.broker) {
+    const auto old = broker_frames_.login_of(endpoint.name);
+    if (!old || !has_stored_login(*configs_.layers(), endpoint)) continue;
+    auto login = read_login(configs_, endpoint, login_environment(), old->request_bytes_max);
+    if (!login) return unexpected(concat("With the settings that kafka-configs has stored: ", login.error()));
+    broker_frames_.replace_login(endpoint.name, std::move(*login));
+  }
   return {};
 }
 
@@ -218,7 +242,6 @@ Result<void, std::string> Server::start_admin() {
     options.readers = admin::Readers::kNone;
   if (options.token.empty()) options.token = admin_token_.emplace(*random_).text();
   if (configs_.layers()->text("admin.authentication") == "basic") {
-    http_users_ = std::make_unique<HttpUsers>(logins_, *threads_, clock_, *random_);
     options.check_user = [this](std::string authorization, admin::UserAnswer answer) {
       check_user(std::move(authorization), std::move(answer));
     };

@@ -24,6 +24,7 @@
 #include "network/io_threads.h"
 #include "network/listener.h"
 #include "security/sasl/scram.h"
+#include "security/settings.h"
 #include "storage/file_system.h"
 
 namespace barnabas::apps {
@@ -89,6 +90,8 @@ class Server {
                                           std::vector<broker::ListenerEndpoint>& advertised,
                                           api::KafkaFrames& frames);
 
+  security::LoginEnvironment login_environment();
+  Result<void, std::string> apply_stored_logins();
   std::optional<security::ScramKeys> scram_keys(security::ScramHash hash, const std::string& user) const;
 
   const OtherUsers other_users_;
@@ -110,8 +113,7 @@ class Server {
   std::unique_ptr<broker::Broker> broker_;
   std::unique_ptr<admin::BrokerBackend> backend_;
   std::unique_ptr<admin::Router> router_;
-  std::optional<AdminToken> admin_token_;                               // none if admin.token is set
-  std::vector<std::shared_ptr<const security::ListenerLogin>> logins_;  // of the broker's listeners
+  std::optional<AdminToken> admin_token_;  // none if admin.token is set
   std::unique_ptr<HttpUsers> http_users_;  // null without admin.authentication=basic
   std::unique_ptr<admin::Server> admin_;
   std::atomic<bool> serves_ = false;  // read by the HTTP endpoint

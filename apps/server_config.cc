@@ -5,9 +5,9 @@
 
 #include "apps/log_directories.h"
 #include "apps/provider_sources.h"
-#include "apps/settings_file.h"
 #include "broker/configs/listeners.h"
 #include "broker/configs/static_checks.h"
+#include "common/file_reader.h"
 #include "common/properties.h"
 #include "common/text.h"
 #include "common/text_encoding.h"
@@ -62,7 +62,7 @@ struct FileSettings {
 };
 
 Result<FileSettings, std::string> read_file(const std::string& path) {
-  const auto content = read_settings_text(path, FileKind::kAny);
+  const auto content = read_file_text(path, FileKind::kAny);
   if (!content) return unexpected(content.error());
   Properties saved = parse_properties(*content);
   Properties read = parse_properties(latin1_to_utf8(*content));

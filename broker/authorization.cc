@@ -23,6 +23,14 @@ security::AclRule rule_of(const controller::AclEntry& entry, bool has_ranges) {
   return rule;
 }
 
+std::shared_ptr<const security::AclTable> table_of(const controller::MetadataImage& image) {
+  const bool has_ranges = image.metadata_version() >= controller::kLevelAddressRanges;
+  std::vector<security::AclRule> rules;
+  image.acls().for_each(
+      [&](const Uuid&, const controller::AclEntry& entry) { rules.push_back(rule_of(entry, has_ranges)); });
+  return std::make_shared<const security::AclTable>(std::move(rules));
+}
+
 }  // namespace
 
 Authorization::Authorization(const ConfigLayers& layers) {
@@ -34,11 +42,28 @@ void Authorization::published(const controller::MetadataImage& image,
                               const controller::ImageChanges& changes) {
   if (authorizer_ == nullptr || (has_rules_ && changes.acls.empty() && !changes.features)) return;
   has_rules_ = true;
-  const bool has_ranges = image.metadata_version() >= controller::kLevelAddressRanges;
-  std::vector<security::AclRule> rules;
-  image.acls().for_each(
-      [&](const Uuid&, const controller::AclEntry& entry) { rules.push_back(rule_of(entry, has_ranges)); });
-  authorizer_->use(std::make_shared<const security::AclTable>(std::move(rules)));
+  authorizer_->use(table_of(image));
+}
+
+void Authorization::use_meanwhile(const controller::MetadataImage& image) {
+  if (authorizer_) authorizer_->use_meanwhile(table_of(image));
+}
+
+std::vector<controller::AclEntry> entries_of(const security::OtherAcls& other) {
+  namespace code = controller::acl_code;
+  std::vector<controller::AclEntry> entries;
+  const auto table = other.load();
+  for (security::AclRule& rule : table ? table->rules() : std::vector<security::AclRule>()) {
+    controller::AclEntry& entry = entries.emplace_back();
+    entry.resource_type = static_cast<std::int8_t>(rule.type);
+    entry.resource_name = std::move(rule.name);
+    entry.pattern_type = rule.is_prefix ? code::kPrefixed : code::kLiteral;
+    entry.principal = std::move(rule.principal);
+    entry.host = std::move(rule.host);
+    entry.operation = static_cast<std::int8_t>(rule.operation);
+    entry.permission_type = rule.allows ? code::kAllow : code::kDeny;
+  }
+  return entries;
 }
 
 }  // namespace barnabas::broker

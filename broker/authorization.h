@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <vector>
 
 #include "broker/configs/config_layers.h"
 #include "controller/image/image_changes.h"
@@ -23,10 +24,15 @@ class Authorization {
   }
   // Applies changed entries. Call for each image, before clients can see it.
   void published(const controller::MetadataImage& image, const controller::ImageChanges& changes);
+  // As AclAuthorizer::use_meanwhile.
+  void use_meanwhile(const controller::MetadataImage& image);
 
  private:
   std::unique_ptr<security::AclAuthorizer> authorizer_;
   bool has_rules_ = false;  // an image was published
 };
+
+// The rules of ZooKeeper as entries of the metadata.
+std::vector<controller::AclEntry> entries_of(const security::OtherAcls& other);
 
 }  // namespace barnabas::broker

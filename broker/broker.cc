@@ -113,7 +113,14 @@ bool Broker::set_trouble(std::string reason) {
 
 ClusterParts Broker::cluster_parts() {
   ASSERT(controller_ != nullptr);  // start() creates it
-  return {identity_.node_id, metadata_, configs_, controller(), authorization_.authorizer()};
+  return {identity_.node_id, metadata_, configs_, controller(), authorization_.authorizer(), other_entries_};
+}
+
+void Broker::consult(const security::OtherAcls& acls,
+                     std::function<bool(const controller::ScramKey&)> has_user) {
+  authorization_.consult(&acls);
+  own_authorization_.consult(&acls);
+  other_entries_ = {[&acls] { return entries_of(acls); }, std::move(has_user)};
 }
 
 LogParts Broker::log_parts() {

@@ -148,11 +148,8 @@ class Broker {
     if (remote_) remote_->add_controller(std::move(address));
   }
 
-  // As AclAuthorizer::consult. Call before start().
-  void consult(const security::OtherAcls* other) {
-    authorization_.consult(other);
-    own_authorization_.consult(other);
-  }
+  // The ACLs and users of a stack's ZooKeeper; see AclAuthorizer::consult. Call before start().
+  void consult(const security::OtherAcls& acls, std::function<bool(const controller::ScramKey&)> has_user);
 
   // Why the node is not ready, although it has started, as a sentence; empty if nothing is known.
   std::string trouble() const;
@@ -214,6 +211,7 @@ class Broker {
   BrokerConfigSchema schema_;
   MetadataCache metadata_;
   // By the metadata of the broker, and by that of its own controller (see own_metadata_).
+  controller::OtherEntries other_entries_;
   Authorization authorization_{*configs_.layers()}, own_authorization_{*configs_.layers()};
   TokenLogins token_logins_{*configs_.layers(), environment_.clock};
   api::RequestLog request_log_;  // declared before every member that can hold a reply

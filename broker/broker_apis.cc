@@ -72,8 +72,8 @@ void Broker::add_apis() {
   add_share_group_apis(apis_, *share_group_service_);
   add_share_state_apis(apis_, *share_states_);
   add_transaction_apis(apis_, {*transactions_, *groups_, metadata_, producer_ids_});
-  admin_service_ =
-      std::make_unique<AdminService>(AdminService{*controller_, metadata_, configs_, addresses_});
+  admin_service_ = std::make_unique<AdminService>(
+      AdminService{*controller_, metadata_, configs_, addresses_, false, other_entries_});
   add_description_apis(apis_, *admin_service_);
   if (remote_)
     add_forwarded_apis(apis_, remote_->forwarding());

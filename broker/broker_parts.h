@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include "controller/other_entries.h"
 
 namespace barnabas {
 class Clock;
@@ -37,6 +38,7 @@ struct ClusterParts {
   const LiveConfigs& configs;
   controller::MetadataWriter& controller;
   const security::Authorizer* authorizer = nullptr;  // null: every user may do everything
+  controller::OtherEntries other_entries = {};
 };
 
 // Reads and appends of records.

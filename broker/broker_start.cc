@@ -132,6 +132,7 @@ controller::ControllerConfig Broker::own_controller_config() const {
   config.static_voters = static_voters_;
   config.bootstrap_nodes = bootstrap_nodes_;
   config.joins_voters = joins_quorum_;
+  config.other_entries = other_entries_;
   config.arbiter = environment_.arbiter;
   config.keeps_joining = configs_.layers()->flag("controller.quorum.auto.join.enable");
   for (const auto& endpoint : listeners_.advertised_controller) {
@@ -162,7 +163,11 @@ Result<void, std::string> Broker::start_metadata() {
   make_membership();
   logs_->set_on_full([this] { reporter_.wake(); });
   auto publish = [this](auto image, const auto& changes) { published(std::move(image), changes); };
-  if (follows_own_controller()) return controller_->start(std::move(publish));
+  if (follows_own_controller()) {
+    auto started = controller_->start(std::move(publish));
+    if (started) authorization_.use_meanwhile(*controller_->take_stored_image());
+    return started;
+  }
   if (controls_)
     if (auto started = start_own_controller(); !started) return started;
   // Without an id on a controller, because fetches of a voter confirm that its log is on disk.
@@ -175,11 +180,12 @@ Result<void, std::string> Broker::start_metadata() {
 // The other controllers need this one for their elections, before the broker can follow the leader.
 Result<void, std::string> Broker::start_own_controller() {
   auto started = controller_->start([this](auto image, const auto& changes) {
-    own_authorization_.published(*image, changes);
+    if (controller_->has_caught_up()) own_authorization_.published(*image, changes);
     own_metadata_.set(std::move(image));
     controller_services_->published();
   });
   if (!started) return started;
+  own_authorization_.use_meanwhile(*controller_->take_stored_image());
   add_controller_apis();
   // With a full disk, its own controller does not learn who leads.
   controller_->describe_quorum([this](const controller::QuorumDescription& quorum) {
@@ -205,7 +211,7 @@ void Broker::make_membership() {
 
 void Broker::published(std::shared_ptr<const controller::MetadataImage> image,
                        const controller::ImageChanges& changes) {
-  authorization_.published(*image, changes);
+  if (!follows_own_controller() || controller_->has_caught_up()) authorization_.published(*image, changes);
   if (!changes.quotas.empty()) client_quotas_.set(image->quotas());
   publisher_.publish(std::move(image), changes);
   if (follows_own_controller()) controller_services_->published();

@@ -2,7 +2,7 @@
 
 #include "broker/configs/component_settings.h"
 #include "common/base64.h"
-#include "common/sha2.h"
+#include "common/digest.h"
 #include "common/text.h"
 #include "controller/managers/delegation_tokens.h"
 #include "controller/managers/scram.h"

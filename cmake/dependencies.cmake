@@ -1,6 +1,7 @@
 # Libraries from Debian. Only .cc files include the heavy headers (Beast, nlohmann/json).
 find_package(OpenSSL REQUIRED)
-find_package(Boost 1.81 REQUIRED)
+set(Boost_USE_STATIC_LIBS ON)
+find_package(Boost 1.81 REQUIRED COMPONENTS url)
 find_package(nlohmann_json REQUIRED)
 find_package(PkgConfig REQUIRED)
 find_path(GSSAPI_HEADERS gssapi/gssapi_krb5.h REQUIRED) # the program loads the library when it needs it
@@ -8,7 +9,7 @@ find_path(GSSAPI_HEADERS gssapi/gssapi_krb5.h REQUIRED) # the program loads the 
 # The released program links small libraries statically. RE2's file name, for example, differs between Debian
 # releases, so a package that depends on it installs on only one of them. OpenSSL stays shared, for its security
 # updates.
-option(BARNABAS_STATIC "Link the codecs, RE2 and yaml-cpp statically" OFF)
+option(BARNABAS_STATIC "Link the codecs, RE2, PCRE2 and yaml-cpp statically" OFF)
 if(NOT "${BARNABAS_FOUND_STATIC}" STREQUAL "${BARNABAS_STATIC}")
   # The build directory caches the libraries of the previous kind.
   get_cmake_property(remembered CACHE_VARIABLES)
@@ -27,6 +28,7 @@ find_package(ZLIB REQUIRED)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET liblz4)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
+pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 find_library(SNAPPY_LIBRARY NAMES snappy REQUIRED)
 find_library(YAML_CPP_LIBRARY NAMES yaml-cpp REQUIRED)
 set(CMAKE_FIND_LIBRARY_SUFFIXES ${shared_suffixes})

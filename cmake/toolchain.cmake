@@ -12,6 +12,12 @@ add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized> $<$<CXX_C
                     $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overflow>)
 # common/crc32c.cc checks for the CRC32C instruction at run time; nothing else needs more than x86-64.
 
+# The hardening of Debian's packages (dpkg-buildflags with hardening=+all). Sanitizers replace the checks of
+# _FORTIFY_SOURCE, which also needs optimization.
+add_compile_options(-fPIE -fstack-protector-strong -fstack-clash-protection -Wformat -Werror=format-security
+                    $<$<CONFIG:Release>:-U_FORTIFY_SOURCE> $<$<CONFIG:Release>:-D_FORTIFY_SOURCE=2>)
+add_link_options(-pie LINKER:-z,relro LINKER:-z,now LINKER:-z,noexecstack)
+
 find_program(BARNABAS_MOLD mold)
 if(BARNABAS_MOLD)
   # Code for errors and for static initialization stays apart from the rest, so that fewer pages are loaded.

@@ -1,1 +1,1 @@
-barnabas_folder(NAME common)
+barnabas_folder(NAME common NEEDS OpenSSL::Crypto PkgConfig::PCRE2)

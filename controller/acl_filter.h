@@ -6,6 +6,7 @@
 #include <string>
 
 #include "controller/image/metadata_image.h"
+#include "controller/other_entries.h"
 
 namespace barnabas::controller {
 
@@ -43,5 +44,9 @@ struct AclFilter {
  private:
   bool matches_resource(const AclEntry& entry) const;
 };
+
+// The entries of the image and of `others` that the filter matches, each once.
+std::vector<AclEntry> find_acls(const MetadataImage& image, const OtherEntries& others,
+                                const AclFilter& filter);
 
 }  // namespace barnabas::controller

@@ -232,6 +232,7 @@ Result<void, std::string> ActiveController::perform(QuorumActions actions) {
       log_->set_high_watermark(advance->offset);
       if (!core_->is_leader()) done = apply_until(advance->offset);
       show_committed(advance->offset);
+      has_caught_up_ |= core_->is_leader();
     } else if (const auto* leader = std::get_if<ChangeLeader>(&action)) {
       if (is_active_ && leader->leader_id != config_.node_id) step_down();
       loader_->set_controller_id(leader->leader_id);

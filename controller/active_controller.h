@@ -131,6 +131,10 @@ class ActiveController {
   // Writes a snapshot now, even if none is due.
   Result<void, std::string> write_snapshot();
 
+  // Whether image() has once reached what the quorum had committed. Before, it may be old or empty.
+  bool has_caught_up() const { return has_caught_up_; }
+  // The state after the whole log, as it was at the start; null from the second call on.
+  std::shared_ptr<const MetadataImage> take_stored_image() { return std::exchange(stored_image_, nullptr); }
   // The committed state.
   std::shared_ptr<const MetadataImage> image() const { return committed_->stable(); }
   ImageChanges take_changes() { return committed_->take_changes(); }
@@ -146,6 +150,7 @@ class ActiveController {
   const BrokerManager& brokers() const { return brokers_; }
   const InSyncManager& in_sync() const { return in_sync_; }
   const ReassignmentManager& reassignments() const { return reassignments_; }
+  const OtherEntries& other_entries() const { return config_.other_entries; }
   const AclManager& acls() const { return acls_; }
   const ScramManager& scram() const { return scram_; }
   const DelegationTokenManager& tokens() const { return tokens_; }
@@ -293,6 +298,8 @@ class ActiveController {
   std::unique_ptr<QuorumCore> core_;
   QuorumLink* link_ = nullptr;
   Post post_;
+  bool has_caught_up_ = false;
+  std::shared_ptr<const MetadataImage> stored_image_;
   bool is_active_ = false;             // has taken over after its election
   std::int64_t committed_end_ = 0;     // the offset after the last batch in committed_
   std::int64_t applied_end_ = 0;       // the offset after the last batch that the loader has replayed

@@ -221,7 +221,9 @@ Result<void, std::string> ActiveController::copy(const FetchedMetadata& answer) 
     if (auto done = learn_voters(answer.records, from); !done) return done;
     if (auto done = log_->flush(); !done) return done;
   }
-  return perform(core_->committed(answer.high_watermark));
+  auto done = perform(core_->committed(answer.high_watermark));
+  has_caught_up_ |= answer.high_watermark > 0 && core_->high_watermark() >= answer.high_watermark;
+  return done;
 }
 
 Result<void, std::string> ActiveController::truncate(const OffsetAndEpoch& leader_end) {

@@ -179,6 +179,8 @@ Result<void, std::string> ActiveController::join_quorum() {
   const bool is_alone = voters->is_only(own_key());
   if (!is_alone && log_->end().offset == 0)
     logger.info("This controller has no metadata yet, or has lost it, and gets it from the others");
+  stored_image_ = loader_->latest();
+  has_caught_up_ = is_alone;
   if (is_alone) {
     *committed_ = *loader_;
     applied_end_ = committed_end_ = log_->end().offset;

@@ -40,6 +40,7 @@ class Controller::Worker {
       active_.stop();
       return done;
     }
+    stored_image_ = active_.take_stored_image();
     publish(true);
     {
       const MutexLock lock(mutex_);
@@ -49,6 +50,9 @@ class Controller::Worker {
     thread_ = std::thread([this] { run(); });
     return {};
   }
+
+  bool has_caught_up() const { return has_caught_up_; }
+  std::shared_ptr<const MetadataImage> take_stored_image() { return std::exchange(stored_image_, nullptr); }
 
   void stop() {
     {
@@ -237,10 +241,11 @@ class Controller::Worker {
   void publish(bool first) {
     auto image = active_.image();
     const auto shown = image_.load();
-    if (!first && shown == image) return;
+    const bool has_caught_up = active_.has_caught_up() && !has_caught_up_.exchange(true);
+    if (!first && !has_caught_up && shown == image) return;
     image_.store(image);
     ImageChanges changes = active_.take_changes();
-    if (!publisher_ || (!first && changes.empty())) return;
+    if (!publisher_ || (!first && !has_caught_up && changes.empty())) return;
     publisher_(std::move(image), first ? all_of(*image_.load()) : changes);
   }
 
@@ -249,6 +254,8 @@ class Controller::Worker {
   Publisher publisher_;
   WaitingReplies replies_{active_};
   std::atomic<bool> is_active_ = false;
+  std::atomic<bool> has_caught_up_ = false;
+  std::shared_ptr<const MetadataImage> stored_image_;
   std::vector<WaitingFetch> fetches_;
   std::atomic<std::shared_ptr<const MetadataImage>> image_{std::make_shared<const MetadataImage>()};
   Mutex mutex_;
@@ -266,6 +273,14 @@ Controller::~Controller() = default;
 
 Result<void, std::string> Controller::start(Publisher publisher) {
   return worker_->start(std::move(publisher));
+}
+
+bool Controller::has_caught_up() const {
+  return worker_->has_caught_up();
+}
+
+std::shared_ptr<const MetadataImage> Controller::take_stored_image() {
+  return worker_->take_stored_image();
 }
 
 void Controller::stop() {
@@ -504,7 +519,7 @@ void Controller::delete_acls(std::vector<AclFilter> filters, Done<std::vector<De
   auto shared = std::make_shared<const std::vector<AclFilter>>(std::move(filters));
   worker_->submit<std::vector<DeletedAcls>>(
       [shared](const ActiveController& active, const MetadataImage& image) {
-        return active.acls().remove(image, *shared);
+        return active.acls().remove(image, *shared, active.other_entries());
       },
       [shared](const ApiError& error) { return refusal(*shared, error); }, std::move(done));
 }
@@ -513,7 +528,7 @@ void Controller::alter_scram_credentials(AlterScramCommand command, Done<std::ve
   auto shared = std::make_shared<const AlterScramCommand>(std::move(command));
   worker_->submit<std::vector<NamedResult>>(
       [shared](const ActiveController& active, const MetadataImage& image) {
-        return active.scram().alter(image, *shared);
+        return active.scram().alter(image, *shared, active.other_entries());
       },
       [shared](const ApiError& error) { return refusal(*shared, error); }, std::move(done));
 }

@@ -20,6 +20,7 @@
 #include "controller/measurements.h"
 #include "controller/metadata_writer.h"
 #include "controller/node_commands.h"
+#include "controller/other_entries.h"
 #include "controller/quorum/quorum_core.h"
 #include "controller/quorum/quorum_description.h"
 #include "controller/quorum/quorum_link.h"
@@ -50,6 +51,7 @@ struct ControllerConfig {
   QuorumTimes quorum_times;
   Arbiter* arbiter = nullptr;  // optional; must not call back after the end of the controller
   ControllerSettings settings;
+  OtherEntries other_entries;
   std::int64_t segment_bytes = 1 << 30;                // metadata.log.segment.bytes
   std::int64_t segment_ms = 7LL * 24 * 3600 * 1000;    // metadata.log.segment.ms
   std::int64_t snapshot_after_bytes = 20 << 20;        // metadata.log.max.record.bytes.between.snapshots
@@ -94,6 +96,11 @@ class Controller final : public MetadataWriter {
 
   // The newest published image; never null after start().
   std::shared_ptr<const MetadataImage> image() const;
+  // Whether an image has reached what the quorum had committed; earlier ones may be old or empty. The
+  // publisher is called when this becomes true, also without changes.
+  bool has_caught_up() const;
+  // The state after the whole log of this node, committed or not. Call once, after start() and on its thread.
+  std::shared_ptr<const MetadataImage> take_stored_image();
   // Why this controller takes no part in the quorum, as a sentence; empty if it does.
   std::string_view trouble() const;
   const ControllerMeasurements& measurements() const;

@@ -47,8 +47,8 @@ std::optional<std::string> check_bootstrap_servers(std::string_view key, std::st
 constexpr OptionCheck kBootstrapServers = custom_check(check_bootstrap_servers, "host:port,...");
 
 constexpr Option kOptions[] = {
-    {"alter.config.policy.class.name", kClass, std::nullopt, any_value(), kReadOnly, kAccepted,
-     "Java class that approves changes of configuration; Barnabas loads no Java classes."},
+    {"alter.config.policy.class.name", kClass, std::nullopt, any_value(), kReadOnly, kActs,
+     "Java class that approves changes of configuration; any class prevents the start."},
     {"auto.leader.rebalance.enable", kBoolean, "true", any_value(), kReadOnly, kActs,
      "Whether the controller automatically moves leadership back to the preferred replicas."},
     {"barnabas.cluster.id", kString, std::nullopt, any_value(), kReadOnly, kActs,
@@ -108,8 +108,8 @@ constexpr Option kOptions[] = {
      "Time before a failed request to the quorum is retried."},
     {"controller.quorum.voters", kList, "", kVoters, kReadOnly, kActs,
      "The fixed voters of the quorum as id@host:port."},
-    {"create.topic.policy.class.name", kClass, std::nullopt, any_value(), kReadOnly, kAccepted,
-     "Java class that approves new topics; Barnabas loads no Java classes."},
+    {"create.topic.policy.class.name", kClass, std::nullopt, any_value(), kReadOnly, kActs,
+     "Java class that approves new topics; any class prevents the start."},
     {"default.replication.factor", kInt, "1", any_value(), kReadOnly, kActs,
      "Replication factor of new topics that do not specify one."},
     {"delete.topic.enable", kBoolean, "true", any_value(), kReadOnly, kActs,

@@ -38,6 +38,7 @@ printf '%s\n' 'root:x:0:0:root:/root:/bin/bash' 'barnabas:x:1000:1000:barnabas:/
   >"$root/etc/passwd"
 printf '%s\n' 'root:x:0:' 'barnabas:x:1000:' >"$root/etc/group"
 echo 'hosts: files dns' >"$root/etc/nsswitch.conf"
+install -D -m 644 "$here/server.properties" "$root/usr/share/barnabas/server.properties" # to recognize changed ones
 cp "$here/server.properties" "$root/etc/barnabas/"
 cp "$here/server.properties" "$root/opt/kafka/config/"
 cp "$here/server.properties" "$root/etc/kafka/"

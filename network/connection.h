@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -58,7 +59,7 @@ class Connection {
   virtual std::uint64_t bytes_out() const = 0;  // sent, frame lengths included
 
   // As Transport::peer_name. Known when the first frame arrives.
-  virtual std::string peer_name() const { return {}; }
+  virtual std::optional<std::string> peer_name() const { return {}; }
   // The client is authenticated: ListenerOptions::login_timeout_ms does not apply any more.
   virtual void logged_in() {}
 

@@ -66,19 +66,25 @@ void ConnectionLimits::release(std::string_view listener, const std::string& add
   drop_one(by_address_, address);
 }
 
-std::int64_t ConnectionLimits::delay_before_accept_ms(std::int64_t now_ns) {
-  const MutexLock lock(mutex_);
-  const double rate = limits_.creations_per_second;
-  if (rate <= 0) return 0;
+std::int64_t ConnectionLimits::Credit::wait_ms(double rate, std::int64_t now_ns) {
   const double most = std::max(rate, 1.0);
-  const double passed_s = static_cast<double>(now_ns - credited_at_ns_) / 1e9;
-  credit_ = credited_at_ns_ == 0 ? most : std::min(most, credit_ + passed_s * rate);
-  credited_at_ns_ = now_ns;
-  if (credit_ >= 1) {
-    credit_ -= 1;
-    return 0;
-  }
-  return static_cast<std::int64_t>(std::ceil((1 - credit_) / rate * 1000));
+  const double passed_s = static_cast<double>(now_ns - at_ns) / 1e9;
+  connections = at_ns == 0 || rate <= 0 ? most : std::min(most, connections + passed_s * rate);
+  at_ns = rate <= 0 ? 0 : now_ns;
+  return connections >= 1 ? 0 : static_cast<std::int64_t>(std::ceil((1 - connections) / rate * 1000));
+}
+
+std::int64_t ConnectionLimits::delay_before_accept_ms(std::string_view listener, std::int64_t now_ns) {
+  const MutexLock lock(mutex_);
+  const auto rate = limits_.creations_per_listener.find(listener);
+  Credit* const own =
+      rate == limits_.creations_per_listener.end() ? nullptr : &listener_credits_[rate->first];
+  const std::int64_t wait_ms = std::max(credit_.wait_ms(limits_.creations_per_second, now_ns),
+                                        own == nullptr ? 0 : own->wait_ms(rate->second, now_ns));
+  if (wait_ms > 0) return wait_ms;
+  credit_.connections -= 1;
+  if (own != nullptr) own->connections -= 1;
+  return 0;
 }
 
 std::int64_t ConnectionLimits::count() const {

@@ -31,8 +31,9 @@ class ConnectionLimits {
     std::int64_t in_all = 2'147'483'647;
     std::int64_t per_address = 2'147'483'647;
     std::unordered_map<std::string, std::int64_t> per_address_overrides = {};  // by address as text
-    std::map<std::string, std::int64_t, std::less<>> per_listener = {};  // no entry: no limit of its own
-    double creations_per_second = 0;                                     // 0: no limit
+    std::map<std::string, std::int64_t, std::less<>> per_listener = {};      // no entry: no limit of its own
+    double creations_per_second = 0;                                         // 0: no limit
+    std::map<std::string, double, std::less<>> creations_per_listener = {};  // likewise, in addition
   };
   enum class Verdict : std::uint8_t { kAdmitted, kTooMany, kTooManyOnListener, kTooManyFromAddress };
 
@@ -47,8 +48,8 @@ class ConnectionLimits {
   Verdict admit(std::string_view listener, const std::string& address);
   void release(std::string_view listener, const std::string& address);
   // Milliseconds to wait from `now_ns` until the next connection may be accepted. 0: accept now; the
-  // connection then counts against the rate.
-  std::int64_t delay_before_accept_ms(std::int64_t now_ns);
+  // connection then counts against the rates.
+  std::int64_t delay_before_accept_ms(std::string_view listener, std::int64_t now_ns);
 
   std::int64_t count() const;
   std::int64_t count_from(const std::string& address) const;
@@ -61,8 +62,15 @@ class ConnectionLimits {
   std::map<std::string, std::int64_t, std::less<>> by_listener_ GUARDED_BY(mutex_);
   std::unordered_map<std::string, std::int64_t> by_address_ GUARDED_BY(mutex_);
   // Connections that may be accepted at once, up to one second's worth.
-  double credit_ GUARDED_BY(mutex_) = 0;
-  std::int64_t credited_at_ns_ GUARDED_BY(mutex_) = 0;
+  struct Credit {
+    double connections = 0;
+    std::int64_t at_ns = 0;
+
+    // Adds what has accrued, and returns the milliseconds until there is one connection.
+    std::int64_t wait_ms(double rate, std::int64_t now_ns);
+  };
+  Credit credit_ GUARDED_BY(mutex_);
+  std::map<std::string, Credit, std::less<>> listener_credits_ GUARDED_BY(mutex_);
 };
 
 }  // namespace barnabas::network

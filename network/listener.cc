@@ -123,7 +123,8 @@ class Listener::Acceptor final : public Watcher, public std::enable_shared_from_
     for (int turn = 0; turn < kAcceptsPerTurn; ++turn) {
       if (!turn_taken_) {
         const std::int64_t now = listener_.resources_.clock->monotonic_ns();
-        const std::int64_t wait_ms = listener_.resources_.limits->delay_before_accept_ms(now);
+        const std::int64_t wait_ms =
+            listener_.resources_.limits->delay_before_accept_ms(listener_.name(), now);
         if (wait_ms > 0) return accept_later(std::chrono::milliseconds(wait_ms));
         turn_taken_ = true;
       }

@@ -43,7 +43,9 @@ class SocketConnection final : public Connection,
   void post(Task task) override;
   std::uint64_t bytes_in() const override { return bytes_in_; }
   std::uint64_t bytes_out() const override { return output_.bytes_sent(); }
-  std::string peer_name() const override { return transport_ ? transport_->peer_name() : std::string(); }
+  std::optional<std::string> peer_name() const override {
+    return transport_ ? transport_->peer_name() : std::nullopt;
+  }
   void logged_in() override { logged_in_ = true; }
 
   void complete(std::uint64_t sequence, ResponseOutcome outcome) override;

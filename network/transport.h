@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -37,8 +38,9 @@ class Transport {
   virtual bool has_more() const { return false; }
   // True while the next call of receive() may compute for a millisecond, as a TLS handshake does.
   virtual bool is_slow() const { return false; }
-  // The subject of the peer's verified certificate, as RFC 2253 writes it; empty without one.
-  virtual std::string peer_name() const { return {}; }
+  // The subject of the peer's verified certificate, as RFC 2253 writes it, which may be empty; nullopt
+  // without a certificate.
+  virtual std::optional<std::string> peer_name() const { return {}; }
   // The name by which the peer has asked for this server in TLS (SNI); empty without one.
   virtual std::string server_name() const { return {}; }
   // Explains IoResult::error.

@@ -17,7 +17,7 @@ trap 'rm -rf "$stage"' EXIT
 notices() {
   local library
   echo "Barnabas contains code of the libraries below, under their own terms."
-  for library in re2 snappy lz4 zstd google-perftools yaml-cpp; do
+  for library in re2 pcre2 snappy lz4 zstd google-perftools yaml-cpp boost-url1.81; do
     printf '\n== %s\n\n' "$library"
     cat "/usr/share/doc/lib$library-dev/copyright"
   done

@@ -8,7 +8,7 @@
 #include "proxy/login/identities.h"
 #include "proxy/login/properties_file.h"
 #include "security/settings.h"
-#include "security/tls/listener_tls.h"
+#include "security/tls/renewed_tls.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -32,7 +32,7 @@ Result<network::TransportFactory, std::string> read_client_tls(const ClusterSett
     return network::TransportFactory();
   }
   const auto tls =
-      security::ListenerTls::open(settings.name, [file] { return read_client_side(file); }, {}, scheduler);
+      security::RenewedTls::for_server(settings.name, [file] { return read_client_side(file); }, scheduler);
   if (!tls) return unexpected(tls.error());
   return (*tls)->transports();
 }
@@ -67,9 +67,9 @@ LoginContext::CredentialsOf credentials(const ClusterSettings& settings,
 Result<std::shared_ptr<const security::ClientSecurity>, std::string> read_upstream_security(
     const ClusterSettings& settings) {
   if (settings.upstream_security.empty()) return nullptr;
-  auto properties = read_properties(settings.upstream_security);
-  if (!properties) return unexpected(concat("upstream_security: ", properties.error()));
-  auto security = security::read_client_security(settings_in(std::move(*properties)));
+  const auto followed = follow_settings(settings.upstream_security);
+  if (!followed) return unexpected(concat("upstream_security: ", followed.error()));
+  auto security = security::read_client_security(*followed);
   if (!security)
     return unexpected(concat("upstream_security: ", settings.upstream_security, ": ", security.error()));
   return security;

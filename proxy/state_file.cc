@@ -5,9 +5,9 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <nlohmann/json.hpp>
 
+#include "common/file_reader.h"
 #include "common/text.h"
 
 namespace barnabas::proxy {
@@ -24,13 +24,13 @@ KnownBroker parse_broker(const Json& json) {
 }  // namespace
 
 Result<BrokersByCluster, std::string> read_state(const std::string& path) {
-  if (!std::filesystem::exists(path)) return BrokersByCluster();
-  std::ifstream file(path, std::ios::binary);
-  const std::string text((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
-  if (!file) return unexpected(concat("cannot read ", path));
+  constexpr std::size_t kMostBytes = 64 << 20;
+  if (!path_exists(path)) return BrokersByCluster();
+  const auto text = read_file_bytes(path, FileKind::kRegular, kMostBytes);
+  if (!text) return unexpected(text.error());
   try {
     BrokersByCluster state;
-    const Json document = Json::parse(text);
+    const Json document = Json::parse(*text);
     for (const auto& [name, brokers] : document.at("clusters").items()) {
       for (const Json& broker : brokers) state[name].push_back(parse_broker(broker));
     }

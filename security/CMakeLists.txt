@@ -1,5 +1,4 @@
-barnabas_folder(NAME security NEEDS network common OpenSSL::SSL OpenSSL::Crypto PkgConfig::RE2
-                nlohmann_json::nlohmann_json)
+barnabas_folder(NAME security NEEDS http network common OpenSSL::SSL OpenSSL::Crypto nlohmann_json::nlohmann_json)
 if(TARGET security_tests)
   target_sources(security_tests PRIVATE ${CMAKE_SOURCE_DIR}/network/tests/support.cc)
 endif()

@@ -1,9 +1,11 @@
 // The settings of logins on listeners.
 #include <algorithm>
 
+#include "common/file_reader.h"
 #include "common/letter_case.h"
 #include "common/logging.h"
 #include "common/text.h"
+#include "http/urls.h"
 #include "security/oauth/document.h"
 #include "security/oauth/key_set.h"
 #include "security/oauth/token.h"
@@ -42,28 +44,33 @@ struct Source {
   std::optional<std::string> own(std::string_view name) const {
     return settings(concat(lower_case(mechanism), ".", name));
   }
-  // The entry of the mechanism's login module.
+  // The login modules of the setting, or else of the listener's context; empty if there are none.
+  Result<JaasEntries, std::string> modules() const {
+    const auto text = own("sasl.jaas.config");
+    if (!text) return find_context(contexts, {concat(lower_case(listener), ".KafkaServer"), "KafkaServer"});
+    auto entries = parse_jaas(*text);
+    if (!entries) return unexpected(concat("listener ", listener, ", ", mechanism, ": ", entries.error()));
+    return entries;
+  }
+  // The entry of the mechanism's login module, or else the first one.
   Result<JaasEntry, std::string> jaas() const {
-    if (const auto text = own("sasl.jaas.config")) {
-      auto entries = parse_jaas(*text);
-      if (!entries) return unexpected(concat("listener ", listener, ", ", mechanism, ": ", entries.error()));
-      return std::move(entries->front());
-    }
-    const std::vector<std::string> names = {concat(lower_case(listener), ".KafkaServer"), "KafkaServer"};
-    if (auto entry = find_entry(contexts, names, mechanism)) return std::move(*entry);
-    return unexpected(without_jaas(listener, mechanism));
+    const auto entries = modules();
+    if (!entries) return unexpected(entries.error());
+    if (entries->empty()) return unexpected(without_jaas(listener, mechanism));
+    const JaasEntry* entry = find_entry(*entries, mechanism);
+    return entry != nullptr ? *entry : entries->front();
   }
 };
 
 using Begin = std::function<std::unique_ptr<SaslServer>()>;
 
 Result<Begin, std::string> begin_plain(const Source& source) {
-  const auto entry = source.jaas();
-  if (!entry) return unexpected(entry.error());
-  const auto passwords = std::make_shared<const Passwords>(passwords_in(*entry));
+  if (const auto entry = source.jaas(); !entry) return unexpected(entry.error());
+  const auto passwords = std::make_shared<const Passwords>(passwords_in(*source.modules()));
   if (passwords->empty())
-    logger.warn("Listener ", source.listener,
-                " has no users for PLAIN: its JAAS entry needs user_NAME=\"PASSWORD\"");
+    logger.warn(
+        "Listener ", source.listener,
+        " has no users for PLAIN: its JAAS entry needs a PlainLoginModule with user_NAME=\"PASSWORD\"");
   return Begin([passwords] { return plain_server(passwords); });
 }
 
@@ -101,9 +108,35 @@ TokenRules unsecured_rules(const JaasEntry& entry) {
   return rules;
 }
 
+Result<std::shared_ptr<KeySet>, std::string> follow_keys(const Source& source, const std::string& url) {
+  const auto entries = source.modules();
+  if (!entries) return unexpected(entries.error());
+  const auto request = request_to_provider(url, source.settings, source.jaas().value_or(JaasEntry()));
+  if (!request) return unexpected(request.error());
+  if (url.starts_with("http:"))
+    logger.warn("Listener ", source.listener,
+                " gets the keys for tokens without TLS, so they can be forged on the way. ",
+                "Use https in sasl.oauthbearer.jwks.endpoint.url");
+  const auto file = http::path_of_file_url(url);
+  // A file that does not exist yet may come later; any other obstacle stays.
+  if (file && path_exists(*file))
+    if (const auto text = read_document(*request); !text) return unexpected(text.error());
+  const auto fetch = [request = *request,
+                      is_file = file.has_value()]() -> Result<std::vector<PublicKey>, std::string> {
+    const auto json = read_document(request);
+    if (!json) return unexpected(json.error());
+    return parse_key_set(*json, is_file);
+  };
+  const std::chrono::milliseconds refresh(
+      number_or(source.settings, "sasl.oauthbearer.jwks.endpoint.refresh.ms", 3'600'000));
+  return KeySet::follow(fetch, refresh, source.environment.scheduler, source.environment.clock);
+}
+
 // With keys, tokens must be signed. Without, only those without a signature are accepted, as in Kafka.
 Result<Begin, std::string> begin_oauthbearer(const Source& source) {
-  const LoginEnvironment& environment = source.environment;
+  if (std::string error = check_java_class(source.settings, "sasl.oauthbearer.jwt.validator.class");
+      !error.empty())
+    return unexpected(std::move(error));
   const std::string url = setting_or(source.settings, "sasl.oauthbearer.jwks.endpoint.url");
   const std::string handler = source.own("sasl.server.callback.handler.class").value_or("");
   if (url.empty() && !handler.empty() && !handler.ends_with("OAuthBearerUnsecuredValidatorCallbackHandler"))
@@ -113,28 +146,14 @@ Result<Begin, std::string> begin_oauthbearer(const Source& source) {
   if (url.empty()) {
     const auto entry = source.jaas();
     if (!entry) return unexpected(entry.error());
-    check = check_unsecured(unsecured_rules(*entry), environment.clock);
+    check = check_unsecured(unsecured_rules(*entry), source.environment.clock);
     logger.warn("Listener ", source.listener,
                 " accepts OAUTHBEARER tokens without a signature, which anybody can ",
                 "make. Set sasl.oauthbearer.jwks.endpoint.url for signed ones");
   } else {
-    if (auto allowed = check_allowed(url); !allowed) return unexpected(std::move(allowed.error()));
-    if (url.starts_with("http:"))
-      logger.warn("Listener ", source.listener,
-                  " gets the keys for tokens without TLS, so they can be forged on the way. ",
-                  "Use https in sasl.oauthbearer.jwks.endpoint.url");
-    DocumentRequest request{.url = url};
-    const auto tls = read_tls_settings(source.settings);
-    if (tls && tls->trusted.is_set()) {
-      auto context = TlsContext::for_client({.trusted = tls->trusted});
-      if (!context) return unexpected(std::move(context.error()));
-      request.tls = std::move(*context);
-    }
-    const std::chrono::milliseconds refresh(
-        number_or(source.settings, "sasl.oauthbearer.jwks.endpoint.refresh.ms", 3'600'000));
-    const auto keys = KeySet::follow([request] { return read_document(request); }, refresh,
-                                     environment.scheduler, environment.clock);
-    check = check_signed(signed_rules(source.settings), keys, environment.clock);
+    auto keys = follow_keys(source, url);
+    if (!keys) return unexpected(std::move(keys.error()));
+    check = check_signed(signed_rules(source.settings), std::move(*keys), source.environment.clock);
   }
   return Begin([check] { return oauthbearer_server(check); });
 }
@@ -150,10 +169,9 @@ Result<Begin, std::string> begin_gssapi(const Source& source) {
 
 Result<Begin, std::string> begin_of(const Source& source) {
   const std::string& mechanism = source.mechanism;
-  const std::string handler = source.own("sasl.server.callback.handler.class").value_or("");
-  if (mechanism != "OAUTHBEARER" && !handler.empty())
-    return unexpected(concat("listener ", source.listener, ": sasl.server.callback.handler.class is ",
-                             handler, ", a Java class, which cannot be loaded"));
+  const auto own = [&source](std::string_view name) { return source.own(name); };
+  if (std::string error = check_java_class(own, "sasl.server.callback.handler.class"); !error.empty())
+    return unexpected(concat("listener ", source.listener, ": ", error));
   if (mechanism == "GSSAPI") return begin_gssapi(source);
   if (mechanism == "PLAIN") return begin_plain(source);
   if (mechanism == "SCRAM-SHA-256") return begin_scram(source, ScramHash::kSha256);
@@ -172,10 +190,8 @@ Result<std::shared_ptr<const ListenerLogin>, std::string> read_listener_login(co
                                                                               const JaasContexts& contexts,
                                                                               LoginEnvironment environment) {
   // With other names than the operator expects, ACLs that deny would not match.
-  const std::string builder = setting_or(settings, "principal.builder.class");
-  if (!builder.empty() && !builder.starts_with("org.apache.kafka."))
-    return unexpected(
-        concat("principal.builder.class is ", builder, ", a Java class, which cannot be loaded"));
+  if (std::string error = check_java_class(settings, "principal.builder.class"); !error.empty())
+    return unexpected(std::move(error));
   ListenerLogin login;
   login.message_bytes_max =
       static_cast<std::int32_t>(number_or(settings, "sasl.server.max.receive.size", login.message_bytes_max));

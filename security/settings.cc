@@ -1,18 +1,15 @@
 #include "security/settings.h"
 
-#include <fstream>
-#include <iterator>
+#include <algorithm>
 #include <utility>
 
 #include "common/letter_case.h"
 #include "common/text.h"
-#include "common/text_encoding.h"
-#include "security/java_properties.h"
 #include "security/oauth/token_source.h"
 #include "security/sasl/gssapi_client.h"
 #include "security/sasl/oauthbearer.h"
 #include "security/sasl/plain.h"
-#include "security/tls/tls_context.h"
+#include "security/tls/renewed_tls.h"
 
 namespace barnabas::security {
 namespace {
@@ -20,12 +17,17 @@ namespace {
 Result<JaasEntry, std::string> client_entry(const SettingLookup& settings, const std::string& mechanism,
                                             const JaasContexts& contexts,
                                             const std::vector<std::string>& names) {
-  if (const auto text = settings("sasl.jaas.config")) {
-    auto entries = parse_jaas(*text);
-    if (!entries) return unexpected(std::move(entries.error()));
-    return std::move(entries->front());
-  }
-  if (auto entry = find_entry(contexts, names, mechanism)) return std::move(*entry);
+  const auto text = settings("sasl.jaas.config");
+  const auto entries = text ? parse_jaas(*text) : find_context(contexts, names);
+  if (!entries) return unexpected(entries.error());
+  // In Java, PLAIN and SCRAM take the name and the password of any module.
+  const JaasEntry* own = find_entry(*entries, mechanism);
+  const auto named =
+      std::ranges::find_if(*entries, [](const JaasEntry& one) { return one.options.contains("username"); });
+  const bool has_password = mechanism == "PLAIN" || mechanism.starts_with("SCRAM");
+  if (has_password && named != entries->end() && (own == nullptr || !own->options.contains("username")))
+    return *named;
+  if (!entries->empty()) return own != nullptr ? *own : entries->front();
   return unexpected(concat("Could not find a '", names.empty() ? "KafkaClient" : names.back(),
                            "' entry in the JAAS configuration for ", mechanism, ": set sasl.jaas.config"));
 }
@@ -60,27 +62,13 @@ std::optional<Protocol> protocol_by_name(std::string_view name) {
   return name == "SASL_SSL" ? std::optional(Protocol::kSaslSsl) : std::nullopt;
 }
 
-Result<JaasContexts, std::string> jaas_contexts_of_environment() {
-  const auto path = java_property("java.security.auth.login.config");
-  if (!path) return JaasContexts();
-  std::ifstream file(*path, std::ios::binary);
-  if (!file) return unexpected(concat("KAFKA_OPTS names ", *path, ", which cannot be read"));
-  const auto content = text_of_file(std::string(std::istreambuf_iterator<char>(file), {}));
-  if (!content) return unexpected(concat(*path, ": ", content.error()));
-  auto contexts = parse_jaas_file(*content);
-  if (!contexts) return unexpected(concat(*path, ": ", contexts.error()));
-  return contexts;
-}
-
 Result<std::shared_ptr<const ClientSecurity>, std::string> read_client_security(
     Protocol protocol, const std::string& mechanism, const SettingLookup& settings,
     const JaasContexts& contexts, const std::vector<std::string>& context_names) {
   if (protocol == Protocol::kPlaintext) return nullptr;
   ClientSecurity security;
   if (uses_tls(protocol)) {
-    const auto read = read_tls_settings(settings);
-    if (!read) return unexpected(read.error());
-    auto tls = TlsContext::for_client(*read);
+    auto tls = RenewedTls::for_client([settings] { return read_tls_settings(settings); });
     if (!tls) return unexpected(std::move(tls.error()));
     security.make_transport = [tls = std::move(*tls)](int socket, const std::string& host) {
       return tls->connect(socket, host);

@@ -30,10 +30,6 @@ constexpr bool uses_sasl(Protocol protocol) {
   return protocol == Protocol::kSaslPlaintext || protocol == Protocol::kSaslSsl;
 }
 
-// The contexts of the file that -Djava.security.auth.login.config=FILE in the variable KAFKA_OPTS names;
-// empty without one.
-Result<JaasContexts, std::string> jaas_contexts_of_environment();
-
 // What logins need besides settings. The references outlive the listeners.
 struct LoginEnvironment {
   const Clock& clock;
@@ -51,7 +47,8 @@ Result<std::shared_ptr<const ListenerLogin>, std::string> read_listener_login(co
                                                                               LoginEnvironment environment);
 
 // The security of connections to servers; null for PLAINTEXT. `mechanism` is that of SASL. Uses the JAAS
-// entry of `settings`, or the first of `contexts` that exists.
+// entry of `settings`, or the first of `contexts` that exists. Keeps `settings` and calls it on any thread,
+// to find renewed certificates.
 Result<std::shared_ptr<const ClientSecurity>, std::string> read_client_security(
     Protocol protocol, const std::string& mechanism, const SettingLookup& settings,
     const JaasContexts& contexts, const std::vector<std::string>& context_names);

@@ -26,11 +26,7 @@ void find_acls(const broker::ClusterParts& parts, const admin::AclFilter& filter
   if (disabled(parts)) return answer(no_authorizer());
   const auto wanted = with_codes(filter);
   if (!wanted) return answer(unexpected(wanted.error()));
-  std::vector<controller::AclEntry> found;
-  parts.metadata.get()->acls().for_each([&](const Uuid&, const controller::AclEntry& entry) {
-    if (wanted->matches(entry)) found.push_back(entry);
-  });
-  answer(with_names(std::move(found)));
+  answer(with_names(controller::find_acls(*parts.metadata.get(), parts.other_entries, *wanted)));
 }
 
 void create_acls(const broker::ClusterParts& parts, const std::vector<admin::AclEntry>& entries,

@@ -9,23 +9,22 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <filesystem>
 #include <fstream>
 #include <future>
-#include <iterator>
-#include <optional>
 #include <thread>
 #include <vector>
 
 #include "apps/container/data_directory.h"
 #include "apps/container/init_scripts.h"
 #include "apps/container/settings.h"
+#include "apps/container/settings_files.h"
 #include "apps/container/user.h"
 #include "apps/container/variable_files.h"
 #include "apps/log_directories.h"
 #include "apps/server_config.h"
 #include "apps/server_program.h"
 #include "broker/options/all_options.h"
+#include "common/file_reader.h"
 #include "common/logging.h"
 #include "common/text.h"
 #include "security/java_properties.h"
@@ -38,19 +37,9 @@ const Logger logger("apps.Container");
 constexpr int kCannotRun = 127;  // of a shell, for a program that does not exist
 constexpr std::chrono::seconds kTimeForOtherBrokers(10);
 constexpr const char* kOwnFile = "/etc/barnabas/server.properties";
-// A file that replaces the environment, as in bitnami/kafka, and one that the environment completes, as in
-// apache/kafka.
-constexpr const char* kReplacingFile = "/bitnami/kafka/config/server.properties";
-constexpr const char* kSharedFile = "/mnt/shared/config/server.properties";
 constexpr const char* kInitScripts = "/docker-entrypoint-initdb.d";
 // The file that CUSTOM_INIT_SCRIPT of wurstmeister/kafka may change before the server reads it.
 constexpr const char* kChangeableFile = "/opt/kafka/config/server.properties";
-
-std::optional<std::string> read_file(const std::string& path) {
-  std::ifstream in(path);
-  if (!in) return std::nullopt;
-  return std::string{std::istreambuf_iterator<char>(in), {}};
-}
 
 std::string host_name() {
   std::array<char, 256> name{};
@@ -67,22 +56,22 @@ std::string run_command(const std::string& command) {
   return std::string(trim(output));
 }
 
-bool exists(const char* path) {
-  std::error_code ignored;
-  return std::filesystem::exists(path, ignored);
-}
-
-Result<ContainerSettings, std::string> read_environment() {
+// `file` may be null.
+Result<ContainerSettings, std::string> read_environment(const OwnersFile* file) {
+  ContainerFacts facts{.host_name = host_name(),
+                       .run = run_command,
+                       .read = [](const std::string& path) { return read_file_text(path); },
+                       .exists = path_exists,
+                       .of_file = file == nullptr ? broker::ConfigTexts() : file->texts};
   std::vector<std::string> warnings;
-  const Variables variables =
-      with_file_contents(process_variables(), broker::all_options(), read_file, warnings);
-  const auto id = variables.find("KAFKA_BROKER_ID");
-  const ContainerFacts facts{.host_name = host_name(),
-                             .data_directory = data_directory(read_file("/proc/self/mountinfo").value_or(""),
-                                                              id == variables.end() ? "1" : id->second),
-                             .run = run_command,
-                             .read = read_file};
-  auto settings = settings_of(variables, facts, broker::all_options());
+  const auto variables = with_file_contents(process_variables(), broker::all_options(), facts, warnings);
+  if (!variables) return unexpected(variables.error());
+  const auto id = variables->find("KAFKA_BROKER_ID");
+  constexpr std::size_t kMostMountBytes = 64 << 20;
+  facts.data_directory =
+      data_directory(read_file_bytes("/proc/self/mountinfo", FileKind::kAny, kMostMountBytes).value_or(""),
+                     id == variables->end() ? "1" : id->second);
+  auto settings = settings_of(*variables, facts, broker::all_options());
   if (settings) settings->warnings.insert(settings->warnings.begin(), warnings.begin(), warnings.end());
   return settings;
 }
@@ -125,21 +114,25 @@ Result<void, std::string> create_topics(Server& server, const std::vector<admin:
   return {};
 }
 
-// bitnami/kafka uses a JAAS file at these paths without KAFKA_OPTS.
 void use_mounted_jaas_file() {
   constexpr const char* kProperty = "java.security.auth.login.config";
-  for (const char* path :
-       {"/bitnami/kafka/config/kafka_jaas.conf", "/opt/bitnami/kafka/config/kafka_jaas.conf"}) {
-    if (!exists(path) || security::java_property(kProperty)) continue;
-    const char* const given = std::getenv("KAFKA_OPTS");
-    ::setenv("KAFKA_OPTS", concat(given == nullptr ? "" : given, " -D", kProperty, "=", path).c_str(), 1);
-  }
+  const std::string path = mounted_jaas_file(path_exists);
+  if (path.empty() || security::java_property(kProperty)) return;
+  // JAVA_TOOL_OPTIONS, because a mistake with quotes in KAFKA_OPTS must not hide it.
+  const char* const given = std::getenv("JAVA_TOOL_OPTIONS");
+  ::setenv("JAVA_TOOL_OPTIONS",
+           concat("-D", kProperty, "=", path, " ", given == nullptr ? "" : given).c_str(), 1);
 }
 
-int run(const CommandLine& line, const std::vector<admin::NewTopic>& topics) {
+// Ends if one of the `files` has no effect although it restricts access.
+int run(const CommandLine& line, const std::vector<admin::NewTopic>& topics,
+        const std::vector<OwnersFile>& files = {}) {
   use_mounted_jaas_file();
   const auto config = read_server_config(line, broker::all_options());
   if (!config) return fail(config.error());
+  if (std::string error = check_unused(files, line.properties_file.value_or(""), config->texts);
+      !error.empty())
+    return fail(error);
   const std::vector<std::string> directories = log_directory_paths(config->texts);
   if (const auto done = become_owner_of(directories); !done) return fail(done.error());
   if (const auto done = run_init_scripts(kInitScripts, directories.front()); !done) return fail(done.error());
@@ -148,45 +141,70 @@ int run(const CommandLine& line, const std::vector<admin::NewTopic>& topics) {
   });
 }
 
-int configure(const std::string& path) {
-  const auto settings = read_environment();
+// Writes the settings of the variables to `path`, after those of the owner's `file`, which may be null.
+int write_settings(const std::string& path, const std::vector<OwnersFile>& files, const OwnersFile* file) {
+  const auto settings = read_environment(file);
   if (!settings) return fail(settings.error());
-  std::ofstream file(path, std::ios::trunc);
-  for (const auto& [key, value] : settings->texts) file << key << '=' << property_text(value) << '\n';
-  file.close();
-  if (!file) return fail(concat("cannot write ", path, ": ", std::strerror(errno)));
+  broker::ConfigTexts all = settings->texts;
+  if (file != nullptr) all.insert(file->texts.begin(), file->texts.end());
+  if (std::string error = check_unused(files, file == nullptr ? "" : file->path, all); !error.empty())
+    return fail(error);
+  std::ofstream out(path, std::ios::trunc);
+  const bool is_owners = file != nullptr && file->path == path;
+  if (is_owners) out << file->content << (file->content.ends_with('\n') ? "" : "\n");
+  out << kGeneratedMark;
+  for (const auto& [key, value] : is_owners ? settings->texts : all)
+    out << key << '=' << property_text(value) << '\n';
+  out.close();
+  if (!out) return fail(concat("cannot write ", path, ": ", std::strerror(errno)));
   return EXIT_SUCCESS;
 }
 
+// As confluentinc/cp-kafka, which reads only variables.
+int configure(const std::string& path) {
+  const auto files = find_owners_files();
+  return files ? write_settings(path, *files, nullptr) : fail(files.error());
+}
+
 int launch(const std::string& path) {
-  const auto settings = read_environment();
+  const auto settings = read_environment(nullptr);
   if (!settings) return fail(settings.error());
   log_notes(*settings);
   return run({.command = Command::kServer, .properties_file = path}, settings->topics);
 }
 
+// Whether a variable stands for a key of server.properties. KAFKA_OPTS, for example, does not.
+bool has_server_settings(const Variables& variables) {
+  return std::ranges::any_of(variables, [](const auto& one) {
+    return meaning_of(one.first).kind == VariableMeaning::Kind::kSetting;
+  });
+}
+
 int start() {
-  CommandLine line{.command = Command::kServer};
-  if (exists(kReplacingFile)) {
-    line.properties_file = kReplacingFile;
-    return run(line, {});
-  }
+  const auto files = find_owners_files();
+  if (!files) return fail(files.error());
   const Variables variables = process_variables();
+  const OwnersFile* file = choose_file(*files, has_server_settings(variables));
+  CommandLine line{.command = Command::kServer};
+  if (file != nullptr) {
+    logger.info("Reading the settings in ", file->path);
+    line.properties_file = file->path;
+    if (file->use == OwnersFile::Use::kAlone) return run(line, {}, *files);
+  }
   if (const auto command = variables.find("CUSTOM_INIT_SCRIPT"); command != variables.end()) {
-    if (const int code = configure(kChangeableFile); code != EXIT_SUCCESS) return code;
+    if (const int code = write_settings(kChangeableFile, *files, file); code != EXIT_SUCCESS) return code;
     logger.info("CUSTOM_INIT_SCRIPT: ", run_command(command->second));
     return launch(kChangeableFile);
   }
-  if (!has_settings(variables) && !exists(kSharedFile)) {
+  if (!has_settings(variables) && (file == nullptr || file->path == kOwnFile)) {
     line.properties_file = kOwnFile;
-    return run(line, {});
+    return run(line, {}, *files);
   }
-  const auto settings = read_environment();
+  const auto settings = read_environment(file);
   if (!settings) return fail(settings.error());
   log_notes(*settings);
-  if (exists(kSharedFile)) line.properties_file = kSharedFile;
   line.overrides.assign(settings->texts.begin(), settings->texts.end());
-  return run(line, settings->topics);
+  return run(line, settings->topics, *files);
 }
 
 // Replaces this process by a program of the container, or else by a command of this one. Returns only if that

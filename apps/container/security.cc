@@ -6,14 +6,18 @@
 #include "common/base64.h"
 #include "common/letter_case.h"
 #include "common/text.h"
+#include "security/sasl/message.h"
 #include "security/sasl/scram_keys.h"
 
 namespace barnabas::apps {
 namespace {
 
+using security::in_quotes;
+
 constexpr const char* kSecrets = "/etc/kafka/secrets/";
 constexpr std::string_view kCertificates[] = {"/bitnami/kafka/config/certs/",
-                                              "/opt/bitnami/kafka/config/certs/"};
+                                              "/opt/bitnami/kafka/config/certs/",
+                                              "/bitnami/kafka/conf/certs/", "/opt/bitnami/kafka/conf/certs/"};
 constexpr const char* kMechanisms = "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512";
 
 std::string text_or(const broker::ConfigTexts& texts, std::string_view key, std::string_view otherwise = {}) {
@@ -36,55 +40,91 @@ std::vector<std::string> listeners_with(const broker::ConfigTexts& texts, std::s
   return names;
 }
 
-std::string in_quotes(std::string_view text) {
-  std::string out = "\"";
-  for (const char letter : text) {
-    if (letter == '"' || letter == '\\') out += '\\';
-    out += letter;
-  }
-  return out + '"';
+std::string inter_broker_listener(const broker::ConfigTexts& texts) {
+  return upper_case(
+      text_or(texts, "inter.broker.listener.name", text_or(texts, "security.inter.broker.protocol")));
+}
+
+bool is_of_controllers(const broker::ConfigTexts& texts, std::string_view listener) {
+  return std::ranges::count(split(upper_case(text_or(texts, "controller.listener.names")), ','),
+                            upper_case(listener)) > 0;
 }
 
 // Files with passwords, as in the images of Apache Kafka and Confluent.
-std::string add_secrets(broker::ConfigTexts& texts, const ImageSecurity& image, const ReadFile& read) {
-  const std::pair<const std::string&, const char*> files[] = {{image.key_store, "ssl.keystore.location"},
-                                                              {image.trust_store, "ssl.truststore.location"}};
-  for (const auto& [name, key] : files)
-    if (!name.empty()) texts.try_emplace(key, concat(kSecrets, name));
-  const std::pair<const std::string&, const char*> passwords[] = {
-      {image.key_store_password, "ssl.keystore.password"},
-      {image.key_password, "ssl.key.password"},
-      {image.trust_store_password, "ssl.truststore.password"}};
-  for (const auto& [name, key] : passwords) {
+std::string add_secrets(broker::ConfigTexts& texts, const ImageSecurity& image) {
+  for (const auto& [purpose, key] :
+       {std::pair("key store", "ssl.keystore.location"), {"trust store", "ssl.truststore.location"}})
+    if (const std::string name = image.given(purpose); !name.empty()) texts.try_emplace(key, kSecrets + name);
+  for (const auto& [purpose, key] : {std::pair("key store password", "ssl.keystore.password"),
+                                     {"key password", "ssl.key.password"},
+                                     {"trust store password", "ssl.truststore.password"}}) {
+    const std::string name = image.given(purpose);
     if (name.empty() || texts.contains(key)) continue;
-    const auto content = read(concat(kSecrets, name));
-    if (!content) return concat("cannot read ", kSecrets, name, ", which has the value of ", key);
+    const auto content = image.read(kSecrets + name);
+    if (!content) return concat("the value of ", key, ": ", content.error());
     texts[key] = trim(*content);
   }
   return {};
 }
 
-// The certificates of bitnami/kafka, which have fixed names.
-void add_certificates(broker::ConfigTexts& texts, const ImageSecurity& image, const ReadFile& read) {
-  if (texts.contains("ssl.keystore.location") || listeners_with(texts, "SSL").empty()) return;
-  const bool is_pem = image.store_type == "PEM";
-  const auto found = std::ranges::find_if(kCertificates, [&](std::string_view folder) {
-    return read(concat(folder, is_pem ? "kafka.keystore.pem" : "kafka.keystore.jks")).has_value();
-  });
-  if (found == std::end(kCertificates)) return;
-  if (is_pem) {
-    texts["ssl.keystore.type"] = texts["ssl.truststore.type"] = "PEM";
-    texts["ssl.keystore.certificate.chain"] = read(concat(*found, "kafka.keystore.pem")).value_or("");
-    texts["ssl.keystore.key"] = read(concat(*found, "kafka.keystore.key")).value_or("");
-    texts["ssl.truststore.location"] = concat(*found, "kafka.truststore.pem");
-    if (!image.store_password.empty()) texts["ssl.key.password"] = image.store_password;
-  } else {
-    texts["ssl.keystore.location"] = concat(*found, "kafka.keystore.jks");
-    texts["ssl.truststore.location"] = concat(*found, "kafka.truststore.jks");
-    for (const char* key : {"ssl.keystore.password", "ssl.truststore.password", "ssl.key.password"})
-      if (!image.store_password.empty()) texts.try_emplace(key, image.store_password);
+// The path of one of the certificates of bitnami/kafka, which have fixed names; empty if it is missing.
+std::string find_certificate(const ImageSecurity& image, std::string_view name) {
+  for (const std::string_view folder : kCertificates)
+    if (std::string path = concat(folder, name); image.exists(path)) return path;
+  return {};
+}
+
+// Returns whether the key store is one of bitnami/kafka.
+Result<bool, std::string> add_key_store(broker::ConfigTexts& texts, const ImageSecurity& image, bool is_pem) {
+  if (texts.contains("ssl.keystore.location") || texts.contains("ssl.keystore.key")) return false;
+  const std::string path = find_certificate(image, is_pem ? "kafka.keystore.pem" : "kafka.keystore.jks");
+  if (path.empty()) return false;
+  if (!is_pem) {
+    texts["ssl.keystore.location"] = path;
+    return true;
   }
-  texts.try_emplace("ssl.client.auth", image.client_auth.empty() ? "required" : image.client_auth);
+  const auto chain = image.read(path), key = image.read(concat(path.substr(0, path.rfind('.')), ".key"));
+  if (!chain || !key) return unexpected(chain ? key.error() : chain.error());
+  texts["ssl.keystore.type"] = "PEM";
+  texts["ssl.keystore.certificate.chain"] = *chain;
+  texts["ssl.keystore.key"] = *key;
+  return true;
+}
+
+// bitnami/kafka asks for certificates unless a variable says otherwise.
+void add_client_auth(broker::ConfigTexts& texts, const ImageSecurity& image, bool is_bitnami) {
+  const std::string wanted = image.given("client authentication");
+  if (is_bitnami || !wanted.empty())
+    texts.try_emplace("ssl.client.auth", wanted.empty() ? "required" : wanted);
+  for (const std::string& listener : listeners_with(texts, "SSL")) {
+    std::string own = image.given("client authentication of " + upper_case(listener));
+    if (own.empty() && upper_case(listener) == inter_broker_listener(texts))
+      own = image.given("client authentication of brokers");
+    if (!own.empty())
+      texts.try_emplace(concat("listener.name.", lower_case(listener), ".ssl.client.auth"), own);
+  }
+}
+
+std::string add_certificates(broker::ConfigTexts& texts, const ImageSecurity& image) {
+  if (listeners_with(texts, "SSL").empty()) return {};
+  const bool is_pem = upper_case(image.given("store type")) == "PEM";
+  const auto has_fixed_names = add_key_store(texts, image, is_pem);
+  if (!has_fixed_names) return has_fixed_names.error();
+  const bool is_bitnami = image.is_bitnami || *has_fixed_names;
+  add_client_auth(texts, image, is_bitnami);
+  if (!is_bitnami) return {};
+  const std::string name = is_pem ? "kafka.truststore.pem" : "kafka.truststore.jks";
+  std::string trusted = image.given("trust store file");
+  if (trusted.empty()) trusted = find_certificate(image, name);
+  // Without its file, the start ends instead of trusting every public authority.
+  if (trusted.empty() && *has_fixed_names) trusted = concat(kCertificates[1], name);
+  if (!trusted.empty() && !texts.contains("ssl.truststore.certificates") &&
+      texts.try_emplace("ssl.truststore.location", trusted).second && is_pem)
+    texts.try_emplace("ssl.truststore.type", "PEM");
+  if (const std::string password = image.given("store password"); !password.empty())
+    for (const char* key : {"ssl.key.password", "ssl.keystore.password", "ssl.truststore.password"})
+      texts.try_emplace(key, password);
+  return {};
 }
 
 struct User {
@@ -98,7 +138,8 @@ std::string jaas_entry(bool is_plain, const User* own, const std::vector<User>& 
   if (own != nullptr)
     entry += concat(" username=", in_quotes(own->name), " password=", in_quotes(own->password));
   if (is_plain)
-    for (const User& user : accepted) entry += concat(" user_", user.name, "=", in_quotes(user.password));
+    for (const User& user : accepted)
+      entry += concat(" ", in_quotes("user_" + user.name), "=", in_quotes(user.password));
   return entry + ";";
 }
 
@@ -114,29 +155,38 @@ void add_scram_user(broker::ConfigTexts& texts, security::ScramHash hash, const 
 
 struct ImageUsers {
   std::vector<User> clients;
-  User broker, controller;
+  User broker, controller;  // the password is empty if it is not given
+  bool has_jaas_file = false;
 };
 
+// The password of a client with the same name applies if there is no other, and always for SCRAM, which has
+// one password for each name.
+User completed(User node, const std::vector<User>& clients, bool is_plain) {
+  const auto same = std::ranges::find(clients, node.name, &User::name);
+  if (same != clients.end() && (node.password.empty() || !is_plain)) return *same;
+  if (node.password.empty()) node.password = "bitnami";
+  return node;
+}
+
 // The users of brokers and controllers have well-known default passwords, so they exist only where nodes log
-// in.
+// in. A JAAS file replaces the entries of all listeners.
 void add_mechanism(broker::ConfigTexts& texts, const std::string& mechanism, const ImageUsers& users) {
-  const auto controllers = split(upper_case(text_or(texts, "controller.listener.names")), ',');
-  const std::string of_brokers = upper_case(
-      text_or(texts, "inter.broker.listener.name", text_or(texts, "security.inter.broker.protocol")));
+  const bool is_plain = mechanism == "PLAIN";
   std::vector<User> of_cluster = users.clients;
   for (const std::string& listener : listeners_with(texts, "SASL")) {
-    const bool is_controller = std::ranges::count(controllers, upper_case(listener)) > 0;
+    const bool is_controller = is_of_controllers(texts, listener);
     const bool nodes_log_in = is_controller
                                   ? text_or(texts, "sasl.mechanism.controller.protocol") == mechanism
-                                  : upper_case(listener) == of_brokers &&
+                                  : upper_case(listener) == inter_broker_listener(texts) &&
                                         text_or(texts, "sasl.mechanism.inter.broker.protocol") == mechanism;
-    const User& own = is_controller ? users.controller : users.broker;
+    const User own = completed(is_controller ? users.controller : users.broker, users.clients, is_plain);
     std::vector<User> accepted = is_controller ? std::vector<User>() : users.clients;
-    for (std::vector<User>* list : {&accepted, &of_cluster})
-      if (nodes_log_in && std::ranges::count(*list, own.name, &User::name) == 0) list->push_back(own);
+    if (nodes_log_in) accepted.push_back(own);  // the last entry of a name counts
+    if (nodes_log_in && std::ranges::count(of_cluster, own.name, &User::name) == 0) of_cluster.push_back(own);
+    if (users.has_jaas_file) continue;
     texts.try_emplace(
         concat("listener.name.", lower_case(listener), ".", lower_case(mechanism), ".sasl.jaas.config"),
-        jaas_entry(mechanism == "PLAIN", nodes_log_in ? &own : nullptr, accepted));
+        jaas_entry(is_plain, nodes_log_in ? &own : nullptr, accepted));
   }
   for (const security::ScramHash hash : security::kScramHashes)
     if (mechanism == security::mechanism_of(hash))
@@ -145,34 +195,80 @@ void add_mechanism(broker::ConfigTexts& texts, const std::string& mechanism, con
 
 // Users of bitnami/kafka: for clients, between brokers and for controllers.
 std::string add_users(broker::ConfigTexts& texts, const ImageSecurity& image) {
-  const bool is_set = !image.users.empty() || !image.broker_user.empty() || !image.controller_user.empty();
-  if (!is_set || listeners_with(texts, "SASL").empty()) return {};
+  const auto given_or = [&image](const char* purpose, const char* otherwise) {
+    const std::string value = image.given(purpose);
+    return value.empty() ? otherwise : value;
+  };
+  ImageUsers users{{},
+                   {given_or("broker user", "user"), image.given("broker password")},
+                   {given_or("controller user", "controller_user"), image.given("controller password")},
+                   !mounted_jaas_file(image.exists).empty()};
+  const bool is_set =
+      !concat(image.given("users"), image.given("broker user"), image.given("controller user")).empty();
+  const std::vector<std::string> listeners = listeners_with(texts, "SASL");
+  if (listeners.empty() || !(is_set || image.is_bitnami)) return {};
+  // SCRAM would let every user of the cluster in.
+  const std::string of_controllers = text_or(texts, "sasl.mechanism.controller.protocol");
+  for (const std::string& listener : listeners)
+    if (is_of_controllers(texts, listener) && !of_controllers.empty())
+      texts.try_emplace(concat("listener.name.", lower_case(listener), ".sasl.enabled.mechanisms"),
+                        of_controllers);
+  if (is_set || users.has_jaas_file) texts.try_emplace("sasl.enabled.mechanisms", kMechanisms);
+  if (!is_set) return {};
   const auto items = [](const std::string& list) { return split(list, list.contains(';') ? ';' : ','); };
-  const std::vector<std::string> names = items(image.users), passwords = items(image.passwords);
+  const std::vector<std::string> names = items(image.given("users")),
+                                 passwords = items(image.given("passwords"));
   if (names.size() != passwords.size())
     return "KAFKA_CLIENT_USERS and KAFKA_CLIENT_PASSWORDS need the same number of items";
-  ImageUsers users;
   for (std::size_t i = 0; i < names.size(); ++i) users.clients.push_back({names[i], passwords[i]});
-  // A name has one password, so that of a client with the same name applies.
-  const auto of_node = [&](const std::string& name, const std::string& password) {
-    const auto same = std::ranges::find(users.clients, name, &User::name);
-    return same != users.clients.end() ? *same : User{name, password.empty() ? "bitnami" : password};
-  };
-  users.broker = of_node(image.broker_user.empty() ? "user" : image.broker_user, image.broker_password);
-  users.controller = of_node(image.controller_user.empty() ? "controller_user" : image.controller_user,
-                             image.controller_password);
-  texts.try_emplace("sasl.enabled.mechanisms", kMechanisms);
-  for (const std::string& mechanism : split(texts["sasl.enabled.mechanisms"], ','))
+  std::vector<std::string> mechanisms = split(texts["sasl.enabled.mechanisms"], ',');
+  if (std::ranges::count(mechanisms, of_controllers) == 0) mechanisms.push_back(of_controllers);
+  for (const std::string& mechanism : mechanisms)
     if (mechanism == "PLAIN" || mechanism.starts_with("SCRAM-")) add_mechanism(texts, mechanism, users);
+  return {};
+}
+
+// KAFKA_ZOOKEEPER_PROTOCOL of bitnami/kafka.
+std::string add_zookeeper(broker::ConfigTexts& texts, const ImageSecurity& image) {
+  if (!texts.contains("zookeeper.connect")) return {};
+  const std::string protocol = upper_case(image.given("ZooKeeper protocol"));
+  const User user{image.given("ZooKeeper user"), image.given("ZooKeeper password")};
+  if (protocol.contains("SASL") && !user.name.empty() && mounted_jaas_file(image.exists).empty())
+    texts.try_emplace("barnabas.zookeeper.sasl.jaas.config", jaas_entry(true, &user, {}));
+  if (!protocol.contains("SSL")) return {};
+  texts.try_emplace("zookeeper.ssl.client.enable", "true");
+  const std::string checks = lower_case(image.given("ZooKeeper host check"));
+  if (checks == "false" || checks == "no")
+    texts.try_emplace("zookeeper.ssl.endpoint.identification.algorithm", "");
+  const std::string ending = upper_case(image.given("ZooKeeper store type")) == "PEM" ? ".pem" : ".jks";
+  if (const std::string path = find_certificate(image, "zookeeper.truststore" + ending); !path.empty())
+    texts.try_emplace("zookeeper.ssl.truststore.location", path);
+  const std::string path = find_certificate(image, "zookeeper.keystore" + ending);
+  if (path.empty() || texts.contains("zookeeper.ssl.keystore.location")) return {};
+  if (ending == ".jks") {
+    texts["zookeeper.ssl.keystore.location"] = path;
+    return {};
+  }
+  const auto chain = image.read(path), key = image.read(concat(path.substr(0, path.rfind('.')), ".key"));
+  if (!chain || !key) return chain ? key.error() : chain.error();
+  texts["zookeeper.ssl.keystore.certificate.chain"] = *chain;
+  texts["zookeeper.ssl.keystore.key"] = *key;
   return {};
 }
 
 }  // namespace
 
-std::string complete_security(broker::ConfigTexts& texts, const ImageSecurity& image, const ReadFile& read) {
-  if (std::string error = add_secrets(texts, image, read); !error.empty()) return error;
-  add_certificates(texts, image, read);
-  return add_users(texts, image);
+std::string mounted_jaas_file(const std::function<bool(const std::string& path)>& exists) {
+  for (const char* folder : {"/bitnami/kafka/config", "/opt/bitnami/kafka/config", "/bitnami/kafka/conf",
+                             "/opt/bitnami/kafka/conf"})
+    if (std::string path = concat(folder, "/kafka_jaas.conf"); exists(path)) return path;
+  return {};
+}
+
+std::string complete_security(broker::ConfigTexts& texts, const ImageSecurity& image) {
+  for (const auto add : {add_secrets, add_certificates, add_users, add_zookeeper})
+    if (std::string error = add(texts, image); !error.empty()) return error;
+  return {};
 }
 
 }  // namespace barnabas::apps

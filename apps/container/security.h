@@ -3,27 +3,29 @@
 #pragma once
 
 #include <functional>
-#include <optional>
 #include <string>
-#include <vector>
+#include <string_view>
 
 #include "broker/configs/config_layers.h"
+#include "common/result.h"
 
 namespace barnabas::apps {
 
-// What the variables of the images say; empty if they are not set.
+// Returns the content of a file, or an error that names it.
+using ReadFile = std::function<Result<std::string, std::string>(const std::string& path)>;
+
 struct ImageSecurity {
-  // apache/kafka and confluentinc/cp-kafka: files in /etc/kafka/secrets
-  std::string key_store, key_store_password, key_password, trust_store, trust_store_password;
-  // bitnami/kafka
-  std::string users, passwords;  // lists
-  std::string broker_user, broker_password, controller_user, controller_password;
-  std::string store_type, store_password, client_auth;
+  // The value of the variable with this purpose (variables.cc); empty if it is not set.
+  std::function<std::string(const std::string& purpose)> given;
+  ReadFile read;
+  std::function<bool(const std::string& path)> exists;
+  bool is_bitnami = false;  // there are variables that begin with KAFKA_CFG_
 };
 
-using ReadFile = std::function<std::optional<std::string>(const std::string& path)>;
+// The JAAS file that bitnami/kafka uses without KAFKA_OPTS; empty if there is none.
+std::string mounted_jaas_file(const std::function<bool(const std::string& path)>& exists);
 
 // Adds the settings that follow, unless they are set. Returns an error, or an empty string.
-std::string complete_security(broker::ConfigTexts& texts, const ImageSecurity& image, const ReadFile& read);
+std::string complete_security(broker::ConfigTexts& texts, const ImageSecurity& image);
 
 }  // namespace barnabas::apps

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 
 #include "apps/container/created_topics.h"
 #include "apps/container/listeners.h"
@@ -44,10 +45,15 @@ class Reader {
       if (meaning.kind == Kind::kContainer && !trim(value).empty() && !is_link(value))
         given_[meaning.target] = {variable, value};
       if (meaning.kind == Kind::kSetting) set(variable, meaning.target, value);
-      if (meaning.kind == Kind::kZooKeeper && !trim(value).empty())
+      if (meaning.kind == Kind::kZooKeeper &&
+          (!trim(value).empty() || meaning.target.ends_with(".algorithm")))
         zookeeper_.emplace_back(variable, std::pair(meaning.target, value));
     }
+    add_file();
     if (std::string error = derive(); !error.empty()) return unexpected(std::move(error));
+    for (const auto& [key, value] : facts_.of_file)
+      if (const auto kept = settings_.texts.find(key); kept != settings_.texts.end() && kept->second == value)
+        settings_.texts.erase(kept);
     if (!ignored_.empty()) {
       std::string names;
       for (const std::string& name : ignored_) names += concat(names.empty() ? "" : ", ", name);
@@ -108,6 +114,14 @@ class Reader {
     return found == given_.end() ? std::string() : std::string(trim(found->second.value));
   }
 
+  // The variables take precedence, also where the file has the other name of the node's id.
+  void add_file() {
+    broker::ConfigTexts& texts = settings_.texts;
+    for (const auto& [given, other] : {std::pair("node.id", "broker.id"), {"broker.id", "node.id"}})
+      if (texts.contains(given) && facts_.of_file.contains(other)) texts.try_emplace(other, texts[given]);
+    texts.insert(facts_.of_file.begin(), facts_.of_file.end());
+  }
+
   // Completes the settings. Returns an error or an empty string.
   std::string derive() {
     broker::ConfigTexts& texts = settings_.texts;
@@ -130,36 +144,37 @@ class Reader {
     complete_listeners(texts,
                        {given("host"), given("port"), std::move(advertised_host), given("advertised port")},
                        facts_.host_name);
-    if (!texts.contains("log.dir")) texts.try_emplace("log.dirs", facts_.data_directory);
+    derive_directories();
     if (is_only_node()) complete_single_node();
-    if (std::string error = derive_security(); !error.empty()) return error;
-    for (auto& [variable, setting] : zookeeper_) {
+    for (auto& [variable, setting] : std::views::reverse(zookeeper_)) {  // the first of two counts
       if (has_kraft_settings(texts))
         ignored_.push_back(variable);
       else
-        texts.insert(std::move(setting));
+        texts.insert_or_assign(std::move(setting.first), std::move(setting.second));
     }
+    const bool is_bitnami = std::ranges::any_of(
+        variables_, [](const auto& variable) { return variable.first.starts_with("KAFKA_CFG_"); });
+    const ImageSecurity image{[this](const std::string& what) { return given(what); }, facts_.read,
+                              facts_.exists, is_bitnami};
+    if (std::string error = complete_security(texts, image); !error.empty()) return error;
     return derive_others();
   }
 
-  std::string derive_security() {
-    const ImageSecurity image{.key_store = given("key store"),
-                              .key_store_password = given("key store password"),
-                              .key_password = given("key password"),
-                              .trust_store = given("trust store"),
-                              .trust_store_password = given("trust store password"),
-                              .users = given("users"),
-                              .passwords = given("passwords"),
-                              .broker_user = given("broker user"),
-                              .broker_password = given("broker password"),
-                              .controller_user = given("controller user"),
-                              .controller_password = given("controller password"),
-                              .store_type = given("store type"),
-                              .store_password = given("store password"),
-                              .client_auth = given("client authentication")};
-    return complete_security(settings_.texts, image, [this](const std::string& path) {
-      return facts_.read ? facts_.read(path) : std::nullopt;
-    });
+  // The directory of the owner's file counts unless the data is in the volume already. Most such files are
+  // copies of Kafka's sample, whose directory in /tmp the other images replace.
+  void derive_directories() {
+    broker::ConfigTexts& texts = settings_.texts;
+    const auto named = texts.contains("log.dirs") ? texts.find("log.dirs") : texts.find("log.dir");
+    if (named != texts.end()) {
+      const auto has_data = [this](std::string_view list) {
+        return facts_.exists(concat(trim(list.substr(0, list.find(','))), "/meta.properties"));
+      };
+      const auto of_file = facts_.of_file.find(named->first);
+      if (of_file == facts_.of_file.end() || of_file->second != named->second || has_data(named->second))
+        return;
+      if (!has_data(facts_.data_directory) && !named->second.starts_with("/tmp/")) return;
+    }
+    texts["log.dirs"] = facts_.data_directory;
   }
 
   // Whether no other node is configured. Internal topics of several brokers need replicas.

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "admin/model.h"
+#include "apps/container/security.h"
 #include "apps/container/variables.h"
 #include "broker/configs/config_layers.h"
 #include "common/logging.h"
@@ -21,12 +22,13 @@ struct ContainerFacts {
   std::string data_directory = {};  // for log.dirs
   // Runs a shell command of the user and returns its output without the last line break.
   std::function<std::string(const std::string& command)> run = {};
-  // Returns the content of a file.
-  std::function<std::optional<std::string>(const std::string& path)> read = {};
+  ReadFile read = [](const std::string& path) { return unexpected("cannot read " + path); };
+  std::function<bool(const std::string& path)> exists = [](const std::string&) { return false; };
+  broker::ConfigTexts of_file = {};  // the owner's settings, which the variables complete
 };
 
 struct ContainerSettings {
-  broker::ConfigTexts texts = {};  // for server.properties
+  broker::ConfigTexts texts = {};  // for server.properties, without what `of_file` has
   std::vector<admin::NewTopic> topics = {};
   std::optional<LogLevel> log_level = {};
   std::vector<std::string> notes = {};     // sentences for the log: what was derived or ignored

@@ -2,6 +2,7 @@
 
 #include <string_view>
 
+#include "apps/container/settings_files.h"
 #include "common/text.h"
 
 namespace barnabas::apps {
@@ -19,18 +20,22 @@ bool is_known(std::string_view variable, const OptionRegistry& options) {
 
 }  // namespace
 
-Variables with_file_contents(const Variables& variables, const OptionRegistry& options,
-                             const std::function<std::optional<std::string>(const std::string& path)>& read,
-                             std::vector<std::string>& warnings) {
+Result<Variables, std::string> with_file_contents(const Variables& variables, const OptionRegistry& options,
+                                                  const ContainerFacts& facts,
+                                                  std::vector<std::string>& warnings) {
   Variables out = variables;
   for (const auto& [variable, path] : variables) {
-    if (!variable.ends_with(kEnding) || is_known(variable, options)) continue;
+    if (!variable.ends_with(kEnding) ||
+        (is_known(variable, options) && meaning_of(variable).kind != Kind::kIgnored))
+      continue;
     const std::string name = variable.substr(0, variable.size() - kEnding.size());
     if (!is_known(name, options)) continue;
     out.erase(variable);
     if (path.empty()) continue;
-    if (const auto content = read(path)) {
+    if (const auto content = facts.read(path)) {
       out[name] = trim(*content);
+    } else if (facts.exists(path) || (is_about_access(name) && meaning_of(name).kind != Kind::kIgnored)) {
+      return unexpected(concat(variable, ": ", content.error()));
     } else {
       warnings.push_back(concat(variable, " has no effect: cannot read ", path));
     }

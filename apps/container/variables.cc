@@ -4,7 +4,9 @@
 
 #include <algorithm>
 
+#include "apps/discovery/stack_settings.h"
 #include "common/letter_case.h"
+#include "common/text.h"
 
 namespace barnabas::apps {
 namespace {
@@ -22,7 +24,7 @@ struct Row {
 
 constexpr std::string_view kJvm = "there is no JVM";
 constexpr std::string_view kJmx = "there is no JMX; metrics are at /metrics of the HTTP endpoint";
-constexpr std::string_view kZooKeeper = "only its address and time-outs matter";
+constexpr std::string_view kZooKeeper = "only its address, time-outs and security matter";
 constexpr std::string_view kOnlyBroker = "this image has only the broker";
 constexpr std::string_view kOfImage = "it is of the other image's scripts";
 
@@ -82,6 +84,16 @@ constexpr Row kRows[] = {
     {"KAFKA_TLS_TYPE", Kind::kContainer, "store type"},
     {"KAFKA_CERTIFICATE_PASSWORD", Kind::kContainer, "store password"},
     {"KAFKA_TLS_CLIENT_AUTH", Kind::kContainer, "client authentication"},
+    {"KAFKA_TLS_TRUSTSTORE_FILE", Kind::kContainer, "trust store file"},
+    {"KAFKA_TLS_INTER_BROKER_AUTH", Kind::kContainer, "client authentication of brokers"},
+    {"KAFKA_ZOOKEEPER_PROTOCOL", Kind::kContainer, "ZooKeeper protocol"},
+    {"KAFKA_ZOOKEEPER_USER", Kind::kContainer, "ZooKeeper user"},
+    {"KAFKA_ZOOKEEPER_PASSWORD", Kind::kContainer, "ZooKeeper password"},
+    {"KAFKA_ZOOKEEPER_TLS_TYPE", Kind::kContainer, "ZooKeeper store type"},
+    {"KAFKA_ZOOKEEPER_TLS_TRUSTSTORE_FILE", Kind::kZooKeeper, "zookeeper.ssl.truststore.location"},
+    {"KAFKA_ZOOKEEPER_TLS_TRUSTSTORE_PASSWORD", Kind::kZooKeeper, "zookeeper.ssl.truststore.password"},
+    {"KAFKA_ZOOKEEPER_TLS_KEYSTORE_PASSWORD", Kind::kZooKeeper, "zookeeper.ssl.keystore.password"},
+    {"KAFKA_ZOOKEEPER_TLS_VERIFY_HOSTNAME", Kind::kContainer, "ZooKeeper host check"},
     {"ALLOW_PLAINTEXT_LISTENER", Kind::kIgnored, kOfImage},
     {"ALLOW_ANONYMOUS_LOGIN", Kind::kIgnored, kOfImage},
     {"BITNAMI_DEBUG", Kind::kIgnored, kOfImage},
@@ -183,6 +195,16 @@ Variables process_variables() {
 VariableMeaning meaning_of(std::string_view variable) {
   const auto row = std::ranges::find(kRows, variable, &Row::variable);
   if (row != std::end(kRows)) return {row->kind, std::string(row->target)};
+  constexpr std::string_view kTls = "KAFKA_TLS_", kAuth = "_CLIENT_AUTH";
+  if (variable.starts_with(kTls) && variable.substr(kTls.size()).ends_with(kAuth))
+    return {Kind::kContainer,
+            concat("client authentication of ",
+                   variable.substr(kTls.size(), variable.size() - kTls.size() - kAuth.size()))};
+  if (variable.starts_with(kKafka) && !variable.ends_with("_FILE")) {
+    std::string key =
+        key_of(variable.substr(variable.starts_with(kBitnami) ? kBitnami.size() : kKafka.size()));
+    if (is_access_to_zookeeper(key)) return {Kind::kZooKeeper, std::move(key)};
+  }
   for (const Prefix& prefix : kIgnoredPrefixes) {
     if (variable.starts_with(prefix.start)) return {Kind::kIgnored, std::string(prefix.reason)};
   }

@@ -2,13 +2,12 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <vector>
 
 #include "apps/log_directories.h"
 #include "broker/configs/listeners.h"
 #include "broker/options/all_options.h"
+#include "common/file_reader.h"
 #include "common/properties.h"
 #include "common/text.h"
 #include "controller/format.h"
@@ -159,8 +158,7 @@ HeldData held_data(const broker::ConfigTexts& texts) {
     is_joining |= is_file(path / controller::kJoiningFile);
     if (held.kind == HeldData::Kind::kNothing && is_file(path / "recovery-point-offset-checkpoint"))
       held.kind = HeldData::Kind::kRecords;
-    std::ifstream in(path / "meta.properties");
-    const std::string content{std::istreambuf_iterator<char>(in), {}};
+    const std::string content = read_file_bytes(path / "meta.properties").value_or("");
     if (content.empty()) continue;
     const Properties properties = parse_properties(content);
     const std::string* version = find_property(properties, "version");

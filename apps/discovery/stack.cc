@@ -8,11 +8,11 @@
 #include <chrono>
 #include <fstream>
 #include <future>
-#include <iterator>
 #include <utility>
 
 #include "apps/log_directories.h"
 #include "broker/configs/acl_settings.h"
+#include "common/file_reader.h"
 #include "common/logging.h"
 #include "common/random.h"
 #include "common/text.h"
@@ -60,11 +60,6 @@ bool offers_scram(const broker::ConfigTexts& texts) {
   });
 }
 
-std::optional<Founder> read_founder(const std::string& path) {
-  std::ifstream in(path);
-  return parse_founder(std::string{std::istreambuf_iterator<char>(in), {}});
-}
-
 // Whether a program accepts connections at the address. Blocks for up to half a second.
 bool listens(const client::Address& address) {
   const auto found = network::resolve_for_connecting(address.host, address.port);
@@ -102,6 +97,7 @@ void Stack::connect() {
       network::IoThreads::Options{.threads = 1, .blocking_threads = 1, .name = "zookeeper"});
   zookeeper::ClientOptions options;
   options.ensemble = settings_.ensemble;
+  options.access = settings_.access;
   options.session_timeout = settings_.session_timeout;
   options.on_connected = [this](bool is_new) {
     const MutexLock lock(mutex_);
@@ -159,9 +155,8 @@ Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
   } else {
     make_member(texts, founder_.controller);
   }
-  if (offers_scram(texts)) {
-    users_.follow(*nodes_, kTimeForNodes);
-  }
+  protect_folders();
+  if (offers_scram(texts)) users_.follow(*nodes_, kTimeForNodes);
   const auto acl_settings = broker::acl_settings(texts);
   if (!acl_settings) return unexpected(acl_settings.error());
   if (*acl_settings) {
@@ -241,7 +236,8 @@ Result<void, std::string> Stack::choose_id(const HeldData& held) {
 
 Result<void, std::string> Stack::wait_for_founder(const HeldData& held) {
   using Clock = std::chrono::steady_clock;
-  const auto known = held.cluster_id.empty() ? std::nullopt : read_founder(memory_);
+  const auto known =
+      held.cluster_id.empty() ? std::nullopt : parse_founder(read_file_bytes(memory_).value_or(""));
   auto began = Clock::now();  // to wait for ZooKeeper, then for a founder
   bool had_connection = false;
   std::string open;
@@ -368,7 +364,19 @@ void Stack::keep_published() {
   }
 }
 
+// Below a node that does not exist yet, everybody could create users and ACLs.
+bool Stack::protect_folders() {
+  if (!settings_.access.protects_nodes || has_protected_) return true;
+  std::vector<std::string> folders = zookeeper::acl_folders();
+  folders.emplace_back("/config/users");
+  has_protected_ = std::ranges::all_of(folders, [this](const std::string& path) {
+    return nodes_->exists(path) == true || zookeeper::put_node(*nodes_, path, "");
+  });
+  return has_protected_;
+}
+
 bool Stack::publish_once() {
+  const bool is_protected = protect_folders();
   const Founding founding(*nodes_);
   const bool controls = running_->controller_port != 0;
   const bool may_give_way = (founds_ || is_founder_) && !running_->is_used();
@@ -397,7 +405,7 @@ bool Stack::publish_once() {
   if (controls) self.controller = self_.controller;
   if (!founding.note_member(self, self_.cluster_id)) return false;
   const auto image = running_->metadata.get();
-  return publication_->update(image, image->controller_id() == node_id_) && !may_give_way;
+  return publication_->update(image, image->controller_id() == node_id_) && !may_give_way && is_protected;
 }
 
 void Stack::withdraw() {

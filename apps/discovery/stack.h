@@ -82,6 +82,8 @@ class Stack {
   std::string look_for_founder(const HeldData& held);
   bool is_connected();
   std::string explain_silence() const;
+  // With zookeeper.set.acl. Returns false if it has to be called again.
+  bool protect_folders();
   void keep_published();
   // Returns false if it has to be called again.
   bool publish_once();
@@ -96,7 +98,8 @@ class Stack {
   std::vector<client::Address> controllers_;  // of the cluster that this broker joins
   bool founds_ = true;
   bool is_founder_ = false;  // has been published as such
-  bool has_noted_ = false;   // in ZooKeeper, that this broker has no data
+  bool has_protected_ = false;
+  bool has_noted_ = false;  // in ZooKeeper, that this broker has no data
 
   std::unique_ptr<network::IoThreads> threads_;
   std::shared_ptr<client::zookeeper::Client> client_;

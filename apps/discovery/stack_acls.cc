@@ -1,12 +1,11 @@
 #include "apps/discovery/stack_acls.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <memory>
 #include <nlohmann/json.hpp>
-#include <system_error>
 #include <utility>
 
+#include "common/file_reader.h"
 #include "common/logging.h"
 #include "common/text.h"
 #include "storage/posix_file_system.h"
@@ -18,17 +17,12 @@ const Logger logger("apps.StackAcls");
 
 constexpr std::chrono::seconds kAfterRefusal{10};
 
-bool is_present(const std::string& path) {
-  std::error_code ignored;
-  return std::filesystem::exists(path, ignored);
-}
-
 }  // namespace
 
 Result<void, std::string> StackAcls::follow(const client::zookeeper::Nodes& nodes,
                                             const std::string& log_directory, Patience patience) {
   directory_ = log_directory;
-  const bool has_copy = is_present(file());
+  const bool has_copy = path_exists(file());
   if (has_copy) load();
   reader_.start([this, &nodes] { return read(nodes); },
                 is_known_ ? patience.usual : patience.if_required.value_or(patience.usual));
@@ -82,7 +76,7 @@ void StackAcls::load() {
 }
 
 void StackAcls::save() {
-  if (!is_present(concat(directory_, "/meta.properties"))) return;  // the server has not formatted it yet
+  if (!path_exists(concat(directory_, "/meta.properties"))) return;  // the server has not formatted it yet
   const std::string text =
       nlohmann::json(nodes_).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
   const auto written = storage::replace_file(*storage::posix_file_system(), file(), as_bytes(text));

@@ -52,6 +52,11 @@ Result<std::int32_t, std::string> lowest_id(const broker::ConfigTexts& texts) {
 
 }  // namespace
 
+bool is_access_to_zookeeper(std::string_view key) {
+  return key.starts_with("zookeeper.ssl.") || key == "zookeeper.set.acl" ||
+         key == "zookeeper.clientCnxnSocket";
+}
+
 bool has_kraft_settings(const broker::ConfigTexts& texts) {
   return std::ranges::any_of(kOfKRaft, [&texts](const char* key) { return !text_of(texts, key).empty(); });
 }
@@ -79,6 +84,14 @@ Result<std::optional<StackSettings>, std::string> take_stack_settings(broker::Co
     if (!lowest) return unexpected(lowest.error());
     settings.lowest_id = *lowest;
   }
+  auto access = client::zookeeper::read_access(
+      [&texts](std::string_view key) -> std::optional<std::string> {
+        return texts.contains(key) ? std::optional(text_of(texts, key)) : std::nullopt;
+      },
+      false);
+  if (!access) return unexpected(std::move(access.error()));
+  settings.access = std::move(*access);
+  std::erase_if(texts, [](const auto& setting) { return is_access_to_zookeeper(setting.first); });
   for (const char* key : {kConnect, kSessionTimeout, kConnectionTimeout, kReservedIds}) texts.erase(key);
   return settings;
 }

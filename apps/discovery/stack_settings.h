@@ -7,6 +7,7 @@
 #include <string>
 
 #include "broker/configs/config_layers.h"
+#include "client/zookeeper/access.h"
 #include "client/zookeeper/ensemble.h"
 #include "common/result.h"
 
@@ -14,6 +15,7 @@ namespace barnabas::apps {
 
 struct StackSettings {
   client::zookeeper::Ensemble ensemble;
+  client::zookeeper::Access access = {};
   std::chrono::milliseconds session_timeout{18'000};
   std::chrono::milliseconds connection_timeout{18'000};
   bool expects_others = false;  // broker.id is 2 or more, or the broker has met another cluster
@@ -22,6 +24,8 @@ struct StackSettings {
   std::optional<std::int32_t> lowest_id = {};
 };
 
+// Whether the key is about TLS to ZooKeeper, or about the protection of its nodes.
+bool is_access_to_zookeeper(std::string_view key);
 // True if a setting names a role or controllers. ZooKeeper is ignored then.
 bool has_kraft_settings(const broker::ConfigTexts& texts);
 

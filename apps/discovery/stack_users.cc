@@ -4,9 +4,15 @@
 #include <vector>
 
 #include "admin/http.h"
+#include "common/logging.h"
 #include "common/text.h"
 
 namespace barnabas::apps {
+namespace {
+
+const Logger logger("apps.StackUsers");
+
+}  // namespace
 
 void StackUsers::follow(const client::zookeeper::Nodes& nodes, std::chrono::milliseconds patience) {
   const auto update = [this, &nodes]() -> std::optional<std::chrono::milliseconds> {
@@ -27,7 +33,13 @@ std::optional<security::ScramKeys> StackUsers::find(security::ScramHash hash, co
 
 // nullopt if ZooKeeper does not answer. Nodes without valid keys, such as those of quotas, are left out.
 std::optional<StackUsers::Users> StackUsers::read(const client::zookeeper::Nodes& nodes) {
-  using client::zookeeper::has_failed;
+  const auto has_failed = [this](const auto& answer) {
+    const bool is_refused = !answer && answer.error().kind == client::zookeeper::Error::Kind::kRefused;
+    if (is_refused && !std::exchange(has_warned_, true))
+      logger.warn("The users in ZooKeeper cannot be read: ", answer.error().message,
+                  ". Give this broker the login or the certificate with which they were written");
+    return client::zookeeper::has_failed(answer);
+  };
   const auto names = nodes.children("/config/users");
   if (has_failed(names)) return std::nullopt;
   Users users;

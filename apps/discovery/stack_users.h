@@ -26,10 +26,11 @@ class StackUsers {
  private:
   using Users = std::map<std::pair<security::ScramHash, std::string>, security::ScramKeys>;
 
-  static std::optional<Users> read(const client::zookeeper::Nodes& nodes);
+  std::optional<Users> read(const client::zookeeper::Nodes& nodes);
 
   mutable Mutex mutex_;
   Users users_ GUARDED_BY(mutex_);
+  bool has_warned_ = false;  // the reader's
   RepeatedRead reader_;
 };
 

@@ -7,7 +7,7 @@
 #include <functional>
 #include <nlohmann/json.hpp>
 
-#include "apps/settings_file.h"
+#include "common/file_reader.h"
 #include "common/name_hint.h"
 #include "common/text.h"
 
@@ -221,7 +221,7 @@ Result<Seed, std::string> read_seed(const std::string& path) {
   if (!files) return unexpected(files.error());
   Seed all;
   for (const std::string& file : *files) {
-    const auto text = read_settings_text(file, FileKind::kAny, kMostSeedBytes);
+    const auto text = read_file_text(file, FileKind::kAny, kMostSeedBytes);
     if (!text) return unexpected(text.error());
     auto seed = parse_seed(*text, file);
     if (!seed) return seed;

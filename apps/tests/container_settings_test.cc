@@ -59,7 +59,7 @@ TEST(ContainerSettings, SecretsInFiles) {
   ASSERT_TRUE(found) << found.error();
   EXPECT_EQ(found->texts.at("ssl.keystore.location"), "/etc/kafka/secrets/kafka.jks");
   EXPECT_EQ(found->texts.at("ssl.keystore.password"), "from /etc/kafka/secrets/creds");
-  facts.read = [](const std::string&) { return std::nullopt; };
+  facts.read = ContainerFacts().read;
   EXPECT_THAT(settings_of(variables, facts, broker::all_options()).error(),
               HasSubstr("/etc/kafka/secrets/creds"));
 }
@@ -75,9 +75,10 @@ TEST(ContainerSettings, UsersOfBitnami) {
                 {"KAFKA_CLIENT_PASSWORDS", "one,t\"wo"},
                 {"KAFKA_INTER_BROKER_USER", "broker"},
                 {"KAFKA_INTER_BROKER_PASSWORD", "three"}});
-  EXPECT_THAT(found.texts.at("listener.name.client.plain.sasl.jaas.config"),
-              HasSubstr("username=\"broker\" password=\"three\" user_alice=\"one\" user_bob=\"t\\\"wo\" "
-                        "user_broker=\"three\""));
+  EXPECT_THAT(
+      found.texts.at("listener.name.client.plain.sasl.jaas.config"),
+      HasSubstr("username=\"broker\" password=\"three\" \"user_alice\"=\"one\" \"user_bob\"=\"t\\\"wo\" "
+                "\"user_broker\"=\"three\""));
   EXPECT_THAT(found.texts.at("barnabas.initial.scram.users"), HasSubstr("SCRAM-SHA-512=[name=alice,salt="));
   EXPECT_THAT(settings_of({{"KAFKA_CFG_LISTENERS", "SASL_SSL://:9092"},
                            {"KAFKA_CLIENT_USERS", "a,b"},
@@ -92,8 +93,33 @@ TEST(ContainerSettings, DefaultUsersOfNodesDoNotExistForClients) {
                                {"KAFKA_CLIENT_USERS", "alice"},
                                {"KAFKA_CLIENT_PASSWORDS", "one"}});
   EXPECT_THAT(found.texts.at("listener.name.sasl_ssl.plain.sasl.jaas.config"),
-              ::testing::EndsWith(" required user_alice=\"one\";"));
+              ::testing::EndsWith(" required \"user_alice\"=\"one\";"));
   EXPECT_FALSE(found.texts.at("barnabas.initial.scram.users").contains("user,"));
+}
+
+TEST(ContainerSettings, VariablesCompleteTheOwnersFile) {
+  ContainerFacts facts{
+      .data_directory = "/data",
+      .of_file = {{"listeners", "SASL_PLAINTEXT://:9092"}, {"broker.id", "0"}, {"log.dirs", "/own"}}};
+  const Variables variables = {{"KAFKA_ADVERTISED_LISTENERS", "SASL_PLAINTEXT://a:1"},
+                               {"KAFKA_NODE_ID", "4"}};
+  const auto texts = [&] { return settings_of(variables, facts, broker::all_options())->texts; };
+  EXPECT_FALSE(texts().contains("listeners") || texts().contains("log.dirs"));
+  EXPECT_EQ(texts().at("broker.id"), "4");
+  facts.exists = [](const std::string& path) { return path == "/data/meta.properties"; };
+  EXPECT_EQ(texts().at("log.dirs"), "/data");
+}
+
+TEST(ContainerSettings, AccessToZooKeeper) {
+  const auto found = settings({{"KAFKA_ZOOKEEPER_CONNECT", "zookeeper:2181"},
+                               {"KAFKA_ZOOKEEPER_SET_ACL", "true"},
+                               {"KAFKA_CFG_ZOOKEEPER_SSL_TRUSTSTORE_LOCATION", "/trusted"},
+                               {"KAFKA_ZOOKEEPER_PROTOCOL", "SASL_SSL"},
+                               {"KAFKA_ZOOKEEPER_USER", "kafka"}});
+  EXPECT_EQ(found.texts.at("zookeeper.set.acl"), "true");
+  EXPECT_EQ(found.texts.at("zookeeper.ssl.truststore.location"), "/trusted");
+  EXPECT_EQ(found.texts.at("zookeeper.ssl.client.enable"), "true");
+  EXPECT_THAT(found.texts.at("barnabas.zookeeper.sasl.jaas.config"), HasSubstr("username=\"kafka\""));
 }
 
 TEST(ContainerSettings, SettingsOfTheAuthorizer) {
@@ -222,18 +248,21 @@ TEST(ContainerSettings, TheErrorNamesTheVariable) {
 
 TEST(VariableFiles, SetTheVariablesThatAreKnown) {
   std::vector<std::string> warnings;
-  const Variables variables = with_file_contents(
-      {{"KAFKA_CFG_NUM_PARTITIONS_FILE", "/run/secrets/partitions"},
-       {"KAFKA_CLUSTER_ID", "old"},
-       {"KAFKA_CLUSTER_ID_FILE", "/run/secrets/id"},
-       {"KAFKA_NODE_ID_FILE", "/missing"},
-       {"KAFKA_NODE_ID", "3"},
-       {"SOME_FILE", "/etc/passwd"}},
-      broker::all_options(),
-      [](const std::string& path) {
-        return path == "/missing" ? std::nullopt : std::optional(concat(path.back(), " \n"));
-      },
-      warnings);
+  const ContainerFacts facts{.read = [](const std::string& path) -> Result<std::string, std::string> {
+    if (path == "/missing") return unexpected("cannot read " + path);
+    return concat(path.back(), " \n");
+  }};
+  EXPECT_EQ(with_file_contents({{"KAFKA_CLIENT_PASSWORDS_FILE", "/missing"}}, broker::all_options(), facts,
+                               warnings)
+                .error(),
+            "KAFKA_CLIENT_PASSWORDS_FILE: cannot read /missing");
+  const auto variables = with_file_contents({{"KAFKA_CFG_NUM_PARTITIONS_FILE", "/run/secrets/partitions"},
+                                             {"KAFKA_CLUSTER_ID", "old"},
+                                             {"KAFKA_CLUSTER_ID_FILE", "/run/secrets/id"},
+                                             {"KAFKA_NODE_ID_FILE", "/missing"},
+                                             {"KAFKA_NODE_ID", "3"},
+                                             {"SOME_FILE", "/etc/passwd"}},
+                                            broker::all_options(), facts, warnings);
   EXPECT_EQ(variables, (Variables{{"KAFKA_CFG_NUM_PARTITIONS", "s"},
                                   {"KAFKA_CLUSTER_ID", "d"},
                                   {"KAFKA_NODE_ID", "3"},

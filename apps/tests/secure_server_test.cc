@@ -55,7 +55,7 @@ class SecureServerTest : public ::testing::Test {
         {"ssl.truststore.type", "PEM"},
         {"ssl.truststore.location", folder_ / "ca.pem"}};
     const auto found =
-        security::read_client_security([&](std::string_view name) -> std::optional<std::string> {
+        security::read_client_security([texts](std::string_view name) -> std::optional<std::string> {
           const auto text = texts.find(name);
           return text == texts.end() ? std::nullopt : std::optional(text->second);
         });
@@ -111,13 +111,18 @@ TEST_F(SecureServerTest, AWrongPasswordIsFinal) {
 
 TEST_F(SecureServerTest, TheHttpEndpointHasACertificate) {
   const RunningServer running(settings());
-  const auto tls =
-      security::TlsContext::for_client({.trusted = {.location = folder_ / "ca.pem", .type = "PEM"}});
-  ASSERT_TRUE(tls) << tls.error();
   const std::string url = concat("https://127.0.0.1:", port_of(running, "https"), "/livez");
-  const auto answer = security::read_document({.url = url, .tls = *tls});
+  const auto read = [&url](const security::JaasEntry& entry) {
+    const auto request =
+        security::request_to_provider(url, [](std::string_view) { return std::nullopt; }, entry);
+    return request ? security::read_document(*request) : unexpected(request.error());
+  };
+  security::JaasEntry trusting;
+  trusting.options["ssl.truststore.type"] = "PEM";
+  trusting.options["ssl.truststore.location"] = folder_ / "ca.pem";
+  const auto answer = read(trusting);
   EXPECT_TRUE(answer.has_value()) << answer.error();
-  EXPECT_FALSE(security::read_document({.url = url}).has_value()) << "its authority is not a known one";
+  EXPECT_FALSE(read({}).has_value()) << "its authority is not a known one";
 }
 
 }  // namespace

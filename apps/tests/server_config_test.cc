@@ -92,9 +92,10 @@ TEST_F(ServerConfigFile, RejectsInvalidValuesAndMissingFiles) {
   EXPECT_EQ(config.error(), "Invalid value 0 for configuration num.partitions: Value must be at least 1");
   CommandLine line;
   line.properties_file = "/no/such/file";
-  EXPECT_EQ(read_server_config(line, options_).error(), "cannot read /no/such/file");
+  EXPECT_EQ(read_server_config(line, options_).error(),
+            "cannot read /no/such/file: No such file or directory");
   line.properties_file = "/tmp";
-  EXPECT_EQ(read_server_config(line, options_).error(), "/tmp is a directory");
+  EXPECT_TRUE(read_server_config(line, options_).error().starts_with("/tmp is a directory"));
 }
 
 // The settings of Kafka's own config/server.properties for a combined node.

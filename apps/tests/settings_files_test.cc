@@ -63,7 +63,7 @@ TEST_F(SettingsFile, RejectsBinaryAndOversizedFiles) {
   EXPECT_EQ(directories(std::string_view("\xFF\xFE\0\0l\0\0\0", 8)),
             concat(path("server.properties"), " is UTF-32; save it as UTF-8"));
   EXPECT_EQ(directories(std::string((1 << 20) + 1, '#')),
-            concat(path("server.properties"), " is larger than 1 MiB, the limit for files with settings"));
+            concat(path("server.properties"), " is larger than 1 MiB, the limit for such files"));
 }
 
 TEST_F(SettingsFile, WarnsWhenItHasNoSettings) {

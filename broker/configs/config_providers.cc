@@ -1,10 +1,9 @@
 #include "broker/configs/config_providers.h"
 
-#include <re2/re2.h>
-
 #include <algorithm>
 #include <filesystem>
 
+#include "common/java_regex.h"
 #include "common/properties.h"
 #include "common/text.h"
 #include "common/text_encoding.h"
@@ -193,11 +192,9 @@ ConfigProviders::Value ConfigProviders::from_environment(const Provider& provide
   if (!reference.path.empty()) return unexpected("an environment variable has no path");
   if (provider.allowed_names) {
     const std::string parameter = concat(kProviders, ".", reference.provider, ".param.allowlist.pattern");
-    re2::RE2::Options options;
-    options.set_log_errors(false);
-    const re2::RE2 pattern(*provider.allowed_names, options);
-    if (!pattern.ok()) return unexpected(concat(parameter, " is not supported: ", pattern.error()));
-    if (!re2::RE2::FullMatch(reference.key, pattern)) {
+    const auto pattern = JavaRegex::compile(*provider.allowed_names);
+    if (!pattern) return unexpected(concat(parameter, " is not supported: ", pattern.error()));
+    if (!pattern->matches(reference.key).value_or(false)) {
       return unexpected(concat(parameter, " excludes the variable"));
     }
   }

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "broker/configs/group_configs.h"
+#include "common/java_regex.h"
 #include "common/text.h"
 
 namespace barnabas::broker {
@@ -62,40 +63,6 @@ std::int64_t group_integer(const ConfigLayers& layers, const ConfigTexts& all, s
 
 // --- client metrics ---
 
-// Checks the most common errors in a regular expression: unclosed brackets or groups, and quantifiers without
-// an operand. Other rules depend on the dialect.
-bool is_well_formed(std::string_view pattern) {
-  int open_groups = 0;
-  bool repeatable = false;
-  for (std::size_t i = 0; i < pattern.size(); ++i) {
-    const char c = pattern[i];
-    if (c == '\\') {
-      if (++i == pattern.size()) return false;
-      repeatable = true;
-    } else if (c == '[') {
-      const std::size_t first = i + (pattern.substr(i + 1).starts_with('^') ? 2 : 1);
-      std::size_t end = first;
-      while (end < pattern.size() && (pattern[end] != ']' || end == first))
-        end += pattern[end] == '\\' ? 2 : 1;
-      if (end >= pattern.size()) return false;
-      i = end;
-      repeatable = true;
-    } else if (c == '(') {
-      ++open_groups;
-      if (pattern.substr(i + 1).starts_with('?')) ++i;
-      repeatable = false;
-    } else if (c == ')') {
-      if (--open_groups < 0) return false;
-      repeatable = true;
-    } else if (c == '*' || c == '+' || c == '?') {
-      if (!repeatable) return false;
-    } else {
-      repeatable = c != '|';
-    }
-  }
-  return open_groups == 0;
-}
-
 bool is_match_pattern(std::string_view item) {
   constexpr std::array<std::string_view, 6> kKeys = {"client_instance_id",    "client_id",
                                                      "client_software_name",  "client_software_version",
@@ -103,7 +70,7 @@ bool is_match_pattern(std::string_view item) {
   const auto equals = item.find('=');
   if (equals == std::string_view::npos || item.find('=', equals + 1) != std::string_view::npos) return false;
   if (std::ranges::find(kKeys, trim(item.substr(0, equals))) == kKeys.end()) return false;
-  return is_well_formed(trim(item.substr(equals + 1)));
+  return JavaRegex::compile(trim(item.substr(equals + 1))).has_value();
 }
 
 }  // namespace

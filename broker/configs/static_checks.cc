@@ -238,6 +238,10 @@ constexpr std::array kChangeableRules = {check_retention,   check_cleaner,  chec
 // implementing them.
 Checked check_promises(const ConfigLayers& layers) {
   if (const auto settings = acl_settings(layers.fixed()); !settings) return refuse(settings.error());
+  for (const char* policy : {"create.topic.policy.class.name", "alter.config.policy.class.name"})
+    if (const auto found = layers.fixed().find(policy);
+        found != layers.fixed().end() && !trim(found->second).empty())
+      return refuse(concat(policy, " is ", found->second, ", a Java class, which cannot be loaded"));
   if (layers.flag("remote.log.storage.system.enable")) {
     return refuse("remote.log.storage.system.enable is true, but tiered storage is not supported yet");
   }

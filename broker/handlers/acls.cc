@@ -59,12 +59,10 @@ AclEntry entry_of(protocol::CreateAclsRequest::AclCreation&& creation) {
 }
 
 // The response groups the entries by resource.
-void add_resources(DescribeAclsResponse& response, const controller::MetadataImage& image,
-                   const AclFilter& filter) {
+void add_resources(DescribeAclsResponse& response, const std::vector<AclEntry>& entries) {
   std::map<std::tuple<std::int8_t, std::string, std::int8_t>, DescribeAclsResponse::DescribeAclsResource>
       resources;
-  image.acls().for_each([&](const Uuid&, const AclEntry& entry) {
-    if (!filter.matches(entry)) return;
+  for (const AclEntry& entry : entries) {
     auto& resource = resources[{entry.resource_type, entry.resource_name, entry.pattern_type}];
     resource.resource_type = entry.resource_type;
     resource.resource_name = entry.resource_name;
@@ -74,7 +72,7 @@ void add_resources(DescribeAclsResponse& response, const controller::MetadataIma
     acl.host = entry.host;
     acl.operation = entry.operation;
     acl.permission_type = entry.permission_type;
-  });
+  }
   for (auto& [key, resource] : resources) response.resources.push_back(std::move(resource));
 }
 
@@ -105,7 +103,7 @@ void handle_describe_acls(const api::RequestContext&, const AdminService& servic
   } else if (filter.unknown_pattern() || filter.unknown_entry()) {
     set_error(response, {ErrorCode::kInvalidRequest, "DescribeAclsRequest contains UNKNOWN elements"});
   } else {
-    add_resources(response, *service.metadata.get(), filter);
+    add_resources(response, controller::find_acls(*service.metadata.get(), service.other_entries, filter));
   }
   reply.send(response);
 }

@@ -15,6 +15,7 @@ struct AdminService {
   const LiveConfigs& configs;
   const AdvertisedAddresses& addresses;
   bool is_of_controller = false;  // serves a controller listener
+  controller::OtherEntries other_entries = {};
 };
 
 }  // namespace barnabas::broker

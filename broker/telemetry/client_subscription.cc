@@ -1,7 +1,6 @@
 #include "broker/telemetry/client_subscription.h"
 
-#include <re2/re2.h>
-
+#include "common/java_regex.h"
 #include "common/text.h"
 
 namespace barnabas::broker {
@@ -26,9 +25,9 @@ std::string setting(const controller::ConfigMap& settings, std::string_view name
 
 struct ClientSubscription::Pattern {
   Pattern(std::string attribute_name, const std::string& text)
-      : attribute(std::move(attribute_name)), expression(text, RE2::Quiet) {}
+      : attribute(std::move(attribute_name)), expression(JavaRegex::compile(text)) {}
   std::string attribute;
-  RE2 expression;  // RE2 matches in linear time for any client name
+  Result<JavaRegex, std::string> expression;
 };
 
 ClientSubscription::ClientSubscription(const controller::ConfigMap& settings) {
@@ -50,7 +49,7 @@ ClientSubscription::ClientSubscription(const controller::ConfigMap& settings) {
 bool ClientSubscription::matches(const ClientAttributes& client) const {
   for (const auto& pattern : patterns_) {
     const std::string* value = attribute(client, pattern->attribute);
-    if (value == nullptr || !pattern->expression.ok() || !RE2::FullMatch(*value, pattern->expression))
+    if (value == nullptr || !pattern->expression || !pattern->expression->matches(*value).value_or(false))
       return false;
   }
   return true;

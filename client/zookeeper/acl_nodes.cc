@@ -129,6 +129,14 @@ Result<void, Error> change_once(const Nodes& nodes, const AclRule& resource, con
 
 }  // namespace
 
+std::vector<std::string> acl_folders() {
+  std::vector<std::string> paths;
+  for (const std::string_view root : {kLiteralRoot, kPrefixedRoot})
+    for (const std::string_view type : std::span(protocol::kAclResourceTypes).subspan(kFirstCode))
+      paths.push_back(concat(root, "/", stored_name(type)));
+  return paths;
+}
+
 Result<AclNodes, Error> read_acl_nodes(const Nodes& nodes) {
   AclNodes found;
   std::vector<std::string> open{std::string(kLiteralRoot), std::string(kPrefixedRoot)};

@@ -21,6 +21,9 @@ inline constexpr std::size_t kMostAclBytes = 32 * 1024 * 1024;  // of all paths 
 // Takes two requests for each node. The error is kMalformed beyond the limits.
 Result<AclNodes, Error> read_acl_nodes(const Nodes& nodes);
 
+// The nodes below which ACLs are kept.
+std::vector<std::string> acl_folders();
+
 struct StoredAcls {
   std::vector<security::AclRule> rules;
   // Paths of nodes that are not valid. `rules` denies everything with their resources, because they may have

@@ -1,6 +1,5 @@
 #include "client/zookeeper/client.h"
 
-#include <cstring>
 #include <utility>
 
 #include "common/text.h"
@@ -12,20 +11,12 @@ using network::IoResult;
 
 namespace {
 
-constexpr std::int32_t kAllPermissions = 31;
+constexpr std::int32_t kAllPermissions = 31, kReadPermission = 1;
 constexpr std::chrono::milliseconds kShortestTimeout(1'000);
 constexpr std::chrono::milliseconds kGraceForClose(500);
 
 Error not_connected(const std::string& path) {
   return {Error::Kind::kNotConnected, concat(path, ": not connected to ZooKeeper")};
-}
-
-// What follows the path in a request to create a node.
-JuteWriter node_data(std::string_view data, Client::Lifetime lifetime) {
-  JuteWriter rest;
-  rest.text(data).int32(1).int32(kAllPermissions).text("world").text("anyone");
-  rest.int32(lifetime == Client::Lifetime::kEphemeral ? 1 : 0);
-  return rest;
 }
 
 }  // namespace
@@ -68,8 +59,20 @@ Client::Answer Client::reading(Done<T> done, Read read) {
   };
 }
 
+// What follows the path in a request to create a node.
+JuteWriter Client::node_data(std::string_view path, std::string_view data, Lifetime lifetime) const {
+  const bool is_protected = options_.access.protects_nodes, is_secret = path.starts_with("/config/users");
+  JuteWriter rest;
+  rest.text(data).int32(is_protected && !is_secret ? 2 : 1);
+  if (is_protected) rest.int32(kAllPermissions).text("auth").text("");  // this client's identities
+  if (!is_protected || !is_secret)
+    rest.int32(is_protected ? kReadPermission : kAllPermissions).text("world").text("anyone");
+  rest.int32(lifetime == Lifetime::kEphemeral ? 1 : 0);
+  return rest;
+}
+
 void Client::create(const std::string& path, std::string_view data, Lifetime lifetime, Done<void> done) {
-  request(Operation::kCreate, path, node_data(data, lifetime),
+  request(Operation::kCreate, path, node_data(path, data, lifetime),
           reading<void>(std::move(done), [](JuteReader&) { return std::optional(true); }));
 }
 
@@ -137,7 +140,7 @@ void Client::transmit(Operation operation, const std::string& path, const Buffer
 void Client::create_root() {
   const std::string& root = options_.ensemble.root;
   for (std::size_t end = root.find('/', 1); !root.empty(); end = root.find('/', end + 1)) {
-    transmit(Operation::kCreate, root.substr(0, end), node_data("", Lifetime::kPersistent).finish(),
+    transmit(Operation::kCreate, root.substr(0, end), node_data("", "", Lifetime::kPersistent).finish(),
              [](const Result<JuteReader*, Error>&) {});
     if (end == std::string::npos) return;
   }
@@ -166,7 +169,7 @@ void Client::connect() {
   state_ = State::kConnecting;
   const Address& server = options_.ensemble.servers[next_server_++ % options_.ensemble.servers.size()];
   network::OutgoingOptions to;
-  to.host = server.host;
+  to.host = host_ = server.host;
   to.port = server.port;
   to.timeout = std::max(options_.session_timeout / 3, kShortestTimeout);
   network::connect_to(threads_, loop_, std::move(to),
@@ -182,7 +185,8 @@ void Client::connected(network::UniqueSocket socket) {
   ++connections_;
   const int descriptor = socket.release();
   watch_ = std::make_unique<network::Watch>(*loop_, descriptor);
-  transport_ = std::make_unique<network::PlainTransport>(descriptor);
+  const auto& secure = options_.access.security.make_transport;
+  transport_ = secure ? secure(descriptor, host_) : std::make_unique<network::PlainTransport>(descriptor);
   watch_->wait_readable(shared_from_this());
   last_received_ = std::chrono::steady_clock::now();
   check_silence(connections_);
@@ -193,7 +197,7 @@ void Client::connected(network::UniqueSocket socket) {
 void Client::greeted(ByteView frame) {
   const auto welcome = read_welcome(frame);
   if (!welcome) return lose("the first answer is not of ZooKeeper's protocol");
-  const bool was_new = session_.id == 0;
+  is_new_session_ |= session_.id == 0;
   if (welcome->timeout_ms <= 0) {
     session_ = {};
     failures_ = 0;
@@ -201,10 +205,48 @@ void Client::greeted(ByteView frame) {
   }
   timeout_ = std::max(std::chrono::milliseconds(welcome->timeout_ms), kShortestTimeout);
   session_ = welcome->session;
+  if (options_.access.security.begin_login) return begin_login();
+  become_ready();
+}
+
+void Client::begin_login() {
+  state_ = State::kLoggingIn;
+  const auto begun = [weak = weak_from_this(), connection = connections_](security::NewLogin login) {
+    const auto self = weak.lock();
+    if (!self) return;
+    self->loop_->post([self, connection, login = std::move(login)]() mutable {
+      if (connection != self->connections_ || self->state_ != State::kLoggingIn) return;
+      if (!login) return self->lose(concat("the login fails: ", login.error()));
+      self->login_ = std::move(*login);
+      self->continue_login({});
+    });
+  };
+  options_.access.security.begin_login(host_, begun);
+}
+
+// The token has the place of the path in other requests.
+void Client::continue_login(ByteView challenge) {
+  const auto token = login_->answer(challenge);
+  if (!token) return lose(concat("the login fails: ", token.error()));
+  const bool is_opening = challenge.empty() && token->empty();
+  transmit(Operation::kSasl, std::string(as_text(*token)), {},
+           [this, is_opening](Result<JuteReader*, Error> answer) {
+             if (state_ != State::kLoggingIn) return;
+             if (!answer) return lose("the server refuses the login");
+             const std::string next = (*answer)->text();
+             // A server without SASL answers with nothing. It refuses the requests that need a login.
+             const bool has_no_sasl = is_opening && next.empty();
+             if (has_no_sasl || login_->is_complete(as_bytes(next))) return become_ready();
+             continue_login(as_bytes(next));
+           });
+}
+
+void Client::become_ready() {
   failures_ = 0;
   state_ = State::kConnected;
   create_root();
-  if (options_.on_connected) options_.on_connected(was_new);
+  const bool is_new = std::exchange(is_new_session_, false);
+  if (options_.on_connected) options_.on_connected(is_new);
 }
 
 // A server drops sessions without a request for the whole timeout. Pings three times as often, and looks for
@@ -244,6 +286,7 @@ void Client::flush() {
 
 void Client::on_writable() {
   flush();
+  receive();
 }
 
 void Client::on_readable() {
@@ -253,8 +296,11 @@ void Client::on_readable() {
 void Client::receive() {
   if (!watch_) return;
   const IoResult got = transport_->receive(input_.prepare());
-  if (got.status == IoResult::Status::kEnd) return lose("the server has closed the connection");
-  if (got.status == IoResult::Status::kFailed) return lose(std::strerror(got.error));
+  if (got.status == IoResult::Status::kEnd)
+    return lose(
+        concat("the server has closed the connection", state_ == State::kLoggingIn ? " at the login" : ""));
+  if (got.status == IoResult::Status::kFailed) return lose(transport_->explain(got.error));
+  if (got.status == IoResult::Status::kWantWrite) watch_->wait_writable(shared_from_this());
   if (got.status == IoResult::Status::kOk) {
     last_received_ = std::chrono::steady_clock::now();
     input_.received(got.bytes);
@@ -273,7 +319,9 @@ void Client::receive() {
   }
   if (!watch_) return;
   input_.settle();
+  if (transport_->has_more()) loop_->post([self = shared_from_this()] { self->receive(); });
   watch_->wait_readable(shared_from_this());
+  flush();  // a TLS handshake may have held it back
 }
 
 void Client::answered(ByteView frame) {
@@ -313,8 +361,9 @@ void Client::lose(const std::string& why) {
 void Client::end_connection(const std::string& why) {
   const auto self = shared_from_this();  // a callback may release the last reference
   state_ = State::kClosed;
-  watch_.reset();
   transport_.reset();
+  watch_.reset();
+  login_.reset();
   input_.discard();
   output_.discard();
   for (auto unanswered = std::exchange(sent_, {}); Pending & request : unanswered)

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "client/backoff.h"
+#include "client/zookeeper/access.h"
 #include "client/zookeeper/ensemble.h"
 #include "client/zookeeper/messages.h"
 #include "common/random.h"
@@ -26,6 +27,7 @@ namespace barnabas::client::zookeeper {
 
 struct ClientOptions {
   Ensemble ensemble;
+  Access access = {};
   std::chrono::milliseconds session_timeout{18'000};
   Backoff backoff{std::chrono::milliseconds(100), std::chrono::milliseconds(2'000)};
   // The callbacks below run on the loop's thread.
@@ -50,7 +52,7 @@ class Client final : public network::Watcher, public std::enable_shared_from_thi
   Client(network::IoThreads& threads, std::shared_ptr<network::EventLoop> loop, ClientOptions options);
 
   enum class Lifetime : std::uint8_t { kPersistent, kEphemeral };
-  // Everybody may read and change the node. Its parent must exist.
+  // Everybody may read and change the node, unless Access::protects_nodes. Its parent must exist.
   void create(const std::string& path, std::string_view data, Lifetime lifetime, Done<void> done);
   // With `watches`, the next change or deletion calls on_change once.
   void get(const std::string& path, bool watches, Done<Node> done);
@@ -68,7 +70,15 @@ class Client final : public network::Watcher, public std::enable_shared_from_thi
   void on_writable() override;
 
  private:
-  enum class State : std::uint8_t { kWaiting, kConnecting, kGreeting, kConnected, kClosing, kClosed };
+  enum class State : std::uint8_t {
+    kWaiting,
+    kConnecting,
+    kGreeting,
+    kLoggingIn,
+    kConnected,
+    kClosing,
+    kClosed
+  };
   // Reads the rest of an answer, or reports the error.
   using Answer = std::move_only_function<void(Result<JuteReader*, Error>)>;
   struct Pending {
@@ -79,6 +89,7 @@ class Client final : public network::Watcher, public std::enable_shared_from_thi
 
   void request(Operation operation, const std::string& path, const JuteWriter& rest, Answer answer);
   void transmit(Operation operation, const std::string& path, const Buffer& rest, Answer answer);
+  JuteWriter node_data(std::string_view path, std::string_view data, Lifetime lifetime) const;
   void create_root();
   template <class T, class Read>
   static Answer reading(Done<T> done, Read read);
@@ -87,6 +98,9 @@ class Client final : public network::Watcher, public std::enable_shared_from_thi
   void connect();
   void connected(network::UniqueSocket socket);
   void greeted(ByteView frame);
+  void begin_login();
+  void continue_login(ByteView challenge);
+  void become_ready();
   void answered(ByteView frame);
   void changed(JuteReader& reader);
   void check_silence(std::uint64_t connection);
@@ -107,7 +121,10 @@ class Client final : public network::Watcher, public std::enable_shared_from_thi
   std::size_t next_server_;
   int failures_ = 0;               // in a row
   std::uint64_t connections_ = 0;  // counted, so that timers of earlier ones have no effect
+  std::string host_;               // of the current server
   Session session_;
+  bool is_new_session_ = false;  // and not yet reported
+  std::unique_ptr<security::SaslClient> login_;
   std::int64_t last_transaction_ = 0;
   std::chrono::milliseconds timeout_;  // as agreed with the server
   std::chrono::steady_clock::time_point last_received_;

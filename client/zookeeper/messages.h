@@ -25,6 +25,7 @@ enum class Operation : std::int32_t {
   kSet = 5,
   kChildren = 8,
   kPing = 11,
+  kSasl = 102,
   kClose = -11,
 };
 

@@ -6,6 +6,7 @@
 The last line is `N passed, N failed, N skipped`.
 """
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -145,8 +146,12 @@ def no_kdc(stack: Stack) -> None:
     node.wait_open()
     deadline = time.monotonic() + 30
     settings = stack.settings("alice")
-    while "Created" not in (shown := stack.tool("topics", settings, "--create", "--topic", "late")):
-        assert time.monotonic() < deadline, shown  # it needs both brokers
+    shown = ""
+    while not re.search(r"Isr: (1,2|2,1)", shown):
+        assert time.monotonic() < deadline, shown
+        # An election can repeat the request, which then finds its own topic.
+        shown = stack.tool("topics", settings, "--create", "--if-not-exists", "--topic", "late")
+        shown += stack.tool("topics", settings, "--describe", "--topic", "late")
 
 
 def no_keytab(stack: Stack) -> None:

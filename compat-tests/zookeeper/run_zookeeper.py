@@ -162,8 +162,8 @@ def check_without_replication(folder: Path) -> str:
     """Broker 1 does not wait for ZooKeeper, and the others find it all the same, even if they start first."""
     with Stack(folder, ALONE) as stack:
         stack.launch((3, 2))
-        stack.zookeeper.launch()
         time.sleep(1)
+        stack.zookeeper.launch()
         stack.start((1,))
         expect(stack.founder(), 1, "founder")
         return ""

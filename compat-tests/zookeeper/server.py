@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
-from broker import ROOT
+from broker import ROOT, Settings
 
 HERE = Path(__file__).resolve().parent
 LIBS = ROOT / "build/zookeeper/libs"
@@ -46,18 +46,26 @@ class ZooKeeper:
         self.host = host
         self.folder = folder
         (folder / "data").mkdir(parents=True)
-        self.port = lasting_ports(1)[0]
+        self.port, self.secure_port = lasting_ports(2)
+        self.java_options: list[str] = []
         self.address = f"{host}:{self.port}"
         self.child: subprocess.Popen[bytes] | None = None
         (folder / "zoo.cfg").write_text(f"tickTime=500\ndataDir={folder}/data\nclientPort={self.port}\n"
                                         f"clientPortAddress={host}\nadmin.enableServer=false\n")
+
+    def secure(self, settings: Settings, java_options: str = "") -> None:
+        """Adds to the configuration of the next start."""
+        with (self.folder / "zoo.cfg").open("a") as file:
+            file.writelines(f"{key}={value}\n" for key, value in settings.items())
+        self.java_options = java_options.split()
 
     def launch(self) -> None:
         """Starts it and does not wait."""
         with (self.folder / "log").open("a") as log:
             self.child = subprocess.Popen(
                 ["java", "-Xmx200m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", f"{LIBS}/*",
-                 "org.apache.zookeeper.server.quorum.QuorumPeerMain", self.folder / "zoo.cfg"],
+                 *self.java_options, "org.apache.zookeeper.server.quorum.QuorumPeerMain",
+                 self.folder / "zoo.cfg"],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def start(self) -> None:

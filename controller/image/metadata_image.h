@@ -60,7 +60,7 @@ struct AclEntry {
   std::string host;
   std::int8_t operation = 0;
   std::int8_t permission_type = 0;
-  bool operator==(const AclEntry&) const = default;
+  auto operator<=>(const AclEntry&) const = default;
 };
 
 struct ScramCredential {

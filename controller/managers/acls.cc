@@ -1,5 +1,6 @@
 #include "controller/managers/acls.h"
 
+#include <algorithm>
 #include <set>
 #include <tuple>
 
@@ -97,13 +98,21 @@ Decision<std::vector<ApiError>> AclManager::create(const MetadataImage& image,
 }
 
 Decision<std::vector<DeletedAcls>> AclManager::remove(const MetadataImage& image,
-                                                      const std::vector<AclFilter>& filters) const {
+                                                      const std::vector<AclFilter>& filters,
+                                                      const OtherEntries& others) const {
+  const std::vector<AclEntry> elsewhere = others.acls();
   Decision<std::vector<DeletedAcls>> decision;
   std::set<Uuid> removed;
   for (const AclFilter& filter : filters) {
     DeletedAcls& deleted = decision.reply.emplace_back();
     if (filter.unknown_pattern() || filter.unknown_entry()) {
       deleted.error = invalid(filter.unknown_pattern() ? "Unknown patternFilter." : "Unknown entryFilter.");
+      continue;
+    }
+    if (std::ranges::any_of(elsewhere, [&filter](const AclEntry& entry) { return filter.matches(entry); })) {
+      deleted.error = invalid(
+          "The filter matches ACLs that are kept in ZooKeeper. Remove those first, with kafka-acls "
+          "--authorizer-properties zookeeper.connect=HOST:PORT --remove");
       continue;
     }
     image.acls().for_each([&](const Uuid& id, const AclEntry& entry) {

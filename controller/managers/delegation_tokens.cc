@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/sha2.h"
+#include "common/digest.h"
 
 namespace barnabas::controller {
 

@@ -2,7 +2,7 @@
 
 #include <map>
 
-#include "common/sha2.h"
+#include "common/digest.h"
 
 namespace barnabas::controller {
 
@@ -33,8 +33,13 @@ ApiError check(const ScramUpsertion& upsertion) {
   return {};
 }
 
-ApiError check(const MetadataImage& image, const ScramDeletion& deletion) {
+ApiError check(const MetadataImage& image, const OtherEntries& others, const ScramDeletion& deletion) {
   if (ApiError error = check_name(deletion.user, deletion.mechanism); !error.ok()) return error;
+  if (others.has_user({deletion.user, deletion.mechanism})) {
+    return {ErrorCode::kInvalidRequest,
+            "The user also has a credential in ZooKeeper, which would stay valid. Delete that first, with "
+            "kafka-configs --zookeeper HOST:PORT --alter --delete-config"};
+  }
   if (!image.scram_credentials().contains({deletion.user, deletion.mechanism})) {
     return {ErrorCode::kResourceNotFound, "Attempt to delete a user credential that does not exist"};
   }
@@ -87,11 +92,12 @@ protocol::UserScramCredentialRecord credential_record(const ScramUpsertion& upse
 }
 
 Decision<std::vector<NamedResult>> ScramManager::alter(const MetadataImage& image,
-                                                       const AlterScramCommand& command) const {
+                                                       const AlterScramCommand& command,
+                                                       const OtherEntries& others) const {
   Decision<std::vector<NamedResult>> decision;
   Users users(image.metadata_version() >= kFirstVersionWithScram);
   for (const ScramDeletion& deletion : command.deletions) {
-    users.see(deletion.user, [&] { return check(image, deletion); });
+    users.see(deletion.user, [&] { return check(image, others, deletion); });
   }
   for (const ScramUpsertion& upsertion : command.upsertions) {
     users.see(upsertion.user, [&] { return check(upsertion); });

@@ -6,6 +6,7 @@
 #include "controller/commands.h"
 #include "controller/image/metadata_image.h"
 #include "controller/managers/decision.h"
+#include "controller/other_entries.h"
 
 namespace barnabas::controller {
 
@@ -19,8 +20,8 @@ protocol::UserScramCredentialRecord credential_record(const ScramUpsertion& upse
 class ScramManager {
  public:
   // One result per named user, in order of appearance. A user with an error is not changed; the others are.
-  Decision<std::vector<NamedResult>> alter(const MetadataImage& image,
-                                           const AlterScramCommand& command) const;
+  Decision<std::vector<NamedResult>> alter(const MetadataImage& image, const AlterScramCommand& command,
+                                           const OtherEntries& others = {}) const;
 };
 
 }  // namespace barnabas::controller

@@ -5,7 +5,7 @@
 #include <limits>
 
 #include "common/clock.h"
-#include "common/sha2.h"
+#include "common/digest.h"
 #include "controller/features.h"
 #include "controller/image/image_builder.h"
 #include "controller/managers/delegation_tokens.h"

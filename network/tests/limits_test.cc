@@ -42,11 +42,20 @@ TEST(ConnectionLimits, CreationRateDelaysConnections) {
   ConnectionLimits limits({.creations_per_second = 10});
   constexpr std::int64_t kSecondNs = 1'000'000'000;
   for (int connection = 0; connection < 10; ++connection)
-    EXPECT_EQ(limits.delay_before_accept_ms(kSecondNs), 0) << connection;
-  EXPECT_EQ(limits.delay_before_accept_ms(kSecondNs), 100);
-  EXPECT_EQ(limits.delay_before_accept_ms(kSecondNs + kSecondNs / 20), 50);
-  EXPECT_EQ(limits.delay_before_accept_ms(kSecondNs + kSecondNs / 10), 0);
-  EXPECT_EQ(ConnectionLimits().delay_before_accept_ms(0), 0);
+    EXPECT_EQ(limits.delay_before_accept_ms("ANY", kSecondNs), 0) << connection;
+  EXPECT_EQ(limits.delay_before_accept_ms("ANY", kSecondNs), 100);
+  EXPECT_EQ(limits.delay_before_accept_ms("ANY", kSecondNs + kSecondNs / 20), 50);
+  EXPECT_EQ(limits.delay_before_accept_ms("ANY", kSecondNs + kSecondNs / 10), 0);
+  EXPECT_EQ(ConnectionLimits().delay_before_accept_ms("ANY", 0), 0);
+}
+
+TEST(ConnectionLimits, AListenerHasARateOfItsOwn) {
+  ConnectionLimits limits({.creations_per_second = 3, .creations_per_listener = {{"SLOW", 1}}});
+  EXPECT_EQ(limits.delay_before_accept_ms("SLOW", 1), 0);
+  EXPECT_EQ(limits.delay_before_accept_ms("SLOW", 1), 1000);
+  EXPECT_EQ(limits.delay_before_accept_ms("ANY", 1), 0);
+  EXPECT_EQ(limits.delay_before_accept_ms("ANY", 1), 0);
+  EXPECT_EQ(limits.delay_before_accept_ms("ANY", 1), 334);
 }
 
 TEST(MemoryBudget, ResumesWaitersWhenNoLongerExhausted) {

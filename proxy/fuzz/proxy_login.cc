@@ -65,7 +65,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     exchange.answer({.answer = outcome.payload.to_buffer()});
   };
   const ClientLogin::Environment environment{
-      .clock = clock, .scheduler = scheduler, .subject = [] { return std::string(); }, .answer = answer};
+      .clock = clock, .scheduler = scheduler, .subject = [] { return std::nullopt; }, .answer = answer};
   exchange.gate = std::make_unique<LoginGate>(std::make_shared<ClientLogin>(rules, environment), true);
   RequestRelay requests(context, exchange);
   FrameSplitter from_client(requests, context.frame_bytes_max);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "api/login.h"
@@ -26,8 +27,8 @@ class ClientLogin final : public network::ResponseSink,
   using Answer = std::function<void(network::ResponseOutcome outcome, bool is_late)>;
   struct Environment {
     const Clock& clock;
-    Scheduler& scheduler;                  // runs a timer on the thread that sets it, as IoThreads do
-    std::function<std::string()> subject;  // of the client's certificate; empty without one
+    Scheduler& scheduler;  // runs a timer on the thread that sets it, as IoThreads do
+    std::function<std::optional<std::string>()> subject;  // as Transport::peer_name
     Answer answer;
   };
   ClientLogin(std::shared_ptr<const security::ListenerLogin> rules, Environment environment);
@@ -60,7 +61,7 @@ class ClientLogin final : public network::ResponseSink,
   void post(Task task) override { task(); }
   std::uint64_t bytes_in() const override { return 0; }
   std::uint64_t bytes_out() const override { return 0; }
-  std::string peer_name() const override { return environment_.subject(); }
+  std::optional<std::string> peer_name() const override { return environment_.subject(); }
   void logged_in() override { done_ = was_done_ = true; }
 
   const std::shared_ptr<const security::ListenerLogin> rules_;

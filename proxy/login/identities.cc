@@ -36,9 +36,9 @@ Result<std::shared_ptr<const Identities>, std::string> Identities::read(
     const std::vector<IdentityRule>& rules) {
   const auto identities = std::make_shared<Identities>();
   for (const IdentityRule& rule : rules) {
-    auto properties = read_properties(rule.file);
-    if (!properties) return unexpected(concat(rule.principal, ": ", properties.error()));
-    auto security = security::read_client_security(settings_in(std::move(*properties)));
+    const auto followed = follow_settings(rule.file);
+    if (!followed) return unexpected(concat(rule.principal, ": ", followed.error()));
+    auto security = security::read_client_security(*followed);
     if (!security) return unexpected(concat(rule.principal, ": ", rule.file, ": ", security.error()));
     auto credentials = std::make_shared<UpstreamCredentials>();
     credentials->file = rule.file;

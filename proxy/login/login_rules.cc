@@ -1,10 +1,9 @@
 #include "proxy/login/login_rules.h"
 
-#include <sys/stat.h>
-
 #include <chrono>
 #include <utility>
 
+#include "common/file_reader.h"
 #include "common/logging.h"
 #include "common/text.h"
 #include "proxy/login/properties_file.h"
@@ -18,12 +17,6 @@ const Logger logger("proxy.Login");
 
 constexpr std::chrono::seconds kBetweenLooks(5);  // as for certificates
 
-std::string stamp_of(const std::string& path) {
-  struct stat file{};
-  if (::stat(path.c_str(), &file) != 0) return {};
-  return concat(file.st_ino, " ", file.st_size, " ", file.st_mtim.tv_sec, " ", file.st_mtim.tv_nsec);
-}
-
 }  // namespace
 
 LoginRules::LoginRules(std::string cluster, std::string file, Read read, Scheduler& scheduler)
@@ -33,7 +26,7 @@ Result<std::shared_ptr<LoginRules>, std::string> LoginRules::open(std::string cl
                                                                   Read read, Scheduler& scheduler) {
   const auto opened =
       std::make_shared<LoginRules>(std::move(cluster), std::move(file), std::move(read), scheduler);
-  std::string stamp = stamp_of(opened->file_);
+  std::string stamp = file_stamp(opened->file_);
   auto rules = opened->read_();
   if (!rules) return unexpected(std::move(rules.error()));
   {
@@ -62,7 +55,7 @@ void LoginRules::watch() {
 }
 
 void LoginRules::look() {
-  std::string stamp = stamp_of(file_);
+  std::string stamp = file_stamp(file_);
   {
     const MutexLock lock(mutex_);
     if (stamp == stamp_) return;

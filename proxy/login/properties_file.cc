@@ -1,14 +1,11 @@
 #include "proxy/login/properties_file.h"
 
-#include <cerrno>
-#include <cstring>
-#include <fstream>
-#include <iterator>
 #include <set>
 #include <utility>
 
+#include "common/file_reader.h"
+#include "common/mutex.h"
 #include "common/text.h"
-#include "common/text_encoding.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -35,10 +32,8 @@ std::string_view without_mechanism(std::string_view name) {
 }  // namespace
 
 Result<Properties, std::string> read_properties(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return unexpected(concat("cannot read ", path, ": ", std::strerror(errno)));
-  const auto text = text_of_file(std::string(std::istreambuf_iterator<char>(file), {}));
-  if (!text) return unexpected(concat(path, ": ", text.error()));
+  const auto text = read_file_text(path);
+  if (!text) return unexpected(text.error());
   return parse_properties(*text);
 }
 
@@ -46,6 +41,28 @@ security::SettingLookup settings_in(Properties properties) {
   return [properties = std::move(properties)](std::string_view name) -> std::optional<std::string> {
     const std::string* value = find_property(properties, name);
     return value == nullptr ? std::nullopt : std::optional(*value);
+  };
+}
+
+Result<security::SettingLookup, std::string> follow_settings(const std::string& path) {
+  struct Followed {
+    Mutex mutex;
+    std::string stamp GUARDED_BY(mutex);
+    security::SettingLookup find GUARDED_BY(mutex);
+  };
+  const auto followed = std::make_shared<Followed>();
+  const MutexLock lock(followed->mutex);
+  followed->stamp = file_stamp(path);
+  auto first = read_properties(path);
+  if (!first) return unexpected(std::move(first.error()));
+  followed->find = settings_in(std::move(*first));
+  return [path, followed](std::string_view name) {
+    const std::string stamp = file_stamp(path);
+    const MutexLock held(followed->mutex);
+    if (std::exchange(followed->stamp, stamp) != stamp)
+      if (auto now = read_properties(path); now && !now->empty())
+        followed->find = settings_in(std::move(*now));
+    return followed->find(name);
   };
 }
 

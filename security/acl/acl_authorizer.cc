@@ -89,7 +89,10 @@ Result<std::set<std::string, std::less<>>, std::string> read_super_users(std::st
 
 bool AclAuthorizer::allows(const Subject& subject, Operation operation, ResourceType type,
                            std::string_view name, Audit audit) const {
-  const auto table = table_.load();
+  auto table = table_.load();
+  if (table == nullptr && operation == Operation::kClusterAction &&
+      (settings_.super_users.empty() || other_ != nullptr))
+    table = meanwhile_.load();
   const auto other = other_ != nullptr ? other_->load() : nullptr;
   AclMatch match;
   Verdict verdict{settings_.allows_without_rules,
@@ -97,12 +100,7 @@ bool AclAuthorizer::allows(const Subject& subject, Operation operation, Resource
   if (settings_.super_users.contains(subject.principal)) {
     verdict = {true, "SuperUser"};
   } else if (table == nullptr) {
-    if (operation != Operation::kClusterAction) {
-      verdict = {false, "DefaultDeny"};
-    } else if (other != nullptr) {
-      match = other->match(subject, operation, type, name);
-      if (match.rule != nullptr) verdict.allowed = match.rule->allows;
-    }
+    verdict = {false, "DefaultDeny, until the ACLs are loaded; nodes of the cluster belong in super.users"};
   } else {
     match = table->match(subject, operation, type, name);
     if (other != nullptr) match = combined(match, other->match(subject, operation, type, name));

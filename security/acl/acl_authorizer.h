@@ -29,12 +29,13 @@ class AclAuthorizer final : public Authorizer {
  public:
   explicit AclAuthorizer(AclSettings settings) : settings_(std::move(settings)) {}
 
-  // Replaces the rules. Until the first call, only super users may do something. With allows_without_rules,
-  // the nodes of the cluster may also send their requests, because a new quorum has no rules before its first
-  // election.
+  // Replaces the rules. Until the first call, only super users may do something, as in Kafka.
   void use(std::shared_ptr<const AclTable> table) { table_.store(std::move(table)); }
-  // Lets these rules count like its own. They can admit the nodes before the first use(). Call before the
-  // first decision; they must outlive this object.
+  // The last rules that this node has stored. Until use(), they decide on the requests of other nodes, which
+  // the quorum needs to load the rules; but only where nodes need not be super users: without any super
+  // users, and with consult().
+  void use_meanwhile(std::shared_ptr<const AclTable> table) { meanwhile_.store(std::move(table)); }
+  // Lets these rules count like its own. Call before the first decision; they must outlive this object.
   void consult(const OtherAcls* other) { other_ = other; }
 
   bool allows(const Subject& subject, Operation operation, ResourceType type, std::string_view name,
@@ -44,6 +45,7 @@ class AclAuthorizer final : public Authorizer {
  private:
   const AclSettings settings_;
   std::atomic<std::shared_ptr<const AclTable>> table_;  // null: not known yet
+  std::atomic<std::shared_ptr<const AclTable>> meanwhile_;
   const OtherAcls* other_ = nullptr;
 };
 

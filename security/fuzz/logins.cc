@@ -14,6 +14,7 @@
 #include "security/sasl/scram.h"
 #include "security/tls/java_key_store.h"
 #include "security/tls/pem.h"
+#include "security/tls/pkcs12_store.h"
 #include "security/tls/subject.h"
 
 namespace {
@@ -56,9 +57,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       (void)parse_jaas_file(as_text(bytes));
       break;
     case 5:
-      if (const auto store = parse_java_key_store(bytes, "")) {
-        for (const JavaKeyEntry& entry : store->keys) (void)decrypt_java_key(entry, "secret");
-      }
+      (void)read_java_key_store(bytes, "", "secret");
+      (void)read_pkcs12_store(bytes, "", std::nullopt);
       break;
     case 6:
       (void)parse_pem(as_text(bytes));

@@ -3,6 +3,7 @@
 #include <openssl/bn.h>
 #include <openssl/core_names.h>
 #include <openssl/ecdsa.h>
+#include <openssl/hmac.h>
 #include <openssl/param_build.h>
 #include <openssl/rsa.h>
 
@@ -20,7 +21,6 @@ namespace {
 
 const Logger logger("security.KeySet");
 
-using Json = nlohmann::json;
 using NumberPtr = std::unique_ptr<BIGNUM, OpensslDeleter<BN_free>>;
 
 // After an unknown key id, the keys are fetched again, but not for each token that somebody makes up.
@@ -28,7 +28,12 @@ constexpr std::int64_t kBetweenFetchesNs = 10'000'000'000;
 constexpr std::chrono::seconds kAfterFailure(10);
 
 Buffer bytes_of(const Json& object, const char* name) {
-  return base64_decode(json_text(object, name), Base64::kUrlSafe).value_or(Buffer());
+  // Some providers write padding, or the standard alphabet.
+  std::string text = json_text(object, name);
+  std::erase(text, '=');
+  std::ranges::replace(text, '+', '-');
+  std::ranges::replace(text, '/', '_');
+  return base64_decode(text, Base64::kUrlSafe).value_or(Buffer());
 }
 
 std::shared_ptr<EVP_PKEY> make_key(const char* type, OSSL_PARAM_BLD* builder) {
@@ -62,21 +67,42 @@ struct Curve {
   std::string_view name;
   const char* group;
   std::size_t bytes;
+  std::string_view algorithm;
 };
-constexpr Curve kCurves[] = {
-    {"P-256", "prime256v1", 32}, {"P-384", "secp384r1", 48}, {"P-521", "secp521r1", 66}};
+constexpr Curve kCurves[] = {{"P-256", "prime256v1", 32, "ES256"},
+                             {"P-384", "secp384r1", 48, "ES384"},
+                             {"P-521", "secp521r1", 66, "ES512"}};
 
 std::shared_ptr<EVP_PKEY> curve_key(const Json& json) {
   const auto* curve = std::ranges::find(kCurves, json_text(json, "crv"), &Curve::name);
-  const Buffer x = bytes_of(json, "x"), y = bytes_of(json, "y");
-  if (curve == std::end(kCurves) || x.size() != curve->bytes || y.size() != curve->bytes) return nullptr;
+  if (curve == std::end(kCurves)) return nullptr;
   Buffer point{4};  // uncompressed
-  point.insert(point.end(), x.begin(), x.end());
-  point.insert(point.end(), y.begin(), y.end());
+  for (const char* name : {"x", "y"}) {
+    Buffer number = bytes_of(json, name);  // some providers write too few or too many leading zeros
+    number.erase(number.begin(), std::ranges::find_if(number, [](std::uint8_t byte) { return byte != 0; }));
+    if (number.size() > curve->bytes) return nullptr;
+    point.resize(point.size() + curve->bytes - number.size());
+    point.insert(point.end(), number.begin(), number.end());
+  }
   const BuilderPtr builder(OSSL_PARAM_BLD_new());
   OSSL_PARAM_BLD_push_utf8_string(builder.get(), OSSL_PKEY_PARAM_GROUP_NAME, curve->group, 0);
   OSSL_PARAM_BLD_push_octet_string(builder.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(), point.size());
   return make_key("EC", builder.get());
+}
+
+std::shared_ptr<EVP_PKEY> edwards_key(const Json& json) {
+  const std::string curve = json_text(json, "crv");
+  const Buffer point = bytes_of(json, "x");
+  if ((curve != "Ed25519" && curve != "Ed448") || point.empty()) return nullptr;
+  const BuilderPtr builder(OSSL_PARAM_BLD_new());
+  OSSL_PARAM_BLD_push_octet_string(builder.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(), point.size());
+  return make_key(curve.c_str(), builder.get());
+}
+
+bool is_for_signatures(const Json& key) {
+  const auto operations = key.find("key_ops");
+  return (!key.contains("use") || json_text(key, "use") == "sig") &&
+         (operations == key.end() || std::ranges::count(*operations, Json("verify")) > 0);
 }
 
 // A token has both numbers one after the other, OpenSSL expects them in DER.
@@ -92,64 +118,96 @@ Buffer as_der(ByteView signature) {
   return bytes;
 }
 
-const EVP_MD* digest_of(std::string_view algorithm) {
-  if (algorithm.ends_with("256")) return EVP_sha256();
-  if (algorithm.ends_with("384")) return EVP_sha384();
-  return algorithm.ends_with("512") ? EVP_sha512() : nullptr;
+const EVP_MD* digest_of(std::string_view bits) {
+  if (bits == "256") return EVP_sha256();
+  if (bits == "384") return EVP_sha384();
+  return bits == "512" ? EVP_sha512() : nullptr;
+}
+
+bool fits(const PublicKey& key, std::string_view algorithm, const EVP_MD* digest) {
+  if (algorithm.starts_with("HS")) return std::ssize(key.secret) >= EVP_MD_get_size(digest);
+  const auto is = [&key](const char* type) { return key.key && EVP_PKEY_is_a(key.key.get(), type) == 1; };
+  if (algorithm == "EdDSA") return is("ED25519") || is("ED448");
+  if (!algorithm.starts_with("ES")) return is("RSA");
+  const auto* curve = std::ranges::find(kCurves, algorithm, &Curve::algorithm);
+  return is("EC") && static_cast<std::size_t>(EVP_PKEY_get_bits(key.key.get()) + 7) / 8 == curve->bytes;
+}
+
+bool is_right_hmac(const Buffer& secret, const EVP_MD* digest, ByteView text, ByteView signature) {
+  Buffer code(static_cast<std::size_t>(EVP_MD_get_size(digest)));
+  return HMAC(digest, secret.data(), static_cast<int>(secret.size()), text.data(), text.size(), code.data(),
+              nullptr) != nullptr &&
+         code.size() == signature.size() && CRYPTO_memcmp(code.data(), signature.data(), code.size()) == 0;
+}
+
+bool is_right_signature(EVP_PKEY& key, std::string_view algorithm, const EVP_MD* digest, ByteView text,
+                        ByteView signature) {
+  const bool is_curve = algorithm.starts_with("ES");
+  if (is_curve && std::ssize(signature) != (EVP_PKEY_get_bits(&key) + 7) / 8 * std::ptrdiff_t{2})
+    return false;
+  const Buffer der = is_curve ? as_der(signature) : Buffer(signature.begin(), signature.end());
+  const std::unique_ptr<EVP_MD_CTX, OpensslDeleter<EVP_MD_CTX_free>> context(EVP_MD_CTX_new());
+  EVP_PKEY_CTX* options = nullptr;
+  if (EVP_DigestVerifyInit(context.get(), &options, digest, nullptr, &key) != 1) return false;
+  if (algorithm.starts_with("PS") && (EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING) != 1 ||
+                                      EVP_PKEY_CTX_set_rsa_pss_saltlen(options, RSA_PSS_SALTLEN_DIGEST) != 1))
+    return false;
+  return EVP_DigestVerify(context.get(), der.data(), der.size(), text.data(), text.size()) == 1;
 }
 
 }  // namespace
 
-Result<std::vector<PublicKey>, std::string> parse_key_set(std::string_view json) {
+Result<std::vector<PublicKey>, std::string> parse_key_set(std::string_view json, bool with_secrets) {
   const Json set = Json::parse(json, nullptr, false);
   const auto found = set.is_object() ? set.find("keys") : set.end();
   if (!set.is_object() || found == set.end() || !found->is_array())
     return unexpected(std::string("this is not a JSON Web Key Set"));
   std::vector<PublicKey> keys;
   for (const Json& each : *found) {
-    if (!each.is_object() || json_text(each, "use") == "enc") continue;
+    if (!each.is_object() || !is_for_signatures(each)) continue;
     const std::string type = json_text(each, "kty");
-    auto key = type == "RSA" ? rsa_key(each) : type == "EC" ? curve_key(each) : nullptr;
-    if (key) keys.push_back({json_text(each, "kid"), std::move(key)});
+    PublicKey key{json_text(each, "kid"), nullptr};
+    if (type == "RSA") key.key = rsa_key(each);
+    if (type == "EC") key.key = curve_key(each);
+    if (type == "OKP") key.key = edwards_key(each);
+    if (type == "oct" && with_secrets) key.secret = bytes_of(each, "k");
+    if (key.key || !key.secret.empty()) keys.push_back(std::move(key));
   }
-  if (keys.empty()) return unexpected(std::string("the key set has no key for signatures"));
   return keys;
 }
 
 std::string check_signature(const PublicKey& key, std::string_view algorithm, ByteView text,
                             ByteView signature) {
-  const EVP_MD* digest = digest_of(algorithm);
-  const bool is_curve = algorithm.starts_with("ES"), is_padded = algorithm.starts_with("PS");
-  if (digest == nullptr || (!is_curve && !is_padded && !algorithm.starts_with("RS")))
+  constexpr std::string_view kFamilies[] = {"RS", "PS", "ES", "HS"};
+  constexpr int kLeastRsaBits = 2048;
+  const bool has_digest = std::ranges::count(kFamilies, algorithm.substr(0, 2)) > 0;
+  const EVP_MD* digest = has_digest ? digest_of(algorithm.substr(2)) : nullptr;
+  if (digest == nullptr && algorithm != "EdDSA")
     return concat("the token's signature algorithm '", algorithm.substr(0, 20), "' is not accepted");
-  if (EVP_PKEY_is_a(key.key.get(), is_curve ? "EC" : "RSA") != 1)
-    return "the token's signature algorithm does not fit its key";
-  const Buffer der = is_curve ? as_der(signature) : Buffer(signature.begin(), signature.end());
-  const std::unique_ptr<EVP_MD_CTX, OpensslDeleter<EVP_MD_CTX_free>> context(EVP_MD_CTX_new());
-  EVP_PKEY_CTX* options = nullptr;
-  const bool ready = EVP_DigestVerifyInit(context.get(), &options, digest, nullptr, key.key.get()) == 1 &&
-                     (!is_padded || EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING) == 1);
-  const bool right =
-      ready && EVP_DigestVerify(context.get(), der.data(), der.size(), text.data(), text.size()) == 1;
+  if (!fits(key, algorithm, digest)) return "the token's signature algorithm does not fit its key";
+  if (key.key && EVP_PKEY_is_a(key.key.get(), "RSA") == 1 && EVP_PKEY_get_bits(key.key.get()) < kLeastRsaBits)
+    return concat("the token's RSA key has fewer than ", kLeastRsaBits, " bits");
+  const bool is_right = key.key ? is_right_signature(*key.key, algorithm, digest, text, signature)
+                                : is_right_hmac(key.secret, digest, text, signature);
   take_openssl_error();
-  return right ? "" : "the token's signature is wrong";
+  return is_right ? "" : "the token's signature is wrong";
 }
 
 struct KeySet::State : std::enable_shared_from_this<State> {
   State(Fetch from, std::chrono::milliseconds interval, Scheduler& on, const Clock& time)
       : fetch(std::move(from)), refresh(interval), scheduler(on), clock(time) {}
 
-  // False if the keys cannot be fetched; the old ones stay.
+  // False if it gets no keys. The old ones stay only if the set cannot be fetched.
   bool load() {
-    const auto json = fetch();
-    auto found = json ? parse_key_set(*json) : unexpected(json.error());
+    auto found = fetch();
     if (!found) {
       logger.warn("Cannot get the keys that check tokens: ", found.error());
       return false;
     }
+    if (found->empty()) logger.warn("The key set has no key for signatures, so all tokens are refused");
     const MutexLock lock(mutex);
     keys = std::move(*found);
-    return true;
+    return !keys.empty();
   }
   // Blocks for the first time.
   void load_regularly() {

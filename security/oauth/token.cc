@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "common/base64.h"
+#include "common/letter_case.h"
 #include "common/text.h"
 #include "security/oauth/json.h"
 
@@ -23,8 +25,14 @@ struct Parts {
 std::optional<Json> decoded(std::string_view part) {
   const auto bytes = base64_decode(part, Base64::kUrlSafe);
   if (!bytes) return std::nullopt;
-  Json json = Json::parse(bytes->begin(), bytes->end(), nullptr, false);
-  return json.is_object() ? std::optional(std::move(json)) : std::nullopt;
+  // Readers would differ on the value of a name that stands twice.
+  std::size_t names = 0;
+  const auto count = [&names](int depth, Json::parse_event_t event, const Json&) {
+    names += depth == 1 && event == Json::parse_event_t::key ? 1 : 0;
+    return true;
+  };
+  Json json = Json::parse(bytes->begin(), bytes->end(), count, false);
+  return json.is_object() && json.size() == names ? std::optional(std::move(json)) : std::nullopt;
 }
 
 Result<Parts, std::string> split_token(std::string_view token) {
@@ -47,9 +55,9 @@ std::optional<std::int64_t> time_ms(const Json& claims, const std::string& name)
   const auto found = claims.find(name);
   if (found == claims.end() || !found->is_number()) return std::nullopt;
   const double seconds = found->get<double>();
-  constexpr double kMost = 1e12;  // keeps the result within 64 bits
-  if (!(seconds >= 0 && seconds < kMost)) return std::nullopt;
-  return static_cast<std::int64_t>(seconds * 1000);
+  constexpr double kMost = 1e15;  // keeps the result within 64 bits
+  if (!(seconds >= 0)) return std::nullopt;
+  return static_cast<std::int64_t>(std::min(seconds, kMost) * 1000);
 }
 
 // A list of texts, or one text with spaces.
@@ -67,15 +75,50 @@ std::vector<std::string> texts_of(const Json& claims, const std::string& name) {
   return texts;
 }
 
+bool has_value(const Json& object, const std::string& name) {
+  const auto found = object.find(name);
+  return found != object.end() && !found->is_null();
+}
+
+// A provider's clock may be ahead, so its issue time does not count. Kafka reads no nbf without a signature.
 std::string wrong_times(const Json& claims, const TokenRules& rules, std::int64_t now_ms) {
   const auto expires = time_ms(claims, "exp"), issued = time_ms(claims, "iat"),
              begins = time_ms(claims, "nbf");
   if (!expires) return "the token has no expiration time (exp)";
   if (*expires + rules.clock_skew_ms <= now_ms) return "the token has expired";
-  if (begins && *begins - rules.clock_skew_ms > now_ms) return "the token is not valid yet (nbf)";
-  if (issued && *issued - rules.clock_skew_ms > now_ms) return "the token was issued in the future (iat)";
-  if (issued && *issued >= *expires) return "the token expires before it was issued";
-  if (!issued && rules.is_from_provider) return "the token has no issue time (iat)";
+  if (!issued && (rules.is_from_provider || has_value(claims, "iat")))
+    return "the token has no issue time (iat)";
+  if (!rules.is_from_provider) {
+    if (issued && *issued - rules.clock_skew_ms > now_ms) return "the token was issued in the future (iat)";
+    return issued >= expires ? "the token expires before it was issued" : "";
+  }
+  if (issued > expires) return "the token expires before it was issued";
+  if (has_value(claims, "nbf") && (!begins || begins > expires || *begins - rules.clock_skew_ms > now_ms))
+    return "the token is not valid yet (nbf)";
+  return {};
+}
+
+// What Kafka demands of a signed token, beside its times and the values that the listener expects.
+std::string wrong_form(const Parts& parts, const TokenRules& rules) {
+  const Json& claims = parts.claims;
+  if (has_value(parts.header, "crit") && parts.header["crit"] != Json::array() &&
+      parts.header["crit"] != Json::array({"b64"}))
+    return "the token has a critical header (crit) that is not known";
+  const std::string content = lower_case(json_text(parts.header, "cty"));
+  if (content == "jwt" || content == "application/jwt" ||
+      (has_value(parts.header, "b64") && parts.header["b64"] == false))
+    return "the token's header says that its claims have another encoding (cty, b64)";
+  for (const char* name : {"iss", "sub", "jti"})
+    if (has_value(claims, name) && !claims[name].is_string())
+      return concat("the token's ", name, " is no text");
+  if (has_value(claims, "aud") && !std::ranges::all_of(claims["aud"], &Json::is_string))
+    return "the token's audience (aud) is no text";
+  const auto scopes = claims.find(rules.scope_claim);
+  if (scopes == claims.end() || !(scopes->is_string() || scopes->is_array())) return {};
+  std::set<std::string> seen = {""};
+  for (const Json& scope : *scopes)  // a text is its own only element
+    if (!scope.is_string() || !seen.emplace(trim(scope.get_ref<const std::string&>())).second)
+      return "the token has a scope that is empty, or stands twice";
   return {};
 }
 
@@ -88,7 +131,7 @@ Result<AcceptedToken, std::string> check_claims(const Json& claims, const TokenR
   const std::string single = json_text(claims, "aud");  // unlike a scope, it may contain spaces
   const std::vector<std::string> audiences = single.empty() ? texts_of(claims, "aud") : std::vector{single};
   // The provider also signs the tokens of other services.
-  if (rules.is_from_provider && rules.audiences.empty() && !audiences.empty())
+  if (rules.is_from_provider && rules.audiences.empty() && has_value(claims, "aud"))
     return unexpected(
         std::string("the token has an audience (aud), but sasl.oauthbearer.expected.audience is not set"));
   if (!rules.audiences.empty() && std::ranges::none_of(rules.audiences, [&](const std::string& one) {
@@ -101,7 +144,9 @@ Result<AcceptedToken, std::string> check_claims(const Json& claims, const TokenR
       return unexpected(concat("the token lacks the scope ", scope));
   AcceptedToken accepted;
   accepted.user = json_text(claims, rules.user_claim);
-  if (accepted.user.empty()) return unexpected(concat("the token names no user (", rules.user_claim, ")"));
+  if (rules.is_from_provider) accepted.user = std::string(trim(accepted.user));
+  if (trim(accepted.user).empty())
+    return unexpected(concat("the token names no user (", rules.user_claim, ")"));
   accepted.expires_ms = *time_ms(claims, "exp");
   return accepted;
 }
@@ -121,6 +166,7 @@ CheckToken check_signed(TokenRules rules, std::shared_ptr<const KeySet> keys, co
                                         as_bytes(parts->signed_text), parts->signature);
         !wrong.empty())
       return unexpected(std::move(wrong));
+    if (std::string wrong = wrong_form(*parts, rules); !wrong.empty()) return unexpected(std::move(wrong));
     return check_claims(parts->claims, rules, clock.wall_ms());
   };
 }

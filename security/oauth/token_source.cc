@@ -11,10 +11,10 @@
 #include "common/logging.h"
 #include "common/mutex.h"
 #include "common/text.h"
+#include "http/urls.h"
 #include "security/oauth/document.h"
 #include "security/oauth/json.h"
 #include "security/oauth/token.h"
-#include "security/tls/tls_settings.h"
 
 namespace barnabas::security {
 namespace {
@@ -31,7 +31,7 @@ struct IssuedToken {
   Moment ends_at;
 };
 
-Result<IssuedToken, std::string> ask_for_token(const DocumentRequest& request) {
+Result<IssuedToken, std::string> ask_for_token(const http::Request& request) {
   const auto document = read_document(request);
   if (!document) return unexpected(concat("cannot get a token: ", document.error()));
   const Json json = Json::parse(*document, nullptr, false);
@@ -48,19 +48,29 @@ Result<IssuedToken, std::string> ask_for_token(const DocumentRequest& request) {
   return token;
 }
 
-NewLogin login_with(const std::string& token) {
-  return oauthbearer_client([token] { return token; });
+NewLogin login_with(const std::string& token, const Extensions& extensions) {
+  return oauthbearer_client([token] { return token; }, extensions);
 }
 
-BeginLogin logins_with(GetToken get) {
-  return [get = std::move(get)](const std::string&, LoginBegun done) { done(oauthbearer_client(get)); };
+BeginLogin logins_with(GetToken get, Extensions extensions) {
+  return [get = std::move(get), extensions = std::move(extensions)](const std::string&, LoginBegun done) {
+    done(oauthbearer_client(get, extensions));
+  };
+}
+
+// The options whose names begin with `prefix`, without it.
+std::map<std::string, std::string> options_with(const JaasEntry& entry, std::string_view prefix) {
+  std::map<std::string, std::string> found;
+  for (const auto& [name, value] : entry.options)
+    if (name.starts_with(prefix)) found[name.substr(prefix.size())] = value;
+  return found;
 }
 
 // Asks for tokens on a thread of its own. Logins wait for it only if the last token has ended. Any thread.
 class Provider : public std::enable_shared_from_this<Provider> {
  public:
-  Provider(DocumentRequest request, IssuedToken first)
-      : request_(std::move(request)), token_(std::move(first)) {}
+  Provider(http::Request request, Extensions extensions, IssuedToken first)
+      : request_(std::move(request)), extensions_(std::move(extensions)), token_(std::move(first)) {}
 
   void begin(LoginBegun done) {
     const Moment now = std::chrono::steady_clock::now();
@@ -72,7 +82,7 @@ class Provider : public std::enable_shared_from_this<Provider> {
       if (now >= token_.ends_at) return waiting_.push_back(std::move(done));
       text = token_.text;
     }
-    done(login_with(text));
+    done(login_with(text, extensions_));
   }
 
  private:
@@ -87,18 +97,19 @@ class Provider : public std::enable_shared_from_this<Provider> {
       waiting.swap(waiting_);
     }
     for (LoginBegun& done : waiting)
-      done(token ? login_with(token->text) : NewLogin(unexpected(token.error())));
+      done(token ? login_with(token->text, extensions_) : NewLogin(unexpected(token.error())));
   }
 
-  const DocumentRequest request_;
+  const http::Request request_;
+  const Extensions extensions_;
   Mutex mutex_;
   IssuedToken token_ GUARDED_BY(mutex_);
   bool asking_ GUARDED_BY(mutex_) = false;
   std::vector<LoginBegun> waiting_ GUARDED_BY(mutex_);
 };
 
-Result<BeginLogin, std::string> from_provider(const std::string& url, const SettingLookup& settings,
-                                              const JaasEntry& entry) {
+Result<BeginLogin, std::string> from_provider(http::Request request, Extensions extensions,
+                                              const SettingLookup& settings, const JaasEntry& entry) {
   const auto setting = [&](std::string_view name, std::string_view option) {
     const std::string value = setting_or(settings, name);
     return value.empty() ? entry.option(option) : value;
@@ -107,19 +118,16 @@ Result<BeginLogin, std::string> from_provider(const std::string& url, const Sett
   const std::string secret = setting("sasl.oauthbearer.client.credentials.client.secret", "clientSecret");
   const std::string scope = setting("sasl.oauthbearer.scope", "scope");
   if (id.empty()) return unexpected(std::string("sasl.oauthbearer.client.credentials.client.id is not set"));
-  DocumentRequest request{.url = url, .body = "grant_type=client_credentials"};
-  if (!scope.empty()) request.body += concat("&scope=", form_encoded(scope));
-  request.authorization =
-      concat("Basic ", base64_encode(as_bytes(concat(id, ":", secret)), Base64::kStandard));
-  const auto tls = read_tls_settings(settings);
-  if (tls && tls->trusted.is_set()) {
-    auto context = TlsContext::for_client({.trusted = tls->trusted});
-    if (!context) return unexpected(std::move(context.error()));
-    request.tls = std::move(*context);
-  }
+  request.method = "POST";
+  request.body = "grant_type=client_credentials";
+  if (!scope.empty()) request.body += concat("&scope=", http::form_encoded(scope));
+  request.headers.emplace_back("Content-Type", "application/x-www-form-urlencoded");
+  request.headers.emplace_back(
+      "Authorization", concat("Basic ", base64_encode(as_bytes(concat(id, ":", secret)), Base64::kStandard)));
   auto first = ask_for_token(request);
   if (!first) return unexpected(std::move(first.error()));
-  const auto provider = std::make_shared<Provider>(std::move(request), std::move(*first));
+  const auto provider =
+      std::make_shared<Provider>(std::move(request), std::move(extensions), std::move(*first));
   return BeginLogin([provider](const std::string&, LoginBegun done) { provider->begin(std::move(done)); });
 }
 
@@ -129,31 +137,37 @@ std::int64_t now_ms() {
       .count();
 }
 
-Result<BeginLogin, std::string> unsecured(const JaasEntry& entry) {
+Result<BeginLogin, std::string> unsecured(const JaasEntry& entry, Extensions extensions) {
   constexpr std::string_view kClaim = "unsecuredLoginStringClaim_";
-  std::map<std::string, std::string> claims;
-  for (const auto& [name, value] : entry.options)
-    if (name.starts_with(kClaim)) claims[name.substr(kClaim.size())] = value;
+  const auto claims = options_with(entry, kClaim);
   if (claims.empty())
     return unexpected(concat("a login with OAUTHBEARER needs sasl.oauthbearer.token.endpoint.url, or ",
                              kClaim, "sub=\"USER\" in the JAAS entry"));
   const std::int64_t seconds =
       parse_number<std::int64_t>(entry.option("unsecuredLoginLifetimeSeconds")).value_or(3600);
-  return logins_with([claims, seconds] { return make_unsecured(claims, now_ms(), seconds * 1000); });
+  return logins_with([claims, seconds] { return make_unsecured(claims, now_ms(), seconds * 1000); },
+                     std::move(extensions));
 }
 
 }  // namespace
 
 Result<BeginLogin, std::string> oauthbearer_logins(const SettingLookup& settings, const JaasEntry& entry) {
   const std::string url = setting_or(settings, "sasl.oauthbearer.token.endpoint.url");
-  if (url.empty()) return unsecured(entry);
-  if (auto allowed = check_allowed(url); !allowed) return unexpected(std::move(allowed.error()));
-  if (!url.starts_with("file:")) return from_provider(url, settings, entry);
-  return logins_with([url]() -> Result<std::string, std::string> {
-    const auto text = read_document({.url = url});
+  Extensions extensions = options_with(entry, url.empty() ? "unsecuredLoginExtension_" : "extension_");
+  for (const auto& [name, value] : extensions)
+    if (name == "auth" || !is_extension(name, value))
+      return unexpected(concat("the extension ", name, " in the JAAS entry is invalid"));
+  if (url.empty()) return unsecured(entry, std::move(extensions));
+  auto request = request_to_provider(url, settings, entry);
+  if (!request) return unexpected(std::move(request.error()));
+  if (!http::path_of_file_url(url))
+    return from_provider(std::move(*request), std::move(extensions), settings, entry);
+  const auto read = [file = std::move(*request)]() -> Result<std::string, std::string> {
+    const auto text = read_document(file);
     if (!text) return unexpected(text.error());
     return std::string(trim(*text));
-  });
+  };
+  return logins_with(read, std::move(extensions));
 }
 
 }  // namespace barnabas::security

@@ -12,7 +12,8 @@ namespace barnabas::security {
 
 // From sasl.oauthbearer.token.endpoint.url: a file with a token, which is read for each login, or an identity
 // provider, which is asked now and again before a token ends. Without that setting, the tokens have no
-// signature, and the options unsecuredLoginStringClaim_NAME="VALUE" of `entry` are their content.
+// signature, and the options unsecuredLoginStringClaim_NAME="VALUE" of `entry` are their content. Extensions
+// are the options extension_NAME, or unsecuredLoginExtension_NAME.
 Result<BeginLogin, std::string> oauthbearer_logins(const SettingLookup& settings, const JaasEntry& entry);
 
 }  // namespace barnabas::security

@@ -1,98 +1,131 @@
 #include "security/sasl/jaas.h"
 
-#include <cctype>
+#include <algorithm>
 
+#include "common/file_reader.h"
+#include "common/letter_case.h"
 #include "common/text.h"
+#include "common/text_encoding.h"
+#include "http/urls.h"
+#include "security/java_properties.h"
 
 namespace barnabas::security {
 namespace {
 
-struct Token {
-  enum class Kind : char { kWord, kQuoted, kSign, kEnd };
-  Kind kind = Kind::kEnd;
-  std::string text;
-};
+constexpr std::string_view kLineEnds = "\r\n";
+constexpr std::string_view kSigns = "=;{}";
 
-// Splits into words, quoted texts and the signs = ; { }. Skips comments of Java and of the shell.
+bool is_blank(char letter) {
+  return static_cast<unsigned char>(letter) <= ' ';
+}
+
+// Splits into texts, with or without quotes, and the signs = ; { }, as Java's StreamTokenizer does.
 class Tokens {
  public:
-  explicit Tokens(std::string_view text) : rest_(text) { advance(); }
+  explicit Tokens(std::string_view text) : all_(text), rest_(text) { skip_blanks(); }
 
-  const Token& next() const { return next_; }
-  Token take() {
-    Token taken = std::move(next_);
-    advance();
-    return taken;
-  }
+  bool at_end() const { return rest_.empty(); }
   bool take_sign(char sign) {
-    if (next_.kind != Token::Kind::kSign || next_.text[0] != sign) return false;
-    advance();
+    if (!rest_.starts_with(sign)) return false;
+    rest_.remove_prefix(1);
+    skip_blanks();
     return true;
+  }
+  // nullopt if a sign or the end is next.
+  std::optional<std::string> take_text() {
+    if (at_end() || kSigns.contains(rest_.front())) return std::nullopt;
+    std::string text = rest_.front() == '"' || rest_.front() == '\'' ? quoted() : word();
+    skip_blanks();
+    return text;
+  }
+  template <class... Parts>
+  std::unexpected<std::string> wrong(const Parts&... parts) const {
+    const auto line = std::ranges::count(all_.substr(0, all_.size() - rest_.size()), '\n') + 1;
+    return std::unexpected(concat("Invalid JAAS configuration: line ", line, ": ", parts...));
   }
 
  private:
+  // A single slash begins a comment, too.
   void skip_blanks() {
     for (;;) {
-      while (!rest_.empty() && std::isspace(static_cast<unsigned char>(rest_.front())) != 0)
-        rest_.remove_prefix(1);
-      const bool to_line_end = rest_.starts_with("//") || rest_.starts_with('#');
-      if (!to_line_end && !rest_.starts_with("/*")) return;
-      const std::size_t end = rest_.find(to_line_end ? "\n" : "*/");
-      rest_ = end == std::string_view::npos ? std::string_view() : rest_.substr(end + (to_line_end ? 1 : 2));
+      while (!rest_.empty() && is_blank(rest_.front())) rest_.remove_prefix(1);
+      if (!rest_.starts_with('/') && !rest_.starts_with('#')) return;
+      const bool is_block = rest_.starts_with("/*");
+      const std::size_t end = is_block ? rest_.find("*/", 2) : rest_.find_first_of(kLineEnds);
+      rest_ = end == std::string_view::npos ? std::string_view() : rest_.substr(end + (is_block ? 2 : 1));
     }
   }
 
-  void advance() {
-    skip_blanks();
-    next_ = {};
-    if (rest_.empty()) return;
-    const char first = rest_.front();
-    if (first == '"' || first == '\'') return quoted(first);
-    constexpr std::string_view kSigns = "=;{}";
-    std::size_t length = 0;
-    while (length < rest_.size() && !kSigns.contains(rest_[length]) && rest_[length] != '"' &&
-           std::isspace(static_cast<unsigned char>(rest_[length])) == 0)
-      ++length;
-    next_.kind = length == 0 ? Token::Kind::kSign : Token::Kind::kWord;
-    next_.text = rest_.substr(0, std::max<std::size_t>(length, 1));
-    rest_.remove_prefix(next_.text.size());
+  std::string word() {
+    const auto ends_word = [](char letter) {
+      return is_blank(letter) || kSigns.contains(letter) || std::string_view("\"'/").contains(letter);
+    };
+    std::string text(rest_.begin(), std::ranges::find_if(rest_, ends_word));
+    rest_.remove_prefix(text.size());
+    return text;
   }
 
-  void quoted(char quote) {
+  // The end of the line also ends it.
+  std::string quoted() {
+    const char quote = take_letter();
+    std::string text;
+    while (!rest_.empty() && !kLineEnds.contains(rest_.front())) {
+      const char letter = take_letter();
+      if (letter == quote) break;
+      if (letter == '\\' && !rest_.empty())
+        append_escaped(text);
+      else
+        text += letter;
+    }
+    return text;
+  }
+
+  void append_escaped(std::string& text) {
+    const std::size_t digits =
+        std::min({rest_.find_first_not_of("01234567"), rest_.size(), rest_.front() <= '3' ? 3uz : 2uz});
+    if (digits == 0) {
+      const char letter = take_letter();
+      const std::size_t known = std::string_view("abfnrtv").find(letter);
+      text += known == std::string_view::npos ? letter : "\a\b\f\n\r\t\v"[known];
+      return;
+    }
+    std::uint32_t code = 0;
+    for (std::size_t i = 0; i < digits; ++i)
+      code = code * 8 + static_cast<std::uint32_t>(take_letter() - '0');
+    append_utf8(text, code);
+  }
+
+  char take_letter() {
+    const char letter = rest_.front();
     rest_.remove_prefix(1);
-    next_.kind = Token::Kind::kQuoted;
-    while (!rest_.empty() && rest_.front() != quote) {
-      if (rest_.front() == '\\' && rest_.size() > 1) rest_.remove_prefix(1);
-      next_.text += rest_.front();
-      rest_.remove_prefix(1);
-    }
-    if (!rest_.empty()) rest_.remove_prefix(1);
+    return letter;
   }
 
+  const std::string_view all_;
   std::string_view rest_;
-  Token next_;
 };
 
-std::unexpected<std::string> wrong(std::string_view expected) {
-  return std::unexpected(concat("Invalid JAAS configuration: ", expected));
-}
-
 // MODULE FLAG OPTION=VALUE...;
-Result<JaasEntry, std::string> parse_entry(Tokens& tokens) {
+Result<JaasEntry, std::string> parse_entry(Tokens& tokens, bool expands) {
   JaasEntry entry;
-  entry.module = tokens.take().text;
-  if (tokens.next().kind != Token::Kind::kWord)
-    return wrong("a login module must be followed by required, requisite, sufficient or optional");
-  tokens.take();
+  entry.module = tokens.take_text().value_or("");
+  constexpr std::string_view kFlags[] = {"required", "requisite", "sufficient", "optional"};
+  if (std::ranges::count(kFlags, lower_case(tokens.take_text().value_or(""))) == 0)
+    return tokens.wrong("a login module must be followed by required, requisite, sufficient or optional");
   while (!tokens.take_sign(';')) {
-    if (tokens.next().kind != Token::Kind::kWord)
-      return wrong("the entry of a login module must end with ';'");
-    const std::string name = tokens.take().text;
-    if (!tokens.take_sign('='))
-      return wrong(concat("the option ", name, " needs a value, as in name=\"value\""));
-    if (tokens.next().kind != Token::Kind::kWord && tokens.next().kind != Token::Kind::kQuoted)
-      return wrong(concat("the option ", name, " has no value"));
-    entry.options[name] = tokens.take().text;
+    const auto name = tokens.take_text();
+    if (!name) return tokens.wrong("the entry of a login module must end with ';'");
+    // Without '=', the name may be the rest of a password.
+    if (!tokens.take_sign('=')) return tokens.wrong("an option needs a value, as in name=\"value\"");
+    const auto value = tokens.take_text();
+    if (!value) return tokens.wrong("the option ", *name, " has no value");
+    const auto expanded = expands ? expand_java_properties(*value) : *value;
+    if (!expanded)
+      return tokens.wrong("the option ", *name, " needs a system property: add -D", expanded.error(),
+                          "=VALUE to KAFKA_OPTS");
+    if (expanded->empty() && !value->empty())
+      return tokens.wrong("the system property in the option ", *name, " is empty");
+    entry.options[*name] = *expanded;
   }
   return entry;
 }
@@ -104,48 +137,70 @@ std::string JaasEntry::option(std::string_view name) const {
   return found == options.end() ? std::string() : found->second;
 }
 
-std::optional<JaasEntry> find_entry(const JaasContexts& contexts, const std::vector<std::string>& names,
-                                    std::string_view mechanism) {
-  const std::string_view module = mechanism.starts_with("SCRAM") ? "ScramLoginModule"
+bool JaasEntry::is_for(std::string_view mechanism) const {
+  const std::string_view wanted = mechanism.starts_with("SCRAM") ? "ScramLoginModule"
                                   : mechanism == "PLAIN"         ? "PlainLoginModule"
                                   : mechanism == "GSSAPI"        ? "Krb5LoginModule"
                                                                  : "OAuthBearerLoginModule";
-  for (const std::string& name : names) {
-    const auto context = contexts.find(name);
-    if (context == contexts.end()) continue;
-    for (const JaasEntry& entry : context->second)
-      if (entry.module.ends_with(module)) return entry;
-  }
-  return std::nullopt;
+  return module.substr(module.rfind('.') + 1) == wanted;
 }
 
-Result<std::vector<JaasEntry>, std::string> parse_jaas(std::string_view text) {
-  std::vector<JaasEntry> entries;
+JaasEntries find_context(const JaasContexts& contexts, const std::vector<std::string>& names) {
+  for (const std::string& name : names)
+    if (const auto found = contexts.find(name); found != contexts.end() && !found->second.empty())
+      return found->second;
+  return {};
+}
+
+const JaasEntry* find_entry(const JaasEntries& entries, std::string_view mechanism) {
+  const auto found =
+      std::ranges::find_if(entries, [&](const JaasEntry& one) { return one.is_for(mechanism); });
+  return found == entries.end() ? nullptr : &*found;
+}
+
+Result<JaasEntries, std::string> parse_jaas(std::string_view text) {
+  JaasEntries entries;
   Tokens tokens(text);
-  while (tokens.next().kind != Token::Kind::kEnd) {
-    auto entry = parse_entry(tokens);
+  while (!tokens.at_end()) {
+    auto entry = parse_entry(tokens, false);
     if (!entry) return unexpected(std::move(entry.error()));
     entries.push_back(std::move(*entry));
   }
-  if (entries.empty()) return wrong("there is no login module");
+  if (entries.empty()) return tokens.wrong("there is no login module");
   return entries;
 }
 
-Result<std::map<std::string, std::vector<JaasEntry>, std::less<>>, std::string> parse_jaas_file(
-    std::string_view text) {
-  std::map<std::string, std::vector<JaasEntry>, std::less<>> contexts;
+Result<JaasContexts, std::string> parse_jaas_file(std::string_view text) {
+  JaasContexts contexts;
   Tokens tokens(text);
-  while (tokens.next().kind != Token::Kind::kEnd) {
-    std::vector<JaasEntry>& entries = contexts[tokens.take().text];
-    if (!tokens.take_sign('{')) return wrong("the name of a context must be followed by '{'");
+  while (!tokens.at_end()) {
+    const auto [context, is_new] = contexts.try_emplace(tokens.take_text().value_or(""));
+    if (!tokens.take_sign('{')) return tokens.wrong("the name of a context must be followed by '{'");
+    if (!is_new) return tokens.wrong("there is a second context ", context->first);
     while (!tokens.take_sign('}')) {
-      if (tokens.next().kind == Token::Kind::kEnd) return wrong("a context must end with '};'");
-      auto entry = parse_entry(tokens);
+      if (tokens.at_end()) return tokens.wrong("a context must end with '};'");
+      auto entry = parse_entry(tokens, true);
       if (!entry) return unexpected(std::move(entry.error()));
-      entries.push_back(std::move(*entry));
+      context->second.push_back(std::move(*entry));
     }
     tokens.take_sign(';');
   }
+  return contexts;
+}
+
+Result<JaasContexts, std::string> jaas_contexts_of_environment() {
+  constexpr std::string_view kProperty = "java.security.auth.login.config";
+  const auto named = java_property(kProperty);
+  // A second '=' tells Java to read no other file.
+  const auto expanded = expand_java_properties(named ? named->substr(named->starts_with('=') ? 1 : 0)
+                                                     : std::string("${user.home}/.java.login.config"));
+  if (!named && !(expanded && file_stamp(*expanded) != "")) return JaasContexts();
+  if (!expanded) return unexpected(concat("-D", kProperty, " needs the system property ", expanded.error()));
+  const std::string path = http::path_of_file_url(*expanded).value_or(*expanded);
+  const auto content = read_file_text(path);
+  if (!content) return unexpected(concat("-D", kProperty, ": ", content.error()));
+  auto contexts = parse_jaas_file(*content);
+  if (!contexts) return unexpected(concat(path, ": ", contexts.error()));
   return contexts;
 }
 

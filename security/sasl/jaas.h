@@ -18,17 +18,27 @@ struct JaasEntry {
 
   // Empty if it is not set.
   std::string option(std::string_view name) const;
+  // Whether this is the login module of a SASL mechanism.
+  bool is_for(std::string_view mechanism) const;
 };
+using JaasEntries = std::vector<JaasEntry>;
+using JaasContexts = std::map<std::string, JaasEntries, std::less<>>;
 
-// The value of sasl.jaas.config. The error never contains the text, which has passwords.
-Result<std::vector<JaasEntry>, std::string> parse_jaas(std::string_view text);
-// A file with several contexts: KafkaServer { ... };
-Result<std::map<std::string, std::vector<JaasEntry>, std::less<>>, std::string> parse_jaas_file(
-    std::string_view text);
+// Both read what Java reads, with the same meaning. They also take comments that begin with #, and unquoted
+// words that Java would split. The error names the line, and never contains a value.
+//
+// The value of sasl.jaas.config.
+Result<JaasEntries, std::string> parse_jaas(std::string_view text);
+// A file with several contexts: KafkaServer { ... }; ${NAME} in a value is a system property.
+Result<JaasContexts, std::string> parse_jaas_file(std::string_view text);
 
-using JaasContexts = std::map<std::string, std::vector<JaasEntry>, std::less<>>;
-// The entry for a SASL mechanism in the first of these contexts that has one.
-std::optional<JaasEntry> find_entry(const JaasContexts& contexts, const std::vector<std::string>& names,
-                                    std::string_view mechanism);
+// The contexts of the file that -Djava.security.auth.login.config names, else of ~/.java.login.config; empty
+// without either.
+Result<JaasContexts, std::string> jaas_contexts_of_environment();
+
+// The entries of the first of these contexts that has any. As in Kafka, the later ones do not count then.
+JaasEntries find_context(const JaasContexts& contexts, const std::vector<std::string>& names);
+// The entry of the mechanism's login module; null if there is none.
+const JaasEntry* find_entry(const JaasEntries& entries, std::string_view mechanism);
 
 }  // namespace barnabas::security

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -22,7 +23,11 @@ using CheckToken = std::function<Result<AcceptedToken, std::string>(std::string_
 // Returns a token for a login. Any thread; must not block.
 using GetToken = std::function<Result<std::string, std::string>()>;
 
+// Names and values that a client sends with its token (KIP-342). The server checks only their form.
+using Extensions = std::map<std::string, std::string>;
+bool is_extension(std::string_view name, std::string_view value);
+
 std::unique_ptr<SaslServer> oauthbearer_server(CheckToken check);
-std::unique_ptr<SaslClient> oauthbearer_client(GetToken get);
+std::unique_ptr<SaslClient> oauthbearer_client(GetToken get, const Extensions& extensions = {});
 
 }  // namespace barnabas::security

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "common/sha2.h"
+#include "common/digest.h"
 #include "common/text.h"
 
 namespace barnabas::security {
@@ -69,11 +69,13 @@ class PlainClient final : public SaslClient {
 
 }  // namespace
 
-Passwords passwords_in(const JaasEntry& entry) {
+Passwords passwords_in(const JaasEntries& entries) {
   constexpr std::string_view kPrefix = "user_";
   Passwords passwords;
-  for (const auto& [name, value] : entry.options)
-    if (name.starts_with(kPrefix)) passwords[name.substr(kPrefix.size())] = value;
+  for (const JaasEntry& entry : entries)
+    for (const auto& [name, value] : entry.options)
+      if (entry.is_for("PLAIN") && name.starts_with(kPrefix))
+        passwords.try_emplace(name.substr(kPrefix.size()), value);
   return passwords;
 }
 

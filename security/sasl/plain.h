@@ -14,8 +14,8 @@ namespace barnabas::security {
 
 using Passwords = std::map<std::string, std::string, std::less<>>;  // by user
 
-// The options user_NAME="PASSWORD" of a login module.
-Passwords passwords_in(const JaasEntry& entry);
+// The options user_NAME="PASSWORD" of each PlainLoginModule. Of two for one name, the first counts.
+Passwords passwords_in(const JaasEntries& entries);
 
 std::unique_ptr<SaslServer> plain_server(std::shared_ptr<const Passwords> passwords);
 std::unique_ptr<SaslClient> plain_client(std::string user, std::string password);

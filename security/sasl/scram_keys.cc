@@ -9,7 +9,7 @@
 
 #include "common/assert.h"
 #include "common/base64.h"
-#include "common/sha2.h"
+#include "common/digest.h"
 #include "common/text.h"
 
 namespace barnabas::security {

@@ -126,16 +126,31 @@ TEST(AclAuthorizer, AnyRuleEndsTheAccessWithoutRules) {
   EXPECT_FALSE(rules.allow(kBob, Operation::kRead, "t"));
 }
 
-TEST(AclAuthorizer, OnlyNodesMayActBeforeTheRulesAreKnown) {
-  const AclAuthorizer closed({.super_users = {"User:alice"}});
-  const AclAuthorizer open({.super_users = {}, .allows_without_rules = true});
-  const auto allows = [](const AclAuthorizer& authorizer, const Subject& subject, Operation operation) {
-    return authorizer.allows(subject, operation, ResourceType::kCluster, "kafka-cluster", Audit::kNone);
-  };
-  EXPECT_TRUE(allows(closed, kAlice, Operation::kAlter));
-  EXPECT_FALSE(allows(closed, kBob, Operation::kClusterAction));
-  EXPECT_TRUE(allows(open, kBob, Operation::kClusterAction));
-  EXPECT_FALSE(allows(open, kBob, Operation::kAlter));
+bool may_use_cluster(const AclAuthorizer& authorizer, const Subject& subject, Operation operation) {
+  return authorizer.allows(subject, operation, ResourceType::kCluster, "kafka-cluster", Audit::kNone);
+}
+
+std::shared_ptr<const AclTable> cluster_of_alice() {
+  AclRule node = rule("kafka-cluster", Operation::kAll);
+  node.type = ResourceType::kCluster;
+  return std::make_shared<const AclTable>(std::vector{node});
+}
+
+TEST(AclAuthorizer, OnlySuperUsersMayActBeforeTheRulesAreKnown) {
+  AclAuthorizer authorizer({.super_users = {"User:alice"}, .allows_without_rules = true});
+  authorizer.use_meanwhile(std::make_shared<const AclTable>(std::vector<AclRule>()));
+  EXPECT_TRUE(may_use_cluster(authorizer, kAlice, Operation::kAlter));
+  EXPECT_FALSE(may_use_cluster(authorizer, kBob, Operation::kClusterAction));
+}
+
+TEST(AclAuthorizer, WithoutSuperUsersTheStoredRulesAdmitNodes) {
+  AclAuthorizer authorizer({.super_users = {}, .allows_without_rules = true});
+  authorizer.use_meanwhile(std::make_shared<const AclTable>(std::vector<AclRule>()));
+  EXPECT_TRUE(may_use_cluster(authorizer, kBob, Operation::kClusterAction));
+  EXPECT_FALSE(may_use_cluster(authorizer, kBob, Operation::kAlter));
+  authorizer.use_meanwhile(cluster_of_alice());
+  EXPECT_TRUE(may_use_cluster(authorizer, kAlice, Operation::kClusterAction));
+  EXPECT_FALSE(may_use_cluster(authorizer, kBob, Operation::kClusterAction));
 }
 
 TEST(AclAuthorizer, OtherRulesCountLikeItsOwn) {
@@ -157,17 +172,13 @@ TEST(AclAuthorizer, OtherRulesCountLikeItsOwn) {
 }
 
 TEST(AclAuthorizer, OtherRulesAdmitOnlyNodesBeforeItsOwnAreKnown) {
-  AclRule node = rule("kafka-cluster", Operation::kAll);
-  node.type = ResourceType::kCluster;
-  const OtherAcls other(std::make_shared<const AclTable>(std::vector{node}));
-  AclAuthorizer authorizer({});
+  const OtherAcls other(cluster_of_alice());
+  AclAuthorizer authorizer({.super_users = {"User:admin"}});
   authorizer.consult(&other);
-  const auto allows = [&](const Subject& subject, Operation operation) {
-    return authorizer.allows(subject, operation, ResourceType::kCluster, "kafka-cluster", Audit::kNone);
-  };
-  EXPECT_TRUE(allows(kAlice, Operation::kClusterAction));
-  EXPECT_FALSE(allows(kAlice, Operation::kAlter));
-  EXPECT_FALSE(allows(kBob, Operation::kClusterAction));
+  authorizer.use_meanwhile(std::make_shared<const AclTable>(std::vector<AclRule>()));
+  EXPECT_TRUE(may_use_cluster(authorizer, kAlice, Operation::kClusterAction));
+  EXPECT_FALSE(may_use_cluster(authorizer, kAlice, Operation::kAlter));
+  EXPECT_FALSE(may_use_cluster(authorizer, kBob, Operation::kClusterAction));
 }
 
 TEST(AclAuthorizer, FindsAnyPermittedTopic) {

@@ -43,13 +43,14 @@ TEST(KerberosNamesTest, RefusesPrincipalsWithoutARule) {
     EXPECT_TRUE(named("DEFAULT", principal).starts_with("none: Malformed Kerberos name: ")) << principal;
   EXPECT_TRUE(named("RULE:[1:$1@$0]", "user@R").starts_with("none: Non-simple name 'user@R'"));
   EXPECT_TRUE(named("DEFAULT", "@EXAMPLE.COM").starts_with("none: Non-simple name ''"));
+  EXPECT_TRUE(named("RULE:[1:$1]s/u/$3/", "user@R").starts_with("none: the rule for user@R fails"));
   for (const char* rules : {"RULE:[1:$5]", "RULE:[1:$]", "RULE:[1:$99999999999999999999]"})
     EXPECT_TRUE(named(rules, "user@R").starts_with("none: the rule for user@R has a wrong format")) << rules;
 }
 
 TEST(KerberosNamesTest, RefusesOtherRules) {
   for (const char* rules : {"default", "RULE:[:$1]", "RULE:[1:$1]x", "RULE:[1:$1](()", "RULE:1:$1",
-                            "DEFAULT/L", "RULE:[0:$1]", "RULE:[1:$1]s/u/$3/", "DEFAULT,,DEFAULT"})
+                            "DEFAULT/L", "RULE:[0:$1]", "DEFAULT,,DEFAULT"})
     EXPECT_TRUE(named(rules, "user@EXAMPLE.COM").starts_with("Invalid rule: `")) << rules;
 }
 

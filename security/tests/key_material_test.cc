@@ -36,8 +36,8 @@ class KeyMaterialTest : public ::testing::Test {
     settings.own.certificates = certificates;
     return settings;
   }
-  static std::string subject(const Result<KeyMaterial, std::string>& material) {
-    return material ? subject_of(*material->chain.front()) : material.error();
+  static std::string subject(const Result<std::vector<KeyMaterial>, std::string>& material) {
+    return material ? subject_of(*material->front().chain.front()) : material.error();
   }
 
   const std::string path_ =
@@ -67,7 +67,7 @@ TEST_F(KeyMaterialTest, ReadsOnePemFileWithKeyAndChain) {
   settings.own.location = file(concat(broker_.key, broker_.certificate, authority_.certificate()));
   const auto material = load_key_store(settings);
   EXPECT_EQ(subject(material), "CN=broker,OU=Tests,O=Example");
-  EXPECT_EQ(material->chain.size(), 2u);
+  EXPECT_EQ(material->front().chain.size(), 2u);
 }
 
 TEST_F(KeyMaterialTest, DecryptsKeys) {

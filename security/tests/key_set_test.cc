@@ -51,10 +51,11 @@ TEST(KeySetTest, ChecksSignaturesOfRsaKeys) {
   EXPECT_EQ(check("RS256", "text"), "");
   EXPECT_EQ(check("RS256", "other"), "the token's signature is wrong");
   EXPECT_EQ(check("RS512", "text"), "the token's signature is wrong");
-  // A public key must never serve as the secret of a symmetric algorithm.
-  for (const char* algorithm : {"none", "HS256", "", "RS1"})
+  for (const char* algorithm : {"none", "", "RS1", "RSx256"})
     EXPECT_TRUE(check(algorithm, "text").contains("is not accepted")) << algorithm;
-  EXPECT_TRUE(check("ES256", "text").contains("does not fit"));
+  // A public key must never serve as the secret of a symmetric algorithm.
+  for (const char* algorithm : {"HS256", "ES256", "EdDSA"})
+    EXPECT_TRUE(check(algorithm, "text").contains("does not fit")) << algorithm;
 }
 
 // Java's clients do not repeat a refused login, so the first one must not come before the keys.
@@ -64,7 +65,7 @@ TEST(KeySetTest, HasItsKeysFromTheStart) {
   network::IoThreads threads({.threads = 1});
   const auto slowly = [&] {
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    return set_of(key.get());
+    return parse_key_set(set_of(key.get()));
   };
   const auto keys = KeySet::follow(slowly, std::chrono::hours(1), threads, clock);
   EXPECT_EQ(keys->check("RS256", "one", as_bytes("text"), signature_of(key.get(), "text")), "");
@@ -72,9 +73,12 @@ TEST(KeySetTest, HasItsKeysFromTheStart) {
 }
 
 TEST(KeySetTest, RefusesOtherDocuments) {
-  for (const char* text : {"", "[]", "{}", R"({"keys":1})", R"({"keys":[]})", R"({"keys":[1,{"kty":"RSA"}]})",
-                           R"({"keys":[{"kty":"EC","crv":"P-256","x":"AA","y":"AA"}]})"})
+  for (const char* text : {"", "[]", "{}", R"({"keys":1})"})
     EXPECT_FALSE(parse_key_set(text).has_value()) << text;
+  for (const char* text :
+       {R"({"keys":[]})", R"({"keys":[1,{"kty":"RSA"},{"kty":"OKP","crv":"Ed25519","x":"AA"}]})",
+        R"({"keys":[{"kty":"EC","crv":"P-256","x":"AA","y":"AA"}]})"})
+    EXPECT_TRUE(parse_key_set(text).value().empty()) << text;
 }
 
 }  // namespace

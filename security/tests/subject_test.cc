@@ -28,6 +28,10 @@ TEST(SubjectRulesTest, MapsSubjectsAsKafkaDoes) {
   EXPECT_EQ(mapped("DEFAULT", "CN=a"), "CN=a");
 }
 
+TEST(SubjectRulesTest, ARuleThatTakesTooLongRefusesTheClient) {
+  EXPECT_EQ(mapped("RULE:CN=(a+)+[bc]/x/,DEFAULT", "CN=" + std::string(60, 'a')), "no rule");
+}
+
 TEST(SubjectRulesTest, RefusesOtherText) {
   for (const char* rules : {"RULE:x", "RULE:x/y", "RULE:(/x/", "default", "DEFAULT DEFAULT", "RULE:x/y/Q"})
     EXPECT_TRUE(mapped(rules, "CN=a").starts_with("Invalid rule")) << rules;

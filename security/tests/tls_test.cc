@@ -14,7 +14,7 @@
 #include "network/tests/support.h"
 #include "network/unique_socket.h"
 #include "security/tests/support/certificates.h"
-#include "security/tls/listener_tls.h"
+#include "security/tls/renewed_tls.h"
 
 namespace barnabas::security {
 namespace {
@@ -86,7 +86,7 @@ class TlsClient {
 class Echo final : public network::TestHandler {
  public:
   void on_frame(network::Connection& connection, SharedBytes frame, network::ResponseSlot slot) override {
-    const std::string text = concat(connection.peer_name(), ":", as_text(frame.view));
+    const std::string text = concat(connection.peer_name().value_or(""), ":", as_text(frame.view));
     slot.send(Payload::own(Buffer(text.begin(), text.end())));
   }
 };
@@ -294,7 +294,8 @@ TEST_F(TlsTest, ProtocolsAndCiphersCanBeLimited) {
   newest.protocols = {"TLSv1.3"};
   EXPECT_TRUE(connect(newest).ask("x").contains("protocol version"));
   settings.protocols = {"SSLv3"};
-  EXPECT_TRUE(TlsContext::for_server(settings).error().contains("ssl.enabled.protocols contains 'SSLv3'"));
+  EXPECT_TRUE(
+      TlsContext::for_server(settings).error().contains("ssl.enabled.protocols contains no version of TLS"));
   settings.protocols = {};
   settings.ciphers = {"TLS_UNKNOWN_WITH_NOTHING"};
   EXPECT_TRUE(TlsContext::for_server(settings).error().contains("ssl.cipher.suites"));
@@ -334,7 +335,7 @@ TEST_F(TlsTest, ListenersFollowTheirFiles) {
   const auto read = [&]() -> Result<TlsSettings, std::string> {
     return TlsSettings{.own = {.location = path, .type = "PEM"}};
   };
-  const auto tls = ListenerTls::open("SSL", read, {}, threads);
+  const auto tls = RenewedTls::for_server("SSL", read, threads);
   ASSERT_TRUE(tls.has_value()) << tls.error();
   const auto first = (*tls)->current();
   const LogCapture log;

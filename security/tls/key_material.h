@@ -1,24 +1,19 @@
-// Loads private keys and certificates from PEM, PKCS #12 and JKS.
+// Loads private keys and certificates from PEM, PKCS #12, JKS and JCEKS. The errors name the file or the
+// setting, and never contain a secret.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "common/result.h"
-#include "security/tls/openssl.h"
+#include "security/tls/store_content.h"
 #include "security/tls/tls_settings.h"
 
 namespace barnabas::security {
 
-struct KeyMaterial {
-  KeyPtr key;                          // null in a trust store
-  std::vector<CertificatePtr> chain;   // of the key, its own certificate first
-  std::vector<CertificatePtr> others;  // trusted certificates
-};
-
-// The private key with its chain. The error names the file or the setting, and never contains a secret.
-Result<KeyMaterial, std::string> load_key_store(const TlsSettings& settings);
-// Every certificate of the store.
+// The private keys with their chains, in the order in which Java prefers them; at least one.
+Result<std::vector<KeyMaterial>, std::string> load_key_store(const TlsSettings& settings);
+// The certificates that Java trusts: the entries without a key, and of each key only its own certificate.
 Result<std::vector<CertificatePtr>, std::string> load_trust_store(const StoreSettings& settings);
 
 }  // namespace barnabas::security

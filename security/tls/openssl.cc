@@ -11,6 +11,15 @@ std::string take_openssl_error() {
   return reason == nullptr ? "unknown error" : reason;
 }
 
+CertificatePtr shared(const CertificatePtr& certificate) {
+  X509_up_ref(certificate.get());
+  return CertificatePtr(certificate.get());
+}
+
+ByteView bytes_in(const ASN1_STRING& text) {
+  return {ASN1_STRING_get0_data(&text), static_cast<std::size_t>(ASN1_STRING_length(&text))};
+}
+
 BioPtr bio_of(ByteView bytes) {
   return BioPtr(BIO_new_mem_buf(bytes.data(), static_cast<int>(bytes.size())));
 }

@@ -29,6 +29,11 @@ using SslPtr = std::unique_ptr<SSL, OpensslDeleter<SSL_free>>;
 // The oldest error of this thread, without OpenSSL's codes: "wrong version number". Clears the errors.
 std::string take_openssl_error();
 
+// Another owner of the same certificate.
+CertificatePtr shared(const CertificatePtr& certificate);
+
+ByteView bytes_in(const ASN1_STRING& text);
+
 // Reads from memory, which must outlive it.
 BioPtr bio_of(ByteView bytes);
 

@@ -1,18 +1,14 @@
 // The names in certificates, and the principals that they stand for.
 #pragma once
 
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "common/java_regex.h"
 #include "common/result.h"
 #include "security/tls/openssl.h"
-
-namespace re2 {
-class RE2;
-}
 
 namespace barnabas::security {
 
@@ -23,16 +19,16 @@ std::string subject_of(const X509& certificate);
 class SubjectRules {
  public:
   static Result<SubjectRules, std::string> parse(std::string_view text);
-  SubjectRules(SubjectRules&&) noexcept;
-  SubjectRules& operator=(SubjectRules&&) noexcept;
-  ~SubjectRules();
 
-  // The name by the first rule that matches the whole subject; nullopt if there is none.
+  // The name by the first rule that matches the whole subject; nullopt if there is none, or if a rule fails.
   std::optional<std::string> name_of(const std::string& subject) const;
 
  private:
-  struct Rule;
-  SubjectRules();
+  struct Rule {
+    std::optional<JavaRegex> pattern;  // none: DEFAULT, the subject itself
+    std::string replacement;           // with $1
+    char letters = 0;                  // L or U: to lower or upper case
+  };
   std::vector<Rule> rules_;
 };
 

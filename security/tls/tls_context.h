@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "common/result.h"
 #include "network/transport.h"
@@ -10,12 +11,6 @@
 #include "security/tls/tls_settings.h"
 
 namespace barnabas::security {
-
-// How a renewed certificate may differ from the one before.
-struct AllowedChanges {
-  bool subject = false;
-  bool names = false;  // it may lack alternative names
-};
 
 // Immutable; any thread.
 class TlsContext {
@@ -29,19 +24,25 @@ class TlsContext {
   // The transport of a socket that is connected to `host`, a name or an address.
   std::unique_ptr<network::Transport> connect(int socket, const std::string& host) const;
 
+  // Sentences about certificates and settings that work, but should be replaced.
+  const std::vector<std::string>& weaknesses() const { return weaknesses_; }
+
   // For libraries that use OpenSSL themselves.
   SSL_CTX* native() const { return context_.get(); }
 
-  // Why the server's certificate must not replace that of `old`, or an empty string. As Kafka, it keeps the
-  // subject and the alternative names, so that clients go on trusting it.
+  // Why the own certificate must not replace that of `old`, or an empty string. As Kafka, it keeps the
+  // subject and the alternative names, so that peers go on trusting it.
   std::string conflict_with(const TlsContext& old, AllowedChanges allowed) const;
 
  private:
-  explicit TlsContext(ContextPtr context, bool checks_host)
-      : context_(std::move(context)), checks_host_(checks_host) {}
+  TlsContext() = default;
+  // What servers and clients share.
+  static Result<std::shared_ptr<TlsContext>, std::string> make(const SSL_METHOD* method,
+                                                               const TlsSettings& settings);
 
-  const ContextPtr context_;
-  const bool checks_host_;
+  ContextPtr context_;
+  bool checks_host_ = false;
+  std::vector<std::string> weaknesses_;
 };
 
 }  // namespace barnabas::security

@@ -13,6 +13,7 @@
 
 #include "common/text.h"
 #include "network/socket_options.h"
+#include "security/tls/java_trust.h"
 #include "security/tls/read_ahead.h"
 #include "security/tls/subject.h"
 
@@ -53,7 +54,7 @@ TlsTransport::~TlsTransport() {
 }
 
 int TlsTransport::check_certificate(int is_valid, X509_STORE_CTX* chain) {
-  if (is_valid == 1) return 1;
+  if (java_accepts(is_valid == 1, *chain)) return 1;
   const auto* ssl =
       static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
   auto* transport = static_cast<TlsTransport*>(SSL_get_app_data(ssl));
@@ -221,9 +222,9 @@ IoResult TlsTransport::stopped(int code, std::size_t transferred) {
   return {Status::kFailed, 0, EPROTO};
 }
 
-std::string TlsTransport::peer_name() const {
+std::optional<std::string> TlsTransport::peer_name() const {
   const X509* certificate = SSL_get0_peer_certificate(ssl_.get());
-  return certificate == nullptr ? std::string() : subject_of(*certificate);
+  return certificate == nullptr ? std::nullopt : std::optional(subject_of(*certificate));
 }
 
 std::string TlsTransport::explain(int error) const {

@@ -22,7 +22,7 @@ class TlsTransport final : public network::Transport {
   network::IoResult send_file(int file, std::int64_t position, std::size_t bytes) override;
   bool has_more() const override;
   bool is_slow() const override { return SSL_is_init_finished(ssl_.get()) != 1; }
-  std::string peer_name() const override;
+  std::optional<std::string> peer_name() const override;
   std::string server_name() const override { return server_name_; }
   std::string explain(int error) const override;
 

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/properties.h"
 #include "tools/admin/client.h"
 
 namespace barnabas::tools {
@@ -84,6 +85,6 @@ class AclStore {
 
 std::unique_ptr<AclStore> acls_in_cluster(AdminSettings settings);
 // `servers` is as in zookeeper.connect.
-std::unique_ptr<AclStore> acls_in_zookeeper(const std::string& servers);
+std::unique_ptr<AclStore> acls_in_zookeeper(const std::string& servers, const Properties& settings);
 
 }  // namespace barnabas::tools

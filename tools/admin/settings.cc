@@ -64,10 +64,11 @@ std::vector<client::Address> parse_servers(std::string_view list, std::string_vi
 
 std::shared_ptr<const security::ClientSecurity> security_of(const Properties& properties,
                                                             std::string_view client) {
-  auto security = security::read_client_security([&](std::string_view name) -> std::optional<std::string> {
-    const std::string* value = find_property(properties, name);
-    return value == nullptr ? std::nullopt : std::optional(*value);
-  });
+  auto security =
+      security::read_client_security([properties](std::string_view name) -> std::optional<std::string> {
+        const std::string* value = find_property(properties, name);
+        return value == nullptr ? std::nullopt : std::optional(*value);
+      });
   if (!security) refuse_creation(client, security.error());
   return std::move(*security);
 }

@@ -94,8 +94,8 @@ class ZooKeeperAcls final : public AclStore {
 
 }  // namespace
 
-std::unique_ptr<AclStore> acls_in_zookeeper(const std::string& servers) {
-  auto session = ZooKeeperSession::open(servers);
+std::unique_ptr<AclStore> acls_in_zookeeper(const std::string& servers, const Properties& settings) {
+  auto session = ZooKeeperSession::open(servers, settings);
   if (!session)
     throw zookeeper_failure({client::zookeeper::Error::Kind::kNotConnected,
                              concat("ZooKeeper at ", servers, " does not answer")});

@@ -9,14 +9,22 @@
 
 namespace barnabas::tools {
 
-std::unique_ptr<ZooKeeperSession> ZooKeeperSession::open(const std::string& servers) {
+std::unique_ptr<ZooKeeperSession> ZooKeeperSession::open(const std::string& servers,
+                                                         const Properties& settings) {
   auto ensemble = client::zookeeper::parse_ensemble(servers);
   if (!ensemble)
     throw Failure(std::string(kIllegalArgument), concat("The address of ZooKeeper: ", ensemble.error()));
+  auto access = client::zookeeper::read_access(
+      [&settings](std::string_view name) -> std::optional<std::string> {
+        const std::string* value = find_property(settings, name);
+        return value == nullptr ? std::nullopt : std::optional(*value);
+      },
+      true);
+  if (!access) throw Failure(std::string(kIllegalArgument), access.error());
   // Another container may still be starting. In the broker's own one, there is no ZooKeeper.
   const std::chrono::seconds patience(ensemble->servers.front().host == "localhost" ? 2 : 30);
   const auto deadline = std::chrono::steady_clock::now() + patience;
-  auto session = std::make_unique<ZooKeeperSession>(std::move(*ensemble));
+  auto session = std::make_unique<ZooKeeperSession>(std::move(*ensemble), std::move(*access));
   while (!session->nodes().exists("/config").has_value()) {
     if (std::chrono::steady_clock::now() > deadline) return nullptr;
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
@@ -24,10 +32,11 @@ std::unique_ptr<ZooKeeperSession> ZooKeeperSession::open(const std::string& serv
   return session;
 }
 
-ZooKeeperSession::ZooKeeperSession(client::zookeeper::Ensemble ensemble)
+ZooKeeperSession::ZooKeeperSession(client::zookeeper::Ensemble ensemble, client::zookeeper::Access access)
     : threads_({.threads = 1, .blocking_threads = 1, .name = "zookeeper"}),
-      client_(client::zookeeper::Client::open(threads_, threads_.shared_loop(0),
-                                              {.ensemble = std::move(ensemble)})) {}
+      client_(
+          client::zookeeper::Client::open(threads_, threads_.shared_loop(0),
+                                          {.ensemble = std::move(ensemble), .access = std::move(access)})) {}
 
 ZooKeeperSession::~ZooKeeperSession() {
   std::promise<void> closed;

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "client/zookeeper/nodes.h"
+#include "common/properties.h"
 #include "network/io_threads.h"
 #include "tools/framework/failure.h"
 
@@ -13,9 +14,10 @@ namespace barnabas::tools {
 class ZooKeeperSession {
  public:
   // `servers` is as in zookeeper.connect. Waits for up to 30 s, or 2 s for localhost; null without an answer.
-  static std::unique_ptr<ZooKeeperSession> open(const std::string& servers);
+  // `settings` are those of client/zookeeper/access.h. Throws Failure if they are invalid.
+  static std::unique_ptr<ZooKeeperSession> open(const std::string& servers, const Properties& settings);
 
-  explicit ZooKeeperSession(client::zookeeper::Ensemble ensemble);
+  ZooKeeperSession(client::zookeeper::Ensemble ensemble, client::zookeeper::Access access);
   ~ZooKeeperSession();
   ZooKeeperSession(const ZooKeeperSession&) = delete;
 

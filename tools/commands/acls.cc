@@ -6,6 +6,7 @@
 
 #include "tools/commands/commands.h"
 #include "tools/framework/print.h"
+#include "tools/framework/text_file.h"
 
 namespace barnabas::tools {
 namespace {
@@ -19,6 +20,7 @@ Syntax acls_syntax() {
                     {{"bootstrap-controller", "host:port,...", {}},
                      {"authorizer-properties", "zookeeper.connect=host:port",
                       "Use the rules in ZooKeeper, as before Kafka 4.0."},
+                     {"zk-tls-config-file", "file", "A properties file with zookeeper.ssl.* settings."},
                      {"authorizer", "class", {}},
                      {"list", {}, "Print the rules, of the given resources or all."},
                      {"add", {}, "Add rules."},
@@ -69,11 +71,14 @@ void check_acls(const Options& options) {
   }
 }
 
-std::string zookeeper_of(const Options& options) {
-  constexpr std::string_view kKey = "zookeeper.connect=";
-  for (const std::string& property : options.values("authorizer-properties"))
-    if (property.starts_with(kKey)) return property.substr(kKey.size());
-  options.refuse("--authorizer-properties needs zookeeper.connect=HOST:PORT");
+std::unique_ptr<AclStore> store_in_zookeeper(const Options& options) {
+  Properties settings = read_command_config(options.optional("zk-tls-config-file"));
+  for (const std::string& text : options.values("authorizer-properties"))
+    if (const std::size_t equals = text.find('='); equals != std::string::npos)
+      settings.emplace_back(text.substr(0, equals), text.substr(equals + 1));
+  const std::string* servers = find_property(settings, "zookeeper.connect");
+  if (servers == nullptr) options.refuse("--authorizer-properties needs zookeeper.connect=HOST:PORT");
+  return acls_in_zookeeper(*servers, settings);
 }
 
 PatternKind pattern_of(const Options& options) {
@@ -280,7 +285,7 @@ int run_acls(Arguments arguments) {
   const Options options = options_or_help(acls_syntax(), arguments);
   check_acls(options);
   try {
-    const auto store = options.has("authorizer-properties") ? acls_in_zookeeper(zookeeper_of(options))
+    const auto store = options.has("authorizer-properties") ? store_in_zookeeper(options)
                                                             : acls_in_cluster(admin_settings(options));
     if (options.has("add"))
       add_acls(*store, options);

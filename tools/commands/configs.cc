@@ -7,6 +7,7 @@
 #include "tools/admin/topics.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/print.h"
+#include "tools/framework/text_file.h"
 
 namespace barnabas::tools {
 namespace {
@@ -28,6 +29,7 @@ Syntax configs_syntax() {
       "Shows and changes the configurations of topics, brokers, groups, users, clients and addresses.",
       {{"bootstrap-controller", "host:port,...", {}},
        {"describe", {}, "Print the configurations."},
+       {"zk-tls-config-file", "file", "With --zookeeper: a properties file with zookeeper.ssl.* settings."},
        {"alter", {}, "Change a configuration."},
        {"all", {}, "With --describe: also the settings that are not dynamic."},
        {"topic", "name", "The topic."},
@@ -238,7 +240,8 @@ bool alter_credentials_as_in_kafka_2(const Options& options, const Entities& ent
       !std::ranges::all_of(changes.set, [](const auto& one) { return is_scram(one.first); }))
     return false;
   const std::string& user = entities.names.front();
-  if (!alter_scram_in_zookeeper(options.value("zookeeper"), user, changes)) {
+  if (!alter_scram_in_zookeeper(options.value("zookeeper"),
+                                read_command_config(options.optional("zk-tls-config-file")), user, changes)) {
     // A broker takes only one change for a user in each request.
     AdminClient admin(admin_settings(options));
     for (const std::string& one : changes.removed)

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/properties.h"
 #include "tools/admin/client.h"
 #include "tools/admin/topics.h"
 #include "tools/framework/options.h"
@@ -37,7 +38,7 @@ void alter_scram_credentials(AdminClient& admin, const std::string& user, const 
 std::string stored_credential(std::string_view mechanism, std::string_view text);
 // Changes the credentials of a user in ZooKeeper, where the brokers of older stacks find them. Returns false
 // if no ZooKeeper answers.
-bool alter_scram_in_zookeeper(const std::string& servers, const std::string& user,
+bool alter_scram_in_zookeeper(const std::string& servers, const Properties& settings, const std::string& user,
                               const ConfigChanges& changes);
 
 }  // namespace barnabas::tools

@@ -1,7 +1,7 @@
 // The SCRAM credentials of users in ZooKeeper. Older stacks create them there before their brokers start.
 #include <nlohmann/json.hpp>
 
-#include "security/oauth/document.h"
+#include "http/urls.h"
 #include "tools/admin/zookeeper_session.h"
 #include "tools/commands/configs.h"
 
@@ -24,11 +24,11 @@ std::string with_credentials(const std::string& data, const ConfigChanges& chang
 
 }  // namespace
 
-bool alter_scram_in_zookeeper(const std::string& servers, const std::string& user,
+bool alter_scram_in_zookeeper(const std::string& servers, const Properties& settings, const std::string& user,
                               const ConfigChanges& changes) {
-  const auto session = ZooKeeperSession::open(servers);
+  const auto session = ZooKeeperSession::open(servers, settings);
   if (!session) return false;
-  const std::string path = concat("/config/users/", security::form_encoded(user));
+  const std::string path = concat("/config/users/", http::form_encoded(user));
   const auto node = session->nodes().get(path);
   if (!node && node.error().kind != zookeeper::Error::Kind::kNoNode) throw zookeeper_failure(node.error());
   const auto written = put_node(session->nodes(), path, with_credentials(node ? node->data : "", changes));

@@ -69,11 +69,13 @@ class Payloads {
       std::string delimiter = line.value("--payload-delimiter").value_or("\\n");
       if (delimiter == "\\n") delimiter = "\n";
       print_line("Reading payloads from: ", std::filesystem::absolute(*file).string());
-      std::string text = std::filesystem::exists(*file) ? read_text_file(*file) : "";
-      for (std::size_t end; (end = text.find(delimiter)) != std::string::npos;
-           text.erase(0, end + delimiter.size()))
-        choices_.push_back(text.substr(0, end));
-      if (!text.empty()) choices_.push_back(std::move(text));
+      const std::string text = std::filesystem::exists(*file) ? read_text_file(*file) : "";
+      for (std::size_t begin = 0; begin < text.size();) {
+        const std::size_t end =
+            delimiter.empty() ? begin + 1 : std::min(text.find(delimiter, begin), text.size());
+        choices_.push_back(text.substr(begin, end - begin));
+        begin = end + delimiter.size();
+      }
       if (choices_.empty())
         throw Failure(std::string(kIllegalArgument), "File does not exist or empty file provided.");
       print_line("Number of records read: ", choices_.size());

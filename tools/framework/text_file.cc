@@ -1,8 +1,8 @@
 #include "tools/framework/text_file.h"
 
 #include <filesystem>
-#include <fstream>
 
+#include "common/file_reader.h"
 #include "common/text.h"
 #include "common/text_encoding.h"
 #include "tools/framework/failure.h"
@@ -10,26 +10,26 @@
 namespace barnabas::tools {
 namespace {
 
-constexpr std::size_t kMostFileBytes = 1 << 20;
+std::string read_or_throw(const std::string& path, std::size_t most_bytes) {
+  auto bytes = read_file_bytes(path, FileKind::kAny, most_bytes);
+  if (bytes) return std::move(*bytes);
+  if (!path_exists(path)) throw Failure("java.nio.file.NoSuchFileException", path);
+  std::error_code ignored;
+  throw Failure("java.io.IOException", std::filesystem::is_directory(path, ignored)
+                                           ? concat(path, " (Is a directory)")
+                                           : bytes.error());
+}
 
 }  // namespace
 
 std::string read_text_file(const std::string& path) {
-  std::error_code ignored;
-  if (std::filesystem::is_directory(path, ignored)) throw Failure("java.io.IOException", "Is a directory");
-  std::ifstream in(path, std::ios::binary);
-  if (!in) throw Failure("java.nio.file.NoSuchFileException", path);
-  std::string text(kMostFileBytes + 1, '\0');
-  in.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<std::size_t>(in.gcount()));
-  if (text.size() > kMostFileBytes)
-    throw Failure("java.io.IOException", concat(path, " is larger than ", kMostFileBytes, " bytes"));
-  return text;
+  constexpr std::size_t kMostDataBytes = 256 << 20;
+  return read_or_throw(path, kMostDataBytes);
 }
 
 Properties read_command_config(const std::optional<std::string>& file) {
   if (!file) return {};
-  const std::string text = read_text_file(*file);
+  const std::string text = read_or_throw(*file, kMostSettingsBytes);
   return parse_properties(is_utf8(text) ? text : latin1_to_utf8(text));
 }
 

@@ -8,9 +8,9 @@
 
 namespace barnabas::tools {
 
-// The bytes of a file of at most 1 MiB. Throws Failure if it cannot be read.
+// The bytes of a file of at most 256 MiB. Throws Failure if it cannot be read.
 std::string read_text_file(const std::string& path);
-// The properties in the file; none without a file. Throws Failure if it cannot be read.
+// The properties in a file of at most 1 MiB; none without a file. Throws Failure if it cannot be read.
 Properties read_command_config(const std::optional<std::string>& file);
 
 }  // namespace barnabas::tools

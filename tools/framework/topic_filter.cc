@@ -1,7 +1,6 @@
 #include "tools/framework/topic_filter.h"
 
 #include <algorithm>
-#include <regex>
 
 #include "common/text.h"
 #include "tools/framework/failure.h"
@@ -19,17 +18,22 @@ std::string java_expression(std::string_view text) {
   return out;
 }
 
+JavaRegex compiled(const std::string& text) {
+  auto regex = JavaRegex::compile(text);
+  if (!regex) throw Failure(std::string(kRuntimeException), concat(text, " is an invalid regex."));
+  return std::move(*regex);
+}
+
 }  // namespace
 
-TopicFilter::TopicFilter(std::string_view expression) {
-  const std::string text = java_expression(expression);
-  try {
-    matches_ = [regex = std::regex(text, std::regex::ECMAScript)](const std::string& topic) {
-      return std::regex_match(topic, regex);
-    };
-  } catch (const std::regex_error&) {
-    throw Failure(std::string(kRuntimeException), concat(text, " is an invalid regex."));
-  }
+TopicFilter::TopicFilter(std::string_view expression) : regex_(compiled(java_expression(expression))) {}
+
+bool TopicFilter::allows(const std::string& topic) const {
+  const auto matches = regex_.matches(topic);
+  if (!matches)
+    throw Failure(std::string(kRuntimeException),
+                  concat("The regex cannot be matched with the topic ", topic, ": ", matches.error()));
+  return *matches;
 }
 
 }  // namespace barnabas::tools

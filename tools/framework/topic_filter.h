@@ -1,9 +1,10 @@
 // Regular expressions for names of topics, as Kafka's tools take them.
 #pragma once
 
-#include <functional>
 #include <string>
 #include <string_view>
+
+#include "common/java_regex.h"
 
 namespace barnabas::tools {
 
@@ -13,10 +14,11 @@ class TopicFilter {
  public:
   // Throws Failure if the expression is invalid.
   explicit TopicFilter(std::string_view expression);
-  bool allows(const std::string& topic) const { return matches_(topic); }
+  // Throws Failure if the match takes too long.
+  bool allows(const std::string& topic) const;
 
  private:
-  std::function<bool(const std::string&)> matches_;
+  JavaRegex regex_;
 };
 
 }  // namespace barnabas::tools

@@ -65,10 +65,10 @@ class Arrived final : public network::Connection {
   void post(Task task) override { task(); }
   std::uint64_t bytes_in() const override { return 0; }
   std::uint64_t bytes_out() const override { return 0; }
-  std::string peer_name() const override { return name; }
+  std::optional<std::string> peer_name() const override { return name; }
 
   std::vector<std::shared_ptr<Outcome>> outcomes;  // of the frames taken
-  std::string name;                                // in the certificate
+  std::optional<std::string> name;                 // in the certificate
 
  private:
   std::vector<Buffer> frames_;

@@ -1,4 +1,4 @@
-// SHA-256 and SHA-512 (FIPS 180-4) and their HMAC (RFC 2104), for SCRAM credentials.
+// SHA-256, SHA-512 and their HMAC, computed by OpenSSL.
 #pragma once
 
 #include "common/bytes.h"

@@ -1,4 +1,4 @@
-#include "common/sha2.h"
+#include "common/digest.h"
 
 #include <gtest/gtest.h>
 
@@ -24,7 +24,7 @@ Buffer pattern(std::size_t count) {
   return bytes;
 }
 
-TEST(Sha2, MatchesTheExamplesOfTheStandard) {
+TEST(Digest, MatchesTheExamplesOfTheStandard) {
   EXPECT_EQ(hex(sha256({})), "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
   EXPECT_EQ(hex(sha256(as_bytes("abc"))), "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
   EXPECT_EQ(hex(sha512(as_bytes("abc"))),
@@ -32,7 +32,7 @@ TEST(Sha2, MatchesTheExamplesOfTheStandard) {
             "2192992a274fc1a836ba3c23a3feebbd454d4423643ce80e2a9ac94fa54ca49f");
 }
 
-TEST(Sha2, PadsEveryLengthAroundABlock) {
+TEST(Digest, PadsEveryLengthAroundABlock) {
   struct Case {
     std::size_t size;
     const char* sha256;

@@ -1,0 +1,148 @@
+"""Users and ACLs in a ZooKeeper that may want SASL or TLS."""
+import calls
+import pytest
+from gate import AUTHORIZER, eventually, takes_scram
+from kdc import REALM, Kdc
+from pki import PASSWORD
+from server import ZooKeeper
+
+DIGEST = "org.apache.zookeeper.server.auth.DigestLoginModule"
+SASL = {"authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider", "fips-mode": "false"}
+ALICE = "--alter --entity-type users --entity-name alice"
+
+
+@pytest.fixture
+def zookeeper(tmp_path):
+    made = ZooKeeper(tmp_path / "zookeeper")
+    yield made
+    made.stop()
+
+
+@pytest.fixture
+def new_stack(new_gate, zookeeper):
+    def make(settings, **variables):
+        gate = new_gate("SASL_PLAINTEXT", {"sasl.enabled.mechanisms": "SCRAM-SHA-256", **AUTHORIZER,
+                                           "super.users": "User:ANONYMOUS",
+                                           "zookeeper.connect": zookeeper.address,
+                                           **settings}, **variables)
+        own = gate.broker.settings
+        for key in ("process.roles", "controller.quorum.voters", "controller.listener.names"):
+            del own[key]
+        gate.broker.change({"listeners": own["advertised.listeners"],
+                            "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,GATE:SASL_PLAINTEXT"})
+        return gate
+
+    return make
+
+
+def succeeds(done):
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+def test_a_user_of_zookeeper_is_deleted_there_first(new_stack, zookeeper):
+    zookeeper.start()
+    gate = new_stack({}).start()
+    succeeds(gate.tool(
+        f"configs --zookeeper {zookeeper.address} {ALICE} --add-config SCRAM-SHA-256=[password=first]"))
+    succeeds(gate.tool(f"configs {ALICE} --add-config SCRAM-SHA-256=[password=second]"))
+    deletion = f"configs {ALICE} --delete-config SCRAM-SHA-256"
+    assert "credential in ZooKeeper" in gate.tool(deletion).stderr
+    assert [takes_scram(gate.port, "alice", password) for password in ("first", "second")] == [False, True]
+    succeeds(gate.tool(f"{deletion} --zookeeper {zookeeper.address}"))
+    succeeds(gate.tool(deletion))
+    assert not takes_scram(gate.port, "alice", "first")
+    assert not takes_scram(gate.port, "alice", "second")
+
+
+def test_an_acl_of_zookeeper_is_listed_and_removed_there(new_stack, zookeeper):
+    zookeeper.start()
+    gate = new_stack({}).start()
+    there = f"acls --authorizer-properties zookeeper.connect={zookeeper.address}"
+    rule = "--allow-principal User:alice --operation Read --topic orders"
+    succeeds(gate.tool(f"{there} --add {rule}"))
+    assert "User:alice" in succeeds(gate.tool("acls --list"))
+    refused = gate.tool(f"acls --remove --force {rule}")
+    assert refused.returncode == 1
+    assert "kept in ZooKeeper" in refused.stdout + refused.stderr
+    succeeds(gate.tool(f"{there} --remove --force {rule}"))
+    assert "User:alice" not in succeeds(gate.tool("acls --list"))
+
+
+def jaas(path, context, entry):
+    path.write_text(f"{context} {{ {entry}; }};")
+    return f"-Djava.security.auth.login.config={path}"
+
+
+def check_protected(gate, zookeeper, address, options=""):
+    """A user that a tool has written logs in. Clients without a login neither read it nor create others."""
+    gate.start()
+    eventually(lambda: zookeeper.get("/barnabas/founder"))
+    succeeds(gate.tool(
+        f"configs --zookeeper {address} {options} {ALICE} --add-config SCRAM-SHA-256=[password=one]"))
+    assert takes_scram(gate.port, "alice", "one")
+    assert zookeeper.get("/config/users/alice") is None
+    gate.broker.enter = []
+    at = zookeeper.address
+    for call in (
+        f"configs --zookeeper {at} {ALICE}2 --add-config SCRAM-SHA-256=[password=one]",
+        f"acls --authorizer-properties zookeeper.connect={at} --add --allow-principal User:eve --cluster",
+    ):
+        refused = gate.tool(call)
+        assert "not allowed by the node's ACL" in refused.stdout + refused.stderr
+    assert calls.create(gate.broker.address, "orders", [1]) == 0
+
+
+def test_a_password_for_zookeeper(new_stack, zookeeper, tmp_path):
+    zookeeper.secure(SASL, jaas(tmp_path / "server", "Server", f'{DIGEST} required user_kafka="pä\\"ss"'))
+    zookeeper.start()
+    login = jaas(tmp_path / "client", "Client", f'{DIGEST} required username=kafka password="pä\\"ss"')
+    check_protected(new_stack({"zookeeper.set.acl": "true"}, KAFKA_OPTS=login), zookeeper, zookeeper.address)
+    assert "cannot be read" in new_stack({"node.id": 2}).start().log()
+    wrong = jaas(tmp_path / "wrong", "Client", f"{DIGEST} required username=kafka password=wrong")
+    settings = {"min.insync.replicas": 2, "zookeeper.connection.timeout.ms": 1500}
+    assert "login" in new_stack(settings, KAFKA_OPTS=wrong).refusal()
+
+
+def test_a_login_is_harmless_where_zookeeper_has_none(new_stack, zookeeper, tmp_path):
+    zookeeper.start()
+    login = jaas(tmp_path / "client", "Client", f"{DIGEST} required username=a password=b")
+    new_stack({}, KAFKA_OPTS=login).start()
+    eventually(lambda: zookeeper.get("/barnabas/founder"))
+
+
+def test_kerberos_for_zookeeper(new_stack, zookeeper, tmp_path):
+    with Kdc(tmp_path / "kdc") as kdc:
+        def login(context, name):
+            entry = (f"com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true "
+                     f'keyTab="{kdc.add(name)}" principal="{name}@{REALM}"')
+            return f"{jaas(tmp_path / context, context, entry)} -Djava.security.krb5.conf={kdc.krb5_conf}"
+
+        zookeeper.secure(SASL, login("Server", "zookeeper/localhost"))
+        zookeeper.start()
+        address = f"localhost:{zookeeper.port}"
+        gate = new_stack({"zookeeper.set.acl": "true", "zookeeper.connect": address},
+                         KAFKA_OPTS=login("Client", "kafka"))
+        check_protected(gate, zookeeper, address)
+
+
+def test_a_certificate_for_zookeeper(new_stack, zookeeper, pki):
+    zookeeper.secure({"serverCnxnFactory": "org.apache.zookeeper.server.NettyServerCnxnFactory",
+                      "secureClientPort": zookeeper.secure_port, "secureClientPortAddress": "127.0.0.1",
+                      "ssl.keyStore.location": pki.export("broker"), "ssl.keyStore.password": PASSWORD,
+                      "ssl.trustStore.location": pki / "ca.crt", "ssl.trustStore.type": "PEM"})
+    zookeeper.start()
+    address = f"127.0.0.1:{zookeeper.secure_port}"
+    tls = {"zookeeper.ssl.client.enable": "true", "zookeeper.ssl.truststore.location": pki / "ca.crt",
+           "zookeeper.ssl.keystore.location": pki.export("alice"),
+           "zookeeper.ssl.keystore.password": PASSWORD}
+    (pki / "tls").write_text("".join(f"{key}={value}\n" for key, value in tls.items()))
+    settings = {**tls, "zookeeper.set.acl": "true", "zookeeper.connect": address}
+    check_protected(new_stack(settings), zookeeper, address, f"--zk-tls-config-file {pki / 'tls'}")
+    settings |= {"zookeeper.ssl.truststore.location": pki / "stranger.crt", "min.insync.replicas": 2,
+                 "zookeeper.connection.timeout.ms": 1500}
+    assert "not trusted" in new_stack(settings).refusal()
+
+
+def test_protected_nodes_need_an_identity(new_stack):
+    assert "zookeeper.set.acl" in new_stack({"zookeeper.set.acl": "true"}).refusal()

@@ -1,0 +1,1 @@
+barnabas_folder(NAME http NEEDS network common Boost::url)

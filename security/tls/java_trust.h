@@ -1,0 +1,15 @@
+// Where Java 17 judges the certificate of a peer differently from OpenSSL.
+#pragma once
+
+#include "security/tls/openssl.h"
+
+namespace barnabas::security {
+
+// For OpenSSL's verification callback, which gets `is_valid`. Returns Java's verdict on the current step, and
+// sets the error of `chain` to match it.
+bool java_accepts(bool is_valid, X509_STORE_CTX& chain);
+
+// The digest of the certificate's signature, as a NID.
+int signature_digest(X509& certificate);
+
+}  // namespace barnabas::security
