@@ -7,11 +7,11 @@ namespace barnabas::broker {
 void WatchList::add(std::shared_ptr<DataWatcher> watcher) {
   const MutexLock lock(mutex_);
   watchers_.push_back(std::move(watcher));
-  any_.store(true);
+  any_.raise();
 }
 
 void WatchList::remove(const DataWatcher* watcher) {
-  if (!any_.load()) return;
+  if (!any_.is_raised()) return;
   // Destroyed after the mutex is unlocked, because the destructor of a watcher can run other code.
   std::shared_ptr<DataWatcher> removed;
   const MutexLock lock(mutex_);
@@ -20,18 +20,16 @@ void WatchList::remove(const DataWatcher* watcher) {
   if (found == watchers_.end()) return;
   removed = std::move(*found);
   watchers_.erase(found);
-  any_.store(!watchers_.empty());
+  any_.keep_if(!watchers_.empty());
 }
 
 void WatchList::wake() {
-  // Sequentially consistent with add(): either this call sees the watcher, or the watcher's second read sees
-  // the data written before this call.
-  if (!any_.load()) return;
+  if (!any_.is_raised_after_change()) return;
   std::vector<std::shared_ptr<DataWatcher>> woken;
   {
     const MutexLock lock(mutex_);
     woken.swap(watchers_);
-    any_.store(false);
+    any_.keep_if(false);
   }
   for (const auto& watcher : woken) watcher->data_changed(*this);
 }

@@ -1,10 +1,10 @@
 // Notifies waiting fetches when a partition has new data.
 #pragma once
 
-#include <atomic>
 #include <memory>
 #include <vector>
 
+#include "broker/partition/waiter_flag.h"
 #include "common/mutex.h"
 
 namespace barnabas::broker {
@@ -30,12 +30,12 @@ class WatchList {
   void add(std::shared_ptr<DataWatcher> watcher);
   // Called by a watcher that no longer waits, so that the lists of idle partitions do not grow.
   void remove(const DataWatcher* watcher);
-  // Notifies and removes all watchers. Without watchers this costs one atomic load.
+  // Notifies and removes all watchers. Without watchers this costs one atomic operation.
   void wake();
   std::size_t size() const;
 
  private:
-  std::atomic<bool> any_{false};
+  WaiterFlag any_;
   mutable Mutex mutex_;
   std::vector<std::shared_ptr<DataWatcher>> watchers_ GUARDED_BY(mutex_);
 };

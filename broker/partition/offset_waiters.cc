@@ -9,13 +9,11 @@ using protocol::ErrorCode;
 void OffsetWaiters::add(std::int64_t offset, std::int64_t deadline_ms, Done done) {
   const MutexLock lock(mutex_);
   waiters_.emplace(offset, Waiter{deadline_ms, std::move(done)});
-  any_.store(true);
+  any_.raise();
 }
 
 void OffsetWaiters::reach(std::int64_t offset, ErrorCode outcome) {
-  // Sequentially consistent with add(): either this call sees the waiter, or the caller of add() sees the
-  // offset.
-  if (!any_.load()) return;
+  if (!any_.is_raised_after_change()) return;
   std::vector<Done> ended;
   {
     const MutexLock lock(mutex_);
@@ -23,13 +21,13 @@ void OffsetWaiters::reach(std::int64_t offset, ErrorCode outcome) {
       ended.push_back(std::move(waiters_.begin()->second.done));
       waiters_.erase(waiters_.begin());
     }
-    any_.store(!waiters_.empty());
+    any_.keep_if(!waiters_.empty());
   }
   for (Done& done : ended) done(outcome);
 }
 
 void OffsetWaiters::expire(std::int64_t now_ms) {
-  if (!any_.load()) return;
+  if (!any_.is_raised()) return;
   std::vector<Done> late;
   {
     const MutexLock lock(mutex_);
@@ -41,7 +39,7 @@ void OffsetWaiters::expire(std::int64_t now_ms) {
       late.push_back(std::move(at->second.done));
       at = waiters_.erase(at);
     }
-    any_.store(!waiters_.empty());
+    any_.keep_if(!waiters_.empty());
   }
   for (Done& done : late) done(ErrorCode::kRequestTimedOut);
 }

@@ -1,12 +1,12 @@
 // Callbacks that wait until an offset of a partition is passed.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <limits>
 #include <map>
 
+#include "broker/partition/waiter_flag.h"
 #include "common/mutex.h"
 #include "protocol/error_code.h"
 
@@ -21,7 +21,7 @@ class OffsetWaiters {
   // Afterwards the caller must look at the offset once more, because it can pass between the caller's last
   // look and this call.
   void add(std::int64_t offset, std::int64_t deadline_ms, Done done);
-  // Ends the waits for `offset` and lower ones. Without waiters, this and the next two cost one atomic load.
+  // Ends the waits for `offset` and lower ones. Without waiters, this and the next two take no lock.
   void reach(std::int64_t offset, protocol::ErrorCode outcome = protocol::ErrorCode::kNone);
   void fail(protocol::ErrorCode error) { reach(kNever, error); }
   // Ends the waits whose deadline has passed, with REQUEST_TIMED_OUT.
@@ -34,7 +34,7 @@ class OffsetWaiters {
   };
   using Waiters = std::multimap<std::int64_t, Waiter>;
 
-  std::atomic<bool> any_{false};
+  WaiterFlag any_;
   Mutex mutex_;
   Waiters waiters_ GUARDED_BY(mutex_);  // by offset
 };
