@@ -30,7 +30,7 @@ class LocalCluster {
   // The controller ends last.
   void stop();
 
-  // By node id, from 1 on.
+  // These three take the id of a node; the first node has id 1.
   Result<void, std::string> start_node(std::size_t id);
   void stop_node(std::size_t id) { servers_.at(id - 1).reset(); }
   Server& node(std::size_t id) { return *servers_.at(id - 1); }

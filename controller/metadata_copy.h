@@ -26,7 +26,7 @@ class MetadataCopy {
   // Where the next fetch begins: offset, and epoch of the record before it.
   OffsetAndEpoch end() const;
   // Takes the batches that follow end(), and applies those below `high_watermark`, as well as earlier ones.
-  // The error means that the metadata cannot be followed; a new copy may be able to.
+  // After an error this copy cannot follow the metadata any further, but a new copy may succeed.
   Result<void, std::string> take(ByteView batches, std::int64_t high_watermark);
   // The leader does not have the last records: drops those that are not applied.
   void truncate() { waiting_.clear(); }

@@ -19,7 +19,7 @@ inline constexpr std::int64_t kLeastDedupeBytesPerCleaner = (1 << 20) + 1;
 std::vector<std::string> broken_rules(const ConfigLayers& layers);
 
 // The error is Kafka's message if Kafka also rejects the configuration. Otherwise returns warnings for the
-// log: unknown keys with the closest known key, and keys that are set but have no effect yet.
+// log: unknown keys with the closest known key, and keys that are set but have no effect.
 Result<std::vector<std::string>, std::string> check_static_configs(const OptionRegistry& registry,
                                                                    const ConfigTexts& texts);
 

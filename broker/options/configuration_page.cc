@@ -45,7 +45,7 @@ std::string synonym_cell(const Option& option) {
 }
 
 std::string marked_documentation(const Option& option) {
-  return concat(option.use == OptionUse::kAccepted ? "*No effect yet.* " : "", option.documentation);
+  return concat(option.use == OptionUse::kAccepted ? "*No effect.* " : "", option.documentation);
 }
 
 void append_broker_rows(std::string& page, const OptionRegistry& registry, bool own) {
@@ -82,7 +82,7 @@ std::string configuration_page(const OptionRegistry& registry) {
       "from\n"
       "`--override KEY=VALUE`, which takes precedence over the file. An unknown key causes a warning that "
       "names the\n"
-      "closest known key; an invalid value of a known key prevents the start. Options marked *No effect yet* "
+      "closest known key; an invalid value of a known key prevents the start. Options marked *No effect* "
       "are\n"
       "accepted, stored and described, but change nothing in this version.\n"
       "\n"

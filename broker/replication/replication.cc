@@ -73,7 +73,7 @@ void Replication::stop() {
   }
   proposals_->stop();
   for (auto& [key, source] : sources) source.peers->stop();
-  // Callbacks still refer to them, until the threads have ended.
+  // The sources stay alive, because callbacks refer to them until the threads have ended.
   const MutexLock lock(mutex_);
   sources_.swap(sources);
 }

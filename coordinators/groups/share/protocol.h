@@ -56,7 +56,8 @@ class Protocol : public ShardGroups<Group, SoftState> {
                    Records& records) const;
   // Removes the states of deleted topics from all groups.
   void topics_deleted(const std::vector<Uuid>& topics, Records& records) const;
-  // The same for every topic that is not in the cluster view. Does nothing before the first metadata.
+  // Removes the states of all topics that are not in the cluster view. Does nothing before the first
+  // metadata.
   void forget_missing_topics(Records& records) const;
 
   // --- Groups ---
