@@ -10,10 +10,12 @@ COPY . .
 RUN apt-get update -qq \
  && apt-get install -qqy --no-install-recommends busybox-static ca-certificates binutils curl iproute2 >/dev/null \
  && if [ ! -x build/image/barnabas ]; then \
-      ./dev build release barnabas && mkdir -p build/image && cp build/release/barnabas build/image/; fi \
+      ./dev build release barnabas && mkdir -p build/image && cp build/release/barnabas build/image/ \
+      && packaging/notices.sh >build/image/copyright; fi \
  && docker/libraries.sh build/image/barnabas >/tmp/packages \
  && if [ -s /tmp/packages ]; then apt-get install -qqy --no-install-recommends $(cat /tmp/packages) >/dev/null; fi \
- && docker/rootfs.sh build/image/barnabas /rootfs
+ && docker/rootfs.sh build/image/barnabas /rootfs \
+ && install -D -m 644 build/image/copyright /rootfs/usr/share/doc/barnabas/copyright
 
 FROM scratch
 COPY --from=build /rootfs /

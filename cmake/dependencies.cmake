@@ -36,7 +36,10 @@ set(CMAKE_FIND_LIBRARY_SUFFIXES ${shared_suffixes})
 # With tcmalloc, a thousand groups of ten members settle with four fifths of the CPU time that they need with glibc's
 # allocator. Sanitizers have their own allocator.
 if(NOT BARNABAS_SANITIZE)
-  find_library(TCMALLOC_LIBRARY NAMES libtcmalloc_minimal.a REQUIRED)
+  find_library(TCMALLOC_LIBRARY NAMES libtcmalloc_minimal.a)
+  if(NOT TCMALLOC_LIBRARY)
+    message(STATUS "libtcmalloc_minimal.a is not found; the program uses the C library's allocator")
+  endif()
 endif()
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 if(BARNABAS_TESTS)

@@ -13,35 +13,52 @@ as_root() {
   if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi
 }
 
+is_installed() { [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
+
+# Prints the first package of "A|B" that this system has or offers; the first of all if it knows none.
+choose_package() {
+  local package
+  if [[ $1 == *"|"* ]]; then
+    for package in ${1//|/ }; do
+      if is_installed "$package" || [[ $(apt-cache madison "$package" 2>/dev/null) == *Packages* ]]; then
+        echo "$package"
+        return
+      fi
+    done
+  fi
+  echo "${1%%|*}"
+}
+
 # Prints the packages of the given groups that are missing and whose command is missing, too.
 missing_packages() {
   local group package command
   while read -r group package command; do
     case " $* " in *" $group "*) ;; *) continue ;; esac
     if [ -n "$command" ] && command -v "$command" >/dev/null; then continue; fi
-    if dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null | grep -qx installed; then continue; fi
-    echo "$package"
+    package=$(choose_package "$package")
+    is_installed "$package" || echo "$package"
   done < <(sed '/^#/d;/^ *$/d' dev.d/packages.txt)
 }
 
-# Installs the missing packages of the given groups; takes a few milliseconds if there are none.
+# apt ARGUMENT...: runs apt-get; prints its output only if it fails.
+apt() {
+  local output
+  output=$(as_root env DEBIAN_FRONTEND=noninteractive apt-get "$@" 2>&1 </dev/null) ||
+    { tail -20 <<<"$output" >&2; die "apt-get failed"; }
+}
+
+# Installs the missing packages of the given groups; takes a few milliseconds if there are none. Without apt, it
+# installs nothing: CMake then names the libraries that are missing.
 need() {
   local missing
+  command -v apt-get >/dev/null || return 0
   missing=$(missing_packages "$@")
   [ -n "$missing" ] || return 0
-  command -v apt-get >/dev/null || die "no apt-get here; install by hand what stands for: " $missing
-  # Checked here, because the output of the commands below goes to a file.
   can_be_root || die "packages are missing, and there is no sudo here; as root, run: apt-get install" $missing
+  apt update
+  missing=$(missing_packages "$@") # apt knows only now what the system offers
   say "installing" $missing
-  local log
-  log=$(mktemp)
-  if ! { as_root env DEBIAN_FRONTEND=noninteractive apt-get update &&
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $missing; } \
-    >"$log" 2>&1 </dev/null; then
-    tail -20 "$log" >&2
-    die "apt-get failed"
-  fi
-  rm -f "$log"
+  apt install -y --no-install-recommends $missing
 }
 
 # python_tools FOLDER PACKAGE...: keeps a virtual environment with exactly these packages in FOLDER.
@@ -56,6 +73,17 @@ python_tools() {
   { python3 -m venv "$home" && "$home/bin/python" -m pip install --disable-pip-version-check "$@"; } \
     >"$home.log" 2>&1 </dev/null || { tail -20 "$home.log" >&2; die "the installation failed"; }
   echo "$*" >"$home/stamp"
+}
+
+# Reads ninja's output, and prints its progress twice a minute.
+show_progress() {
+  local step shown=$SECONDS
+  while read -r step _; do
+    if [[ $step =~ ^\[[0-9]+/[0-9]+\]$ ]] && [ $((SECONDS - shown)) -ge 30 ]; then
+      say "building $step"
+      shown=$SECONDS
+    fi
+  done
 }
 
 # build_preset PRESET [-DOPTION=VALUE...] [-- TARGET...]: configures if necessary, then builds.
@@ -77,7 +105,7 @@ build_preset() {
   if [ -t 1 ]; then
     ninja -C "build/$preset" "${targets[@]}"
   else
-    ninja -C "build/$preset" "${targets[@]}" >"build/$preset.build.log" 2>&1 </dev/null ||
+    ninja -C "build/$preset" "${targets[@]}" 2>&1 </dev/null | tee "build/$preset.build.log" | show_progress ||
       { grep -vE '^\[[0-9]+/[0-9]+\]|^ninja: Entering' "build/$preset.build.log" | tail -60 >&2
         die "the build of preset $preset failed; all of it is in build/$preset.build.log"; }
   fi

@@ -34,6 +34,20 @@ cp /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"
 mkdir -p "$root/usr/lib/ssl"
 ln -s /etc/ssl/certs/ca-certificates.crt "$root/usr/lib/ssl/cert.pem"
 cp --parents /usr/lib/*/ossl-modules/legacy.so "$root"
+
+# The license notices of the Debian packages that these files come from, and their versions, to find the sources.
+mkdir -p "$root/usr/share/doc"
+cp -r /usr/share/common-licenses "$root/usr/share/"
+find "$root" -type f -name '*.so*' -printf '%P\n' | while read -r library; do
+  file=$(realpath "/$library")
+  echo "*${file#/usr}"
+done | xargs dpkg-query -S | cut -d : -f 1 | sort -u |
+  xargs dpkg-query -W -f '${Package} ${Version}\n' bash busybox-static ca-certificates curl iproute2 |
+  sort >"$root/usr/share/doc/packages.txt"
+while read -r package _; do
+  install -D -m 644 "/usr/share/doc/$package/copyright" "$root/usr/share/doc/$package/copyright"
+done <"$root/usr/share/doc/packages.txt"
+
 printf '%s\n' 'root:x:0:0:root:/root:/bin/bash' 'barnabas:x:1000:1000:barnabas:/var/lib/barnabas:/bin/bash' \
   >"$root/etc/passwd"
 printf '%s\n' 'root:x:0:' 'barnabas:x:1000:' >"$root/etc/group"

@@ -13,26 +13,12 @@ out=$(realpath "$out")
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 
-# Prints the license notices of the statically linked libraries.
-notices() {
-  local library
-  echo "Barnabas contains code of the libraries below, under their own terms."
-  for library in re2 pcre2 snappy lz4 zstd google-perftools yaml-cpp boost-url1.81; do
-    printf '\n== %s\n\n' "$library"
-    cat "/usr/share/doc/lib$library-dev/copyright"
-  done
-  printf '\n== zlib\n\n'
-  cat /usr/share/doc/zlib1g-dev/copyright
-  printf '\n== nlohmann-json\n\n'
-  cat /usr/share/doc/nlohmann-json3-dev/copyright
-}
-
 # install_to FOLDER PREFIX: installs for PREFIX, with all files below FOLDER.
 install_to() {
   DESTDIR=$1 cmake --install "$build" --prefix "$2" --strip >"$out/install.log" ||
     { cat "$out/install.log" >&2; exit 1; }
   install -d "$1$2/share/doc/barnabas"
-  notices >"$1$2/share/doc/barnabas/copyright"
+  "$here/notices.sh" >"$1$2/share/doc/barnabas/copyright"
 }
 
 # Prints the shared libraries that the archive must include; the Debian package declares them as dependencies. All

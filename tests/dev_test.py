@@ -44,13 +44,41 @@ class Dev(unittest.TestCase):
         self.assertIn("as root, run: apt-get install", done.stderr)
         self.assertIn("ninja-build", done.stderr)
 
+    def test_it_installs_the_package_that_the_system_offers_after_an_update(self):
+        self.tool("id", "echo 0")
+        self.tool("dpkg-query", "exit 1")
+        self.tool("apt-get", "echo $* >>calls")
+        for offered, wanted in [("libboost1.81-dev libboost-dev", "libboost1.81-dev"),
+                                ("libboost-dev", "libboost-dev")]:
+            with self.subTest(offered):
+                (self.root / "calls").unlink(missing_ok=True)
+                self.tool("apt-cache", f'[ -f calls ] && [[ " {offered} " == *" $2 "* ]] && echo Packages')
+                self.assertEqual(self.dev("deps", "build").returncode, 0)
+                installed = set((self.root / "calls").read_text().split())
+                self.assertEqual(installed & {"libboost1.81-dev", "libboost-dev"}, {wanted})
+
+    def test_without_apt_cmake_names_what_is_missing(self):
+        self.tool("cmake", "echo Could NOT find OpenSSL; exit 1")
+        done = self.dev("build")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("Could NOT find OpenSSL", done.stderr)
+
+    def test_a_failed_build_shows_the_errors_of_the_compiler(self):
+        self.tool("cmake", "")
+        self.tool("ninja", "echo '[1/2] Building a.o'; echo 'a.cc:1: error: no'; exit 1")
+        done = self.dev("build")
+        self.assertEqual((done.returncode, done.stderr.splitlines()[0]), (1, "a.cc:1: error: no"))
+
     def test_image_packs_the_program_once_and_leaves_none_for_later_builds(self):
         (self.root / "build/release").mkdir(parents=True)
         (self.root / "build/release/build.ninja").touch()
         (self.root / "build/release/barnabas").write_bytes(b"x" * 2_000_000)
         self.tool("dpkg-query", "echo installed")
         self.tool("ninja", "")
-        self.tool("docker", "case $* in build*) [ -f build/image/barnabas ] ;; "
+        (self.root / "packaging").mkdir()
+        self.tool("notices", "echo notices")
+        (self.root / "packaging/notices.sh").symlink_to(self.tools / "notices")
+        self.tool("docker", "case $* in build*) [ -f build/image/barnabas -a -s build/image/copyright ] ;; "
                             "*format*) echo 45000000 ;; esac")
         done = self.dev("image")
         report = "image barnabas: 45 MB unpacked; the program is 2 MB before stripping\n"
