@@ -218,8 +218,8 @@ TEST_F(ConnectionTest, SendsRequestsLargerThanTheSocketsBuffers) {
 }
 
 TEST_F(ConnectionTest, ResponsesKeepTheMemoryOfTheirRecords) {
+  const Buffer records(300'000, 'r');  // outlives the server's thread
   FakeServer server;
-  const Buffer records(300'000, 'r');
   server.answer<protocol::FetchRequest, protocol::FetchResponse>([&](const protocol::FetchRequest&) {
     protocol::FetchResponse response;
     response.responses.emplace_back().partitions.emplace_back().records = Payload::borrow(records);
