@@ -160,6 +160,8 @@ StorageResult<void> Log::truncate_to(std::int64_t offset) {
     }
     if (auto done = LogLoader(*this, {}).rebuild_producers(offset); !done) return done;
     const MutexLock state(state_);
+    // The replay has marked every ended transaction as unreplicated.
+    producers_.on_high_watermark(high_watermark());
     update_stable_offset();
   }
   return {};

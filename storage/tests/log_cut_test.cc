@@ -182,6 +182,16 @@ TEST_F(LogCut, OpenTransactionSurvivesTruncationAboveIt) {
   EXPECT_TRUE(log->active_producers().empty());
 }
 
+TEST_F(LogCut, TruncationKeepsEarlierTransactionsStable) {
+  AppendOptions coordinator;
+  coordinator.origin = AppendOrigin::kCoordinator;
+  ASSERT_TRUE(append(*log, data_batch(1, 0, 0, 1, true)));
+  ASSERT_TRUE(append(*log, marker_batch(1, 0, true), coordinator));
+  ASSERT_TRUE(append(*log, data_batch(2, 0, 0)));
+  ASSERT_TRUE(log->truncate_to(2));
+  EXPECT_EQ(log->last_stable_offset(), 2);
+}
+
 TEST_F(LogCut, LogWorksAfterDirectoryRename) {
   fill(2);
   ASSERT_TRUE(log->rename_directory("/data/topic-0.x-delete"));
