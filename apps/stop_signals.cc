@@ -18,6 +18,8 @@ const Logger logger("kafka.server.KafkaRaftServer");
 // A process wrapper often forwards a signal that the whole process group has already received. So signals
 // within this time count as one request to stop.
 constexpr std::chrono::milliseconds kOneRequest{1000};
+// The ports open a little before a start is complete. A client that has reached them expects a clean stop.
+constexpr std::chrono::milliseconds kRestOfStart{1000};
 
 sigset_t signals_to_take() {
   sigset_t signals;
@@ -70,6 +72,9 @@ StopSignals::StopSignals(std::function<void()> on_hangup) : shared_(std::make_sh
 
 void StopSignals::take(const sigset_t& signals, Shared& shared) {
   shared.wait_for_one(signals);
+  const auto patience = std::chrono::steady_clock::now() + kRestOfStart;
+  while (!shared.started && std::chrono::steady_clock::now() < patience)
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
   if (!shared.started) exit_at_once("Stopped while starting: the next start recovers as after a crash");
   shared.stopping = true;
   shared.wake();

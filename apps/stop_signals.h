@@ -18,8 +18,8 @@ class StopSignals {
   explicit StopSignals(std::function<void()> on_hangup = {});
   StopSignals(const StopSignals&) = delete;
 
-  // Call after the start: before it, a signal ends the process immediately, because an unfinished start
-  // cannot be stopped cleanly.
+  // Call after the start: a signal that comes over a second before it ends the process, because an
+  // unfinished start cannot be stopped cleanly.
   void started();
   // Call before another start.
   void starts_again();

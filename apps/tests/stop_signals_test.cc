@@ -35,6 +35,18 @@ TEST(StopSignalsDeathTest, SignalDuringStartEndsTheProcess) {
   EXPECT_EXIT(start(), testing::ExitedWithCode(EXIT_FAILURE), "");
 }
 
+TEST(StopSignalsDeathTest, SignalJustBeforeTheEndOfTheStartStopsCleanly) {
+  const auto start = [] {
+    StopSignals signals;
+    ::kill(::getpid(), SIGTERM);
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    signals.started();
+    signals.wait();
+    std::_Exit(kStoppedCleanly);
+  };
+  EXPECT_EXIT(start(), testing::ExitedWithCode(kStoppedCleanly), "");
+}
+
 TEST(StopSignalsDeathTest, SecondSignalEndsTheProcessImmediately) {
   const auto hang = [] {
     StopSignals signals;
