@@ -15,6 +15,11 @@ namespace barnabas::admin {
 namespace asio = boost::asio;
 using asio::ip::tcp;
 
+struct Door {
+  tcp::acceptor acceptor;
+  bool is_secure = false;
+};
+
 namespace {
 
 const Logger logger("admin.Server");
@@ -48,11 +53,6 @@ Result<Address, std::string> parse_listener(std::string_view text) {
   if (!parse_number<std::uint16_t>(port)) return bad();
   return Address{is_secure, std::string(host), std::string(port)};
 }
-
-struct Door {
-  tcp::acceptor acceptor;
-  bool is_secure = false;
-};
 
 Result<Door, std::string> open_door(asio::io_context& context, const std::string& listener) {
   const auto address = parse_listener(listener);
@@ -96,12 +96,9 @@ struct Server::Impl {
         logger.error("Accepting a connection failed: ", error.message());
         return accept_later(door);
       }
-      if (core->sessions().size() < options.connections_max || make_room()) {
-        if (door.is_secure)
-          start_session(core, std::move(socket), options.tls());
-        else
-          start_session(core, std::move(socket));
-      }  // else the socket closes itself
+      // Otherwise the socket closes itself.
+      if (core->sessions().size() < options.connections_max || make_room())
+        start_session(core, std::move(socket), door.is_secure ? options.tls().get() : nullptr);
       accept(door);
     });
   }

@@ -2,14 +2,13 @@
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
-#include <boost/asio/ssl/stream.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/http.hpp>
 #include <optional>
 
 #include "admin/request_check.h"
+#include "admin/stream.h"
 #include "common/logging.h"
 #include "common/text.h"
 
@@ -48,18 +47,12 @@ bool takes_body(http::verb method) {
 
 }  // namespace
 
-using PlainStream = beast::tcp_stream;
-using TlsStream = asio::ssl::stream<beast::tcp_stream>;
-
 // One connection, one request at a time. Runs on the server's thread; its pending operations keep it alive.
-template <class Stream>
-class HttpSession final : public Session, public std::enable_shared_from_this<HttpSession<Stream>> {
+class HttpSession final : public Session, public std::enable_shared_from_this<HttpSession> {
  public:
-  // `more` are further arguments of the stream.
-  template <class... More>
-  HttpSession(std::shared_ptr<SessionCore> core, tcp::socket socket, More&... more)
+  HttpSession(std::shared_ptr<SessionCore> core, tcp::socket socket, ssl_ctx_st* tls)
       : core_(std::move(core)),
-        stream_(std::move(socket), more...),
+        stream_(std::move(socket), tls),
         answer_timer_(stream_.get_executor()),
         place_(core_->sessions().insert(core_->sessions().end(), this)) {
     error_code error;
@@ -81,15 +74,12 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
 
   // Shakes hands, if the stream is encrypted, and serves the connection.
   void open() {
-    if constexpr (std::is_same_v<Stream, TlsStream>) {
-      tcp_stream().expires_after(core_->options().request_timeout);
-      stream_.async_handshake(asio::ssl::stream_base::server, [self = shared_from_this()](error_code error) {
-        if (error) return self->close();
-        self->start();
-      });
-    } else {
-      start();
-    }
+    if (!stream_.is_encrypted()) return start();
+    tcp_stream().expires_after(core_->options().request_timeout);
+    stream_.shake_hands([self = shared_from_this()](error_code error, std::size_t) {
+      if (error) return self->close();
+      self->start();
+    });
   }
 
   // Waits for the first byte of the next request.
@@ -106,10 +96,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   }
 
  private:
-  using std::enable_shared_from_this<HttpSession<Stream>>::shared_from_this;
-  using std::enable_shared_from_this<HttpSession<Stream>>::weak_from_this;
-
-  beast::tcp_stream& tcp_stream() { return beast::get_lowest_layer(stream_); }
+  beast::tcp_stream& tcp_stream() { return stream_.tcp(); }
   void waits_from_now() {
     auto& sessions = core_->sessions();
     if (place_ != sessions.end()) sessions.splice(sessions.end(), sessions, place_);
@@ -231,7 +218,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     const auto question = target.find('?');
     request->path = target.substr(0, question);
     request->base_url =
-        concat(std::is_same_v<Stream, TlsStream> ? "https://" : "http://", view(message[http::field::host]));
+        concat(stream_.is_encrypted() ? "https://" : "http://", view(message[http::field::host]));
     request->body = std::move(message.body());
     request->user = user_;
     request->address = address_;
@@ -267,7 +254,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   // Returns a callback for any thread, which passes its value to `next` on the server's thread. If it is not
   // called in time, the client gets 504. It may be called after the session or the whole server is destroyed.
   template <class Value>
-  auto wait_for(void (*next)(HttpSession&, Value)) {
+  std::move_only_function<void(Value)> wait_for(void (*next)(HttpSession&, Value)) {
     const std::uint64_t number = ++asked_;
     waiting_ = true;
     answer_timer_.expires_after(core_->options().answer_timeout);
@@ -390,15 +377,8 @@ void SessionCore::end() {
   }
 }
 
-void start_session(const std::shared_ptr<SessionCore>& core, tcp::socket socket) {
-  std::make_shared<HttpSession<PlainStream>>(core, std::move(socket))->open();
-}
-
-void start_session(const std::shared_ptr<SessionCore>& core, tcp::socket socket,
-                   const std::shared_ptr<ssl_ctx_st>& tls) {
-  SSL_CTX_up_ref(tls.get());
-  asio::ssl::context context(tls.get());  // owns that reference; the stream has one of its own
-  std::make_shared<HttpSession<TlsStream>>(core, std::move(socket), context)->open();
+void start_session(const std::shared_ptr<SessionCore>& core, tcp::socket socket, ssl_ctx_st* tls) {
+  std::make_shared<HttpSession>(core, std::move(socket), tls)->open();
 }
 
 }  // namespace barnabas::admin

@@ -62,10 +62,8 @@ class SessionCore {
   std::size_t held_bytes_ = 0;
 };
 
-// Serves the connection until it closes or times out.
-void start_session(const std::shared_ptr<SessionCore>& core, boost::asio::ip::tcp::socket socket);
-// The same with https.
+// Serves the connection until it closes or times out; with https unless `tls` is null.
 void start_session(const std::shared_ptr<SessionCore>& core, boost::asio::ip::tcp::socket socket,
-                   const std::shared_ptr<ssl_ctx_st>& tls);
+                   ssl_ctx_st* tls);
 
 }  // namespace barnabas::admin
