@@ -4,6 +4,9 @@ barnabas_folder(NAME apps NEEDS tools proxy broker security client controller st
 # The program. Only its main file is outside the folder's library, so that tests can start servers.
 add_executable(barnabas main/main.cc)
 target_link_libraries(barnabas PRIVATE apps)
+get_target_property(header apps PRECOMPILE_HEADERS_REUSE_FROM)
+target_precompile_headers(barnabas REUSE_FROM ${header})
+target_compile_options(barnabas PRIVATE $<TARGET_PROPERTY:apps,COMPILE_OPTIONS>)
 target_compile_definitions(barnabas PRIVATE BARNABAS_VERSION="${PROJECT_VERSION}")
 if(TCMALLOC_LIBRARY)
   target_link_libraries(barnabas PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,${TCMALLOC_LIBRARY}>)

@@ -1,7 +1,7 @@
-# barnabas_precompile(<target> <header in cmake/>): precompiles the header for the target. For ccache, it also writes
-# the text of the header, with all that it includes.
+# barnabas_precompile(<target> <header in cmake/precompiled>): precompiles the header for the target. For ccache, it
+# also writes the text of the header, with all that it includes.
 function(barnabas_precompile target header)
-  set(header ${CMAKE_SOURCE_DIR}/cmake/${header})
+  set(header ${CMAKE_SOURCE_DIR}/cmake/precompiled/${header})
   target_precompile_headers(${target} PRIVATE ${header})
   if(NOT BARNABAS_SHARED_CACHE)
     return()
@@ -9,20 +9,45 @@ function(barnabas_precompile target header)
   set(text ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${target}.dir/cmake_pch.hxx.pch.sum)
   add_custom_command(OUTPUT ${text} DEPFILE ${text}.d VERBATIM
     COMMAND ${CMAKE_CXX_COMPILER} ${CMAKE_CXX23_STANDARD_COMPILE_OPTION} -x c++-header -E -P -dD -I${CMAKE_SOURCE_DIR}
-            -MD -MF ${text}.d -MT ${text} -o ${text} ${header})
+            -I${CMAKE_BINARY_DIR}/generated -MD -MF ${text}.d -MT ${text} -o ${text} ${header})
   target_sources(${target} PRIVATE ${text})
 endfunction()
 
-# One precompiled header for all libraries, and one for all tests.
-add_library(precompiled OBJECT ${CMAKE_SOURCE_DIR}/cmake/precompiled.cc)
-target_link_libraries(precompiled PRIVATE Threads::Threads)
-barnabas_precompile(precompiled precompiled.h)
+# barnabas_shared_header(<name> <header in cmake/precompiled>): a precompiled header that targets can reuse.
+function(barnabas_shared_header name header)
+  add_library(${name} OBJECT ${CMAKE_SOURCE_DIR}/cmake/precompiled/empty.cc)
+  target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/generated)
+  target_link_libraries(${name} PRIVATE Threads::Threads)
+  if(name MATCHES "_tests$")
+    target_link_libraries(${name} PRIVATE GTest::gtest GTest::gmock)
+  endif()
+  barnabas_precompile(${name} ${header})
+endfunction()
+
+barnabas_shared_header(precompiled standard.h)
 if(BARNABAS_TESTS)
-  add_library(precompiled_tests OBJECT ${CMAKE_SOURCE_DIR}/cmake/precompiled.cc)
-  target_include_directories(precompiled_tests PRIVATE ${CMAKE_SOURCE_DIR})
-  target_link_libraries(precompiled_tests PRIVATE Threads::Threads GTest::gtest GTest::gmock)
-  barnabas_precompile(precompiled_tests precompiled_tests.h)
+  barnabas_shared_header(precompiled_tests tests.h)
 endif()
+
+# barnabas_use_header(<target> <default>): in a unity build, a target with a header of its own in cmake/precompiled gets
+# that one. Other builds take the default, so that a changed header rebuilds only the files that include it.
+function(barnabas_use_header target default)
+  if(NOT BARNABAS_UNITY OR NOT EXISTS ${CMAKE_SOURCE_DIR}/cmake/precompiled/${target}.h)
+    target_precompile_headers(${target} REUSE_FROM ${default})
+    return()
+  endif()
+  barnabas_shared_header(precompiled_${target} ${target}.h)
+  add_dependencies(precompiled_${target} protocol_generated)
+  target_precompile_headers(${target} REUSE_FROM precompiled_${target})
+  if(target IN_LIST BARNABAS_COLD_FOLDERS)
+    target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O1>)
+    target_compile_options(precompiled_${target} PRIVATE $<$<CONFIG:Release>:-O1>)
+  endif()
+endfunction()
+
+# No request of a client passes through these folders, and -O1 takes a third less time than -O2. Each needs a header of
+# its own, because g++ stores the level in it.
+set(BARNABAS_COLD_FOLDERS admin apps tools)
 
 # barnabas_folder(NAME <folder> [NEEDS <targets>...])
 #   Builds a folder of the project as a static library: every .cc below it except those in tests/, fuzz/ and main/, and
@@ -35,7 +60,7 @@ function(barnabas_folder)
   add_library(${ARG_NAME} STATIC ${sources})
   target_include_directories(${ARG_NAME} PUBLIC ${CMAKE_SOURCE_DIR})
   target_link_libraries(${ARG_NAME} PUBLIC ${ARG_NEEDS} Threads::Threads)
-  target_precompile_headers(${ARG_NAME} REUSE_FROM precompiled)
+  barnabas_use_header(${ARG_NAME} precompiled)
   if(CMAKE_CXX_COMPILER_ID STREQUAL Clang) # checks the attributes of common/mutex.h, as ./dev locks does
     target_compile_options(${ARG_NAME} PRIVATE -Werror=thread-safety -Werror=thread-safety-beta)
   endif()
@@ -103,7 +128,7 @@ function(barnabas_folder_tests folder)
   include(GoogleTest)
   add_executable(${folder}_tests ${tests})
   target_link_libraries(${folder}_tests PRIVATE ${folder} GTest::gtest GTest::gmock GTest::gtest_main)
-  target_precompile_headers(${folder}_tests REUSE_FROM precompiled_tests)
+  barnabas_use_header(${folder}_tests precompiled_tests)
   gtest_discover_tests(${folder}_tests WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} DISCOVERY_TIMEOUT 120
                        PROPERTIES TIMEOUT 300)
 endfunction()

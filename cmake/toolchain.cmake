@@ -10,6 +10,8 @@ add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Wold-s
 add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized> $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds>
                     $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overread> $<$<CXX_COMPILER_ID:GNU>:-Wno-free-nonheap-object>
                     $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overflow>)
+# g++ otherwise collects its garbage from 128 MB on, several times in each unit.
+add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>)
 # common/crc32c.cc checks for the CRC32C instruction at run time; nothing else needs more than x86-64.
 
 # The hardening of Debian's packages (dpkg-buildflags with hardening=+all). Sanitizers replace the checks of

@@ -18,7 +18,7 @@ add_executable(compat_tests ${sources})
 target_link_libraries(compat_tests PRIVATE common rdkafka++ GTest::gtest GTest::gmock GTest::gtest_main)
 target_compile_definitions(compat_tests PRIVATE
   BARNABAS_BINARY="${CMAKE_BINARY_DIR}/barnabas" BARNABAS_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-barnabas_precompile(compat_tests precompiled_tests.h)
+barnabas_precompile(compat_tests tests.h)
 
 # The librdkafka clients of ./dev compat verifier; its Java clients are a separate program.
 add_executable(compat_workload verifier/workload.cc)

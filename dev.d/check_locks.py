@@ -80,7 +80,7 @@ def main() -> int:
     units, options = read_units(tree)
     includes = Includes([Path.cwd(), tree / "generated"])
     units = [unit for unit in units if MUTEX in includes.of(unit)]
-    headers = ["cmake/precompiled.h", *common_headers(units, includes)]
+    headers = ["cmake/precompiled/standard.h", *common_headers(units, includes)]
     if wanted:
         units = [unit for unit in units if has_source(includes.of(unit), wanted)]
 

@@ -1,6 +1,8 @@
 // Test helper: sends requests to a dispatcher as bytes and decodes the responses, without a network.
 #pragma once
 
+#include <gtest/gtest.h>
+
 #include <chrono>
 #include <memory>
 #include <optional>

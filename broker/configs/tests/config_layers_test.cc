@@ -132,7 +132,7 @@ TEST(LiveConfigs, NotifyObserversOnlyOfChanges) {
   EXPECT_TRUE(seen.empty());
   configs.set_dynamic(texts({{"max.connections", "10"}}), nullptr);
   configs.set_dynamic(texts({{"max.connections", "10"}}), nullptr);
-  EXPECT_THAT(seen, testing::ElementsAre(2147483647, 10));
+  EXPECT_THAT(seen, ::testing::ElementsAre(2147483647, 10));
   EXPECT_EQ(configs.layers()->integer("num.partitions"), 4);
   EXPECT_EQ(configs.static_layers()->integer("max.connections"), 2147483647);
 }

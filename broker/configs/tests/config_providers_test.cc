@@ -10,9 +10,9 @@
 namespace barnabas::broker {
 namespace {
 
-using testing::ElementsAre;
-using testing::HasSubstr;
-using testing::Pair;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::Pair;
 
 // An environment and files in memory.
 ProviderSources sources_in_memory() {

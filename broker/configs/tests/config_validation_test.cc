@@ -176,7 +176,7 @@ TEST(CheckBrokerConfigs, AllowsCorrectionOfStoredInvalidValues) {
   EXPECT_EQ(change({{"max.connections", "100"}}, {"max.connections"}), "ok");
   EXPECT_NE(change(stored, {"max.connections"}), "ok");
   EXPECT_THAT(ineffective_settings(test.layers),
-              testing::Contains("max.connections=0 prevents all connections").Times(2));
+              ::testing::Contains("max.connections=0 prevents all connections").Times(2));
 }
 
 TEST(CheckBrokerConfigs, RefusesNewListeners) {

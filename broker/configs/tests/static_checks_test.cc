@@ -6,9 +6,9 @@
 namespace barnabas::broker {
 namespace {
 
-using testing::ElementsAre;
-using testing::HasSubstr;
-using testing::IsEmpty;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
 
 ConfigTexts working(const ConfigTexts& changes) {
   ConfigTexts texts{{"process.roles", "broker,controller"},

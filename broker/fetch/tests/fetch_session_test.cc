@@ -8,7 +8,7 @@ namespace {
 using protocol::ErrorCode;
 using protocol::FetchRequest;
 
-class FetchSessions : public testing::Test {
+class FetchSessions : public ::testing::Test {
  protected:
   static constexpr std::int16_t kVersion = 12;
 

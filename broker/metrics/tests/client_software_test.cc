@@ -3,8 +3,8 @@
 namespace barnabas::broker {
 namespace {
 
-using testing::HasSubstr;
-using testing::Not;
+using ::testing::HasSubstr;
+using ::testing::Not;
 
 std::shared_ptr<api::ClientConnection> connect(const std::string& software, const std::string& version) {
   auto client = std::make_shared<api::ClientConnection>();

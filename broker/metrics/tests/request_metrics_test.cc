@@ -8,8 +8,8 @@ namespace barnabas::broker {
 namespace {
 
 using protocol::ApiKey;
-using testing::HasSubstr;
-using testing::Not;
+using ::testing::HasSubstr;
+using ::testing::Not;
 
 class Sink final : public network::ResponseSink {
  public:
@@ -20,7 +20,7 @@ network::ResponseSlot slot() {
   return {std::make_shared<Sink>(), 0};
 }
 
-struct Fixture : testing::Test {
+struct Fixture : ::testing::Test {
   Fixture() {
     apis.add<protocol::DeleteTopicsRequest, protocol::DeleteTopicsResponse>([](auto&&...) {});
     metrics.add(apis);

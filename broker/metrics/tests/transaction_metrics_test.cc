@@ -5,7 +5,7 @@
 namespace barnabas::broker {
 namespace {
 
-using testing::HasSubstr;
+using ::testing::HasSubstr;
 
 TEST(TransactionMetrics, WritesCountsOfIdsTransactionsAndPartitions) {
   transactions::TransactionCounts counts;

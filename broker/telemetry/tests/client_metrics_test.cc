@@ -5,7 +5,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-class ClientMetricsTest : public testing::Test {
+class ClientMetricsTest : public ::testing::Test {
  protected:
   static ClientSubscription subscription(std::string metrics, std::string match, std::string interval_ms) {
     return ClientSubscription({{"metrics", std::move(metrics)},

@@ -2,4 +2,4 @@
 #pragma once
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include "cmake/precompiled.h"
+#include "cmake/precompiled/standard.h"

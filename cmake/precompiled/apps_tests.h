@@ -1,0 +1,4 @@
+// Headers that most tests of apps/ include.
+#pragma once
+#include "apps/tests/running_server.h"
+#include "cmake/precompiled/tests.h"

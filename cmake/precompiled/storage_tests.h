@@ -1,0 +1,4 @@
+// Headers that most tests of storage/ include.
+#pragma once
+#include "cmake/precompiled/tests.h"
+#include "storage/tests/support.h"
