@@ -7,15 +7,9 @@ services:
   broker:
     build: .
     image: barnabas
-    command:
-      - server
-      - /etc/barnabas/server.properties
-      - --override
-      - listeners=PLAINTEXT://:29092,HOST://:${BARNABAS_PORT:-9092},CONTROLLER://127.0.0.1:9093
-      - --override
-      - advertised.listeners=PLAINTEXT://broker:29092,HOST://localhost:${BARNABAS_PORT:-9092}
-      - --override
-      - listener.security.protocol.map=PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT,CONTROLLER:PLAINTEXT
+    environment:
+      KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://broker:29092,HOST://localhost:${BARNABAS_PORT:-9092}
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT
     ports:
       - "${BARNABAS_PORT:-9092}:${BARNABAS_PORT:-9092}"
     volumes:

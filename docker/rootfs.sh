@@ -40,8 +40,8 @@ mkdir -p "$root/usr/share/doc"
 cp -r /usr/share/common-licenses "$root/usr/share/"
 find "$root" -type f -name '*.so*' -printf '%P\n' | while read -r library; do
   file=$(realpath "/$library")
-  echo "*${file#/usr}"
-done | xargs dpkg-query -S | cut -d : -f 1 | sort -u |
+  grep -lxF -e "$file" -e "${file#/usr}" /var/lib/dpkg/info/*.list # dpkg-query -S with patterns takes seconds
+done | xargs basename -s .list | sort -u |
   xargs dpkg-query -W -f '${Package} ${Version}\n' bash busybox-static ca-certificates curl iproute2 |
   sort >"$root/usr/share/doc/packages.txt"
 while read -r package _; do

@@ -85,31 +85,6 @@ class Dev(unittest.TestCase):
         self.assertEqual(done.stdout, report, done.stderr)
         self.assertFalse((self.root / "build/image").exists())
 
-    def test_compat_clients_counts_what_failed(self):
-        for name, text in [("build/release/build.ninja", ""), ("compat-tests/librdkafka/build.sh", ""),
-                           ("build/release/compat_tests", "#!/bin/bash\ncat report\nexit $(cat code)")]:
-            path = self.root / name
-            path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_text(text)
-            path.chmod(0o755)
-        self.tool("dpkg-query", "echo installed")
-        self.tool("ninja", "")
-        self.tool("cmake", "")
-        self.tool("python3", "cat")  # stands for the script that records the results
-        for report, code, last in [
-                ("[  PASSED  ] 38 tests.", 0, "38 passed, 0 failed, 0 skipped"),
-                # The program failed after its last test.
-                ("[  PASSED  ] 38 tests.", 1, "38 passed, 1 failed, 0 skipped"),
-                ("[  FAILED  ] Groups.Meet (20 ms)\n[  FAILED  ] Groups.Part (1 ms)\n[  PASSED  ] 36 tests.",
-                 1, "36 passed, 2 failed, 0 skipped"),
-                ("terminate called", 1, "0 passed, 1 failed, 0 skipped")]:
-            with self.subTest(report):
-                (self.root / "report").write_text(report + "\n")
-                (self.root / "code").write_text(str(code))
-                done = self.dev("compat", "clients")
-                self.assertEqual((done.returncode, done.stdout.splitlines()[-1:]), (code, [last]),
-                                 done.stderr)
-
     def test_lint_fails_when_one_of_its_tools_has_a_finding(self):
         (self.root / "bench").mkdir()
         (self.root / "bench/run").write_text("#!/usr/bin/env python3\n")

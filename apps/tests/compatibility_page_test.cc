@@ -47,8 +47,7 @@ Ranges told_by(std::istream& page) {
 TEST(CompatibilityPage, ListsTheRequestsThatAreServed) {
   std::ifstream page("docs/compatibility.md");
   ASSERT_TRUE(page) << "no docs/compatibility.md here";
-  EXPECT_EQ(told_by(page), served_by(RunningServer()))
-      << "update the page: python3 compat-tests/report/make_page.py --ask-apis";
+  EXPECT_EQ(told_by(page), served_by(RunningServer())) << "update the page: ./dev compat --all --report-only";
 }
 
 }  // namespace

@@ -9,8 +9,9 @@ from pathlib import Path
 FOLDER = Path(__file__).resolve().parent.parent
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(FOLDER))
-import report
 import scenarios
+
+import report
 
 loader = importlib.machinery.SourceFileLoader("run", str(FOLDER / "run"))
 run = importlib.util.module_from_spec(importlib.util.spec_from_loader("run", loader))

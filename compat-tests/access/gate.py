@@ -1,27 +1,16 @@
 """A broker with one secured listener, and clients that find out under which name it lets them in."""
-import contextlib
 import shlex
 import ssl
 import subprocess
-import time
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Self
 
-from any_message import User
-from token_client import LoginFailed, TokenUser, Visitor
+from harness.broker import Broker, Settings, free_ports
+from harness.waiting import wait
+from harness.wire import Connection, LoginFailed, TokenUser
 
-from broker import Broker, Settings, free_ports
-
-AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
 TOKENS = {"delegation.token.secret.key": "secret", "connection.failed.authentication.delay.ms": 0}
-
-
-def eventually(holds: Callable[[], object], seconds: float = 30) -> None:
-    deadline = time.monotonic() + seconds
-    while not holds():
-        assert time.monotonic() < deadline, f"not within {seconds} s"
-        time.sleep(0.1)
 
 
 def escaped(value: str) -> str:
@@ -40,23 +29,15 @@ def context_with(certificate: Path | None = None) -> ssl.SSLContext:
     return context
 
 
-def name_at(client: User) -> str | None:
-    """A response about a delegation token names the client, also if it is a refusal."""
-    answer = client.ask("CreateDelegationToken", {"Renewers": [], "MaxLifetimeMs": -1}, 2)
-    return None if answer is None else str(answer["PrincipalName"])
-
-
 def principal(port: int, tls: ssl.SSLContext | None = None, mechanism: str = "",
               message: str = "") -> str | None:
     """The client's name after a login with one message, or without a login. None if it is refused."""
     try:
-        with contextlib.closing(Visitor(port, tls)) as client:
-            if mechanism:
-                client.ask("SaslHandshake", {"Mechanism": mechanism}, 1)
-                answer = client.ask("SaslAuthenticate", {"AuthBytes": message.encode()}, 1)
-                if not answer or answer["ErrorCode"] or answer["AuthBytes"]:
-                    return None
-            return name_at(client)
+        with Connection(port, tls) as client:
+            if mechanism and not client.logs_in(mechanism, message):
+                return None
+            # A response about a delegation token names the client, also if it is a refusal.
+            return str(client.call("CreateDelegationToken", {"MaxLifetimeMs": -1}, 2)["PrincipalName"])
     except (ssl.SSLError, ConnectionError):
         return None
 
@@ -90,11 +71,11 @@ class Gate:
                         *(f"{name}={value}" for name, value in variables.items())]
 
     def log(self) -> str:
-        return (self.broker.folder / "broker.log").read_text()
+        return self.broker.log()
 
     def start(self) -> Self:
         self.broker.start()
-        eventually(lambda: "Kafka Server started" in self.log() or not self.broker.runs(), 90)
+        wait("the start", lambda: "Kafka Server started" in self.log() or not self.broker.runs(), 90, 0.01)
         assert self.broker.runs(), self.log()[-2000:]
         return self
 

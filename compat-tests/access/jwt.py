@@ -6,7 +6,8 @@ import time
 
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, ed448, ed25519, padding, rsa, utils
-from identity_provider import encoded
+
+from harness.identity_provider import encoded
 
 EdwardsKey = ed25519.Ed25519PrivateKey | ed448.Ed448PrivateKey
 Key = rsa.RSAPrivateKey | ec.EllipticCurvePrivateKey | EdwardsKey | bytes

@@ -3,7 +3,7 @@ import base64
 from collections.abc import Mapping
 from pathlib import Path
 
-import jvm
+from harness import jvm
 
 
 class Oracle:

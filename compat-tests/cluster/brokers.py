@@ -1,21 +1,18 @@
-"""What the checks of this folder ask of the brokers of a cluster."""
+"""What the tests ask of the brokers of a cluster."""
 import re
-import subprocess
-import sys
-import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from pathlib import Path
+from typing import Self
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
-from nodes import new_nodes
-
-from broker import Broker
+from harness.broker import PROGRAM, Broker, run
+from harness.nodes import new_nodes, start_all
+from harness.waiting import wait
 
 BROKERS = (1, 2, 3)
 
 
 class Brokers:
-    """Brokers of one cluster, and clients that use them."""
+    """Brokers of one cluster, and clients that use them. Leaving the `with` block stops all nodes."""
 
     topic = "orders"
 
@@ -23,13 +20,30 @@ class Brokers:
         self.folder = folder
         self.binary = binary
         self.brokers = brokers
+        self.controllers = brokers  # by id
+        self.login: list[str] = []  # arguments of the tools
         self.sent: list[str] = []
 
     @staticmethod
     def combined(kinds: Sequence[type[Broker]], folder: Path) -> "Brokers":
         """Returns three nodes that are controllers, too, and are not running yet."""
         nodes = dict(zip(BROKERS, new_nodes(kinds, folder, {}), strict=True))
-        return Brokers(folder, Broker(folder / "tools").binary, nodes)
+        return Brokers(folder, PROGRAM, nodes)
+
+    def nodes(self) -> list[Broker]:
+        return list({**self.controllers, **self.brokers}.values())
+
+    def start(self) -> None:
+        start_all(self.nodes())
+        self.wait_registered()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        for node in reversed(self.nodes()):
+            if node.runs():
+                node.stop()
 
     def servers(self) -> str:
         return ",".join(broker.address for broker in self.brokers.values() if broker.runs())
@@ -37,17 +51,26 @@ class Brokers:
     def tool(self, call: str, stdin: str = "") -> str:
         """Runs one of our tools against the brokers that run."""
         tool, *words = call.split()
-        done = subprocess.run([self.binary, tool, "--bootstrap-server", self.servers(), *words],
-                              input=stdin, capture_output=True, text=True, timeout=90, check=False)
-        if done.returncode:
-            raise AssertionError(f"{call}: exit code {done.returncode}\n{done.stdout}{done.stderr}")
-        return done.stdout
+        return run(self.binary, tool, "--bootstrap-server", self.servers(), *words, *self.login, stdin=stdin,
+                   seconds=90)
+
+    def fill(self, partitions: int = 3) -> None:
+        """Creates `self.topic` on all brokers, with 200 records."""
+        self.tool(f"topics --create --topic {self.topic} --partitions {partitions} --replication-factor 3")
+        self.wait_in_sync("the creation")
+        self.write("first")
 
     def write(self, mark: str, count: int = 200) -> None:
         lines = [f"{mark}-{number}" for number in range(count)]
         self.tool(f"console-producer --topic {self.topic} --producer-property acks=all",
                   "\n".join(lines) + "\n")
         self.sent += lines
+
+    def check_records(self, options: str = "--timeout-ms 5000") -> None:
+        """A consumer with these options must read exactly what write() has sent."""
+        read = self.tool(f"console-consumer --topic {self.topic} --from-beginning {options}").split()
+        missing = sorted(set(self.sent) - set(read))
+        assert sorted(read) == sorted(self.sent), f"{len(read)} of {len(self.sent)}, missing: {missing[:5]}"
 
     def describe(self) -> list[tuple[int, list[int]]]:
         """Returns the leader and the in-sync replicas of each partition of `self.topic`."""
@@ -59,31 +82,18 @@ class Brokers:
     def active_controller(self) -> int:
         """Returns the id of the node that leads the quorum."""
         found = re.search(r"LeaderId:\s+(\d+)", self.tool("metadata-quorum describe --status"))
-        if not found:
-            raise AssertionError("no active controller")
+        assert found, "no active controller"
         return int(found[1])
 
     def wait_registered(self) -> None:
         """Waits until all brokers are known; their ports are open before."""
-        def registered() -> bool:
-            try:
-                return self.tool("broker-api-versions").count("isFenced: false") == len(BROKERS)
-            except AssertionError:
-                return False
-        wait("three registered brokers", registered)
+        wait("three registered brokers", lambda: self.unfenced() == len(BROKERS), despite=(AssertionError,))
 
-    def wait_in_sync(self, after: str) -> float:
+    def unfenced(self) -> int:
+        return self.tool("broker-api-versions").count("isFenced: false")
+
+    def wait_in_sync(self, after: str, seconds: float = 90) -> float:
         def in_sync() -> bool:
             partitions = self.describe()
-            return bool(partitions) and all(sorted(isr) == list(BROKERS) for _, isr in partitions)
-        return wait(f"three replicas in sync after {after}", in_sync, 90)
-
-
-def wait(what: str, condition: Callable[[], bool], seconds: float = 40, pause: float = 0.1) -> float:
-    """Returns the seconds until the condition holds. `pause` is the time between two looks."""
-    began = time.monotonic()
-    while not condition():
-        if time.monotonic() - began > seconds:
-            raise AssertionError(f"not within {seconds} s: {what}")
-        time.sleep(pause)
-    return time.monotonic() - began
+            return bool(partitions) and all(sorted(isr) == list(self.brokers) for _, isr in partitions)
+        return wait(f"all replicas in sync after {after}", in_sync, seconds)

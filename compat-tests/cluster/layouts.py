@@ -1,14 +1,11 @@
-"""The nodes of a cluster with a separate controller, and what the checks ask of them."""
+"""The nodes of a cluster with a separate controller, and what the tests ask of them."""
 import resource
-import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
-from brokers import BROKERS, Brokers
-from nodes import CLUSTER_ID, join, start_all
-
-from broker import Broker, Kafka
+from cluster.brokers import BROKERS, Brokers
+from harness.broker import Broker, Kafka
+from harness.nodes import CLUSTER_ID, join
 
 CONTROLLERS = (101, 102, 103)
 
@@ -22,12 +19,8 @@ class Controller(Broker):
     def __init__(self, folder: Path, node: int) -> None:
         super().__init__(folder)
         self.enter = ["env", "--ignore-signal=XFSZ"]  # for fail_disk()
-        self.port = self.controller_port
-        self.address = f"127.0.0.1:{self.port}"
-        for key in ("advertised.listeners", "inter.broker.listener.name"):
-            del self.settings[key]
-        self.change({"process.roles": "controller", "node.id": node, "listeners": f"CONTROLLER://:{self.port}",
-                     "barnabas.cluster.id": CLUSTER_ID})
+        self.become_controller(node)
+        self.change({"barnabas.cluster.id": CLUSTER_ID})
 
     def fail_disk(self) -> None:
         """Lets all writes to files fail until the next start."""
@@ -41,7 +34,6 @@ class KafkaController(Kafka):
 
     def __init__(self, like: Controller) -> None:
         super().__init__(like.folder, like=like)
-        self.port = like.port
         self.settings = {key: value for key, value in like.settings.items()
                          if not key.startswith(("admin.", "barnabas."))}
         self.change(self.own_settings())
@@ -72,15 +64,15 @@ class Cluster(Brokers):
         self.voters = ",".join(f"{node}@{one.address}" for node, one in ours.items())
         for one in ours.values():
             one.change({"controller.quorum.voters": self.voters, "default.replication.factor": len(BROKERS)})
+        super().__init__(folder, ours[ids[0]].binary,
+                         {node: kind(folder / f"broker-{node}")
+                          for node, kind in zip(BROKERS, layout.brokers, strict=True)})
         # Both programs for each node, and the one that runs.
         self.programs = {node: (one, KafkaController(one)) for node, one in ours.items()}
         self.controllers = {node: self.programs[node][kind is Kafka]
                             for node, kind in zip(ids, layout.controllers, strict=True)}
         for controller in self.controllers.values():
             controller.change({})  # both have written their settings to one file
-        super().__init__(folder, ours[ids[0]].binary,
-                         {node: kind(folder / f"broker-{node}")
-                          for node, kind in zip(BROKERS, layout.brokers, strict=True)})
         for node, broker in self.brokers.items():
             join(broker, node, self.voters)
             broker.change({"offsets.topic.num.partitions": 3})
@@ -88,13 +80,6 @@ class Cluster(Brokers):
     def active(self) -> int:
         """Returns the id of the active controller."""
         return CONTROLLERS[0] if len(self.controllers) == 1 else self.active_controller()
-
-    def nodes(self) -> list[Broker]:
-        return [*self.controllers.values(), *self.brokers.values()]
-
-    def start(self) -> None:
-        start_all(self.nodes())
-        self.wait_registered()
 
     def exchange(self, node: int) -> None:
         """Continues with the other program on the directory of a broker that runs."""

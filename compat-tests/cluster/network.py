@@ -1,16 +1,16 @@
 """A private network for the nodes of a cluster, in which packets between them can be lost.
 
-For processes that run in a network namespace of their own (`unshare --net`). Needs root and iproute2.
+Needs iproute2, and root or a user namespace.
 """
+import ctypes
 import os
 import subprocess
-import sys
 import time
 from collections.abc import Iterable
 
-from broker import Command
+from harness.broker import Command
 
-INSIDE = "BARNABAS_PARTITIONS"  # set in the process that has a network namespace of its own
+CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
 CLIENT = "10.0.0.254"  # the address of this process
 NO_ONE = "02:00:00:00:ff:ff"  # no host has this hardware address
 Direction = tuple["Host", "Host"]  # from the first one to the second one
@@ -40,9 +40,10 @@ class Host:
 
 
 class Network:
-    """Hosts that reach each other and this process until cut() separates them."""
+    """Hosts that reach each other and this process until cut() separates them. Calls isolate()."""
 
     def __init__(self, size: int) -> None:
+        isolate()
         for call in ("link set lo up", "link add bridge type bridge", f"address add {CLIENT}/24 dev bridge",
                      "link set bridge up"):
             ip(call)
@@ -81,19 +82,8 @@ def ip(call: str, host: Host | None = None) -> None:
     subprocess.run([*(host.enter if host else []), "ip", *call.split()], check=True)
 
 
-def is_possible() -> bool:
-    """Whether this machine can make such networks."""
-    try:
-        return subprocess.run(["unshare", "--net", "ip", "link", "add", "bridge", "type", "bridge"],
-                              capture_output=True, check=False).returncode == 0
-    except FileNotFoundError:
-        return False
-
-
-def go_inside() -> bool:
-    """Starts this script again in a network namespace of its own, unless it has one. Returns False if this
-    machine cannot make one."""
-    if INSIDE not in os.environ and is_possible():
-        os.environ[INSIDE] = "1"
-        os.execvp("unshare", ["unshare", "--net", sys.executable, "-B", *sys.argv])
-    return INSIDE in os.environ
+def isolate() -> None:
+    """Gives this thread, and what it starts, a network and mounts of their own. There is no way back."""
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS | CLONE_NEWNET) != 0:
+        raise OSError(f"these tests need network and mount namespaces: {os.strerror(ctypes.get_errno())}")
+    subprocess.run(["mount", "--make-rprivate", "/"], check=True)

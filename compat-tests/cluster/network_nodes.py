@@ -3,10 +3,9 @@ import random
 import time
 from pathlib import Path
 
-from nodes import new_nodes
-
-from broker import Broker, Settings
-from network import Direction, Host, Network
+from cluster.network import Direction, Host, Network
+from harness.broker import Broker, Settings
+from harness.nodes import new_nodes
 
 
 class Node(Broker):

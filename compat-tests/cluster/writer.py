@@ -2,9 +2,8 @@
 import json
 import subprocess
 
-from brokers import Brokers
-
-from broker import Command
+from cluster.brokers import Brokers
+from harness.broker import Command
 
 
 class Writer:
@@ -45,7 +44,8 @@ class Writer:
                                  "--timeout-ms 8000").split()
         lost = set(self.acknowledged) - set(read)
         doubled = len(read) - len(set(read))
-        if lost or doubled or self.errors or not self.acknowledged:
-            raise AssertionError(f"of {len(self.acknowledged)} acknowledged records, {len(lost)} are lost "
-                                 f"and {doubled} doubled; {len(self.errors)} errors {self.errors[:3]}")
+        assert self.acknowledged
+        assert not (lost or doubled or self.errors), (
+            f"of {len(self.acknowledged)} acknowledged records, {len(lost)} are lost and {doubled} doubled; "
+            f"{len(self.errors)} errors {self.errors[:3]}")
         return f"{len(self.acknowledged)} acknowledged records"

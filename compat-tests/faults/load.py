@@ -5,11 +5,13 @@ import threading
 from collections.abc import Callable
 from pathlib import Path
 
-import calls
-from checker import Silence, parse_reader, share_anomalies
-from machines import Cluster, eventually
-from nodes import REPLICATED
-from verify import IMPATIENT, SETTINGS, WORKLOAD, Clients, read_history, wait_for_commit
+from faults.machines import Cluster
+from harness import calls
+from harness.nodes import REPLICATED
+from harness.waiting import eventually
+from verifier.checker import Silence, parse_reader, share_anomalies
+from verifier.clients import Clients, read_history, wait_for_commit
+from verifier.stage import IMPATIENT, SETTINGS
 
 ROUND_SETTINGS = {**REPLICATED, **SETTINGS, **IMPATIENT, "share.coordinator.state.topic.num.partitions": 3,
                   "group.share.min.record.lock.duration.ms": 5000,
@@ -57,10 +59,10 @@ def under_load(cluster: Cluster, seed: int, disturb: Callable[[], None]) -> tupl
     folder = cluster.folder / "histories"
     folder.mkdir()
     committer = Committer(cluster)
-    clients = Clients(",".join(node.address for node in cluster.brokers), cluster.folder, WORKLOAD)
+    clients = Clients(",".join(node.address for node in cluster.brokers), cluster.folder)
     try:
         clients.begin(folder, 1, seed)
-        clients.tell(clients.java, f"share {folder} {TOPIC}")
+        clients.java.tell(f"share {folder} {TOPIC}")
         committer.start()
         wait_for_commit(folder)
         eventually("the share group has records", lambda: (folder / "share.history").stat().st_size)

@@ -1,43 +1,21 @@
 """Clusters whose nodes have a host and a disk of their own, and format their directories themselves."""
 import contextlib
-import ctypes
 import http.client
-import os
-import subprocess
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Literal
 
-import calls
-from brokers import wait
-from disks import Disk
-from nodes import CLUSTER_ID, REPLICATED
-from server import ZooKeeper
-
-from broker import Broker, Settings
-from network import CLIENT, Host, Network
+from cluster.network import CLIENT, Host, Network
+from faults.disks import Disk
+from harness import calls
+from harness.broker import Broker, Settings
+from harness.nodes import CLUSTER_ID, REPLICATED
+from harness.waiting import eventually
+from zookeeper.server import ZooKeeper
 
 # How the nodes find each other: controller.quorum.voters, controller.quorum.bootstrap.servers, or
 # zookeeper.connect. With "sole", the last node is the only controller, and no broker.
 Layout = Literal["fixed", "changing", "zookeeper", "sole"]
-CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
-
-
-def isolate() -> None:
-    """Gives this thread, and what it starts, a network and mounts of their own."""
-    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS | CLONE_NEWNET) != 0:
-        raise OSError(f"these tests need network and mount namespaces: {os.strerror(ctypes.get_errno())}")
-    subprocess.run(["mount", "--make-rprivate", "/"], check=True)
-
-
-def eventually(what: str, holds: Callable[[], object], seconds: float = 40) -> None:
-    """Waits for a condition. A node that does not answer, or does not know a name yet, is asked again."""
-    def holds_now() -> bool:
-        with contextlib.suppress(OSError, KeyError):
-            return bool(holds())
-        return False
-
-    wait(what, holds_now, seconds, 0.05)
 
 
 class Machine(Broker):
@@ -63,9 +41,6 @@ class Machine(Broker):
             connection.request("GET", "/readyz")
             return connection.getresponse().status == 200
         return False
-
-    def log(self) -> str:
-        return (self.folder / "broker.log").read_text()
 
     def strays(self) -> list[Path]:
         return list(self.data.glob("*-stray"))

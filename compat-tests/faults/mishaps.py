@@ -5,7 +5,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from machines import Cluster, Machine
+from faults.machines import Cluster, Machine
 
 LOSSES = ("empty_disk", "lost_tail", "old_copy")
 KINDS = (*LOSSES, "full_disk", "stop_all", "one_way_cut")

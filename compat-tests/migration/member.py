@@ -1,6 +1,6 @@
-"""A group member with librdkafka (confluent-kafka's wheel); run_migration.py describes its output.
+"""A group member with librdkafka (confluent-kafka's wheel); group.py describes its output.
 
-    member.py ADDRESS GROUP TOPIC classic|consumer ASSIGNOR
+    member.py ADDRESS GROUP TOPIC classic|consumer ASSIGNOR [KEY=VALUE]...
 """
 import sys
 import threading
@@ -43,10 +43,11 @@ def commit(consumer: Consumer, topic: str, next_offsets: dict[int, int]) -> None
 
 
 def main() -> None:
-    address, group, topic, protocol, assignor = sys.argv[1:]
+    address, group, topic, protocol, assignor, *login = sys.argv[1:]
     stopping = threading.Event()
     threading.Thread(target=stop_at_the_end_of_input, args=[stopping], daemon=True).start()
-    consumer = Consumer(settings(address, group, protocol, assignor))
+    chosen = settings(address, group, protocol, assignor) | dict(one.split("=", 1) for one in login)
+    consumer = Consumer(chosen)
     consumer.subscribe([topic])
     assigned = None
     while not stopping.is_set():

@@ -1,15 +1,12 @@
-"""The columns and rows of the table that run_acls.py fills: users with their ACLs, and requests."""
+"""The columns and rows of the table that tests/acls_test.py fills: users with their ACLs, and requests."""
 import struct
-import sys
 import uuid
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import partial
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster"))
-from any_message import Values, frame, newest
-from produce import crc32c
+from harness.codec import Values, frame, newest
+from harness.records import crc32c
 
 TOPIC, GROUP, CLUSTER, TRANSACTION = 2, 3, 4, 5
 TYPES = {TOPIC: "topic", GROUP: "group", CLUSTER: "cluster", TRANSACTION: "transaction"}
@@ -93,17 +90,6 @@ def always(values: Values) -> Callable[[Place], Values]:
 KNOWN, MISSING = "acl-topic", "acl-missing"
 NO_DIRECTORY = uuid.UUID(int=77)
 MEMBER = "AAAAAAAAAAAAAAAAAAAAzw"
-
-
-def rows() -> Iterator[Case]:
-    yield from record_rows()
-    yield from topic_rows()
-    yield from group_rows()
-    yield from share_rows()
-    yield from transaction_rows()
-    yield from config_rows()
-    yield from cluster_rows()
-    yield from controller_rows()
 
 
 def record_rows() -> Iterator[Case]:
@@ -372,3 +358,7 @@ def controller_rows() -> Iterator[Case]:
                 "ClientHostAddress": b"\x7f\0\0\1"}
     yield Case("forwarded request", "Envelope", lambda at: envelope(at, "UnregisterBroker", {"BrokerId": 99}),
                controller=True)
+
+
+CASES = [case for rows in (record_rows, topic_rows, group_rows, share_rows, transaction_rows, config_rows,
+                           cluster_rows, controller_rows) for case in rows()]

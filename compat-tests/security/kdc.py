@@ -1,13 +1,11 @@
 """A Kerberos realm for tests: MIT's KDC on a port of 127.0.0.1, with all of its files in one folder."""
 import os
 import subprocess
-import sys
-import time
 from pathlib import Path
 from typing import Self
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
-from broker import free_ports
+from harness.broker import free_ports
+from harness.waiting import wait
 
 REALM = "EXAMPLE.COM"
 PATH = f"{os.environ['PATH']}:/usr/sbin:/sbin"
@@ -71,15 +69,15 @@ class Kdc:
         if clock:  # the command faketime would start the KDC as a child
             library = next(Path("/usr/lib").glob("*/faketime/libfaketime.so.1"))
             environment = {**environment, "LD_PRELOAD": os.fspath(library), "FAKETIME": clock}
-        with (self.folder / "kdc.log").open("w") as log:
+        log = self.folder / "kdc.log"
+        with log.open("w") as output:
             self.process = subprocess.Popen(["krb5kdc", "-n"], env=environment, stdin=subprocess.DEVNULL,
-                                            stdout=log, stderr=log)
-        deadline = time.monotonic() + 20
-        while "starting" not in (self.folder / "kdc.log").read_text():
-            if self.process.poll() is not None or time.monotonic() > deadline:
-                self.stop()
-                raise RuntimeError(f"the KDC did not start: {(self.folder / 'kdc.log').read_text()}")
-            time.sleep(0.02)
+                                            stdout=output, stderr=output)
+        try:
+            wait(f"the KDC starts; see {log}", lambda: "starting" in log.read_text(), 20, 0.02)
+        except AssertionError:
+            self.stop()
+            raise
         return self
 
     def stop(self) -> None:

@@ -1,14 +1,12 @@
-"""Two brokers with Kerberos for run_kerberos.py, and the settings of clients."""
+"""Two brokers with Kerberos, and the settings of clients."""
 import subprocess
-import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
-from kdc import REALM, Kdc
-from nodes import new_nodes
-from secured import Security
-
-from broker import ROOT, Broker, Command
+from harness.broker import Broker, Command, Kafka, write_properties
+from harness.layouts import AUTHORIZER
+from harness.nodes import new_nodes
+from harness.secured import Security
+from security.kdc import REALM, Kdc
 
 MODULE = "com.sun.security.auth.module.Krb5LoginModule"
 TICKET_SECONDS = 6
@@ -46,8 +44,7 @@ class Stack:
                 "sasl.kerberos.service.name": "kafka",
                 "sasl.kerberos.principal.to.local.rules": "RULE:[1:$1](ops-.*)s/ops-//,DEFAULT",
                 "connections.max.reauth.ms": 2000,
-                "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-                "super.users": "User:kafka;User:admin;User:alice",
+                **AUTHORIZER, "super.users": "User:kafka;User:admin;User:alice",
                 "num.partitions": 4, "default.replication.factor": 2,
                 "offsets.topic.replication.factor": 2, "transaction.state.log.replication.factor": 2,
             })
@@ -62,15 +59,14 @@ class Stack:
 
     def settings(self, principal: str, service: str = "kafka", entry: str = "") -> Path:
         """Writes the settings of a client."""
-        path = self.folder / f"{principal.replace('/', '-')}-{service}.properties"
-        path.write_text(f"security.protocol=SASL_PLAINTEXT\nsasl.kerberos.service.name={service}\n"
-                        f"sasl.jaas.config={entry or login(self.keytabs[principal], principal)}\n")
-        return path
+        return write_properties(self.folder / f"{principal.replace('/', '-')}-{service}.properties", {
+            "security.protocol": "SASL_PLAINTEXT", "sasl.kerberos.service.name": service,
+            "sasl.jaas.config": entry or login(self.keytabs[principal], principal)})
 
     def tool(self, name: str, settings: Path, *words: object, text: str = "", java: bool = False,
              address: str = "") -> str:
         """Returns the output of one of our tools, or of Apache Kafka's."""
-        kafka = ROOT / f"build/kafka/bin/kafka-{name}.sh"
+        kafka = Kafka.home / f"bin/kafka-{name}.sh"
         program: Command = [kafka] if java else [self.nodes[0].binary, name]
         done = subprocess.run([*program, "--bootstrap-server", address or self.address, "--command-config",
                                settings, *map(str, words)], input=text, capture_output=True, text=True,
@@ -79,11 +75,11 @@ class Stack:
         return done.stdout + done.stderr
 
     def logs(self) -> str:
-        return "".join((node.folder / "broker.log").read_text() for node in self.nodes)
+        return "".join(node.log() for node in self.nodes)
 
 
 class Tickets(Security):
-    """The clients of librdkafka that run_suite starts."""
+    """For the clients in librdkafka's suite."""
 
     def __init__(self, keytabs: dict[str, Path]) -> None:
         self.keytabs = keytabs

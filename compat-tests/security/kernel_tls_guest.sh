@@ -13,13 +13,12 @@ for width in 100 16384 900000; do
   head -c $((width < 1000 ? 100000 : 6000000)) /dev/urandom | base64 -w $width
 done >sent
 printf '%s\n' security.protocol=SSL ssl.truststore.type=PEM ssl.truststore.location=/tmp/certificate.pem >client
-passed=0 failed=0
 
 connections() { awk '$1 == "TlsTxSw" { print $2 }' /proc/net/tls_stat; }
 
 # check VERSION USES_KERNEL
 check() {
-  local before used=false word=FAILED topic=(--bootstrap-server 127.0.0.1:9092 --command-config client --topic records)
+  local before used=false same=false topic=(--bootstrap-server 127.0.0.1:9092 --command-config client --topic records)
   before=$(connections)
   printf '%s\n' listeners=SSL://127.0.0.1:9092 security.inter.broker.protocol=SSL ssl.keystore.type=PEM \
     ssl.keystore.location=/tmp/broker.pem "ssl.enabled.protocols=$1" "barnabas.ssl.kernel.enable=$2" \
@@ -30,16 +29,11 @@ check() {
     --timeout-ms 120000 >received
   [ "$(connections)" = "$before" ] || used=true
   kill $!
-  if wait $! && cmp sent received && [ $used = "$2" ]; then
-    word=PASSED passed=$((passed + 1))
-  else
-    failed=$((failed + 1))
-  fi
-  echo "$1, barnabas.ssl.kernel.enable=$2: $word, $(wc -c <received) bytes, encrypted by the kernel: $used"
+  if wait $! && cmp sent received; then same=true; fi
+  echo "$1, enabled: $2, unchanged: $same, encrypted by the kernel: $used"
 }
 check TLSv1.3 true
 check TLSv1.2 true
 check TLSv1.3 false
 cat /proc/net/tls_stat
-echo "$passed passed, $failed failed, 0 skipped"
 poweroff -f

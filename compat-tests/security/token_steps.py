@@ -1,12 +1,11 @@
 """What clients do with delegation tokens, step by step."""
-import ssl
 import time
 from collections.abc import Iterator
 from typing import Any
 
-from any_message import User
-from token_client import TokenUser, Visitor
-from token_world import SECOND, Place, World, create, created, credentials, described, expire, log_in, renew
+from access.gate import context_with
+from harness.wire import Connection, TokenUser, User
+from security.token_world import SECOND, World, create, created, credentials, described, expire, log_in, renew
 
 FOREVER = 2**63 - 1
 Steps = Iterator[tuple[str, Any]]  # names, and what is compared of the answers
@@ -28,15 +27,14 @@ def creations(world: World) -> Steps:
     yield "create for oneself", created(create(eve, "User:eve"))
     yield "create for an owner of another type", created(create(world.admin, "Group:eve"))
     yield "create for an owner without a name", created(create(eve, "User:"))
+    world.settle()
 
 
-def refusals(world: World, place: Place) -> Steps:
+def refusals(world: World) -> Steps:
     """Clients that may not use tokens."""
-    context = ssl.create_default_context()
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    clients: dict[str, User] = {"PLAINTEXT": Visitor(place.plaintext_port),
-                                "TLS only": Visitor(place.ssl_port, context),
-                                "a token": TokenUser(place.port, *credentials(world.own))}
+    clients = {"PLAINTEXT": Connection(world.ports["PLAINTEXT"]),
+               "TLS only": Connection(world.ports["SSL"], context_with()),
+               "a token": TokenUser(world.port, *credentials(world.own))}
     for name, client in clients.items():
         yield f"{name}: create", created(create(client))
         yield f"{name}: create for another user", created(create(client, "User:alice"))
@@ -100,20 +98,9 @@ def ends(world: World) -> Steps:
     yield "describe after the expiry", described(world.alice, names, ("User:alice",))
 
 
-def steps(place: Place) -> Steps:
-    world = World(place)
-    yield from creations(world)
-    world.settle()
-    yield from refusals(world, place)
-    yield from logins(world)
-    yield from descriptions(world)
-    yield from changes(world)
-    yield from ends(world)
-
-
-def steps_without_secret(place: Place) -> Steps:
+def without_secret(world: World) -> Steps:
     """The broker has tokens, but its secret is gone."""
-    alice = User(place.port, "alice")
+    alice = User(world.port, "alice")
     yield "no secret: create", created(create(alice))
     yield "no secret: create for another user", created(create(alice, "User:bob"))
     yield "no secret: renewers of another type", created(create(alice, may_renew=("Group:all",)))
@@ -121,5 +108,5 @@ def steps_without_secret(place: Place) -> Steps:
     yield "no secret: expire", expire(alice, {"Hmac": b"x"}, -1)
     yield "no secret: describe", described(alice, {}, None)
     yield "no secret: describe nobody", described(alice, {}, ())
-    yield "no secret: PLAINTEXT", created(create(Visitor(place.plaintext_port)))
-    yield "no secret: log in", log_in(place.port, "unknown", "x")
+    yield "no secret: PLAINTEXT", created(create(Connection(world.ports["PLAINTEXT"])))
+    yield "no secret: log in", log_in(world.port, "unknown", "x")

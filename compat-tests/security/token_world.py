@@ -1,11 +1,11 @@
 """Users who send requests about delegation tokens, and what is compared of the answers."""
 import hmac
 import time
-from dataclasses import dataclass
 from typing import Any
 
-from any_message import User, Values
-from token_client import LoginFailed, TokenUser, encoded
+from harness.codec import Values
+from harness.waiting import wait
+from harness.wire import Connection, LoginFailed, TokenUser, User, encoded
 
 SECRET = "secret of all brokers"
 USERS = ("alice", "bob", "carol", "dave", "eve")
@@ -17,30 +17,19 @@ ALLOWED = [  # user, type and name of the resource, operation
 ]
 
 
-@dataclass
-class Place:
-    """The listeners of a broker."""
-
-    port: int
-    plaintext_port: int
-    ssl_port: int
-
-
 def renewers(names: tuple[str, ...]) -> list[Values]:
     parts = [name.partition(":") for name in names]
     return [{"PrincipalType": kind, "PrincipalName": name} for kind, _, name in parts]
 
 
-def create(user: User, owner: str | None = None, lifetime: int = -1, may_renew: tuple[str, ...] = (),
+def create(user: Connection, owner: str | None = None, lifetime: int = -1, may_renew: tuple[str, ...] = (),
            version: int | None = None) -> Values:
     request: Values = {"Renewers": renewers(may_renew), "MaxLifetimeMs": lifetime}
     if version is None or version > 2:
         kind, _, name = (owner or ":").partition(":")
         request |= {"OwnerPrincipalType": kind if owner else None,
                     "OwnerPrincipalName": name if owner else None}
-    answer = user.ask("CreateDelegationToken", request, version)
-    assert answer is not None, "the connection was closed"
-    return answer
+    return user.call("CreateDelegationToken", request, version)
 
 
 def created(answer: Values) -> Values:
@@ -66,11 +55,11 @@ def left(answer: Values | None) -> Values | None:
     return answer
 
 
-def renew(user: User, token: Values, period: int) -> Values | None:
+def renew(user: Connection, token: Values, period: int) -> Values | None:
     return left(user.ask("RenewDelegationToken", {"Hmac": token["Hmac"], "RenewPeriodMs": period}))
 
 
-def expire(user: User, token: Values, period: int) -> Values | None:
+def expire(user: Connection, token: Values, period: int) -> Values | None:
     return left(user.ask("ExpireDelegationToken", {"Hmac": token["Hmac"], "ExpiryTimePeriodMs": period}))
 
 
@@ -78,7 +67,7 @@ def credentials(token: Values) -> tuple[str, str]:
     return token["TokenId"], encoded(token["Hmac"])
 
 
-def described(user: User, names: dict[str, str], owners: tuple[str, ...] | None,
+def described(user: Connection, names: dict[str, str], owners: tuple[str, ...] | None,
               version: int | None = None) -> Any:
     request = {"Owners": None if owners is None else renewers(owners)}
     answer = user.ask("DescribeDelegationToken", request, version)
@@ -102,15 +91,16 @@ def log_in(port: int, *arguments: str) -> Any:
 class World:
     """Users with their connections, and two tokens of alice."""
 
-    def __init__(self, place: Place) -> None:
-        self.port = place.port
-        self.admin = User(place.port, "admin")
-        answer = self.admin.ask("CreateAcls", {"Creations": [
+    def __init__(self, ports: dict[str, int]) -> None:
+        self.ports = ports
+        self.port = ports["SASL_PLAINTEXT"]
+        self.admin = User(self.port, "admin")
+        answer = self.admin.call("CreateAcls", {"Creations": [
             {"ResourceType": kind, "ResourceName": name, "ResourcePatternType": 3, "Host": "*",
              "Principal": f"User:{user}", "Operation": operation, "PermissionType": 3}
             for user, kind, name, operation in ALLOWED]})
-        assert answer and all(one["ErrorCode"] == 0 for one in answer["Results"]), answer
-        self.alice, self.bob, self.carol, self.dave, self.eve = (User(place.port, name) for name in USERS)
+        assert all(one["ErrorCode"] == 0 for one in answer["Results"]), answer
+        self.alice, self.bob, self.carol, self.dave, self.eve = (User(self.port, name) for name in USERS)
         self.own = create(self.alice, may_renew=("User:bob",))
         self.other = create(self.carol, "User:alice", may_renew=("User:bob",))
         self.names = {self.own["TokenId"]: "own", self.other["TokenId"]: "other"}
@@ -119,9 +109,6 @@ class World:
     def settle(self) -> None:
         """Waits until the broker knows all tokens: Kafka's needs time for each."""
         last = create(self.admin)["TokenId"]
-        for _ in range(600):
-            answer = self.admin.ask("DescribeDelegationToken", {"Owners": renewers(("User:admin",))})
-            if answer and any(token["TokenId"] == last for token in answer["Tokens"]):
-                return
-            time.sleep(0.1)
-        raise AssertionError(f"the broker never gets to know a token: {answer}")
+        request = {"Owners": renewers(("User:admin",))}
+        wait("the broker knows the last token", lambda: last in [
+            token["TokenId"] for token in self.admin.call("DescribeDelegationToken", request)["Tokens"]], 60)

@@ -2,11 +2,13 @@
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from kafka_tools import Tools, equal, expect, expect_not
+from tools.kafka_tools import Tools, expect, expect_not
 
 # Texts that the tool prints about a faulty file.
 COMPLAINTS = ("mismatch", "isvalid: false", "corrupt", "exception", "found timestamp", "out of order",
               "error:", "could not be", "not found in")
+KINDS = ("logs", "indexes", "time_indexes", "snapshots", "transaction_indexes", "metadata",
+         "consumer_offsets", "transaction_state", "share_group_state")
 
 
 def dump(tools: Tools, files: list[Path], *options: str) -> str:
@@ -17,7 +19,7 @@ def dump(tools: Tools, files: list[Path], *options: str) -> str:
         part = files[first:first + 200]
         out = tools.run("dump-log", *options, "--files", ",".join(map(str, part)))
         expect_not(out, *COMPLAINTS)
-        equal([file for file in part if f"Dumping {file}" not in out], [])
+        assert all(f"Dumping {file}" in out for file in part), out[-3000:]
         text += out
     return text
 
@@ -77,7 +79,7 @@ def check_directory(tools: Tools, data: Path) -> Iterator[tuple[str, Callable[[]
     needed = {snapshots: "*/*.snapshot", transaction_indexes: "*/*.txnindex",
               transaction_state: "__transaction_state-*/*.log",
               share_group_state: "__share_group_state-*/*.log"}
-    for kind in kinds:
+    for name, kind in zip(KINDS, kinds, strict=True):
         if kind in needed and not any(file.stat().st_size for file in data.glob(needed[kind])):
             continue
-        yield f"dump_log_{kind.__name__}", kind
+        yield f"dump_log_{name}", kind

@@ -1,5 +1,5 @@
 """Invocations of the tools for share groups, streams groups, metrics of clients and delegation tokens."""
-from tool_cases import Case
+from tools.tool_cases import Case
 
 _EMPTY = (("a.properties", ""),)
 _TOKENS = "delegation-tokens --command-config {dir}/a.properties "
@@ -143,7 +143,7 @@ WRITING = [
          "--reject-message-on-error", before=(_EARLIEST,), after=_SHOW),
     Case(_READ + "5 --value-deserializer org.apache.kafka.common.serialization.LongDeserializer",
          before=(_EARLIEST,), after=_SHOW),
-    Case("console-share-consumer --group {g} --topic events.v1 --timeout-ms 1000", after=_SHOW, seconds=1),
+    Case("console-share-consumer --group {g} --topic events.v1 --timeout-ms 1000", after=_SHOW),
     Case(_SHOW, before=_GROUP),
     Case(_SHOW + " --verbose", before=_GROUP),
     Case(_SHOW + " --members", before=_GROUP),

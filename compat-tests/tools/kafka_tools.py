@@ -7,41 +7,38 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
+from harness.broker import Kafka
+
 # A tool takes a second to start; after a minute there will be no answer.
 LIMIT_SECONDS = 60
 
 
 class Tools:
-    """The tools in `home`/bin, for the broker at `address`. Thread-safe."""
+    """The tools in `home`/bin, for the broker at `address`. `login` is a file of client settings."""
 
-    def __init__(self, home: Path, address: str, scratch: Path) -> None:
+    def __init__(self, home: Path, address: str, scratch: Path, login: Path | None = None) -> None:
         self.home = Path(home)
-        self.address = address
+        self.connection = ["--bootstrap-server", address, *(["--command-config", login] if login else [])]
         self.scratch = Path(scratch)
         self.scratch.mkdir(parents=True, exist_ok=True)
 
-    def run(self, tool: str, *arguments: object, stdin: str | None = None, fails: bool = False,
-            environment: dict[str, str] | None = None) -> str:
+    def run(self, tool: str, *arguments: object, stdin: str = "", fails: bool = False) -> str:
         """Runs kafka-`tool`.sh; returns its standard output and errors. With `fails`, expects a non-zero exit
         code."""
-        command: list[str | Path] = [self.home / f"bin/kafka-{tool}.sh", *map(str, arguments)]
-        done = subprocess.run(command, input=stdin, stdin=subprocess.DEVNULL if stdin is None else None,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              timeout=LIMIT_SECONDS, check=False, env={**os.environ, **(environment or {})})
-        if (done.returncode != 0) != fails:
-            words = " ".join(map(str, arguments))[:300]
-            raise AssertionError(f"kafka-{tool} {words}: exit code {done.returncode}\n{done.stdout}")
+        words = list(map(str, arguments))
+        call = f"{tool} {' '.join(words)[:300]}"
+        try:
+            done = subprocess.run([self.home / f"bin/kafka-{tool}.sh", *words], input=stdin, text=True,
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=LIMIT_SECONDS,
+                                  check=False)
+        except subprocess.TimeoutExpired as late:
+            raise AssertionError(f"{call}: no end within {LIMIT_SECONDS} s\n{late.output!r}") from None
+        assert bool(done.returncode) == fails, f"{call}: exit code {done.returncode}\n{done.stdout}"
         return done.stdout
 
     def call(self, tool: str, *arguments: object, **options: Any) -> str:
-        """Like run(), with --bootstrap-server as the first argument."""
-        return self.run(tool, "--bootstrap-server", self.address, *arguments, **options)
-
-    def prepare(self) -> None:
-        """Creates the class data archive that halves the start-up time of all later tools."""
-        archive = self.home / "tools.jsa"
-        if not archive.exists():
-            self.call("topics", "--list", environment={"KAFKA_OPTS": f"-XX:ArchiveClassesAtExit={archive}"})
+        """Like run(), with the address and the login as the first arguments."""
+        return self.run(tool, *self.connection, *arguments, **options)
 
     def file(self, name: str, text: str) -> Path:
         path = self.scratch / f"{uuid.uuid4().hex[:8]}-{name}"
@@ -71,28 +68,29 @@ class Tools:
                       and not line.startswith(("Processed a total", "The consumer rebalance protocol")))
 
 
-def expect(text: str, *patterns: str) -> None:
-    """Checks that the text contains each pattern: a regular expression after `~`, otherwise literal text."""
-    for pattern in patterns:
-        found = re.search(pattern[1:], text, re.MULTILINE) if pattern.startswith("~") else pattern in text
-        if not found:
-            raise AssertionError(f"expected {pattern!r} in:\n{text}")
+def archive_classes(address: str, login: Path) -> None:
+    """Creates the class data archive that halves the start-up time of all later tools."""
+    archive, new = Kafka.home / "tools.jsa", Kafka.home / f"tools-{os.getpid()}.jsa"
+    if not archive.exists():
+        subprocess.run([Kafka.home / "bin/kafka-topics.sh", "--bootstrap-server", address, "--list",
+                        "--command-config", login], capture_output=True, check=True,
+                       env={**os.environ, "KAFKA_OPTS": f"-XX:ArchiveClassesAtExit={new}"})
+        new.replace(archive)
 
 
 def found_in(text: str, pattern: str) -> re.Match[str]:
     """Returns the first match of the regular expression; ^ and $ match at each line."""
     found = re.search(pattern, text, re.MULTILINE)
-    if not found:
-        raise AssertionError(f"expected {pattern!r} in:\n{text}")
+    assert found, f"expected {pattern!r} in:\n{text}"
     return found
+
+
+def expect(text: str, *patterns: str) -> None:
+    """Checks that the text contains each pattern: a regular expression after `~`, otherwise literal text."""
+    for pattern in patterns:
+        found_in(text, pattern[1:] if pattern.startswith("~") else re.escape(pattern))
 
 
 def expect_not(text: str, *patterns: str) -> None:
     for pattern in patterns:
-        if re.search(pattern, text, re.MULTILINE | re.IGNORECASE):
-            raise AssertionError(f"did not expect {pattern!r} in:\n{text}")
-
-
-def equal(found: object, wanted: object) -> None:
-    if found != wanted:
-        raise AssertionError(f"expected {wanted!r}, found {found!r}")
+        assert not re.search(pattern, text, re.MULTILINE | re.IGNORECASE), f"found {pattern!r} in:\n{text}"

@@ -1,5 +1,5 @@
 """Invocations of the tools that write, read and print records, and of kafka-reassign-partitions."""
-from tool_cases import Case
+from tools.tool_cases import Case
 
 _BLOCK = (("p.properties", "max.block.ms=1500\n"),)
 _PARTITION = "{data}/orders-0/00000000000000000000"

@@ -1,4 +1,4 @@
-"""The invocations that compare_tools.py runs with Kafka's tools and with ours."""
+"""The invocations that tests/native_test.py runs with Kafka's tools and with ours."""
 from dataclasses import dataclass
 
 
@@ -11,7 +11,6 @@ class Case:
     before: tuple[str, ...] = ()  # commands of our tools that prepare the state; must succeed
     after: str = ""  # a command of our tools that shows the result, for both states
     bare: bool = False
-    seconds: int = 0  # the least time that both calls need
     files: tuple[tuple[str, str], ...] = ()  # names and contents
     stdin: str = ""
 
@@ -19,7 +18,7 @@ class Case:
 _EMPTY = (("a.properties", ""),)
 _SHORT = (("short.properties", "default.api.timeout.ms=2000\nrequest.timeout.ms=1000\n"),)
 
-# Calls that only read. They run first, on the topics and groups that compare_tools.py creates: `orders` (3
+# Calls that only read. They run first, on the topics and groups that native_test.py creates: `orders` (3
 # partitions with records, retention.ms set), `events.v1` (1 partition), `readers` (a group with offsets) and
 # `workers` (a group with a member).
 READING = [
@@ -71,7 +70,7 @@ READING = [
     Case("topics --list --bootstrap-server localhost", bare=True),
     Case("topics --list --bootstrap-server no-such-host.invalid:9092", bare=True),
     Case("topics --list --bootstrap-server 127.0.0.1:{closed} --command-config {dir}/short.properties",
-         bare=True, files=_SHORT, seconds=2),
+         bare=True, files=_SHORT),
     Case("broker-api-versions"),
     Case("broker-api-versions --bootstrap-server 127.0.0.1:{closed}", bare=True),
     Case("broker-api-versions --version", bare=True),
@@ -84,8 +83,8 @@ READING = [
     Case("cluster cluster-id -c {dir}/a.properties", files=_EMPTY),
     Case("cluster cluster-id -c {dir}/a.properties --config {dir}/a.properties", files=_EMPTY),
     Case("cluster cluster-id --bootstrap-server 127.0.0.1:{closed} -c {dir}/short.properties", bare=True,
-         files=_SHORT, seconds=2),
-    Case("consumer-groups --list --bootstrap-server 127.0.0.1:{closed} --timeout 2000", bare=True, seconds=2),
+         files=_SHORT),
+    Case("consumer-groups --list --bootstrap-server 127.0.0.1:{closed} --timeout 2000", bare=True),
     Case("cluster", bare=True),
     Case("cluster --help", bare=True),
     Case("cluster cluster-id", bare=True),
@@ -268,9 +267,9 @@ READING = [
          "--property print.offset=true --property print.partition=true --property print.key=true"),
     Case("console-consumer --topic orders --partition 1 --from-beginning --max-messages 1 "
          "--formatter org.apache.kafka.tools.consumer.NoOpMessageFormatter"),
-    Case("console-consumer --topic orders --from-beginning --timeout-ms 4000", seconds=4),
+    Case("console-consumer --topic orders --from-beginning --timeout-ms 4000"),
     Case("console-consumer --include 'ord.*' --from-beginning --max-messages 5"),
-    Case("console-consumer --topic events.v1 --timeout-ms 1000", seconds=1),
+    Case("console-consumer --topic events.v1 --timeout-ms 1000"),
     Case("console-consumer --topic orders --include orders"),
     Case("console-consumer --from-beginning"),
     Case("console-consumer --topic orders --offset 1"),

@@ -1,4 +1,4 @@
-<!-- A real ZooKeeper for run_zookeeper.py, which copies the jars. -->
+<!-- A real ZooKeeper for server.py, which copies the jars. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>barnabas</groupId>

@@ -1,17 +1,14 @@
 """Runs a real ZooKeeper, and reads its nodes."""
 import json
-import random
 import signal
 import socket
 import struct
 import subprocess
-import sys
-import time
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
-from broker import ROOT, Settings
+from harness.broker import ROOT, Settings, free_ports
+from harness.waiting import wait
 
 HERE = Path(__file__).resolve().parent
 LIBS = ROOT / "build/zookeeper/libs"
@@ -27,18 +24,6 @@ def install() -> None:
                     f"-DoutputDirectory={LIBS}"], stdin=subprocess.DEVNULL, check=True)
 
 
-def lasting_ports(count: int) -> list[int]:
-    """Returns unused ports below those that the system gives to outgoing connections. Brokers that wait for
-    ZooKeeper open theirs seconds later."""
-    ports: list[int] = []
-    while len(ports) < count:
-        port = random.randrange(12_000, 30_000)
-        with socket.socket() as one:
-            if port not in ports and one.connect_ex(("127.0.0.1", port)) != 0:
-                ports.append(port)
-    return ports
-
-
 class ZooKeeper:
     """One server on a free port of `host` with its data in `folder`, which the next start uses again."""
 
@@ -46,7 +31,7 @@ class ZooKeeper:
         self.host = host
         self.folder = folder
         (folder / "data").mkdir(parents=True)
-        self.port, self.secure_port = lasting_ports(2)
+        self.port, self.secure_port = free_ports(2)
         self.java_options: list[str] = []
         self.address = f"{host}:{self.port}"
         self.child: subprocess.Popen[bytes] | None = None
@@ -82,13 +67,14 @@ class ZooKeeper:
 
     def ask(self, operation: int, path: str) -> bytes | None:
         """Asks until the server answers; returns None if there is no such node."""
-        deadline = time.monotonic() + 60
-        while time.monotonic() < deadline:
-            try:
-                return self.ask_once(operation, path)
-            except OSError:
-                time.sleep(0.1)
-        raise AssertionError("ZooKeeper does not answer")
+        answers: list[bytes | None] = []
+
+        def has_answer() -> bool:
+            answers.append(self.ask_once(operation, path))
+            return True
+
+        wait("ZooKeeper answers", has_answer, 60, despite=(OSError,))
+        return answers[0]
 
     def ask_once(self, operation: int, path: str) -> bytes | None:
         """Sends one request in a session of its own."""
@@ -114,8 +100,7 @@ class ZooKeeper:
 
     def json(self, path: str) -> dict[str, Any]:
         text = self.get(path)
-        if text is None:
-            raise AssertionError(f"ZooKeeper has no {path}")
+        assert text is not None, f"ZooKeeper has no {path}"
         return dict(json.loads(text))
 
     def children(self, path: str) -> list[str]:

@@ -1,4 +1,4 @@
-// Logins with Kerberos as far as they need no KDC; compat-tests/security/run_kerberos.py has one.
+// Logins with Kerberos as far as they need no KDC; compat-tests/security/tests/kerberos_test.py has one.
 #include <gtest/gtest.h>
 
 #include <cstdlib>

@@ -1,54 +1,41 @@
 import itertools
 import random
+from pathlib import Path
 
-import jvm
 import pytest
-import server
-from gate import Gate
-from oracle import Oracle
-from pki import AUTHORITY, Pki
 
-from broker import Proxy, broker_kind
-
-
-def pytest_addoption(parser):
-    parser.addoption("--peer", action="store_true", help="run the tests marked `kafka` on Apache Kafka")
-    parser.addoption("--cases", type=int, default=40, help="number of generated inputs of each kind")
-    parser.addoption("--seed", type=int, default=1, help="of the generated inputs")
+from access.gate import Gate
+from access.oracle import Oracle
+from harness.broker import Proxy, broker_kind, write_properties
+from harness.certificates import Certificates
 
 
 def pytest_collection_modifyitems(config, items):
-    if config.getoption("peer"):
-        items[:] = [item for item in items if item.get_closest_marker("kafka")]
-
-
-def pytest_sessionstart():
-    jvm.prepare()
-    server.install()
+    if config.option.peer:
+        items[:] = [item for item in items
+                    if item.get_closest_marker("kafka") or item.path.parent != Path(__file__).parent]
 
 
 @pytest.fixture
-def new_gate(tmp_path, request):
+def new_gate(tmp_path, options, stack):
     """Takes the protocol, the settings, and variables as keywords."""
-    made, numbers = [], itertools.count(1)
+    numbers = itertools.count(1)
 
     def make(protocol, settings, **variables):
-        kind = broker_kind(request.config.getoption("peer"))
-        made.append(Gate(kind, tmp_path / f"gate-{next(numbers)}", protocol, settings, variables))
-        return made[-1]
+        folder = tmp_path / f"gate-{next(numbers)}"
+        gate = Gate(broker_kind(options.peer), folder, protocol, settings, variables)
+        stack.callback(gate.close)
+        return gate
 
-    yield make
-    for gate in made:
-        gate.close()
+    return make
 
 
 @pytest.fixture
 def pki(tmp_path):
     """The authority `ca` has signed `broker` and `alice`; `stranger` has signed itself."""
-    made = Pki(tmp_path / "pki")
-    made.issue("ca", None, extensions=AUTHORITY)
-    for name, issuer in (("broker", "ca"), ("alice", "ca"), ("stranger", None)):
-        made.issue(name, issuer)
+    made = Certificates(tmp_path / "pki", bits=0)
+    made.issue("alice")
+    made.issue("stranger", None)
     return made
 
 
@@ -60,37 +47,27 @@ def oracle(tmp_path):
 
 
 @pytest.fixture
-def cases(request):
-    """One source of randomness for each generated input."""
-    seed = request.config.getoption("seed")
-    return [random.Random(f"{seed}-{number}") for number in range(request.config.getoption("cases"))]
+def cases(options):
+    """One source of randomness for each generated input. --quick-part takes a quarter of them."""
+    count = options.cases // 4 if options.quick_part else options.cases
+    return [random.Random(f"{options.seed or 1}-{number}") for number in range(count)]
 
 
 @pytest.fixture
-def new_proxy(tmp_path):
+def new_proxy(tmp_path, stack):
     """Starts a proxy before the secured listener of a gate. The arguments are settings of TLS."""
-    made = []
+    def file(name, settings):
+        return write_properties(tmp_path / f"{name}.properties", settings)
 
     def make(gate, client=None, upstream=None, identities=None):
-        proxy = Proxy(tmp_path / "proxy", f"127.0.0.1:{gate.port}")
-        made.append(proxy)
-
-        def file(name, settings):
-            path = proxy.folder / f"{name}.properties"
-            path.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
-            return path
-
         tls = {"security.protocol": "SSL"}
-        words = [*proxy.command(), "--upstream-security", file("upstream", {**tls, **(upstream or client)})]
+        words = ["--upstream-security", file("upstream", {**tls, **(upstream or client)})]
         if client:
             words += ["--client-security", file("client", client)]
         if identities:
             words += ["--upstream-identities", ",".join(
                 f"{name}={file(number, {**tls, **one})}"
                 for number, (name, one) in enumerate(identities.items()))]
-        proxy.command = lambda: words
-        return proxy.start()
+        return stack.enter_context(Proxy(tmp_path / "proxy", f"127.0.0.1:{gate.port}", options=words))
 
-    yield make
-    for proxy in made:
-        proxy.stop()
+    return make

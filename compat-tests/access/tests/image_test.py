@@ -1,17 +1,12 @@
 """The files and variables by which other images of Kafka restrict access."""
-import ctypes
-import os
-import subprocess
-
 import pytest
-from gate import context_with, principal, takes_plain, takes_scram
-from image import Container
-from machines import CLONE_NEWNET
-from pki import PASSWORD
-from secured import PLAIN
 
-from broker import ROOT, Broker
+from access.gate import context_with, principal, takes_plain, takes_scram
+from drop_in.chroot import Chroot
+from harness.certificates import PASSWORD
+from harness.secured import PLAIN
 
+pytestmark = pytest.mark.quick
 FILE = f"""node.id=0
 process.roles=controller,broker
 listeners=CLIENT://:9092,INTERNAL://:9094,CONTROLLER://:9093
@@ -43,26 +38,10 @@ def bitnami(client, internal="PLAINTEXT", controller="PLAINTEXT", **more):
             **more}
 
 
-@pytest.fixture(scope="session")
-def root(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("image")
-    subprocess.run([ROOT / "docker/rootfs.sh", Broker(folder).binary, folder / "root"], check=True)
-    (folder / "root/etc/hosts").write_text("127.0.0.1 localhost\n")
-    return folder / "root"
-
-
 @pytest.fixture
-def container(root, tmp_path):
-    """In a network of its own, which this thread shares during the test."""
-    libc = ctypes.CDLL(None)
-    outside = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
-    assert libc.unshare(CLONE_NEWNET) == 0, "these tests need root"
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    made = Container(root, tmp_path)
-    yield made
-    made.stop()
-    assert libc.setns(outside, CLONE_NEWNET) == 0
-    os.close(outside)
+def container(tmp_path, tmp_path_factory):
+    with Chroot(tmp_path, tmp_path_factory.getbasetemp()) as made:
+        yield made
 
 
 def assert_only_the_reader_gets_in():

@@ -1,8 +1,10 @@
 """JAAS texts, and which of them applies."""
 import pytest
-from gate import escaped, takes_plain
-from secured import PLAIN, SCRAM
 
+from access.gate import escaped, takes_plain
+from harness.secured import PLAIN, SCRAM
+
+pytestmark = pytest.mark.quick
 ENABLED = {"sasl.enabled.mechanisms": "PLAIN"}
 PROPERTY = "-Djava.security.auth.login.config"
 NAMES = ["alice", "bob", "a.b", "a-b", "c$", "ünï"]

@@ -1,12 +1,11 @@
 """Subjects and mapping rules, compared with Java's answers."""
-import datetime
-
 import pytest
 from cryptography import x509
-from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.x509.name import _ASN1Type
-from gate import escaped
 
+from access.gate import escaped
+
+pytestmark = pytest.mark.quick
 KINDS = ["2.5.4.3", "2.5.4.3", "2.5.4.11", "2.5.4.10", "2.5.4.7", "2.5.4.8", "2.5.4.9", "2.5.4.5", "2.5.4.12",
          "0.9.2342.19200300.100.1.1", "0.9.2342.19200300.100.1.25", "1.2.840.113549.1.9.1", "1.2.3.4"]
 WORDS = ["alice", "Bob", "ops-1", "a.b", "x_y", " ", "  ", ",", "+", "=", "#", ";", '"', "\\", "<>", "/",
@@ -21,7 +20,7 @@ GUARDS = ["", "", "", "(?=.*OU=)", "(?!.*Bob)", "(?i)", "(?s)", "(?iu)", "(?U)",
 
 
 def certificate_with(pki, name, dice):
-    """Returns the certificate in PEM; NAME.pem has it after the key of alice."""
+    """Returns the certificate in PEM."""
     def attribute():
         value = "".join(dice.choices(WORDS, k=dice.randint(1, 3)))
         # No BMPString: older updates of Java 17 misread it.
@@ -29,18 +28,10 @@ def certificate_with(pki, name, dice):
         encodings += [_ASN1Type.IA5String, _ASN1Type.T61String] if value.isascii() else []
         return x509.NameAttribute(x509.ObjectIdentifier(dice.choice(KINDS)), value, dice.choice(encodings))
 
-    def key(of):
-        return serialization.load_pem_private_key((pki / f"{of}.key").read_bytes(), None)
-
     groups = [x509.RelativeDistinguishedName({attribute() for _ in range(dice.choice((1, 1, 2, 3)))})
               for _ in range(dice.randint(1, 4))]
-    now, day = datetime.datetime.now(datetime.UTC), datetime.timedelta(1)
-    issuer = x509.load_pem_x509_certificate((pki / "ca.crt").read_bytes()).subject
-    made = x509.CertificateBuilder(issuer, x509.Name(groups), key("alice").public_key(), 7, now - day,
-                                   now + day)
-    text = made.sign(key("ca"), hashes.SHA256()).public_bytes(serialization.Encoding.PEM).decode()
-    (pki / f"{name}.pem").write_text((pki / "alice.key").read_text() + text)
-    return text
+    pki.issue(name, subject=x509.Name(groups))
+    return (pki / f"{name}.crt").read_text()
 
 
 def rule_from(dice):
@@ -78,8 +69,8 @@ def test_generated_rules_map_as_in_kafka(new_gate, pki, oracle, cases):
 def test_look_ahead_and_a_group_of_attributes(new_gate, pki):
     rules = r"RULE:^(?=.*OU=ops)CN=(\p{Alnum}+),.*$/$1/U,DEFAULT"
     gate = new_gate("SSL", {**pki.settings(), "ssl.principal.mapping.rules": escaped(rules)}).start()
-    assert gate.name_of(pki.issue("one", subject="/OU=ops/CN=bob1")) == "BOB1"
-    assert gate.name_of(pki.issue("two", subject="/O=x/CN=bob+UID=7")) == "CN=bob+UID=7,O=x"
+    assert gate.name_of(pki.issue("one", subject="CN=bob1,OU=ops")) == "BOB1"
+    assert gate.name_of(pki.issue("two", subject="CN=bob+UID=7,O=x")) == "CN=bob+UID=7,O=x"
 
 
 def test_the_tools_take_javas_expressions(new_gate):

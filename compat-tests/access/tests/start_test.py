@@ -3,15 +3,18 @@ import re
 import subprocess
 import time
 
-import calls
 import pytest
-from any_message import User
-from gate import AUTHORIZER, context_with, eventually, principal
-from nodes import new_nodes, start_all
-from secured import PLAIN
 
-from broker import Broker
+from access.gate import context_with, principal
+from harness import calls
+from harness.broker import Broker
+from harness.layouts import AUTHORIZER
+from harness.nodes import new_nodes, start_all
+from harness.secured import PLAIN
+from harness.waiting import eventually, wait
+from harness.wire import Connection, User
 
+pytestmark = pytest.mark.quick
 CLUSTER_AUTHORIZATION_FAILED = 31
 OAUTH = {"sasl.enabled.mechanisms": "OAUTHBEARER", "sasl.oauthbearer.jwks.endpoint.url": "file:///no/keys"}
 
@@ -53,10 +56,11 @@ def test_a_folder_in_place_of_a_file_ends_the_broker(new_gate, pki, tmp_path, pl
     "proxy {0} --client-security {1}", "proxy {0} --upstream-security {1}",
     "proxy {0} --upstream-identities User:a={1}",
     "proxy {0} --state-file {1}", "proxy {1}", "server {1}",
-    "topics --list --bootstrap-server 127.0.0.1:1 --command-config {1}"])
+    "topics --list --bootstrap-server {2} --command-config {1}"])
 def test_a_folder_in_place_of_a_file_ends_other_commands(tmp_path, call):
     broker = Broker(tmp_path)
-    words = call.format(f"--bootstrap-server 127.0.0.1:1 --listen {broker.address}", tmp_path).split()
+    unused = f"127.0.0.1:{broker.controller_port}"
+    words = call.format(f"--bootstrap-server {unused} --listen {broker.address}", tmp_path, unused).split()
     done = subprocess.run([broker.binary, *words], capture_output=True, text=True, timeout=20, check=False)
     assert done.returncode == (2 if call == "proxy {1}" else 1)  # 2: as for other faults of that file
     assert re.search(rf"{tmp_path}.* a directory", done.stdout + done.stderr)
@@ -76,7 +80,7 @@ def test_one_listener_has_a_rate_of_connections(new_gate, pki):
 
 
 @pytest.mark.parametrize("super_users", ["User:node", ""])
-def test_a_controller_without_a_quorum_keeps_others_out(tmp_path, super_users):
+def test_a_controller_without_a_quorum_keeps_others_out(tmp_path, stack, super_users):
     nodes = new_nodes([Broker] * 3, tmp_path, {
         **AUTHORIZER, "allow.everyone.if.no.acl.found": "true", "super.users": super_users,
         "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
@@ -92,26 +96,22 @@ def test_a_controller_without_a_quorum_keeps_others_out(tmp_path, super_users):
         client.close()
         return [error == CLUSTER_AUTHORIZATION_FAILED for error in errors]
 
-    try:
-        start_all(nodes)
-        rule = {"ResourceType": 4, "ResourceName": "kafka-cluster", "ResourcePatternType": 3, "Host": "*",
-                "Operation": 2,
-                "PermissionType": 3}
-        rules = [{**rule, "Principal": f"User:{name}"} for name in ("node", "ANONYMOUS")]
-        assert calls.ask(nodes[0].address, "CreateAcls", {"Creations": rules})["Results"][0]["ErrorCode"] == 0
-        eventually(lambda: all(refuses("eve")))
-        for node in nodes:
-            node.kill()
-        nodes[0].launch()
-        eventually(lambda: subprocess.run(["bash", "-c", f": </dev/tcp/127.0.0.1/{nodes[0].controller_port}"],
-                                          check=False, capture_output=True).returncode == 0)
-        assert all(refuses("eve"))
-        assert not refuses("node")[0]
-        start_all(nodes[1:])
-        assert calls.create(nodes[0].address, "orders", [1]) == 0
-    finally:
-        for node in nodes:
-            node.stop()
+    for node in nodes:
+        stack.callback(lambda node=node: node.child and node.stop())
+    start_all(nodes)
+    rules = [{"ResourceType": 4, "ResourceName": "kafka-cluster", "ResourcePatternType": 3, "Host": "*",
+              "Operation": 2, "PermissionType": 3, "Principal": f"User:{name}"}
+             for name in ("node", "ANONYMOUS")]
+    assert calls.ask(nodes[0].address, "CreateAcls", {"Creations": rules})["Results"][0]["ErrorCode"] == 0
+    wait("eve is refused", lambda: all(refuses("eve")))
+    for node in nodes:
+        node.kill()
+    nodes[0].launch()
+    eventually("the controller listens", lambda: Connection(nodes[0].controller_port))
+    assert all(refuses("eve"))
+    assert not refuses("node")[0]
+    start_all(nodes[1:])
+    assert calls.create(nodes[0].address, "orders", [1]) == 0
 
 
 def test_the_program_is_hardened(tmp_path):

@@ -5,12 +5,15 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
-from gate import eventually, principal
-from guarded_broker import VALIDATOR
-from jwt import ABSENT, jwk, token
-from pki import AUTHORITY
-from secured import OAUTHBEARER
 
+from access.gate import principal
+from access.jwt import ABSENT, jwk, token
+from harness.certificates import AUTHORITY
+from harness.secured import OAUTHBEARER
+from harness.waiting import wait
+from security.guarded_broker import VALIDATOR
+
+pytestmark = pytest.mark.quick
 KINDS = ["RSA-2048", "RSA-1024", "P-256", "P-384", "P-521", "Ed25519", "Ed448", "oct-64", "oct-16"]
 
 
@@ -86,10 +89,8 @@ def reply(keys, headers=""):
 
 
 @pytest.fixture
-def new_provider():
+def new_provider(stack):
     """Its `replies` by path are sent as they are. With a certificate, it speaks https."""
-    servers = []
-
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self):
             self.wfile.write(self.server.replies[self.path].encode())
@@ -104,13 +105,11 @@ def new_provider():
         server.replies, server.requests = {"/keys": reply([jwk("RSA-2048")])}, 0
         server.url = f"http{'s' if certificate else ''}://127.0.0.1:{server.server_port}"
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-        servers.append(server)
+        stack.callback(server.server_close)
+        stack.callback(server.shutdown)
         return server
 
-    yield make
-    for server in servers:
-        server.shutdown()
-        server.server_close()
+    return make
 
 
 def test_the_keys_stay_while_the_provider_fails(gate_with_keys, new_provider):
@@ -119,7 +118,7 @@ def test_the_keys_stay_while_the_provider_fails(gate_with_keys, new_provider):
 
     def name_after(text):
         provider.replies["/keys"], before = text, provider.requests
-        eventually(lambda: provider.requests > before + 2, 5)
+        wait("three more requests", lambda: provider.requests > before + 2, 5)
         return gate.name_of_token(token())
 
     for broken in ("", "HTTP/1.1 2", reply([])[:-5], "HTTP/1.1 503 Busy\r\n\r\n",
@@ -150,7 +149,7 @@ def test_a_redirect_does_not_leave_tls(gate_with_keys, new_provider, pki):
     (None, "ca", "public", True), (None, "ca", "ca", False), ("ca", "public", "public", False)])
 def test_who_vouches_for_the_provider(gate_with_keys, new_provider, pki, in_entry, in_system, in_settings,
                                       admitted):
-    pki.issue("public", None, extensions=AUTHORITY)
+    pki.issue("public", None, extensions=[AUTHORITY])
     provider = new_provider(pki.issue("provider", "public"))
     options = f'ssl.truststore.type=PEM ssl.truststore.location="{pki / in_entry}.crt"' if in_entry else ""
     gate = gate_with_keys(f"{provider.url}/keys", options, pki.settings(trusted=in_settings),

@@ -1,10 +1,14 @@
 """Users and ACLs in a ZooKeeper that may want SASL or TLS."""
-import calls
 import pytest
-from gate import AUTHORIZER, eventually, takes_scram
-from kdc import REALM, Kdc
-from pki import PASSWORD
-from server import ZooKeeper
+
+from access.gate import takes_scram
+from harness import calls
+from harness.broker import write_properties
+from harness.certificates import PASSWORD
+from harness.layouts import AUTHORIZER
+from harness.waiting import wait
+from security.kdc import REALM, Kdc
+from zookeeper.server import ZooKeeper
 
 DIGEST = "org.apache.zookeeper.server.auth.DigestLoginModule"
 SASL = {"authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider", "fips-mode": "false"}
@@ -77,7 +81,7 @@ def jaas(path, context, entry):
 def check_protected(gate, zookeeper, address, options=""):
     """A user that a tool has written logs in. Clients without a login neither read it nor create others."""
     gate.start()
-    eventually(lambda: zookeeper.get("/barnabas/founder"))
+    wait("the cluster is founded", lambda: zookeeper.get("/barnabas/founder"))
     succeeds(gate.tool(
         f"configs --zookeeper {address} {options} {ALICE} --add-config SCRAM-SHA-256=[password=one]"))
     assert takes_scram(gate.port, "alice", "one")
@@ -93,6 +97,7 @@ def check_protected(gate, zookeeper, address, options=""):
     assert calls.create(gate.broker.address, "orders", [1]) == 0
 
 
+@pytest.mark.quick
 def test_a_password_for_zookeeper(new_stack, zookeeper, tmp_path):
     zookeeper.secure(SASL, jaas(tmp_path / "server", "Server", f'{DIGEST} required user_kafka="pä\\"ss"'))
     zookeeper.start()
@@ -108,7 +113,7 @@ def test_a_login_is_harmless_where_zookeeper_has_none(new_stack, zookeeper, tmp_
     zookeeper.start()
     login = jaas(tmp_path / "client", "Client", f"{DIGEST} required username=a password=b")
     new_stack({}, KAFKA_OPTS=login).start()
-    eventually(lambda: zookeeper.get("/barnabas/founder"))
+    wait("the cluster is founded", lambda: zookeeper.get("/barnabas/founder"))
 
 
 def test_kerberos_for_zookeeper(new_stack, zookeeper, tmp_path):
@@ -136,7 +141,7 @@ def test_a_certificate_for_zookeeper(new_stack, zookeeper, pki):
     tls = {"zookeeper.ssl.client.enable": "true", "zookeeper.ssl.truststore.location": pki / "ca.crt",
            "zookeeper.ssl.keystore.location": pki.export("alice"),
            "zookeeper.ssl.keystore.password": PASSWORD}
-    (pki / "tls").write_text("".join(f"{key}={value}\n" for key, value in tls.items()))
+    write_properties(pki / "tls", tls)
     settings = {**tls, "zookeeper.set.acl": "true", "zookeeper.connect": address}
     check_protected(new_stack(settings), zookeeper, address, f"--zk-tls-config-file {pki / 'tls'}")
     settings |= {"zookeeper.ssl.truststore.location": pki / "stranger.crt", "min.insync.replicas": 2,
@@ -144,5 +149,6 @@ def test_a_certificate_for_zookeeper(new_stack, zookeeper, pki):
     assert "not trusted" in new_stack(settings).refusal()
 
 
+@pytest.mark.quick
 def test_protected_nodes_need_an_identity(new_stack):
     assert "zookeeper.set.acl" in new_stack({"zookeeper.set.acl": "true"}).refusal()

@@ -1,39 +1,26 @@
-import jvm
+"""The subject of these tests is a topology, so they build their own nodes."""
+import contextlib
+import zlib
+
 import pytest
-import server
-from machines import Cluster, isolate
+
+from faults.machines import Cluster
 
 
-def pytest_addoption(parser):
-    parser.addoption("--rounds", type=int, default=3, help="number of fault rounds")
-    parser.addoption("--seed", type=int, default=1, help="of the first round; the next ones count up")
-
-
-def pytest_generate_tests(metafunc):
-    if "seed" in metafunc.fixturenames:
-        first = metafunc.config.getoption("seed")
-        metafunc.parametrize("seed", range(first, first + metafunc.config.getoption("rounds")))
-
-
-def pytest_sessionstart():
-    # Both may download, which the private networks cannot.
-    jvm.prepare()
-    server.install()
+def pytest_collection_modifyitems(config, items):
+    """--quick-part runs one case of each test, unless --rounds asks for more."""
+    if config.option.quick_part and config.option.rounds is None:
+        cases = {}
+        for item in items:
+            cases.setdefault(item.originalname, []).append(item)
+        items[:] = [some[zlib.crc32(name.encode()) % len(some)] for name, some in cases.items()]
 
 
 @pytest.fixture
-def new_cluster(tmp_path):
+def new_cluster(tmp_path, stack):
     """Makes the test's cluster; takes the arguments of Cluster after its folder."""
-    isolate()
-    made = []
-
-    def make(*arguments, **options):
-        made.append(Cluster(tmp_path, *arguments, **options))
-        return made[0]
-
-    yield make
-    for one in made:
-        one.close()
+    return lambda *arguments, **options: stack.enter_context(
+        contextlib.closing(Cluster(tmp_path, *arguments, **options)))
 
 
 @pytest.fixture(params=["fixed", "changing", "zookeeper"])

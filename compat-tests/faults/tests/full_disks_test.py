@@ -1,11 +1,11 @@
 """Disks without free space."""
 import time
 
-import calls
 import pytest
-from machines import eventually
 
-from broker import Kafka
+from harness import calls
+from harness.broker import Kafka
+from harness.waiting import eventually
 
 NOT_LEADER_OR_FOLLOWER = 6
 KAFKA_STORAGE_ERROR = 56
@@ -13,6 +13,7 @@ LARGE = 10_000  # more than the rest of a file's last block
 
 
 @pytest.mark.parametrize("victim", [1, 2], ids=["leader", "follower"])
+@pytest.mark.quick
 def test_writes_go_on_beside_a_full_replica(cluster, victim):
     cluster[victim].disk.fill()
     began = time.monotonic()
@@ -40,6 +41,7 @@ def test_a_full_leader_is_replaced_under_kafkas_controller(new_cluster):
     eventually("all replicas are in sync", lambda: cluster.sees_all_in_sync(cluster[1]))
 
 
+@pytest.mark.quick
 def test_a_full_active_controller_resigns(cluster):
     cluster.create("wide", *[[1, 2, 3], [2, 3, 1], [3, 1, 2]] * 50)
     cluster.write("wide", 1, 149)
@@ -70,6 +72,7 @@ def test_a_voter_that_is_full_during_an_election_recovers(cluster):
     assert cluster.start().count("orders") == 100
 
 
+@pytest.mark.quick
 def test_a_node_starts_with_a_full_disk(cluster):
     cluster[1].kill()
     cluster[1].disk.fill()
@@ -93,6 +96,7 @@ def test_records_stay_readable_while_all_disks_are_full(cluster):
     cluster.wait_whole()
 
 
+@pytest.mark.quick
 def test_a_small_batch_after_a_refused_one_is_sent_again(new_cluster):
     """OUT_OF_ORDER_SEQUENCE_NUMBER would let librdkafka write other batches twice."""
     cluster = new_cluster("fixed", ids=(1,), settings={}).start()
@@ -108,6 +112,7 @@ def test_a_small_batch_after_a_refused_one_is_sent_again(new_cluster):
     assert [send(1, LARGE), send(2)] == [0, 0]
 
 
+@pytest.mark.quick
 def test_a_single_node_waits_for_space(new_cluster):
     cluster = new_cluster("fixed", ids=(1,), settings={}).start()
     cluster.create("orders", [1])

@@ -3,10 +3,11 @@ import random
 import shutil
 import time
 
-import calls
 import pytest
-from machines import eventually
-from nodes import REPLICATED
+
+from harness import calls
+from harness.nodes import REPLICATED
+from harness.waiting import eventually
 
 NOT_ENOUGH_REPLICAS = 19
 
@@ -19,6 +20,7 @@ def leave_node_1_behind(cluster):
 
 
 @pytest.mark.parametrize("end_of_node_2", ["stop", "kill"])
+@pytest.mark.quick
 def test_last_leader_loses_its_disk(cluster, end_of_node_2):
     records = leave_node_1_behind(cluster)
     getattr(cluster[2], end_of_node_2)()
@@ -30,6 +32,7 @@ def test_last_leader_loses_its_disk(cluster, end_of_node_2):
 
 
 @pytest.mark.parametrize("victim", [2, 3])
+@pytest.mark.quick
 def test_all_crash_and_one_loses_its_tail(cluster, victim):
     records = leave_node_1_behind(cluster)
     cluster[2].kill()
@@ -59,6 +62,7 @@ def test_first_two_return_after_a_stop_one_by_one(cluster):
     assert cluster.leader("orders").id == 2
 
 
+@pytest.mark.quick
 def test_an_old_copy_forms_no_majority_with_a_stale_node(cluster):
     cluster[3].stop()
     backup = cluster[3].disk.backup()
@@ -97,6 +101,7 @@ def test_first_node_loses_its_disk_while_all_are_down(cluster, head_start):
     assert not cluster[2].strays()
 
 
+@pytest.mark.quick
 def test_two_disks_are_lost_together(cluster):
     for node in (1, 2):
         cluster[node].kill()
@@ -133,6 +138,7 @@ def test_the_first_node_rejoins_without_a_given_cluster_id(new_cluster):
     assert cluster.start().count("orders") == 100
 
 
+@pytest.mark.quick
 def test_a_voter_with_data_refuses_another_history(new_cluster):
     cluster = new_cluster("fixed").start()
     cluster.create("orders", [1, 2, 3])
@@ -153,6 +159,7 @@ def test_a_voter_with_data_refuses_another_history(new_cluster):
 
 
 @pytest.mark.parametrize("loss", ["empty", "old_copy"])
+@pytest.mark.quick
 def test_brokers_refuse_a_sole_controller_that_lost_metadata(new_cluster, loss):
     cluster = new_cluster("sole", ids=(1, 2, 3, 9)).start()
     cluster[9].stop()

@@ -2,14 +2,16 @@
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import calls
 import pytest
-from machines import eventually
-from nodes import REPLICATED
+
+from harness import calls
+from harness.nodes import REPLICATED
+from harness.waiting import eventually
 
 COORDINATOR_NOT_AVAILABLE = 15
 
 
+@pytest.mark.quick
 def test_a_coordinator_without_followers_shows_committed_state(new_cluster):
     settings = {**REPLICATED, "offsets.topic.num.partitions": 1, "offsets.commit.timeout.ms": 3000}
     cluster = new_cluster("fixed", settings=settings).start()
@@ -45,6 +47,7 @@ def test_a_coordinator_without_followers_shows_committed_state(new_cluster):
 
 
 @pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.quick
 def test_a_new_leader_accepts_an_expired_producer(new_cluster, restarts):
     cluster = new_cluster("fixed", settings={**REPLICATED, "producer.id.expiration.ms": 500,
                                              "producer.id.expiration.check.interval.ms": 100}).start()

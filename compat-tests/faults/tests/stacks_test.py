@@ -2,12 +2,12 @@
 import shutil
 import time
 
-import calls
 import pytest
-from machines import eventually
 
-from network import CLIENT
-from proxy import Proxy
+from cluster.network import CLIENT
+from harness import calls
+from harness.waiting import eventually
+from verifier.proxy import Proxy
 
 PAIR = {"default.replication.factor": 2, "offsets.topic.replication.factor": 2}
 
@@ -29,6 +29,7 @@ def test_brokers_without_a_replication_setting_are_one_cluster(new_cluster, firs
     wait_for_one_cluster(cluster)
 
 
+@pytest.mark.quick
 def test_broker_1_starts_late(new_cluster):
     cluster = new_cluster("zookeeper", settings={})
     cluster.zookeeper.start()
@@ -69,10 +70,11 @@ def test_of_two_lone_brokers_with_data_one_is_not_ready(new_cluster):
 
 
 @pytest.mark.parametrize("settings", [{}, PAIR], ids=["plain", "replicated"])
-def test_only_the_advertised_ports_are_published(new_cluster, settings):
+def test_only_the_advertised_ports_are_published(new_cluster, settings, stack):
     cluster = new_cluster("zookeeper", settings=settings)
     ports = [Proxy(19090 + node.id, node.host.address, node.port, CLIENT) for node in cluster.nodes]
     for node, published in zip(cluster.nodes, ports, strict=True):
+        stack.callback(published.close)
         node.change({"advertised.listeners": f"PLAINTEXT://{CLIENT}:{published.port}"})
     cluster.network.cut(cluster.network.all_directions())
     cluster.zookeeper.start()
@@ -84,8 +86,6 @@ def test_only_the_advertised_ports_are_published(new_cluster, settings):
         assert cluster.count("orders") == records
         for node in cluster.nodes:
             node.stop()
-    for published in ports:
-        published.close()
 
 
 @pytest.fixture
@@ -117,6 +117,7 @@ def test_the_stale_one_of_two_brokers_waits(pair):
     assert pair.start().count("orders") == 110
 
 
+@pytest.mark.quick
 def test_only_one_of_two_separated_brokers_goes_on(pair):
     pair.network.cut(pair.network.all_directions())
     eventually("a write", lambda: any(calls.produce(node.address, "orders") == 0 for node in pair.nodes))

@@ -1,13 +1,15 @@
-"""Clusters that the last release has formatted. `./dev compat upgrade` builds it and sets RELEASED."""
+"""Clusters that the last release has formatted. The variable RELEASED names another program."""
 import os
 import random
 import time
 from pathlib import Path
 
 import pytest
-from load import ROUND_SETTINGS, under_load
 
-pytestmark = pytest.mark.upgrade
+from faults.load import ROUND_SETTINGS, under_load
+from harness.broker import ROOT
+
+RELEASED = Path(os.environ.get("RELEASED", ROOT / "build/released/9bfd7ca/build/release/barnabas"))
 
 
 @pytest.fixture(params=["fixed", "changing", "zookeeper"])
@@ -16,7 +18,7 @@ def released(request, new_cluster):
     cluster = new_cluster(request.param, settings=ROUND_SETTINGS)
     current = cluster[1].binary
     for node in cluster.nodes:
-        node.binary = Path(os.environ["RELEASED"])
+        node.binary = RELEASED
     cluster.start()
     for node in cluster.nodes:
         node.binary = current
@@ -25,7 +27,7 @@ def released(request, new_cluster):
     return cluster
 
 
-def test_a_rolling_upgrade_under_load_loses_nothing(released):
+def test_a_rolling_upgrade_under_load_loses_nothing(released, note):
     def upgrade():
         for node in released.nodes:
             assert node.stop() == 0
@@ -33,7 +35,7 @@ def test_a_rolling_upgrade_under_load_loses_nothing(released):
             time.sleep(1)
 
     anomalies, counts = under_load(released, 1, upgrade)
-    print(counts)
+    note(counts)
     assert not anomalies, "\n".join(anomalies[:20])
     # It has eligible leader replicas now.
     for node in released.nodes:

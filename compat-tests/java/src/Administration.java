@@ -70,7 +70,8 @@ public final class Administration {
         TransactionDescription open = describe(clients, id);
         Checks.equal(open.state(), TransactionState.ONGOING, "state");
         Checks.equal(open.transactionTimeoutMs(), 55000L, "time-out");
-        Checks.equal(open.coordinatorId(), 1, "coordinator");
+        Checks.isTrue(clients.admin().describeCluster().nodes().get().stream()
+            .anyMatch(node -> node.id() == open.coordinatorId()), "the coordinator is a broker");
         Checks.equal(open.topicPartitions(), Set.of(new TopicPartition(topic, 0), new TopicPartition(topic, 2)),
             "partitions");
         long age = System.currentTimeMillis() - open.transactionStartTimeMs().getAsLong();

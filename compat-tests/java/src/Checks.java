@@ -1,13 +1,12 @@
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 
 /**
- * Runs the public static methods of a class that take a Clients, by name, and prints a line for each:
- * {@code PASSED name seconds} or {@code FAILED name seconds: reason}.
+ * Runs checks against the brokers whose addresses are its argument. A check is a public static method that takes a
+ * Clients. Reads lines {@code CLASS METHOD}, and answers each with {@code PASSED} or {@code FAILED reason}.
  */
 public final class Checks {
     private Checks() {}
@@ -21,40 +20,29 @@ public final class Checks {
     }
 
     public static void main(String[] arguments) throws Exception {
-        String address = arguments[0];
-        Class<?> type = Class.forName(arguments[1]);
-        List<String> parts = Arrays.asList(arguments).subList(2, arguments.length);
-        boolean failed = false;
-        Method[] methods = type.getMethods();
-        Arrays.sort(methods, Comparator.comparing(Method::getName));
-        for (Method method : methods) {
-            if (method.getDeclaringClass() != type || method.getParameterCount() != 1) continue;
-            if (method.getParameterTypes()[0] != Clients.class) continue;
-            if (!parts.isEmpty() && parts.stream().noneMatch(method.getName()::contains)) continue;
-            failed |= !run(method, new Clients(address, method.getName()));
+        for (String line; (line = Clients.INPUT.readLine()) != null;) {
+            String[] words = line.split(" ");
+            run(Class.forName(words[0]).getMethod(words[1], Clients.class), new Clients(arguments[0], words[1]));
         }
-        System.exit(failed ? 1 : 0);
+        System.exit(0);
     }
 
-    private static boolean run(Method method, Clients clients) throws IllegalAccessException {
-        long begun = System.nanoTime();
+    private static void run(Method method, Clients clients) throws IllegalAccessException {
         Throwable problem = null;
         try (clients) {
             method.invoke(null, clients);
         } catch (InvocationTargetException wrapped) {
             problem = wrapped.getCause();
         }
-        String end = String.format("%s %.1f", method.getName(), (System.nanoTime() - begun) / 1e9);
         if (problem == null) {
-            System.out.println("PASSED " + end);
-            return true;
+            System.out.println("PASSED");
+            return;
         }
         if (!(problem instanceof Failed)) problem.printStackTrace();
         StackTraceElement[] frames = problem.getStackTrace();
         String where = Arrays.stream(frames).filter(f -> f.getClassName().equals(method.getDeclaringClass().getName()))
             .findFirst().map(f -> " (line " + f.getLineNumber() + ")").orElse("");
-        System.out.println("FAILED " + end + ": " + String.valueOf(problem).replace('\n', ' ') + where);
-        return false;
+        System.out.println("FAILED " + String.valueOf(problem).replace('\n', ' ') + where);
     }
 
     public static void equal(Object found, Object wanted, String what) {

@@ -1,6 +1,8 @@
 import java.io.BufferedReader;
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -8,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.UUID;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -21,8 +24,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Creates the clients of one check and closes them at its end. Can ask the parent process to kill the broker. */
 public final class Clients implements AutoCloseable {
-    private static final BufferedReader ANSWERS =
-        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    static final BufferedReader INPUT = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
 
     private final String address;
     private final String prefix;
@@ -54,8 +56,21 @@ public final class Clients implements AutoCloseable {
         return admin;
     }
 
+    /** Returns the settings in the file that the system property client.settings names. */
+    public static Map<String, Object> login() {
+        Properties file = new Properties();
+        try (var in = new FileInputStream(System.getProperty("client.settings"))) {
+            file.load(in);
+        } catch (IOException unreadable) {
+            throw new UncheckedIOException(unreadable);
+        }
+        Map<String, Object> settings = new HashMap<>();
+        file.forEach((key, value) -> settings.put((String) key, value));
+        return settings;
+    }
+
     public Map<String, Object> with(Map<String, Object> settings) {
-        Map<String, Object> all = new HashMap<>();
+        Map<String, Object> all = login();
         all.put("bootstrap.servers", address);
         // A killed broker restarts soon.
         all.put("reconnect.backoff.max.ms", "200");
@@ -131,10 +146,10 @@ public final class Clients implements AutoCloseable {
         return values;
     }
 
-    /** Asks the parent process to {@code restart} (kill -9 and start), {@code kill} or {@code start} the broker. */
+    /** Asks the parent process to {@code restart} a broker: kill -9 and start. */
     public static synchronized void ask(String deed) throws IOException {
         System.out.println("@" + deed);
-        String answer = ANSWERS.readLine();
+        String answer = INPUT.readLine();
         if (!"done".equals(answer)) throw new IOException(deed + ": " + answer);
     }
 

@@ -30,6 +30,7 @@ public final class StreamsChecks {
         Application(Clients clients, Path state, String from, String to) throws Exception {
             words = List.of("java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", System.getProperty("java.class.path"),
+                "-Dclient.settings=" + System.getProperty("client.settings"),
                 "WordCount", clients.address(), clients.name(), state.toString(), from, to);
             log = File.createTempFile("word-count", ".log");
         }

@@ -27,6 +27,7 @@ public final class WordCount {
             .mapValues(String::valueOf)
             .to(arguments[4], Produced.with(Serdes.String(), Serdes.String()));
         Properties settings = new Properties();
+        settings.putAll(Clients.login());
         settings.putAll(Map.of(
             StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, arguments[0],
             StreamsConfig.APPLICATION_ID_CONFIG, arguments[1],

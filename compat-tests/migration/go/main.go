@@ -1,19 +1,22 @@
-// A group member with franz-go; run_migration.py describes its output.
+// A group member with franz-go; group.py describes its output.
 //
-//	member ADDRESS GROUP TOPIC classic|consumer ASSIGNOR
+//	member ADDRESS GROUP TOPIC classic|consumer ASSIGNOR [KEY=VALUE]...
 package main
 
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
 	"fmt"
 	"io"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
 )
 
 // Prints events from the polling goroutine and from those of the client.
@@ -83,6 +86,21 @@ func options(d *diary, address, group, topic, protocol, assignor string) []kgo.O
 	return chosen
 }
 
+// Translates librdkafka's settings for SASL_SSL with PLAIN. Without settings there is no login.
+func login(words []string) []kgo.Opt {
+	if len(words) == 0 {
+		return nil
+	}
+	settings := map[string]string{}
+	for _, word := range words {
+		key, value, _ := strings.Cut(word, "=")
+		settings[key] = value
+	}
+	os.Setenv("SSL_CERT_FILE", settings["ssl.ca.location"])
+	user := plain.Auth{User: settings["sasl.username"], Pass: settings["sasl.password"]}
+	return []kgo.Opt{kgo.DialTLSConfig(&tls.Config{}), kgo.SASL(user.AsMechanism())}
+}
+
 func commit(d *diary, client *kgo.Client, records []*kgo.Record) {
 	if err := client.CommitRecords(context.Background(), records...); err != nil {
 		d.say("refused", err)
@@ -99,7 +117,8 @@ func commit(d *diary, client *kgo.Client, records []*kgo.Record) {
 
 func main() {
 	d := &diary{out: bufio.NewWriter(os.Stdout), assigned: map[int32]bool{}}
-	client, err := kgo.NewClient(options(d, os.Args[1], os.Args[2], os.Args[3], os.Args[4], os.Args[5])...)
+	chosen := options(d, os.Args[1], os.Args[2], os.Args[3], os.Args[4], os.Args[5])
+	client, err := kgo.NewClient(append(chosen, login(os.Args[6:])...)...)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)

@@ -18,7 +18,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
- * A group member with Kafka's own client; run_migration.py describes its output.
+ * A group member with Kafka's own client; group.py describes its output.
  * {@code Migrant ADDRESS GROUP TOPIC classic|consumer ASSIGNOR}
  */
 public final class Migrant {
@@ -36,6 +36,7 @@ public final class Migrant {
         Map<String, Object> chosen = new HashMap<>(Map.of("bootstrap.servers", address, "group.id", group,
             "group.protocol", protocol, "auto.offset.reset", "earliest", "enable.auto.commit", "false",
             "reconnect.backoff.max.ms", "200", "fetch.max.wait.ms", "50", "max.poll.records", "100"));
+        chosen.putAll(Clients.login());
         if (protocol.equals("classic")) {
             chosen.put("heartbeat.interval.ms", "500");
             chosen.put("partition.assignment.strategy", assignor.equals("range") ? RangeAssignor.class.getName()

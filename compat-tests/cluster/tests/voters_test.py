@@ -1,0 +1,81 @@
+"""Controllers join and leave a quorum whose voters are named in the metadata log (KIP-853)."""
+import re
+import shutil
+
+import pytest
+
+from cluster.brokers import Brokers
+from harness.broker import PROGRAM, Broker, Kafka, run
+from harness.nodes import CLUSTER_ID, REPLICATED, start_all
+from harness.waiting import wait
+
+
+@pytest.fixture
+def cluster(kinds, tmp_path):
+    """Three nodes, broker and controller each, that know each other's addresses, but no voters."""
+    nodes = {number: kind(tmp_path / f"node-{number}") for number, kind in enumerate(kinds, 1)}
+    servers = ",".join(f"127.0.0.1:{node.controller_port}" for node in nodes.values())
+    for number, node in nodes.items():
+        del node.settings["controller.quorum.voters"]
+        node.change({"node.id": number, "controller.quorum.bootstrap.servers": servers, **REPLICATED})
+    with Brokers(tmp_path, PROGRAM, nodes) as made:
+        yield made
+
+
+def replicas(cluster):
+    """Returns the directory id and the status of each controller."""
+    rows = re.findall(r"(?m)^(\d+)\s+(\S{22})\s.*\s(Leader|Follower|Observer)\s*$",
+                      cluster.tool("metadata-quorum describe --replication"))
+    return {int(node): (directory, status) for node, directory, status in rows}
+
+
+def wait_for_voters(cluster, count, what="", holds=lambda _: True):
+    """`holds` takes the result of replicas(). The tool fails while there is no leader."""
+    def has_voters():
+        found = replicas(cluster)
+        return sum(status != "Observer" for _, status in found.values()) == count and holds(found)
+    return wait(f"{count} voters {what}", has_voters, despite=(AssertionError,))
+
+
+@pytest.mark.quick
+@pytest.mark.parametrize("kinds", [(Broker, Broker, Broker)], ids=["new-nodes"])
+def test_quorum_forms(cluster, note):
+    """New nodes need no formatting. A removed voter returns, and so does one without its data."""
+    first, _, third = cluster.nodes()
+    start_all(cluster.nodes())
+    note(f"three voters after {wait_for_voters(cluster, 3):.1f} s")
+    cluster.tool("metadata-quorum remove-controller --controller-id 3 "
+                 f"--controller-directory-id {replicas(cluster)[3][0]}")
+    wait_for_voters(cluster, 2)
+    cluster.tool(f"metadata-quorum --command-config {third.config} add-controller")
+    wait_for_voters(cluster, 3)
+    before = replicas(cluster)[1][0]
+    first.kill()
+    shutil.rmtree(first.data)
+    first.start()
+    wait_for_voters(cluster, 3, "and its new directory", lambda found: found[1][0] != before)
+
+
+@pytest.mark.parametrize("kinds", [(Broker, Kafka, Broker), (Kafka, Broker, Kafka)],
+                         ids=["kafka-joins", "joins-kafka"])
+def test_added(cluster, note):
+    """The first node begins the quorum; the tools of both programs add the others. One of them takes over."""
+    first, second, third = nodes = cluster.nodes()
+    for node, voters in zip(nodes, ("--standalone", "-N", "-N"), strict=True):
+        if isinstance(node, Kafka):
+            node.format(voters, *(["--release-version", "4.0"] if node is first else []))
+        else:
+            run(PROGRAM, "storage", "format", "-t", CLUSTER_ID, "-c", node.config, voters)
+    start_all(nodes)
+    wait_for_voters(cluster, 1, "and two observers", lambda found: len(found) == 3)
+    cluster.tool(f"metadata-quorum --command-config {second.config} add-controller")
+    kafka = next(node for node in nodes if isinstance(node, Kafka))
+    run(*kafka.java("org.apache.kafka.tools.MetadataQuorumCommand", "--bootstrap-server", first.address,
+                    "--command-config", third.config, "add-controller"))
+    wait_for_voters(cluster, 3)
+    first.stop()
+    seconds = wait_for_voters(cluster, 3, "and another leader", lambda found: found[1][1] != "Leader")
+    note(f"another leader after {seconds:.1f} s")
+    second.tool("topics --create --topic after --replication-factor 2")
+    first.start()
+    wait("the first node follows", lambda: replicas(cluster)[1][1] == "Follower")

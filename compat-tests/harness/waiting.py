@@ -1,0 +1,23 @@
+"""Waits for a condition."""
+import contextlib
+import time
+from collections.abc import Callable
+
+
+def wait(what: str, condition: Callable[[], object], seconds: float = 40, pause: float = 0.1,
+         despite: tuple[type[Exception], ...] = ()) -> float:
+    """Returns the seconds until the condition holds. `pause` is the time between two looks. An exception of
+    `despite` means that it does not hold yet."""
+    began = time.monotonic()
+    while True:
+        with contextlib.suppress(*despite):
+            if condition():
+                return time.monotonic() - began
+        if time.monotonic() - began > seconds:
+            raise AssertionError(f"not within {seconds} s: {what}")
+        time.sleep(pause)
+
+
+def eventually(what: str, condition: Callable[[], object], seconds: float = 40) -> float:
+    """wait() for requests: a node that does not answer, or does not know a name yet, is asked again."""
+    return wait(what, condition, seconds, 0.05, (OSError, KeyError))
