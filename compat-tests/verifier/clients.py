@@ -67,7 +67,7 @@ def judge(folder: Path, number: int, silence: Silence) -> tuple[list[str], str]:
             ends.update(worker.ends.values())
         anomalies += silence.note(topic, workers)
     if not ends["commit"]:
-        anomalies.append("nobody came to a commit")
+        anomalies.append("no client reached a commit")
     counts = f"{records} records, {ends['commit']} commits, {ends['abort']} aborts, {ends['unknown']} unknown"
     return anomalies, counts
 

@@ -93,7 +93,7 @@ def test_refused(at):
 
 
 def test_expired(at):
-    """A client with the tickets of kinit, which nobody renews."""
+    """A client with the tickets of kinit, which are not renewed."""
     cache = at.kdc.folder / "short"
     at.kdc.run("kinit", "-l", "2s", "-c", cache, "-k", "-t", at.keytabs["alice"], "alice")
     alice = at.settings("alice", entry=f'{MODULE} required useTicketCache=true ticketCache="{cache}";')
