@@ -172,7 +172,10 @@ Result<void, std::string> Broker::start_metadata() {
     if (auto started = start_own_controller(); !started) return started;
   // Without an id on a controller, because fetches of a voter confirm that its log is on disk.
   return remote_->follow(
-      {controls_ ? -1 : identity_.node_id, logs_->metadata_directory_id(), identity_.cluster_id},
+      {controls_ ? -1 : identity_.node_id, logs_->metadata_directory_id(), identity_.cluster_id,
+       [this](const controller::MetadataImage& image) {
+         return is_of_other_history(image, identity_.node_id, environment_.files, logs_->directories());
+       }},
       controller::HistoryFile(environment_.files, logs_->metadata_directory(), !controls_),
       std::move(publish));
 }
@@ -253,10 +256,6 @@ void Broker::make_replication() {
 
 Result<void, std::string> Broker::load_logs() {
   const auto image = publisher_.newest();
-  if (remote_ && is_of_other_history(*image, identity_.node_id, environment_.files, logs_->directories()))
-    return unexpected(std::string(
-        "The metadata log of the controllers has another history: it knows neither this broker nor a topic "
-        "in its log directories. Restore the controllers' directories, or empty those of this broker"));
   storage::LoadPlan plan;
   plan.default_config = build_topic_rules(*configs_.layers(), {})->log;
   plan.config_of = [this](const std::string& topic) { return publisher_.rules_of(topic)->log; };

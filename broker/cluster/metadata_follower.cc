@@ -53,9 +53,7 @@ Result<void, std::string> MetadataFollower::start(controller::Controller::Publis
   publisher_ = std::move(publisher);
   fetch();
   ReleasableLock lock(state_);
-  changed_.wait(lock, [this]() REQUIRES(state_) {
-    return !failure_.empty() || (start_offset_ >= 0 && published_ + 1 >= start_offset_);
-  });
+  changed_.wait(lock, [this]() REQUIRES(state_) { return !failure_.empty() || published_ >= 0; });
   if (!failure_.empty()) return unexpected(failure_);
   return {};
 }
@@ -84,6 +82,11 @@ void MetadataFollower::fetch_after(std::chrono::milliseconds delay) {
   threads_.after(delay, [this] { fetch(); });
 }
 
+void MetadataFollower::fetch_more() {
+  if (refuses_leader_) return fetch_after(kDelayAfterDoubt);
+  fetch();
+}
+
 void MetadataFollower::fetch() {
   const ControllerLocation::Leader leader = location_.leader();
   controller::MetadataFetch wanted;
@@ -98,7 +101,8 @@ void MetadataFollower::fetch() {
     wanted.offset = copy_.end().offset;
     wanted.last_epoch = copy_.end().epoch;
     wanted.high_watermark = high_watermark_;
-    if (!leader.is_confirmed) mark = history_.mark();
+    if (!leader.is_confirmed)
+      mark = std::ranges::max(history_.mark(), copy_.last_applied(), {}, &controller::HistoryMark::offset);
   }
   if (mark.is_set()) mark.ask_in(wanted);
   const client::Address to = leader.address ? *leader.address : location_.next_node();
@@ -123,6 +127,7 @@ void MetadataFollower::doubt(const client::Address& leader) {
   const MutexLock lock(copying_);
   if (++doubts_ >= kDoubtsToRefuse && !refuses_leader_.exchange(true))
     logger.error(history_.refusal(leader.to_string()));
+  if (published_ < 0) discard_copy();
   location_.start_over(std::max(history_.mark().epoch, copy_.end().epoch));
   fetch_after(kDelayAfterDoubt);
 }
@@ -158,12 +163,12 @@ void MetadataFollower::answered(const client::Address& from, const controller::H
   if (asked_for.is_set() && asked_for.is_missing_in(answer)) return doubt(from);
   location_.confirm(from);
   doubts_ = 0;
-  refuses_leader_ = false;
+  if (published_ >= 0) refuses_leader_ = false;
   if (asked_for.is_set()) return fetch();
   if (answer.snapshot) return fetch_snapshot(*answer.snapshot, std::make_shared<Buffer>());
   threads_.run_blocking([this, answer = std::move(answer)] {
     take(answer);
-    fetch();
+    fetch_more();
   });
 }
 
@@ -181,14 +186,40 @@ void MetadataFollower::take(const controller::FetchedMetadata& answer) {
   {
     const MutexLock state(state_);
     // A new leader's high watermark can be below what this node has seen. Its newer logs would be strays.
-    if (start_offset_ < 0 && answer.high_watermark > history_.mark().offset)
+    if (start_offset_ < 0 && answer.high_watermark > std::max<std::int64_t>(history_.mark().offset, 0))
       start_offset_ = answer.high_watermark;
   }
-  history_.note(copy_.last_applied());
   publish();
 }
 
+void MetadataFollower::discard_copy() {
+  copy_ = controller::MetadataCopy(node_.cluster_id);
+  high_watermark_ = -1;
+  const MutexLock lock(state_);
+  start_offset_ = -1;
+}
+
+// Only the whole log shows whether it fits the node's data. Until then nothing of it is published or noted.
+bool MetadataFollower::accept_first_image() {
+  {
+    const MutexLock lock(state_);
+    if (start_offset_ < 0 || copy_.applied_end() < start_offset_) return false;
+  }
+  if (!node_.is_foreign(*copy_.image())) {
+    refuses_leader_ = false;
+    return true;
+  }
+  if (!refuses_leader_.exchange(true))
+    logger.error(controller::other_history_message(concat(location_.leader().id),
+                                                   "it knows neither this broker nor one of its topics"));
+  discard_copy();
+  location_.start_over(history_.mark().epoch);
+  return false;
+}
+
 void MetadataFollower::publish() {
+  if (published_ < 0 && !accept_first_image()) return;
+  history_.note(copy_.last_applied());
   const std::int32_t leader = location_.leader().id;
   if (copy_.image()->controller_id() != leader) copy_.set_controller_id(leader);
   if (const std::string why = controller::unsupported_reason(copy_.image()->features()); !why.empty()) {
@@ -257,7 +288,7 @@ void MetadataFollower::fetch_snapshot(controller::OffsetAndEpoch id, std::shared
               logger.error("The controller's snapshot of the metadata cannot be read: ", loaded.error());
             }
           }
-          fetch();
+          fetch_more();
         });
       });
 }

@@ -28,6 +28,9 @@ class MetadataFollower {
     std::int32_t id = -1;
     Uuid directory_id;  // of the metadata directory
     std::string cluster_id;
+    // Whether the node's data belongs to another history than this metadata. Asked until the first image is
+    // published.
+    std::function<bool(const controller::MetadataImage&)> is_foreign;
   };
   MetadataFollower(network::IoThreads& threads, ControllerLocation& location, Node node,
                    controller::HistoryFile history);
@@ -53,6 +56,9 @@ class MetadataFollower {
   void doubt(const client::Address& leader);
   void take(const controller::FetchedMetadata& answer);
   void fetch_snapshot(controller::OffsetAndEpoch id, std::shared_ptr<Buffer> bytes);
+  void fetch_more();
+  void discard_copy() REQUIRES(copying_);
+  bool accept_first_image() REQUIRES(copying_);
   void publish() REQUIRES(copying_);
   void note_controllers(const controller::ImageChanges& changes) REQUIRES(copying_);
   void give_up(std::string why);

@@ -64,10 +64,14 @@ void HistoryFile::note(const HistoryMark& mark) {
 }
 
 std::string HistoryFile::refusal(std::string_view leader) const {
-  return concat("The metadata log of controller ", leader, " has another history: it lacks offset ",
-                mark_.offset, " of epoch ", mark_.epoch,
-                ", which was committed. This node keeps its data and waits. Restore ",
-                "or empty the directories of the nodes with the wrong history (docs/cluster.md)");
+  return other_history_message(
+      leader, concat("it lacks offset ", mark_.offset, " of epoch ", mark_.epoch, ", which was committed"));
+}
+
+std::string other_history_message(std::string_view leader, std::string_view evidence) {
+  return concat("The metadata log of controller ", leader, " has another history: ", evidence,
+                ". This node keeps its data and waits. Restore or empty the directories of the nodes with ",
+                "the wrong history (docs/cluster.md)");
 }
 
 }  // namespace barnabas::controller

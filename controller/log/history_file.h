@@ -58,4 +58,7 @@ class HistoryFile {
   std::shared_ptr<storage::File> file_;  // null until the first write of this process
 };
 
+// The sentences for the operator when a node does not follow `leader`.
+std::string other_history_message(std::string_view leader, std::string_view evidence);
+
 }  // namespace barnabas::controller

@@ -158,7 +158,7 @@ def test_a_voter_with_data_refuses_another_history(new_cluster):
     assert cluster.start().count("orders") == 100
 
 
-@pytest.mark.parametrize("loss", ["empty", "old_copy"])
+@pytest.mark.parametrize("loss", ["empty", "old_copy", "empty_and_no_marks"])
 @pytest.mark.quick
 def test_brokers_refuse_a_sole_controller_that_lost_metadata(new_cluster, loss):
     cluster = new_cluster("sole", ids=(1, 2, 3, 9)).start()
@@ -169,10 +169,14 @@ def test_brokers_refuse_a_sole_controller_that_lost_metadata(new_cluster, loss):
     cluster[1].stop()
     cluster[9].stop()
     current = cluster[9].disk.backup()
-    if loss == "empty":
-        cluster[9].disk.wipe()
-    else:
+    if loss == "old_copy":
         cluster[9].disk.restore(old)
+    else:
+        cluster[9].disk.wipe()
+    if loss == "empty_and_no_marks":  # as in directories that Apache Kafka or the last release wrote
+        for node in cluster.brokers:
+            node.stop()
+            (node.data / "barnabas.history").unlink()
     cluster.launch()
     for node in cluster.brokers:
         eventually("a refusal", lambda node=node: "another history" in node.log() and not node.is_ready())
