@@ -9,8 +9,7 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 option(BARNABAS_TESTS "Build the tests of every folder" ON)
 option(BARNABAS_COMPAT "Build what drives the broker through librdkafka: compat-tests and bench" OFF)
-option(BARNABAS_UNITY "Compile the files of a directory together: faster for a whole build, slower after an edit"
-       $ENV{BARNABAS_UNITY})
+option(BARNABAS_UNITY "Compile a directory's files together: faster for a whole build, slower after an edit" ON)
 option(BARNABAS_FUZZ "Build the fuzzers of every folder; wants clang" OFF)
 
 include(cmake/toolchain.cmake)

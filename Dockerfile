@@ -3,7 +3,8 @@
 #
 #   docker build -t barnabas .     compiles in the image's build stage
 #   ./dev image                    compiles here, with the caches of this machine, and packs the outcome
-FROM debian:bookworm AS build
+ARG BASE=debian:bookworm
+FROM $BASE AS build
 WORKDIR /src
 COPY . .
 # build/image/barnabas is there when ./dev image has compiled it outside.

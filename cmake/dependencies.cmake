@@ -1,7 +1,7 @@
 # Libraries from Debian. Only .cc files include the heavy headers (Beast, nlohmann/json).
 find_package(OpenSSL REQUIRED)
 set(Boost_USE_STATIC_LIBS ON)
-find_package(Boost 1.81 REQUIRED COMPONENTS url)
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS url)
 find_package(nlohmann_json REQUIRED)
 find_package(PkgConfig REQUIRED)
 find_path(GSSAPI_HEADERS gssapi/gssapi_krb5.h REQUIRED) # the program loads the library when it needs it

@@ -12,7 +12,10 @@ add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized> $<$<CXX_C
                     $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overflow>)
 # g++ otherwise collects its garbage from 128 MB on, several times in each unit.
 add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>)
-# common/crc32c.cc checks for the CRC32C instruction at run time; nothing else needs more than x86-64.
+# common/crc32c.cc checks for the CRC32C instruction at run time; nothing else needs more than x86-64 or ARMv8.0.
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
+  add_compile_options(-fsigned-char) # as on x86-64, where most tests run
+endif()
 
 # The hardening of Debian's packages (dpkg-buildflags with hardening=+all). Sanitizers replace the checks of
 # _FORTIFY_SOURCE, which also needs optimization.
@@ -21,7 +24,7 @@ add_compile_options(-fPIE -fstack-protector-strong -fstack-clash-protection -Wfo
 add_link_options(-pie LINKER:-z,relro LINKER:-z,now LINKER:-z,noexecstack)
 
 find_program(BARNABAS_MOLD mold)
-if(BARNABAS_MOLD)
+if(BARNABAS_MOLD AND NOT CMAKE_CROSSCOMPILING) # a cross compiler does not find it
   # Code for errors and for static initialization stays apart from the rest, so that fewer pages are loaded.
   add_link_options(-fuse-ld=mold LINKER:-z,keep-text-section-prefix)
 endif()

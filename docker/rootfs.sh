@@ -17,7 +17,7 @@ install "$(command -v bash)" "$root/bin/bash"
 install "$(command -v curl)" "$(command -v ss)" "$root/usr/bin/" # for health checks
 
 # The libraries of curl include that of Kerberos, which the program loads when it needs it.
-# Debian 12 has /lib and /lib64 inside /usr; the loader's path in the program is /lib64/ld-linux-x86-64.so.2.
+# Debian has /lib and /lib64 inside /usr, but the program names its loader without /usr.
 ldd "$program" "$root/bin/bash" "$root/usr/bin/"{curl,ss} |
   sed -n 's/.*=> \(\/[^ ]*\).*/\1/p; s/^[[:space:]]*\(\/[^ ]*ld-linux[^ ]*\).*/\1/p' | sort -u |
   while read -r library; do install -D "$(realpath "$library")" "$root$library"; done

@@ -33,8 +33,7 @@ PARTS = {
                   "the same through the proxy", jobs=4),
     "logins": Part("librdkafka/tests/logins*_test.py", "barnabas kafka librdkafka",
                    "its tests of TLS and SASL", jobs=2),
-    "requests": Part("equivalence/tests", "kafka apps-tests", "all APIs of Apache Kafka through the proxy",
-                     quick=()),
+    "requests": Part("equivalence/tests", "kafka apps-tests", "all APIs of Apache Kafka through the proxy"),
     "java": Part("java/tests", "barnabas java kafka", "Java's clients and Kafka Streams, with kill -9"),
     "migration": Part("migration/tests", "barnabas java migrants kafka",
                       "a group of three clients changes its protocol and back", quick=("--layout one",)),
@@ -63,6 +62,8 @@ PARTS = {
     "upgrade": Part("faults/tests/upgrade_test.py", "workload released kafka cluster java zookeeper",
                     "clusters of the last release continue", quick=()),
     "zookeeper": Part("zookeeper/tests", "barnabas kafka zookeeper", "brokers that meet in ZooKeeper"),
+    "races": Part("races/tests", "barnabas tsan kafka", "clusters and the proxy under ThreadSanitizer",
+                  quick=()),
     # Security and the image.
     "access": Part("access/tests", "barnabas java zookeeper kerberos chroot cluster",
                    "certificates, stores, JAAS, tokens and the image's files, as in Java", jobs=3),
@@ -84,5 +85,5 @@ PARTS = {
     "secured-stacks": Part("drop_in/tests/secured*_test.py", "barnabas chroot cluster java",
                            "the same with logins"),
     "cluster-example": Part("drop_in/tests/cluster*_test.py", "barnabas compose",
-                            "docker/compose-cluster.yml loses each broker", quick=()),
+                            "docker/compose-cluster.yml loses each broker"),
 }

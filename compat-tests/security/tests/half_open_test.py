@@ -48,6 +48,19 @@ def measure(address, ends, times):
     times.put(sorted(taken))
 
 
+def handshake_seconds(port):
+    """The shortest of some TLS handshakes with the idle broker: a measure of the machine's speed."""
+    context = ssl.create_default_context()
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+
+    def one():
+        with socket.create_connection(("127.0.0.1", port)) as plain:
+            began = time.perf_counter()
+            with context.wrap_socket(plain):
+                return time.perf_counter() - began
+    return min(one() for _ in range(20))
+
+
 def is_open(client):
     """Also if the broker has sent something."""
     client.setblocking(False)
@@ -69,6 +82,7 @@ def figures(tmp_path_factory, options):
                    "ssl.keystore.location": Certificates(broker.folder / "certificates") / "broker.pem"})
     with broker, contextlib.ExitStack() as stack:
         assert calls.create(broker.address, "other", [1]) == 0
+        handshake = handshake_seconds(ports["SASL_SSL"])
         ends, times = multiprocessing.Event(), multiprocessing.Queue()
         other = multiprocessing.Process(target=measure, args=(broker.address, ends, times))
         other.start()
@@ -83,7 +97,7 @@ def figures(tmp_path_factory, options):
         time.sleep(2)
         found.memory, found.open = memory_mib(broker, "VmRSS"), sum(map(is_open, held))
         ends.set()
-        found.times = times.get(timeout=70)
+        found.handshake, found.times = handshake, times.get(timeout=70)
     return found
 
 
@@ -102,5 +116,6 @@ def test_memory(figures, note):
 def test_answers_for_the_other_client(figures, note):
     times = figures.times
     p99 = times[len(times) * 99 // 100]
-    note(f"{len(times)} requests, p99 {p99 * 1000:.1f} ms, slowest {times[-1] * 1000:.1f} ms")
-    assert p99 < 0.02
+    note(f"{len(times)} requests, p99 {p99 * 1000:.1f} ms, slowest {times[-1] * 1000:.1f} ms; "
+         f"a handshake takes {figures.handshake * 1000:.1f} ms")
+    assert p99 < 20 * figures.handshake  # the client waits for a few of them, not for thousands
