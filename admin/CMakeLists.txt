@@ -1,2 +1,2 @@
-barnabas_folder(NAME admin NEEDS common OpenSSL::SSL OpenSSL::Crypto)
+barnabas_folder(NAME admin NEEDS client security network protocol records common OpenSSL::SSL OpenSSL::Crypto)
 barnabas_fuzzers(admin)

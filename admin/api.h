@@ -12,6 +12,9 @@ class BrokerBackend;
 // the router.
 void add_resource_routes(Router& router, Backend& backend);
 
+// /readyz. The backend must outlive the router.
+void add_readiness_route(Router& router, BrokerBackend& backend);
+
 // Confluent REST v3 under /v3, Barnabas's additions under /barnabas/v1, /livez, /readyz, /metrics,
 // /openapi.json and "/", which links to them. The backend must outlive the router.
 Router make_api(BrokerBackend& backend);

@@ -1,5 +1,4 @@
-// The interfaces through which the HTTP endpoint reads and changes a cluster. apps/admin_backend implements
-// them for the broker, apps/upstream_backend for the cluster behind a proxy.
+// The interfaces through which the HTTP endpoint reads and changes a cluster. admin/cluster implements them.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +24,7 @@ struct User {
   std::string address;    // of the client
 };
 
-// All methods are called on the HTTP server's thread, must not block, and answer through the callback. The
+// All methods may be called on any thread, must not block, and answer through the callback. The
 // server is stopped before the backend is destroyed; later answers are dropped.
 class Backend {
  public:

@@ -1,11 +1,32 @@
 #include "admin/json.h"
 
+#include <algorithm>
+
 #include "common/text.h"
 
 namespace barnabas::admin {
+namespace {
+
+bool has_binary(const Json& json) {
+  return json.is_structured() ? std::any_of(json.begin(), json.end(), has_binary) : json.is_binary();
+}
+
+}  // namespace
 
 std::string to_text(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+  if (!has_binary(json)) return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+  if (json.is_binary()) return {json.get_binary().begin(), json.get_binary().end()};
+  std::string text = json.is_object() ? "{" : "[";
+  for (auto item = json.begin(); item != json.end(); ++item) {
+    if (json.is_object()) text += to_text(item.key()) + ':';
+    text += to_text(*item) + ',';
+  }
+  text.back() = json.is_object() ? '}' : ']';
+  return text;
+}
+
+Json integer_or_null(std::optional<std::int64_t> number) {
+  return number ? Json(*number) : Json();
 }
 
 Json text_or_null(const std::optional<std::string>& text) {

@@ -21,16 +21,18 @@ struct JsonBody {
   std::vector<Json> values;
 };
 
-// Compact text; invalid UTF-8 is replaced.
+// Compact text; invalid UTF-8 is replaced. The bytes of a binary value are written as they are.
 std::string to_text(const Json& json);
 Json text_or_null(const std::optional<std::string>& text);
+Json integer_or_null(std::optional<std::int64_t> number);
 Response json_response(int status, const Json& json);
 
 // What to do with an object that has a field twice.
 enum class DuplicateFields : std::uint8_t { kRefused, kLastCounts };
 
 // Parses consecutive values, with or without white space between them: at least one, up to 64 levels deep.
-// The error is a sentence with line and column, both counted in characters from 1.
+// A number that a double would change, such as 1.50 or one of 30 digits, becomes a binary value with its
+// text. The error is a sentence with line and column, both counted in characters from 1.
 Result<std::vector<Json>, std::string> parse_json_stream(std::string_view text);
 // Exactly one value.
 Result<Json, std::string> parse_json(std::string_view text,

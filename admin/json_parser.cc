@@ -50,7 +50,10 @@ struct JsonBuilder final : Json::json_sax_t {
   bool boolean(bool flag) override { return add(flag); }
   bool number_integer(std::int64_t number) override { return add(number); }
   bool number_unsigned(std::uint64_t number) override { return add(number); }
-  bool number_float(double number, const std::string&) override { return add(number); }
+  bool number_float(double number, const std::string& written) override {
+    return add(Json(number).dump() == written ? Json(number)
+                                              : Json::binary({written.begin(), written.end()}));
+  }
   bool string(std::string& content) override { return add(std::move(content)); }
   bool binary(Json::binary_t&) override { return false; }  // not in JSON text
   bool start_object(std::size_t size) override { return start_array(size); }
@@ -117,7 +120,9 @@ Result<std::vector<Json>, std::string> parse_values(std::string_view text, Dupli
       return unexpected(std::move(builder.error));
     std::size_t end = builder.bytes_read();
     // After a number the parser has read one character too many.
-    if (builder.value.is_number() && !parse_number<int>(text.substr(end - 1, 1))) --end;
+    if ((builder.value.is_number() || builder.value.is_binary()) &&
+        !parse_number<int>(text.substr(end - 1, 1)))
+      --end;
     values.push_back(std::move(builder.value));
     builder.start = text.find_first_not_of(" \t\r\n", end);
     builder.in.rdbuf()->pubseekpos(static_cast<std::streamoff>(builder.start), std::ios::in);

@@ -29,6 +29,7 @@ struct BackendError {
   };
   Kind kind = Kind::kInternal;
   std::string message = {};
+  std::int16_t kafka_code = 0;  // of the broker's response; 0 if the error has another source
 };
 
 struct ClusterInfo {
@@ -160,7 +161,13 @@ struct GroupInfo {
 struct GroupOffset {
   TopicPartition partition;
   std::int64_t committed_offset = 0;
-  std::int64_t log_end_offset = 0;  // end of the log for computing the lag
+  std::optional<std::int64_t> log_end_offset = {};  // none: the partition has no leader
+
+  // An offset beyond the end of the log (the topic was recreated) counts as no lag.
+  std::optional<std::int64_t> lag() const {
+    if (!log_end_offset) return std::nullopt;
+    return *log_end_offset > committed_offset ? *log_end_offset - committed_offset : 0;
+  }
 };
 
 struct ShareGroupInfo {

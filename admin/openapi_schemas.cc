@@ -104,10 +104,10 @@ constexpr SchemaRow kSchemas[] = {
      true},
     {"ConsumerAssignmentDataList", "Partitions of a member.",
      "kind:string! metadata:CollectionMetadata! data:ConsumerAssignmentData[]!"},
-    {"ConsumerLagData", "The lag of a group in a partition.",
+    {"ConsumerLagData", "The lag of a group in a partition; null while that has no leader.",
      "consumer_group_id:string! topic_name:string! partition_id:integer! current_offset:int64! "
-     "log_end_offset:int64! "
-     "lag:int64! consumer_id:string! instance_id:string? client_id:string!",
+     "log_end_offset:int64!? "
+     "lag:int64!? consumer_id:string! instance_id:string? client_id:string!",
      true},
     {"ConsumerLagDataList", "Lags.", "kind:string! metadata:CollectionMetadata! data:ConsumerLagData[]!"},
     {"ConsumerGroupLagSummaryData", "The largest lag of a partition and the sum of all lags.",
@@ -166,9 +166,9 @@ constexpr SchemaRow kSchemas[] = {
      "subtopology_id:string! partition_ids:integer[]!", true},
     {"StreamsTaskDataList", "Tasks of a member.",
      "kind:string! metadata:CollectionMetadata! data:StreamsTaskData[]!"},
-    {"StreamsGroupLagData", "The lag of a streams group in a partition.",
+    {"StreamsGroupLagData", "The lag of a streams group in a partition; null while that has no leader.",
      "group_id:string! topic_name:string! partition_id:integer! current_offset:int64! "
-     "log_end_offset:int64! lag:int64!",
+     "log_end_offset:int64!? lag:int64!?",
      true},
     {"StreamsGroupLagDataList", "Lags of a streams group.",
      "kind:string! metadata:CollectionMetadata! data:StreamsGroupLagData[]!"},

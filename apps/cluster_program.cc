@@ -101,7 +101,7 @@ std::string cluster_usage() {
          "do.\n"
          "Node 1 is the controller, too. Its port is PORT (9092), that of node N is PORT + N. Each keeps "
          "its\n"
-         "data in DIR/node-N (./data).\n";
+         "data in DIR/node-N (./data). BARNABAS_SEED may name a file with topics and records.\n";
 }
 
 int run_cluster(const std::vector<std::string>& arguments) {
@@ -119,6 +119,12 @@ int run_cluster(const std::vector<std::string>& arguments) {
     logger.fatal(checked.error());
     return EXIT_FAILURE;
   }
+  auto seed = seed_of_environment();
+  if (!seed) {
+    logger.fatal(seed.error());
+    return EXIT_FAILURE;
+  }
+  settings->seed = std::move(*seed);
   signal(SIGPIPE, SIG_IGN);
   StopSignals signals;
   raise_open_files_limit();

@@ -14,17 +14,18 @@
 
 namespace barnabas::apps {
 
-FirstUse::FirstUse(const broker::GroupParts& broker) : broker_(broker), started_(broker.metadata.get()) {}
+FirstUse::FirstUse(const broker::Broker& broker) : broker_(broker), started_(broker.metadata().get()) {}
 
 void FirstUse::prepared() {
-  prepared_ = broker_.metadata.get();
+  prepared_ = broker_.metadata().get();
 }
 
 bool FirstUse::has_happened() const {
-  const Image image = broker_.metadata.get();
+  const Image image = broker_.metadata().get();
   const Image prepared = prepared_;
   // Other brokers may have records.
-  if (image->topic_count() > 0 && (image->brokers().size() > 1 || image->broker(broker_.node_id) == nullptr))
+  if (image->topic_count() > 0 &&
+      (image->brokers().size() > 1 || image->broker(broker_.node_id()) == nullptr))
     return true;
   if (started_->topic_count() > 0) return true;
   const controller::ImageChanges all = controller::all_of(*image);
@@ -38,7 +39,7 @@ bool FirstUse::has_happened() const {
   return std::ranges::any_of(all.topics, is_of_client) || std::ranges::any_of(all.configs, is_setting) ||
          !all.acls.empty() || !all.quotas.empty() ||
          image->scram_credentials() != started_->scram_credentials() ||
-         std::ranges::any_of(broker_.partitions.all(), has_records);
+         std::ranges::any_of(broker_.partitions().all(), has_records);
 }
 
 Result<void, std::string> erase_cluster(const std::vector<std::string>& directories) {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/broker_parts.h"
+#include "broker/broker.h"
 #include "common/result.h"
 #include "controller/image/metadata_image.h"
 
@@ -16,7 +16,7 @@ namespace barnabas::apps {
 // may stop. Any thread.
 class FirstUse {
  public:
-  explicit FirstUse(const broker::GroupParts& broker);
+  explicit FirstUse(const broker::Broker& broker);
 
   // The topics so far come from the node's settings, and the next start would create them again.
   void prepared();
@@ -26,7 +26,7 @@ class FirstUse {
  private:
   using Image = std::shared_ptr<const controller::MetadataImage>;
 
-  const broker::GroupParts broker_;
+  const broker::Broker& broker_;
   const Image started_;
   std::atomic<Image> prepared_;
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "apps/seed/apply.h"
 #include "apps/server_config.h"
 #include "common/text.h"
 
@@ -63,15 +64,23 @@ broker::ConfigTexts LocalCluster::texts_of(std::size_t id) const {
 Result<void, std::string> LocalCluster::start() {
   servers_.resize(settings_.nodes);
   ports_.resize(settings_.nodes);
+  const auto hold = [](Server& server) -> Result<void, std::string> {
+    server.set_trouble("The cluster is starting.");
+    return {};
+  };
   for (std::size_t id = 1; id <= settings_.nodes; ++id)
-    if (auto started = start_node(id); !started)
+    if (auto started = start_node(id, hold); !started)
       return unexpected(concat("node ", id, ": ", started.error()));
+  if (!settings_.seed.empty())
+    if (auto applied = apply_seed(settings_.seed, *node(1).node().own_client(), false); !applied)
+      return applied;
+  for (const auto& server : servers_) server->set_trouble({});
   return {};
 }
 
-Result<void, std::string> LocalCluster::start_node(std::size_t id) {
+Result<void, std::string> LocalCluster::start_node(std::size_t id, const Server::Prepare& prepare) {
   auto server = std::make_unique<Server>(texts_of(id));
-  if (auto started = server->start(); !started) return started;
+  if (auto started = server->start(prepare); !started) return started;
   ports_[id - 1] = port_in(server->addresses(), "PLAINTEXT://");
   if (id == 1) controller_port_ = port_in(server->addresses(), kController);
   servers_[id - 1] = std::move(server);

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/seed/seed.h"
 #include "apps/server.h"
 
 namespace barnabas::apps {
@@ -21,6 +22,7 @@ class LocalCluster {
     std::uint16_t http_port = 9080;    // likewise
     std::string directory = "./data";  // of node N: its folder node-N
     broker::ConfigTexts more;          // for every node
+    Seed seed = {};
   };
   explicit LocalCluster(Settings settings) : settings_(std::move(settings)) {}
   ~LocalCluster() { stop(); }
@@ -31,7 +33,7 @@ class LocalCluster {
   void stop();
 
   // These three take the id of a node; the first node has id 1.
-  Result<void, std::string> start_node(std::size_t id);
+  Result<void, std::string> start_node(std::size_t id, const Server::Prepare& prepare = {});
   void stop_node(std::size_t id) { servers_.at(id - 1).reset(); }
   Server& node(std::size_t id) { return *servers_.at(id - 1); }
   // The port for clients, also while the node is stopped.

@@ -184,8 +184,6 @@ admin::Router make_proxy_api(const proxy::Proxy& proxy, Reload reload) {
   });
   add(router, "/livez", "getLiveness", "200 as long as the process responds.",
       [] { return Json{{"alive", true}}; });
-  add(router, "/readyz", "getReadiness", "200: the proxy accepts clients.",
-      [] { return Json{{"ready", true}, {"reason", ""}}; });
   add(router, "/barnabas/v1/proxy/clusters", "listProxyClusters", "The virtual clusters and their brokers.",
       [&proxy] { return clusters_json(proxy); });
   add(router, "/barnabas/v1/proxy/connections", "listProxyConnections",

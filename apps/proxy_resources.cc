@@ -9,8 +9,7 @@
 #include <vector>
 
 #include "admin/api.h"
-#include "apps/upstream_backend.h"
-#include "apps/upstream_backend/cluster.h"
+#include "admin/cluster/backend.h"
 #include "common/mutex.h"
 #include "common/text.h"
 #include "network/io_threads.h"
@@ -20,11 +19,17 @@ namespace {
 
 using admin::RequestPtr;
 using admin::Responder;
+using admin::cluster::ListClusters;
 
 // For the answers of all clusters: shorter than for one, because the slowest delays the others.
 constexpr std::chrono::milliseconds kIdentifyTimeout(3'000);
 // Requests that wait for a cluster that does not respond each occupy a thread.
 constexpr std::size_t kWaitingThreads = 8;
+
+void add_routes(admin::Router& router, admin::BrokerBackend& backend) {
+  admin::add_resource_routes(router, backend);
+  admin::add_readiness_route(router, backend);
+}
 
 // A virtual cluster with the routes of its resources. Any thread, except that of the client.
 class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
@@ -32,12 +37,15 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
   ServedCluster(network::IoThreads& threads, std::shared_ptr<proxy::VirtualCluster> cluster,
                 ListClusters clusters)
       : cluster_(std::move(cluster)), client_(open_client(threads, cluster_->settings())) {
-    backend_ = make_upstream_backend({.client = client_,
-                                      .scheduler = &threads,
-                                      .addresses = &cluster_->brokers(),
-                                      .name = name(),
-                                      .clusters = std::move(clusters)});
-    admin::add_resource_routes(router_, *backend_);
+    backend_ = admin::cluster::make_backend(
+        {.sender = client_,
+         .run_blocking = [&threads](Task task) { threads.run_blocking(std::move(task)); },
+         .address_of = [&addresses = cluster_->brokers()](
+                           std::int32_t id,
+                           const client::Address& own) { return addresses.advertise(id, own); },
+         .name = name(),
+         .clusters = std::move(clusters)});
+    add_routes(router_, *backend_);
   }
 
   const std::string& name() const { return cluster_->settings().name; }
@@ -78,8 +86,8 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
   }
 
   const std::shared_ptr<proxy::VirtualCluster> cluster_;
-  const std::shared_ptr<client::Cluster> client_;  // null: see UpstreamParts
-  std::unique_ptr<admin::Backend> backend_;
+  const std::shared_ptr<client::Cluster> client_;  // null: see BackendParts
+  std::unique_ptr<admin::BrokerBackend> backend_;
   admin::Router router_;
   mutable Mutex mutex_;
   std::string id_ GUARDED_BY(mutex_);
@@ -94,12 +102,11 @@ struct Identified {
 
 // Asks all clusters for their ids. Blocks.
 Identified identify(const Clusters& clusters) {
-  const auto deadline = std::chrono::steady_clock::now() + kIdentifyTimeout;
-  std::vector<std::pair<ServedCluster*, upstream::Pending<protocol::MetadataResponse>>> asked;
+  std::vector<std::pair<ServedCluster*, admin::cluster::Pending<protocol::MetadataResponse>>> asked;
   for (const auto& cluster : clusters) {
     if (cluster->client() == nullptr) continue;
-    upstream::Requester requester(*cluster->client(), deadline);
-    asked.emplace_back(cluster.get(), upstream::ask_for_brokers(requester));
+    admin::cluster::Requester requester(*cluster->client(), kIdentifyTimeout);
+    asked.emplace_back(cluster.get(), admin::cluster::ask_for_brokers(requester));
   }
   Identified all;
   for (auto& [cluster, pending] : asked) {
@@ -108,7 +115,7 @@ Identified identify(const Clusters& clusters) {
       all.error = response.error();
       continue;
     }
-    admin::ClusterInfo info = upstream::cluster_of(*response);
+    admin::ClusterInfo info = admin::cluster::cluster_of(*response);
     cluster->set_id(info.cluster_id);
     if (std::ranges::find(all.clusters, info.cluster_id, &admin::ClusterInfo::cluster_id) !=
         all.clusters.end())
@@ -196,13 +203,16 @@ class ProxyResources {
 void add_proxy_resources(admin::Router& router, const proxy::Proxy& proxy) {
   const auto resources = std::make_shared<ProxyResources>(proxy);
   admin::Router table;  // the same for all clusters; these handlers are not used
-  const auto unused = make_upstream_backend({});
-  admin::add_resource_routes(table, *unused);
+  const auto unused = admin::cluster::make_backend({});
+  add_routes(table, *unused);
   for (std::size_t index = 0; index < table.routes().size(); ++index) {
     admin::Route route = table.routes()[index];
     if (!route.path.starts_with("/v3/clusters") && !route.path.contains("{cluster_id}"))
       route.query.push_back({"cluster", "string", "Id or name of the cluster; the first one by default."});
     route.handler = [resources, index](RequestPtr request, Responder responder) {
+      // The proxy itself is ready whatever its clusters do.
+      if (request->path == "/readyz" && !request->query_value("topic") && !request->query_value("group"))
+        return responder.send({.status = 200, .body = R"({"ready":true,"reason":""})"});
       resources->handle(index, std::move(request), std::move(responder));
     };
     router.add(std::move(route));

@@ -6,9 +6,9 @@
 #include <cstdlib>
 
 #include "admin/api.h"
-#include "apps/admin_backend.h"
 #include "apps/listener_security.h"
 #include "apps/network_settings.h"
+#include "apps/node_backend.h"
 #include "apps/provider_sources.h"
 #include "apps/starting_api.h"
 #include "broker/options/all_options.h"
@@ -116,7 +116,7 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
       return other_users_ && other_users_(hash, key.first);
     });
   resources_.limits->set_address_rates(broker_->address_rates());
-  backend_ = make_admin_backend(*broker_, *threads_, metrics_);
+  backend_ = make_node_backend(*broker_, metrics_, waiting_);
   if (auto started = start_admin(); !started) return started;
   if (auto started = broker_->start(); !started) return started;
   if (auto applied = apply_stored_logins(); !applied) return applied;
@@ -144,14 +144,29 @@ void Server::serve_controllers() {
   serves_controllers_ = true;
   accept(endpoints_.broker.size(), listeners_.size());
   if (!shared_listener_) return;
-  broker_frames_.divert([this](api::ClientConnection& client, std::string_view id) -> const api::Dispatcher* {
-    if (!broker::Peers::is_for_controllers(broker::Peers::purpose_in(id))) return nullptr;
-    const std::string& name = endpoints_.controller.front().name;
-    if (client.listener == endpoints_.inter_broker_name) client.listener = name;
-    return client.listener == name ? &broker_->controller_dispatcher() : nullptr;
-  });
+  broker_frames_.divert(std::bind_front(&Server::divert, this));
   accept(*shared_listener_, *shared_listener_ + 1);
   threads_->after(kLongestHold, [this] { broker_frames_.stop_holding(); });
+}
+
+void Server::serve_brokers() {
+  const auto own =
+      std::ranges::find(endpoints_.broker, endpoints_.inter_broker_name, &broker::ListenerEndpoint::name);
+  if (own == endpoints_.broker.end()) return;
+  const auto index = static_cast<std::size_t>(own - endpoints_.broker.begin());
+  serves_brokers_ = true;
+  if (!accepting_.contains(index)) broker_frames_.divert(std::bind_front(&Server::divert, this));
+  accept(index, index + 1);
+}
+
+// Chooses the dispatcher for requests of other nodes; null for those of clients.
+const api::Dispatcher* Server::divert(api::ClientConnection& client, std::string_view client_id) const {
+  const std::string_view purpose = broker::Peers::purpose_in(client_id);
+  if (!shared_listener_ || !broker::Peers::is_for_controllers(purpose))
+    return !purpose.empty() && serves_brokers_ ? &broker_->dispatcher() : nullptr;
+  const std::string& name = endpoints_.controller.front().name;
+  if (client.listener == endpoints_.inter_broker_name) client.listener = name;
+  return client.listener == name ? &broker_->controller_dispatcher() : nullptr;
 }
 
 void Server::serve_survey(const api::Dispatcher& dispatcher) {
@@ -286,6 +301,7 @@ void Server::stop() {
   for (const auto& listener : listeners_) listener->stop_accepting();
   for (const auto& listener : listeners_) listener->stop(kGraceForRequests);
   if (broker_) broker_->stop();
+  waiting_.stop();
   // No callback runs after the threads have stopped. Only then destroy what callbacks refer to.
   if (threads_) threads_->stop();
   listeners_.clear();

@@ -21,6 +21,7 @@
 #include "broker/broker.h"
 #include "common/options.h"
 #include "common/result.h"
+#include "network/blocking_pool.h"
 #include "network/io_threads.h"
 #include "network/listener.h"
 #include "security/sasl/scram.h"
@@ -58,6 +59,8 @@ class Server {
   using Prepare = std::function<Result<void, std::string>(Server&)>;
   // Returns when the server accepts clients. The error is a sentence for the operator.
   Result<void, std::string> start(const Prepare& prepare = {});
+  // For a `prepare` that needs replication: answers other brokers from now on, while clients still wait.
+  void serve_brokers();
   // Shuts down cleanly. Idempotent.
   void stop();
 
@@ -65,12 +68,12 @@ class Server {
   std::vector<std::string> addresses() const;
   // The token that changes over HTTP need.
   std::string admin_token() const;
-  // For the program itself, once the broker has started: the operations of the HTTP endpoint, and the groups.
+  // For the program itself, once the broker has started: the operations of the HTTP endpoint, and the broker.
   admin::BrokerBackend& backend() { return *backend_; }
-  broker::GroupParts group_parts() { return broker_->group_parts(); }
+  const broker::Broker& node() const { return *broker_; }
   const std::string& cluster_id() const { return broker_->cluster_id(); }
   bool is_broker() const { return broker_->is_broker(); }
-  const broker::MetadataCache& metadata() { return broker_->cluster_parts().metadata; }
+  const broker::MetadataCache& metadata() const { return broker_->metadata(); }
   // The advertised port of the first controller listener; 0: there is none.
   std::uint16_t controller_port() const {
     return endpoints_.controller.empty() ? 0 : endpoints_.advertised_controller.front().port;
@@ -81,6 +84,7 @@ class Server {
  private:
   Result<void, std::string> open_listeners();
   void serve_controllers();
+  const api::Dispatcher* divert(api::ClientConnection& client, std::string_view client_id) const;
   void serve_survey(const api::Dispatcher& dispatcher);
   // Has the listeners from `first` to before `end` accept connections, unless they do.
   void accept(std::size_t first, std::size_t end);
@@ -111,6 +115,7 @@ class Server {
   std::vector<std::unique_ptr<network::Listener>> listeners_;
   std::unique_ptr<ListenerMetrics> listener_metrics_;
   std::unique_ptr<broker::Broker> broker_;
+  network::BlockingPool waiting_{8, "admin"};  // HTTP requests wait here for the responses of brokers
   std::unique_ptr<admin::BrokerBackend> backend_;
   std::unique_ptr<admin::Router> router_;
   std::optional<AdminToken> admin_token_;  // none if admin.token is set
@@ -118,6 +123,7 @@ class Server {
   std::unique_ptr<admin::Server> admin_;
   std::atomic<bool> serves_ = false;  // read by the HTTP endpoint
   std::atomic<bool> serves_controllers_ = false;
+  std::atomic<bool> serves_brokers_ = false;
   std::set<std::size_t> accepting_;
   // The inter-broker listener, if the controller is advertised at its address.
   std::optional<std::size_t> shared_listener_;

@@ -66,7 +66,7 @@ Result<End, std::string> run_node(ServerConfig config, const Server::Prepare& pr
   server.on_other_cluster(found_other);
   if (stack) server.use_arbiter(stack->arbiter());
   const auto done = server.start([&](Server& started) {
-    use.emplace(started.group_parts());
+    use.emplace(started.node());
     // Before the topics of `prepare`, which may need the other brokers
     if (stack)
       stack->publish({started.metadata(), started.cluster_id(), started.controller_port(),
@@ -115,16 +115,18 @@ int run_server(const CommandLine& line, const Server::Prepare& prepare) {
   signal(SIGPIPE, SIG_IGN);
   StopSignals signals;
   raise_open_files_limit();
-  const char* const seed_path = std::getenv("BARNABAS_SEED");
-  const auto seed = seed_path == nullptr || *seed_path == '\0' ? Seed() : read_seed(seed_path);
+  const auto seed = seed_of_environment();
   if (!seed) {
-    logger.fatal("Exiting Kafka due to fatal exception: BARNABAS_SEED: ", seed.error());
+    logger.fatal("Exiting Kafka due to fatal exception: ", seed.error());
     return EXIT_FAILURE;
   }
   const auto fill = [&](Server& started) -> Result<void, std::string> {
     if (prepare)
       if (auto prepared = prepare(started); !prepared) return prepared;
-    return apply_seed(*seed, started.backend(), started.group_parts());
+    if (seed->empty() || !started.is_broker()) return {};
+    started.serve_brokers();
+    return apply_seed(*seed, *started.node().own_client(),
+                      config->stack || started.node().has_other_controllers());
   };
   auto end = run_node(*config, fill, signals, began_ns);
   while (end == End::kLeftCluster) {

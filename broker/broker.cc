@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <set>
 
+#include "broker/cluster/own_client.h"
 #include "broker/configs/component_settings.h"
 #include "broker/configs/group_configs.h"
-#include "common/assert.h"
 #include "common/logging.h"
 #include "common/text.h"
 #include "coordinators/internal_topics.h"
@@ -91,7 +91,10 @@ Broker::Broker(const BrokerEnvironment& environment, LiveConfigs& configs, Broke
       request_metrics_(environment.metrics, environment.clock),
       topic_metrics_(environment.metrics),
       dispatcher_(apis_, environment.clock, &request_metrics_, &request_log_),
-      controller_dispatcher_(controller_apis_, environment.clock, &request_metrics_, &request_log_) {}
+      controller_dispatcher_(controller_apis_, environment.clock, &request_metrics_, &request_log_),
+      own_client_(std::make_shared<OwnClient>(
+          environment.scheduler, environment.clock, metadata_,
+          PeerListener{listeners_.inter_broker_name, environment.broker_security}, identity_.node_id)) {}
 
 Broker::~Broker() {
   stop();
@@ -111,9 +114,8 @@ bool Broker::set_trouble(std::string reason) {
   return trouble_ != reason;
 }
 
-ClusterParts Broker::cluster_parts() {
-  ASSERT(controller_ != nullptr);  // start() creates it
-  return {identity_.node_id, metadata_, configs_, controller(), authorization_.authorizer(), other_entries_};
+std::shared_ptr<client::Sender> Broker::own_client() const {
+  return own_client_;
 }
 
 void Broker::consult(const security::OtherAcls& acls,
@@ -121,15 +123,6 @@ void Broker::consult(const security::OtherAcls& acls,
   authorization_.consult(&acls);
   own_authorization_.consult(&acls);
   other_entries_ = {[&acls] { return entries_of(acls); }, std::move(has_user)};
-}
-
-LogParts Broker::log_parts() {
-  return {metadata_, partitions_, topic_metrics_, environment_.clock};
-}
-
-GroupParts Broker::group_parts() {
-  ASSERT(topic_creator_ != nullptr);  // start() creates it
-  return {identity_.node_id, metadata_, partitions_, *groups_, persister_, *topic_creator_};
 }
 
 // topic_creator_ is null until the controller starts, which is after the construction of the coordinators.

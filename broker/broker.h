@@ -13,7 +13,6 @@
 #include "broker/advertised_addresses.h"
 #include "broker/authorization.h"
 #include "broker/auto_topic_creator.h"
-#include "broker/broker_parts.h"
 #include "broker/client_quotas.h"
 #include "broker/cluster/marker_router.h"
 #include "broker/cluster/membership.h"
@@ -60,6 +59,7 @@
 #include "broker/telemetry/client_metrics.h"
 #include "broker/token_logins.h"
 #include "broker/unreached_addresses.h"
+#include "client/sender.h"
 #include "common/clock.h"
 #include "common/metrics.h"
 #include "common/random.h"
@@ -76,6 +76,8 @@
 #include "storage/log_manager.h"
 
 namespace barnabas::broker {
+
+class OwnClient;
 
 // Dependencies of a broker. All must outlive the broker and the last callback of its threads.
 struct BrokerEnvironment {
@@ -156,9 +158,15 @@ class Broker {
   // Adds such a reason; an empty one removes it. Also before start(). Returns whether it has changed.
   bool set_trouble(std::string reason);
 
-  ClusterParts cluster_parts();
-  LogParts log_parts();
-  GroupParts group_parts();
+  // For requests of the node itself to its cluster; see OwnClient. Also before start(), but not to send.
+  std::shared_ptr<client::Sender> own_client() const;
+  // Whether the controllers are, or include, other nodes.
+  bool has_other_controllers() const { return !follows_own_controller(); }
+  std::int32_t node_id() const { return identity_.node_id; }
+  const MetadataCache& metadata() const { return metadata_; }
+  const PartitionManager& partitions() const { return partitions_; }
+  // Null: every user may do everything.
+  const security::Authorizer* authorizer() const { return authorization_.authorizer(); }
 
  private:
   Result<void, std::string> find_cluster();
@@ -280,6 +288,7 @@ class Broker {
   api::ApiTable controller_apis_;
   api::Dispatcher dispatcher_;
   api::Dispatcher controller_dispatcher_;
+  const std::shared_ptr<OwnClient> own_client_;
   api::ApiTable survey_apis_;
   api::Dispatcher survey_dispatcher_{survey_apis_, environment_.clock, nullptr};
   mutable Mutex trouble_mutex_;

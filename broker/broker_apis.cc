@@ -1,8 +1,10 @@
 // Creates the dependencies of the handlers. The table of APIs is in served_apis.cc.
 #include "broker/broker.h"
 #include "broker/cluster/forwarding.h"
+#include "broker/cluster/own_client.h"
 #include "broker/configs/cluster_settings.h"
 #include "broker/configs/component_settings.h"
+#include "broker/handlers/partition_reassignments.h"
 #include "broker/served_apis.h"
 
 namespace barnabas::broker {
@@ -67,18 +69,22 @@ void Broker::add_apis() {
       StreamsGroupService{*groups_, metadata_, *streams_topic_creator_});
   add_streams_group_apis(apis_, *streams_group_service_);
   groups_->use_persister(persister_);
-  share_group_service_ =
-      std::make_unique<ShareGroupService>(ShareGroupService{*groups_, metadata_, partitions_, persister_});
+  share_group_service_ = std::make_unique<ShareGroupService>(
+      ShareGroupService{*groups_, metadata_, partitions_, persister_, own_client_.get()});
   add_share_group_apis(apis_, *share_group_service_);
   add_share_state_apis(apis_, *share_states_);
   add_transaction_apis(apis_, {*transactions_, *groups_, metadata_, producer_ids_});
   admin_service_ = std::make_unique<AdminService>(
       AdminService{*controller_, metadata_, configs_, addresses_, false, other_entries_});
   add_description_apis(apis_, *admin_service_);
-  if (remote_)
+  if (!remote_) add_change_apis(apis_, *admin_service_);
+  api::ApiTable& own_apis = own_client_->apis() = apis_;
+  if (remote_) {
     add_forwarded_apis(apis_, remote_->forwarding());
-  else
-    add_change_apis(apis_, *admin_service_);
+    add_own_change_apis(own_apis, remote_->forwarding());
+    // From this node's metadata, so that topics can be listed without a controller.
+    own_apis.serve(handle_list_partition_reassignments, *admin_service_);
+  }
 
   add_login_apis(apis_);
   add_api_versions(apis_, metadata_, client_metrics_, client_software_, unreached_);

@@ -3,6 +3,7 @@
 
 #include "broker/broker.h"
 #include "broker/cluster/local_membership.h"
+#include "broker/cluster/own_client.h"
 #include "broker/configs/build_topic_rules.h"
 #include "broker/configs/cluster_settings.h"
 #include "broker/configs/component_settings.h"
@@ -323,6 +324,7 @@ void Broker::leave() {
 
 void Broker::stop() {
   if (stopped_.exchange(true)) return;
+  own_client_->stop();
   state_metrics_.reset();
   if (maintenance_) maintenance_->stop();
   if (membership_ && !left_.exchange(true)) membership_->leave();

@@ -21,27 +21,15 @@ namespace barnabas::client {
 //
 // A request that could not be sent because its server does not answer is tried once more, with new metadata.
 // All other errors, and error codes in responses, are for the caller: see retry.h.
-class Cluster {
+class Cluster final : public Sender {
  public:
   // Begins to connect at once. `threads` outlives the cluster, and `loop` is one of its loops.
   Cluster(network::IoThreads& threads, std::shared_ptr<network::EventLoop> loop, ClusterOptions options);
-  ~Cluster() { stop(); }
+  ~Cluster() override { stop(); }
   Cluster(const Cluster&) = delete;
 
-  // Sends to a connected server if there is one.
-  template <class Response, class Request>
-  void send_to_any(Request request, RequestOptions options, Callback<Response> done) {
-    send({Target::Kind::kAny}, make_call<Response>(std::move(request), options, std::move(done)));
-  }
-  template <class Response, class Request>
-  void send_to_node(std::int32_t id, Request request, RequestOptions options, Callback<Response> done) {
-    send({Target::Kind::kNode, id}, make_call<Response>(std::move(request), options, std::move(done)));
-  }
-  // Sends to the node that the metadata names as the controller.
-  template <class Response, class Request>
-  void send_to_controller(Request request, RequestOptions options, Callback<Response> done) {
-    send({Target::Kind::kController}, make_call<Response>(std::move(request), options, std::move(done)));
-  }
+  // "Any" is a connected server if there is one. The controller is the node that the metadata names as such.
+  void send(Target target, std::unique_ptr<Call> call) override;
 
   // Refreshes the metadata. If a refresh is running, calls back with its result.
   void refresh(Callback<ClusterNodes> done);
@@ -55,8 +43,6 @@ class Cluster {
   void stop();
 
  private:
-  void send(Target target, std::unique_ptr<Call> call);
-
   const std::shared_ptr<network::EventLoop> loop_;
   const std::shared_ptr<Router> router_;
 };

@@ -10,16 +10,11 @@
 #include "client/metadata.h"
 #include "client/options.h"
 #include "client/refresher.h"
+#include "client/sender.h"
 #include "client/server_pool.h"
 #include "common/random.h"
 
 namespace barnabas::client {
-
-struct Target {
-  enum class Kind : std::uint8_t { kAny, kNode, kController };
-  Kind kind = Kind::kAny;
-  std::int32_t node = -1;  // with kNode
-};
 
 // The part of Cluster that belongs to its I/O thread: all methods are called there.
 class Router final : public std::enable_shared_from_this<Router> {

@@ -26,6 +26,7 @@ class Servers {
   void send(Address to, Request request, RequestOptions options, Callback<Response> done) {
     send(std::move(to), make_call<Response>(std::move(request), options, std::move(done)));
   }
+  void send(Address to, std::unique_ptr<Call> call);
 
   // Gives up the requests to `to`, which end with kStopped, by closing the connection. On the loop's thread.
   void disconnect(const Address& to);
@@ -36,7 +37,6 @@ class Servers {
 
  private:
   struct State;
-  void send(Address to, std::unique_ptr<Call> call);
   static void close_idle_later(const std::shared_ptr<State>& state);
 
   const std::shared_ptr<network::EventLoop> loop_;

@@ -56,10 +56,6 @@ Json assignment_json(const Call& call, const std::string& group, const std::stri
 struct Lag {
   GroupOffset offset;
   GroupMember member;  // without an id if no member reads it
-  // An offset beyond the end of the log (the topic was recreated) counts as no lag.
-  std::int64_t count() const {
-    return std::max<std::int64_t>(0, offset.log_end_offset - offset.committed_offset);
-  }
 };
 
 Json lag_json(const Call& call, const std::string& group, const Lag& lag) {
@@ -74,8 +70,8 @@ Json lag_json(const Call& call, const std::string& group, const Lag& lag) {
   json["instance_id"] = text_or_null(lag.member.instance_id);
   json["client_id"] = lag.member.client_id;
   json["current_offset"] = lag.offset.committed_offset;
-  json["log_end_offset"] = lag.offset.log_end_offset;
-  json["lag"] = lag.count();
+  json["log_end_offset"] = integer_or_null(lag.offset.log_end_offset);
+  json["lag"] = integer_or_null(lag.offset.lag());
   return json;
 }
 
@@ -190,8 +186,12 @@ void get_lag_summary(Call call) {
     const Lag* most = lags.empty() ? &none : &lags.front();
     std::int64_t total = 0;
     for (const Lag& lag : lags) {
-      total += lag.count();
-      if (lag.count() > most->count()) most = &lag;
+      const auto count = lag.offset.lag();
+      if (!count)
+        return asked.fail({BackendError::Kind::kRetriable, concat("The lag is unknown: partition ",
+                                                                  lag.offset.partition, " has no leader.")});
+      total += *count;
+      if (count > most->offset.lag()) most = &lag;
     }
     const TopicPartition& partition = most->offset.partition;
     json["consumer_group_id"] = group;
@@ -200,7 +200,7 @@ void get_lag_summary(Call call) {
     json["max_lag_client_id"] = most->member.client_id;
     json["max_lag_topic_name"] = partition.topic;
     json["max_lag_partition_id"] = partition.partition;
-    json["max_lag"] = most->count();
+    json["max_lag"] = most->offset.lag().value_or(0);
     json["total_lag"] = total;
     json["max_lag_consumer"] = asked.related({kGroups, group, "consumers", most->member.member_id});
     json["max_lag_partition"] =

@@ -1,3 +1,4 @@
+#include "admin/api.h"
 #include "admin/routes/call.h"
 #include "admin/routes/routes.h"
 #include "common/metrics.h"
@@ -18,15 +19,7 @@ void get_readiness(BrokerBackend& backend, RequestPtr request, Responder respond
 
 }  // namespace
 
-void add_health_routes(Router& router, BrokerBackend& backend) {
-  router.add({.method = "GET",
-              .path = "/livez",
-              .operation_id = "getLiveness",
-              .summary = "200 as long as the process responds.",
-              .handler = [](RequestPtr,
-                            Responder responder) { responder.send(json_response(200, {{"alive", true}})); },
-              .response_schema = "Liveness",
-              .ignores_unknown_query = true});
+void add_readiness_route(Router& router, BrokerBackend& backend) {
   router.add(
       {.method = "GET",
        .path = "/readyz",
@@ -39,6 +32,18 @@ void add_health_routes(Router& router, BrokerBackend& backend) {
        .query = {{"topic", "string", "Also: this topic exists and has leaders.", false, true},
                  {"group", "string", "Also: the coordinator of this group has loaded it.", false, true}},
        .response_schema = "Readiness"});
+}
+
+void add_health_routes(Router& router, BrokerBackend& backend) {
+  router.add({.method = "GET",
+              .path = "/livez",
+              .operation_id = "getLiveness",
+              .summary = "200 as long as the process responds.",
+              .handler = [](RequestPtr,
+                            Responder responder) { responder.send(json_response(200, {{"alive", true}})); },
+              .response_schema = "Liveness",
+              .ignores_unknown_query = true});
+  add_readiness_route(router, backend);
   router.add({.method = "GET",
               .path = "/metrics",
               .operation_id = "getMetrics",

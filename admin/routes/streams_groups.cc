@@ -205,8 +205,8 @@ Json lag_json(const Call& call, const std::string& group, const GroupOffset& off
   json["topic_name"] = partition.topic;
   json["partition_id"] = partition.partition;
   json["current_offset"] = offset.committed_offset;
-  json["log_end_offset"] = offset.log_end_offset;
-  json["lag"] = std::max<std::int64_t>(0, offset.log_end_offset - offset.committed_offset);
+  json["log_end_offset"] = integer_or_null(offset.log_end_offset);
+  json["lag"] = integer_or_null(offset.lag());
   return json;
 }
 

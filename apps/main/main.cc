@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "apps/cluster_program.h"
 #include "apps/command_line.h"
@@ -28,6 +29,10 @@ int main(int argc, char** argv) {
   security::choose_kerberos_files();
   const std::span words(argv, static_cast<std::size_t>(argc));
   const auto invocation = tools::find_invocation(words);
+  // `barnabas cluster` is a program and also Kafka's tool of that name.
+  if (argc == 3 && std::string_view(argv[1]) == "cluster" &&
+      (std::string_view(argv[2]) == "--help" || std::string_view(argv[2]) == "-h"))
+    std::printf("%s\nAs Apache Kafka's tool:\n", apps::cluster_usage().c_str());
   if (invocation.tool != nullptr && !apps::is_cluster_program(words)) return tools::run(invocation);
   const auto line = apps::parse_command_line({argv + 1, static_cast<std::size_t>(argc - 1)});
   if (!line) {

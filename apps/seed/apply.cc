@@ -1,199 +1,166 @@
 #include "apps/seed/apply.h"
 
+#include <algorithm>
 #include <chrono>
-#include <future>
-#include <set>
-#include <thread>
+#include <functional>
+#include <optional>
 
-#include "broker/topic_creator.h"
+#include "admin/cluster/configs.h"
+#include "admin/cluster/coordinators.h"
+#include "admin/cluster/errors.h"
+#include "admin/cluster/groups.h"
+#include "admin/cluster/offsets.h"
+#include "admin/cluster/topics.h"
+#include "apps/seed/records.h"
 #include "common/logging.h"
 #include "common/text.h"
-#include "common/uuid.h"
-#include "coordinators/groups/group_coordinator.h"
-#include "coordinators/internal_topics.h"
+#include "protocol/messages/offset_commit_request.h"
+#include "protocol/messages/offset_commit_response.h"
 
 namespace barnabas::apps {
 namespace {
 
 using admin::BackendError;
+using admin::cluster::is;
+using admin::cluster::Outcome;
+using admin::cluster::refuse;
+using admin::cluster::Requester;
 using protocol::ErrorCode;
-using std::chrono::steady_clock;
+using Step = Outcome<admin::Done>;
 
 const Logger logger("apps.Seed");
 
-constexpr std::chrono::milliseconds kPause{1};
 constexpr std::chrono::seconds kLongestWait{30};
 
-// Calls an operation of the backend and waits for its answer.
-template <class T, class Call>
-Result<T, BackendError> wait_for(const Call& call) {
-  std::promise<Result<T, BackendError>> promise;
-  call([&promise](Result<T, BackendError> answer) { promise.set_value(std::move(answer)); });
-  return promise.get_future().get();
+Step create_or_extend(Requester& requester, const admin::NewTopic& topic) {
+  const auto found = admin::cluster::find_topics(requester, {topic.name});
+  if (!found) return unexpected(found.error());
+  if (found->empty()) {
+    const auto created = create_topic(requester, topic);
+    return created ? Step() : unexpected(created.error());
+  }
+  if (topic.partitions_count.value_or(0) > std::ssize(found->front().partitions))
+    if (Step added = create_partitions(requester, topic.name, *topic.partitions_count); !added) return added;
+  // Unchanged settings need no controller.
+  const admin::ConfigResource resource{admin::ConfigResource::Type::kTopic, topic.name};
+  const auto configs = describe_configs(requester, {resource});
+  if (!configs) return unexpected(configs.error());
+  std::vector<admin::ConfigChange> changes;
+  for (const auto& [name, value] : topic.configs)
+    if (admin::ConfigChange change{name, value}; !admin::cluster::shows(configs->front(), change))
+      changes.push_back(std::move(change));
+  return changes.empty() ? Step() : alter_configs(requester, resource, changes, false);
 }
 
-// Repeats `attempt` until it returns an empty text; otherwise returns its last one.
-template <class Attempt>
-std::string repeat(const Attempt& attempt) {
-  const auto end = steady_clock::now() + kLongestWait;
-  for (;;) {
-    std::string problem = attempt();
-    if (problem.empty() || steady_clock::now() > end) return problem;
-    std::this_thread::sleep_for(kPause);
+// Adds the offsets of one topic, except where the group has some.
+Step add_offsets(Requester& requester, const std::vector<SeedOffset>& starts,
+                 const std::vector<admin::GroupOffset>& known,
+                 protocol::OffsetCommitRequest::OffsetCommitRequestTopic& topic) {
+  const auto found = admin::cluster::find_topics(requester, {topic.name});
+  if (!found) return unexpected(found.error());
+  if (found->empty()) return refuse(ErrorCode::kUnknownTopicOrPartition);
+  const auto last = static_cast<std::int32_t>(found->front().partitions.size()) - 1;
+  for (const SeedOffset& start : starts) {
+    if (start.partition > last) return refuse(ErrorCode::kUnknownTopicOrPartition);
+    for (std::int32_t number = start.partition.value_or(0); number <= start.partition.value_or(last);
+         ++number) {
+      const TopicPartition name{topic.name, number};
+      if (std::ranges::binary_search(known, name, {}, &admin::GroupOffset::partition)) continue;
+      const auto range = offset_range(requester, name);
+      if (!range) return unexpected(range.error());
+      auto& added = topic.partitions.emplace_back();
+      added.partition_index = number;
+      added.committed_offset = start.offset == SeedOffset::kEarliest ? range->earliest_offset
+                               : start.offset == SeedOffset::kLatest ? range->latest_offset
+                                                                     : start.offset;
+    }
   }
+  return {};
 }
 
-class Seeder {
- public:
-  Seeder(admin::BrokerBackend& backend, const broker::GroupParts& groups)
-      : backend_(backend), groups_(groups) {}
-
-  // Each returns why it fails; empty if it does not.
-  std::string create(const admin::NewTopic& topic) {
-    const auto found =
-        wait_for<admin::TopicInfo>([&](auto answer) { backend_.topic(topic.name, std::move(answer)); });
-    if (!found) {
-      const auto created =
-          wait_for<admin::TopicInfo>([&](auto answer) { backend_.create_topic(topic, std::move(answer)); });
-      return created ? "" : created.error().message;
+Step commit_offsets(Requester& requester, const SeedGroup& group) {
+  const auto coordinator = find_coordinator(requester, group.id);
+  if (!coordinator) return unexpected(coordinator.error());
+  const auto known = committed(requester, group.id);
+  if (!known) return unexpected(known.error());
+  protocol::OffsetCommitRequest request;
+  request.group_id = group.id;
+  for (const auto& [name, starts] : group.topics) {
+    request.topics.emplace_back().name = name;
+    if (Step added = add_offsets(requester, starts, *known, request.topics.back()); !added) {
+      added.error().message = concat(name, ": ", added.error().message);
+      return added;
     }
-    if (topic.partitions_count.value_or(0) > static_cast<std::int32_t>(found->partitions.size())) {
-      const auto added = wait_for<admin::Done>([&](auto answer) {
-        backend_.create_partitions(topic.name, *topic.partitions_count, std::move(answer));
-      });
-      if (!added) return added.error().message;
+    if (request.topics.back().partitions.empty()) request.topics.pop_back();
+  }
+  if (request.topics.empty()) return {};
+  constexpr std::int16_t kLastWithNames = 9;
+  const auto response =
+      requester.to_node<protocol::OffsetCommitResponse>(*coordinator, std::move(request), kLastWithNames)
+          .get();
+  if (!response) return unexpected(response.error());
+  for (const auto& topic : response->topics) {
+    for (const auto& partition : topic.partitions) {
+      const ErrorCode error = protocol::error_from_wire(partition.error_code);
+      if (error == ErrorCode::kUnknownMemberId) return {};  // the group has members; the offsets are theirs
+      // The coordinator has not learned of the topic yet.
+      if (error == ErrorCode::kUnknownTopicOrPartition) return refuse(ErrorCode::kCoordinatorLoadInProgress);
+      if (error != ErrorCode::kNone) return refuse(error);
     }
-    if (topic.configs.empty()) return "";
-    std::vector<admin::ConfigChange> changes;
-    for (const auto& [name, value] : topic.configs) changes.push_back({name, value});
-    const auto changed = wait_for<admin::Done>([&](auto answer) {
-      backend_.alter_configs({admin::ConfigResource::Type::kTopic, topic.name}, changes, false,
-                             std::move(answer));
-    });
-    return changed ? "" : changed.error().message;
   }
+  return {};
+}
 
-  std::string await(const std::vector<std::string>& topics) {
-    return repeat([&] {
-      const auto state =
-          wait_for<admin::Readiness>([&](auto answer) { backend_.readiness(topics, {}, std::move(answer)); });
-      return !state ? state.error().message : state->ready ? std::string() : state->reason;
-    });
-  }
-
-  std::string write(const SeedTopic& topic) {
-    if (topic.records.empty()) return "";
-    for (const std::int32_t partition : partitions_of(topic.topic.name)) {
-      const auto range = offsets_of({topic.topic.name, partition});
-      if (!range) return range.error().message;
-      if (range->latest_offset > 0) return "";
-    }
-    for (const admin::NewRecord& record : topic.records) {
-      const auto written =
-          wait_for<admin::ProducedRecord>([&](auto answer) { backend_.produce(record, std::move(answer)); });
-      if (!written) return written.error().message;
-    }
-    return "";
-  }
-
-  std::string commit(const SeedGroup& group) {
-    std::set<TopicPartition> committed;
-    const auto offsets = wait_for<std::vector<admin::GroupOffset>>(
-        [&](auto answer) { backend_.group_offsets(group.id, std::move(answer)); });
-    if (offsets)
-      for (const admin::GroupOffset& offset : *offsets) committed.insert(offset.partition);
-
-    groups::CommitCommand command;
-    command.group_id = group.id;
-    for (const auto& [topic, starts] : group.topics) {
-      groups::CommitTopic added;
-      added.name = topic;
-      const auto found =
-          wait_for<admin::TopicInfo>([&](auto answer) { backend_.topic(topic, std::move(answer)); });
-      if (!found) return concat(topic, ": ", found.error().message);
-      added.topic_id = Uuid::parse(found->topic_id).value_or(Uuid());
-      for (const SeedOffset& start : starts) {
-        for (const std::int32_t partition :
-             start.partition ? std::vector{*start.partition} : partitions_of(topic)) {
-          const auto range = offsets_of({topic, partition});
-          if (!range) return concat(topic, "-", partition, ": ", range.error().message);
-          if (committed.contains({topic, partition})) continue;
-          groups::CommitPartition offset;
-          offset.index = partition;
-          offset.offset = start.offset == SeedOffset::kEarliest ? range->earliest_offset
-                          : start.offset == SeedOffset::kLatest ? range->latest_offset
-                                                                : start.offset;
-          offset.metadata = "";
-          added.partitions.push_back(std::move(offset));
-        }
-      }
-      if (!added.partitions.empty()) command.topics.push_back(std::move(added));
-    }
-    return command.topics.empty() ? "" : repeat([&] { return commit_once(command); });
-  }
-
-  void create_offsets_topic() {
-    std::promise<void> done;
-    groups_.topic_creator.create({std::string(kGroupMetadataTopic)},
-                                 [&done](broker::TopicCreator::Outcome) { done.set_value(); });
-    done.get_future().get();
-  }
-
- private:
-  Result<admin::OffsetRange, BackendError> offsets_of(const TopicPartition& partition) {
-    return wait_for<admin::OffsetRange>([&](auto answer) { backend_.offsets(partition, std::move(answer)); });
-  }
-
-  std::vector<std::int32_t> partitions_of(const std::string& name) {
-    const auto topic =
-        wait_for<admin::TopicInfo>([&](auto answer) { backend_.topic(name, std::move(answer)); });
-    std::vector<std::int32_t> partitions(topic ? topic->partitions.size() : 1);
-    for (std::size_t i = 0; i < partitions.size(); ++i) partitions[i] = static_cast<std::int32_t>(i);
-    return partitions;
-  }
-
-  std::string commit_once(groups::CommitCommand command) {
-    std::promise<ErrorCode> promise;
-    groups_.groups.commit_offsets(std::move(command), [&promise](groups::CommitReply&& reply) {
-      ErrorCode error = reply.error;
-      for (const auto& topic : reply.topics)
-        for (const auto& partition : topic.partitions)
-          if (partition.error != ErrorCode::kNone) error = partition.error;
-      promise.set_value(error);
-    });
-    const ErrorCode error = promise.get_future().get();
-    return error == ErrorCode::kNone ? "" : std::string(protocol::error_name(error));
-  }
-
-  admin::BrokerBackend& backend_;
-  const broker::GroupParts groups_;
-};
+// The first partition without a leader among those that records and offsets need.
+std::optional<TopicPartition> offline_partition(client::Sender& cluster, const Seed& seed) {
+  std::vector<std::string> names;
+  for (const SeedTopic& topic : seed.topics)
+    if (!topic.records.empty()) names.push_back(topic.topic.name);
+  for (const SeedGroup& group : seed.groups)
+    for (const auto& [name, starts] : group.topics) names.push_back(name);
+  if (!seed.groups.empty()) names.emplace_back(admin::cluster::kGroupsTopic);
+  Requester requester(cluster, kLongestWait);
+  const auto found = admin::cluster::find_topics(requester, names);
+  return found ? admin::cluster::first_offline(*found) : std::nullopt;
+}
 
 }  // namespace
 
-Result<void, std::string> apply_seed(const Seed& seed, admin::BrokerBackend& backend,
-                                     const broker::GroupParts& groups) {
-  if (seed.topics.empty() && seed.groups.empty()) return {};
-  Seeder seeder(backend, groups);
-  std::vector<std::string> names;
-  for (const SeedTopic& topic : seed.topics) {
-    if (const std::string problem = seeder.create(topic.topic); !problem.empty())
-      return unexpected(concat("seed: topic ", topic.topic.name, ": ", problem));
-    names.push_back(topic.topic.name);
+Result<void, std::string> apply_seed(const Seed& seed, client::Sender& cluster, bool expects_brokers) {
+  // Another node may have been faster, or may still be starting.
+  const auto may_pass = [expects_brokers](const BackendError& error) {
+    return error.kind == BackendError::Kind::kRetriable || is(error, ErrorCode::kTopicAlreadyExists) ||
+           is(error, ErrorCode::kInvalidPartitions) ||
+           (expects_brokers && is(error, ErrorCode::kInvalidReplicationFactor));
+  };
+  const auto repeat = [&](const std::function<Step(Requester&)>& attempt) {
+    for (std::optional<Requester> since_failure;;) {
+      Requester requester(cluster, kLongestWait);
+      Step done = attempt(requester);
+      if (done || !may_pass(done.error())) return done;
+      if (!since_failure) since_failure.emplace(cluster, kLongestWait);
+      if (!since_failure->pause()) return done;
+    }
+  };
+  for (const SeedTopic& topic : seed.topics)
+    if (const Step done = repeat([&](Requester& at) { return create_or_extend(at, topic.topic); }); !done)
+      return unexpected(concat("seed: topic ", topic.topic.name, ": ", done.error().message));
+  // New partitions have leaders. So this cluster is older, and the node must start to help it recover.
+  if (const auto offline = offline_partition(cluster, seed)) {
+    logger.warn("The seed's records and offsets are not applied at this start: partition ", *offline,
+                " has no leader");
+    return {};
   }
-  if (const std::string problem = seeder.await(names); !problem.empty())
-    return unexpected(concat("seed: ", problem));
   std::size_t records = 0;
   for (const SeedTopic& topic : seed.topics) {
-    if (const std::string problem = seeder.write(topic); !problem.empty())
-      return unexpected(concat("seed: records of topic ", topic.topic.name, ": ", problem));
+    if (topic.records.empty()) continue;
+    if (const Step done = repeat([&](Requester&) { return write_seed_records(cluster, topic); }); !done)
+      return unexpected(concat("seed: records of topic ", topic.topic.name, ": ", done.error().message));
     records += topic.records.size();
   }
-  if (!seed.groups.empty()) seeder.create_offsets_topic();
-  for (const SeedGroup& group : seed.groups) {
-    if (const std::string problem = seeder.commit(group); !problem.empty())
-      return unexpected(concat("seed: offsets of group ", group.id, ": ", problem));
-  }
+  for (const SeedGroup& group : seed.groups)
+    if (const Step done = repeat([&](Requester& at) { return commit_offsets(at, group); }); !done)
+      return unexpected(concat("seed: offsets of group ", group.id, ": ", done.error().message));
   logger.info("Seed applied: ", seed.topics.size(), " topics, ", records, " records, ", seed.groups.size(),
               " groups");
   return {};

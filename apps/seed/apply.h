@@ -1,19 +1,18 @@
-// Gives a broker the contents of a seed.
+// Gives a cluster the contents of a seed.
 #pragma once
 
 #include <string>
 
-#include "admin/backend.h"
 #include "apps/seed/seed.h"
-#include "broker/broker_parts.h"
+#include "client/sender.h"
 #include "common/result.h"
 
 namespace barnabas::apps {
 
-// Safe to repeat: creates missing topics and partitions and sets the given configurations, writes records
-// only to topics that have never had any, and offsets only where a group has none. Blocks until everything is
-// committed. The error names what cannot be applied.
-Result<void, std::string> apply_seed(const Seed& seed, admin::BrokerBackend& backend,
-                                     const broker::GroupParts& groups);
+// Safe to repeat, also on several nodes at once: creates missing topics and partitions and sets the given
+// configurations, writes records only to topics that have never had any, and offsets only where a group has
+// none. Blocks until everything is committed. With `expects_brokers`, it waits for more brokers if a topic
+// needs them. The error names what cannot be applied.
+Result<void, std::string> apply_seed(const Seed& seed, client::Sender& cluster, bool expects_brokers);
 
 }  // namespace barnabas::apps

@@ -3,6 +3,7 @@
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <functional>
 #include <nlohmann/json.hpp>
@@ -10,39 +11,74 @@
 #include "common/file_reader.h"
 #include "common/name_hint.h"
 #include "common/text.h"
+#include "common/text_encoding.h"
 
 namespace barnabas::apps {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = nlohmann::json;
 
 constexpr std::size_t kMostSeedBytes = std::size_t{64} << 20;
+constexpr int kMostValueLevels = 500;
 
-// The value that JSON would have. Text in quotes stays text.
-Json to_json(const YAML::Node& node) {
-  if (node.IsSequence()) {
-    Json list = Json::array();
-    for (const YAML::Node& item : node) list.push_back(to_json(item));
-    return list;
-  }
-  if (node.IsMap()) {
-    Json map = Json::object();
-    for (const auto& entry : node) map[entry.first.Scalar()] = to_json(entry.second);
-    return map;
-  }
-  if (!node.IsScalar()) return nullptr;
+// Numbers keep their digits. What JSON cannot write in the same way, such as 007 or .inf, is text.
+std::string scalar_json(const YAML::Node& node) {
   const std::string& text = node.Scalar();
-  if (node.Tag() == "!") return text;
-  if (text == "true" || text == "false") return text == "true";
-  if (const auto number = parse_number<std::int64_t>(text)) return *number;
-  if (const auto number = parse_number<double>(text)) return *number;
-  return text;
+  if (!is_utf8(text)) throw YAML::Exception(node.Mark(), "the text is not UTF-8");
+  const bool is_text = node.Tag() == "!" || node.Tag().ends_with(":str") || text.empty();
+  if (!is_text) {
+    if (text == "true" || text == "True" || text == "TRUE") return "true";
+    if (text == "false" || text == "False" || text == "FALSE") return "false";
+    if (text.find_first_not_of("0123456789+-.eE") == std::string::npos && Json::accept(text)) return text;
+  }
+  return Json(text).dump();
+}
+
+// Aliases can make a short file endless, so size and depth have limits.
+void append_json(const YAML::Node& node, int level, std::string& out) {
+  if (level > kMostValueLevels || out.size() > kMostSeedBytes)
+    throw YAML::Exception(node.Mark(), concat("a value may have 64 MiB and ", kMostValueLevels, " levels"));
+  if (!node.IsSequence() && !node.IsMap()) {
+    out += node.IsScalar() ? scalar_json(node) : "null";
+    return;
+  }
+  out += node.IsMap() ? '{' : '[';
+  for (const auto& entry : node) {
+    if (node.IsMap()) {
+      if (!entry.first.IsScalar() || !is_utf8(entry.first.Scalar()))
+        throw YAML::Exception(entry.first.Mark(), "a name in a value must be text");
+      out += Json(entry.first.Scalar()).dump() + ':';
+    }
+    append_json(node.IsMap() ? entry.second : YAML::Node(entry), level + 1, out);
+    out += ',';
+  }
+  if (out.back() == ',') out.pop_back();
+  out += node.IsMap() ? '}' : ']';
+}
+
+// JSON escapes characters above U+FFFF as two halves, which yaml-cpp refuses. Writes them as characters.
+std::string without_surrogates(const std::string& text) {
+  if (!text.contains("\\u") || !Json::accept(text)) return text;
+  constexpr std::size_t kPairBytes = 12;
+  std::string out;
+  for (std::size_t at = 0; at < text.size();) {
+    const std::string_view rest = std::string_view(text).substr(at);
+    const bool is_pair = rest.starts_with("\\u") && (rest[2] == 'd' || rest[2] == 'D') && rest[3] >= '8';
+    const std::string_view taken = rest.substr(0, is_pair ? kPairBytes : rest.front() == '\\' ? 2 : 1);
+    if (is_pair)
+      out += Json::parse(concat('"', taken, '"')).get<std::string>();
+    else
+      out += taken;
+    at += taken.size();
+  }
+  return out;
 }
 
 // The bytes of a key or value. Lists and mappings become JSON; null has none.
 std::optional<Buffer> bytes_in(const YAML::Node& node) {
   if (!node.IsDefined() || node.IsNull()) return std::nullopt;
-  const std::string text = node.IsScalar() ? node.Scalar() : to_json(node).dump();
+  std::string text = node.IsScalar() ? node.Scalar() : "";
+  if (!node.IsScalar()) append_json(node, 0, text);
   return Buffer(text.begin(), text.end());
 }
 
@@ -208,7 +244,7 @@ Result<std::vector<std::string>, std::string> files_of(const std::string& path) 
 Result<Seed, std::string> parse_seed(const std::string& text, const std::string& file) {
   SeedParser parser(file);
   try {
-    parser.parse(YAML::Load(text));
+    for (const YAML::Node& document : YAML::LoadAll(without_surrogates(text))) parser.parse(document);
   } catch (const YAML::Exception& error) {
     parser.fail(error.mark, error.msg);
   }
@@ -229,6 +265,14 @@ Result<Seed, std::string> read_seed(const std::string& path) {
     std::ranges::move(seed->groups, std::back_inserter(all.groups));
   }
   return all;
+}
+
+Result<Seed, std::string> seed_of_environment() {
+  const char* const path = std::getenv("BARNABAS_SEED");
+  if (path == nullptr || *path == '\0') return Seed();
+  auto seed = read_seed(path);
+  if (!seed) return unexpected(concat("BARNABAS_SEED: ", seed.error()));
+  return seed;
 }
 
 }  // namespace barnabas::apps

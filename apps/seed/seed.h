@@ -43,12 +43,17 @@ struct SeedGroup {
 struct Seed {
   std::vector<SeedTopic> topics = {};
   std::vector<SeedGroup> groups = {};
+
+  bool empty() const { return topics.empty() && groups.empty(); }
 };
 
-// Parses YAML, and thus JSON. `file` is for the errors: "seed.yaml:3: ...", a line each.
+// Parses YAML with any number of documents, and thus JSON. `file` is for the errors: "seed.yaml:3: ...", a
+// line each.
 Result<Seed, std::string> parse_seed(const std::string& text, const std::string& file);
 // Reads a file of up to 64 MiB, or all files of a folder that end with .yaml, .yml or .json, in the order of
 // their names.
 Result<Seed, std::string> read_seed(const std::string& path);
+// The seed that BARNABAS_SEED names; empty without that variable.
+Result<Seed, std::string> seed_of_environment();
 
 }  // namespace barnabas::apps

@@ -1,10 +1,8 @@
-#include "apps/admin_backend.h"
-
+// The HTTP routes with their backend, on a broker and through a proxy.
 #include <set>
 #include <thread>
 
-#include "apps/admin_backend/groups.h"
-#include "apps/admin_backend/new_records.h"
+#include "admin/cluster/groups.h"
 #include "apps/tests/running_proxy.h"
 #include "apps/tests/running_server.h"
 #include "common/text.h"
@@ -14,6 +12,7 @@
 namespace barnabas::apps {
 namespace {
 
+using admin::cluster::assigned_partitions;
 using protocol::ErrorCode;
 using testing::ElementsAre;
 using testing::HasSubstr;
@@ -68,7 +67,7 @@ class AdminBackendTest : public testing::TestWithParam<Through> {
   // Waits, because a group's coordinator loads in the background.
   static bool becomes_ready(const std::string& target) {
     for (int attempt = 0; attempt < 500; ++attempt) {
-      if (running->get(target).status == 200) return true;
+      if (request("GET", target).status == 200) return true;
       std::this_thread::sleep_for(std::chrono::milliseconds(10));
     }
     return false;
@@ -157,6 +156,18 @@ TEST_P(AdminBackendTest, ReadsRecordsAsTheyWereProduced) {
   EXPECT_EQ(second["key"], nullptr);
   EXPECT_EQ(second["value"], "/wA=");
   EXPECT_EQ(second["value_format"], "base64");
+}
+
+TEST_P(AdminBackendTest, NumbersInRecordsKeepTheirDigits) {
+  create("digits");
+  const std::string data = R"({"price":1.50,"id":123456789012345678901234567890,"more":[1E3,0.5,{}]})";
+  ASSERT_EQ(request("POST", running->in_cluster("/topics/digits/records"),
+                    concat(R"({"value": {"type": "JSON", "data": )", data, "}}"))
+                .status,
+            200u);
+  EXPECT_THAT(values(read("digits", "limit=1")), ElementsAre(data));
+  EXPECT_THAT(request("GET", "/barnabas/v1/topics/digits/records?value=json").body,
+              HasSubstr("\"value\":" + data));
 }
 
 TEST_P(AdminBackendTest, ReadsFromOffsetsTimesAndTheTail) {
@@ -289,8 +300,8 @@ TEST_P(AdminBackendTest, HasNoGroupsBeforeAMemberJoins) {
 TEST_P(AdminBackendTest, IsReadyForExistingTopicsAndAnyGroup) {
   create("ready");
   EXPECT_EQ(running->get("/livez").status, 200u);
-  EXPECT_EQ(running->get("/readyz?topic=ready").status, 200u);
-  const auto missing = running->get("/readyz?topic=ready&topic=unready");
+  EXPECT_EQ(request("GET", "/readyz?topic=ready").status, 200u);
+  const auto missing = request("GET", "/readyz?topic=ready&topic=unready");
   EXPECT_EQ(missing.status, 503u);
   EXPECT_EQ(missing.json()["reason"], "Topic unready does not exist.");
   EXPECT_TRUE(becomes_ready("/readyz?topic=ready&group=anyone"));
@@ -370,6 +381,24 @@ TEST_P(Acls, BatchIsAtomic) {
   EXPECT_EQ(ask("GET", acls).json()["data"].size(), 0u);
   EXPECT_EQ(create({acl("User:alice"), acl("User:bob")}).status, 201u);
   EXPECT_EQ(ask("GET", acls).json()["data"].size(), 2u);
+}
+
+TEST(RecordsOverHttp, AreVisibleToConsumersOnceAcknowledged) {
+  RunningServer running(broker::ConfigTexts{{"barnabas.flush", "group"}});
+  ASSERT_EQ(running.ask("POST", running.in_cluster("/topics"), R"({"topic_name": "synced"})").status, 201u);
+  for (int count = 1; count <= 20; ++count) {
+    const auto made = running.ask("POST", running.in_cluster("/topics/synced/records"), "{}");
+    ASSERT_EQ(made.status, 200u) << made.body;
+    const auto offsets = running.get(running.in_cluster("/topics/synced/partitions/0/offset")).json();
+    ASSERT_EQ(offsets["latest_offset"], count);
+  }
+}
+
+TEST(TopicsOverHttp, AreNotDeletedIfTheBrokerForbidsIt) {
+  RunningServer running(broker::ConfigTexts{{"delete.topic.enable", "false"}});
+  ASSERT_EQ(running.ask("POST", running.in_cluster("/topics"), R"({"topic_name": "kept"})").status, 201u);
+  EXPECT_EQ(running.ask("DELETE", running.in_cluster("/topics/kept")).status, 400u);
+  EXPECT_EQ(running.get(running.in_cluster("/topics/kept")).status, 200u);
 }
 
 TEST(ServerAddresses, OmitDisabledHttpEndpoint) {

@@ -1,9 +1,9 @@
-#include "apps/admin_backend/readiness.h"
-
+// /readyz of a node whose disk fails.
 #include <gtest/gtest.h>
 
 #include <future>
 
+#include "apps/node_backend.h"
 #include "apps/server_config.h"
 #include "broker/broker.h"
 #include "broker/options/all_options.h"
@@ -13,9 +13,9 @@
 namespace barnabas::apps {
 namespace {
 
-admin::Readiness readiness_of(broker::Broker& broker) {
+admin::Readiness readiness_of(admin::BrokerBackend& backend) {
   admin::Readiness readiness;
-  check_readiness(broker.trouble(), broker.group_parts(), {}, {}, [&](auto answer) { readiness = *answer; });
+  backend.readiness({}, {}, [&](auto answer) { readiness = *answer; });
   return readiness;
 }
 
@@ -33,18 +33,19 @@ TEST(ReadinessTest, IsNotReadyAfterMetadataLogWriteFails) {
                         broker::parse_listeners(*configs.layers()).value());
   const auto started = broker.start();
   ASSERT_TRUE(started) << started.error();
-  EXPECT_TRUE(readiness_of(broker).ready);
+  network::BlockingPool waiting(1, "admin");
+  const auto backend = make_node_backend(broker, metrics, waiting);
+  EXPECT_TRUE(readiness_of(*backend).ready);
 
   files.stop_at(files.operations() + 1);
-  controller::CreateTopicsCommand command;
-  command.topics.emplace_back().name = "t";
   std::promise<void> answered;
-  broker.cluster_parts().controller.create_topics(command, [&](const auto&) { answered.set_value(); });
+  backend->create_topic({.name = "t"}, [&](const auto&) { answered.set_value(); });
   answered.get_future().wait();
-  const admin::Readiness after = readiness_of(broker);
+  const admin::Readiness after = readiness_of(*backend);
   EXPECT_FALSE(after.ready);
   EXPECT_TRUE(after.reason.starts_with("The metadata log could not be written")) << after.reason;
   broker.stop();
+  waiting.stop();
   threads.stop();
 }
 

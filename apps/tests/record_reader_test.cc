@@ -1,4 +1,4 @@
-#include "apps/admin_backend/record_reader.h"
+#include "admin/cluster/paging/record_reader.h"
 
 #include <deque>
 
@@ -9,6 +9,43 @@ namespace barnabas::apps {
 namespace {
 
 using testing::ElementsAre;
+
+struct PartitionLog {
+  std::int32_t partition = 0;
+  const storage::Log* log = nullptr;
+};
+
+// Returns what a Fetch with read_committed would.
+class StorageLog final : public admin::cluster::ReadableLog {
+ public:
+  explicit StorageLog(const storage::Log& log) : log_(log) {}
+
+  std::int64_t start_offset() const override { return log_.log_start_offset(); }
+  std::int64_t last_stable_offset() const override { return log_.last_stable_offset(); }
+  Result<Part, admin::BackendError> read(std::int64_t offset, std::int64_t bytes) const override {
+    const auto found = log_.read(offset, bytes, true, storage::ReadBound::kLastStable).value();
+    Part part{found.records.to_buffer(), {}};
+    for (const auto& aborted : found.aborted)
+      part.aborted.push_back({aborted.producer_id, aborted.first_offset});
+    return part;
+  }
+  Result<std::optional<std::int64_t>, admin::BackendError> offset_at(
+      std::int64_t timestamp_ms) const override {
+    const auto found = log_.offset_for_timestamp(timestamp_ms).value();
+    return found ? std::optional(found->offset) : std::nullopt;
+  }
+
+ private:
+  const storage::Log& log_;
+};
+
+Result<admin::RecordPage, admin::BackendError> read_page(const std::vector<PartitionLog>& logs,
+                                                         const admin::RecordQuery& query) {
+  std::vector<admin::cluster::ReadablePartition> readable;
+  for (const auto& [partition, log] : logs)
+    readable.push_back({partition, std::make_unique<StorageLog>(*log)});
+  return admin::cluster::read_page(readable, query);
+}
 
 class RecordReaderTest : public testing::Test {
  protected:

@@ -58,6 +58,26 @@ TEST(Seed, NamesTheLinesOfAllErrors) {
   EXPECT_THAT(read_seed("/no/such/file").error(), HasSubstr("/no/such/file"));
 }
 
+std::string value_of(const std::string& value) {
+  const auto seed = parse_seed(concat(R"({"topics": {"t": {"records": [{"value": )", value, "}]}}}"), "s");
+  return seed ? std::string(as_text(*seed->topics.at(0).records.at(0).value)) : seed.error();
+}
+
+TEST(Seed, ValuesStayAsWritten) {
+  EXPECT_EQ(value_of("{name: Nan, film: Infinity}"), R"({"name":"Nan","film":"Infinity"})");
+  EXPECT_EQ(value_of("[18446744073709551615, 1.50, -2e3, 007, .inf, 1-2, !!str 5]"),
+            R"([18446744073709551615,1.50,-2e3,"007",".inf","1-2","5"])");
+  EXPECT_EQ(value_of("[TRUE, False, 'true', ~, [], {}]"), R"([true,false,"true",null,[],{}])");
+  EXPECT_EQ(value_of(R"("\ud83d\ude00 \\ud83d \ud7a3")"), "\U0001F600 \\ud83d \uD7A3");
+  EXPECT_THAT(value_of("&a [*a]"), HasSubstr("s:1: a value may have 64 MiB and 500 levels"));
+}
+
+TEST(Seed, HasAllDocumentsOfAFile) {
+  const auto seed = parse_seed("topics: {a: }\n---\ntopics: {b: }\n", "s");
+  ASSERT_TRUE(seed) << seed.error();
+  EXPECT_EQ(seed->topics.size(), 2u);
+}
+
 TEST(Seed, FolderHoldsFilesOfSeveralFormats) {
   const auto folder = fresh_directory();
   std::ofstream(folder / "2.json") << R"({"topics": {"b": {}}})";
@@ -75,7 +95,7 @@ TEST(Seed, IsAppliedOnce) {
   RunningServer running;
   const auto seed = parse_seed(kSeed, "seed.yaml");
   for (int i = 0; i < 2; ++i) {
-    const auto applied = apply_seed(*seed, running.server().backend(), running.server().group_parts());
+    const auto applied = apply_seed(*seed, *running.server().node().own_client(), false);
     ASSERT_TRUE(applied) << applied.error();
   }
   std::promise<std::int64_t> end;
@@ -83,8 +103,7 @@ TEST(Seed, IsAppliedOnce) {
                                      [&](Result<admin::OffsetRange, admin::BackendError> range) {
                                        end.set_value(range ? range->latest_offset : -1);
                                      });
-  // Two records name the partition; the third may be there or in partition 0.
-  EXPECT_THAT(end.get_future().get(), ::testing::AnyOf(2, 3));
+  EXPECT_EQ(end.get_future().get(), 2);
   std::promise<std::vector<admin::GroupOffset>> committed;
   running.server().backend().group_offsets(
       "billing", [&](Result<std::vector<admin::GroupOffset>, admin::BackendError> found) {
@@ -93,11 +112,28 @@ TEST(Seed, IsAppliedOnce) {
   EXPECT_EQ(committed.get_future().get().size(), 3u);
 }
 
+TEST(Seed, NodesThatApplyItAtOnceWriteEachRecordOnce) {
+  RunningServer running;
+  std::string text = "topics:\n  many:\n    records:\n";
+  for (int number = 0; number < 600; ++number) text += concat("      - ", number, "\n");
+  const auto apply = [&] {
+    return apply_seed(*parse_seed(text, "s"), *running.server().node().own_client(), true);
+  };
+  std::vector<std::future<Result<void, std::string>>> nodes;
+  for (int node = 0; node < 3; ++node) nodes.push_back(std::async(std::launch::async, apply));
+  for (auto& node : nodes) EXPECT_EQ(node.get(), (Result<void, std::string>()));
+  text += "      - a later version of the file\n";
+  EXPECT_TRUE(apply());
+  const Json records = running.get("/barnabas/v1/topics/many/records?limit=10000").json()["data"];
+  ASSERT_EQ(records.size(), 600u);
+  for (std::size_t number = 0; number < records.size(); ++number)
+    ASSERT_EQ(records[number]["value"], concat(number));
+}
+
 TEST(Seed, ReportsWhatCannotBeApplied) {
   RunningServer running;
   const auto apply = [&](const char* text) {
-    const auto applied =
-        apply_seed(*parse_seed(text, "s"), running.server().backend(), running.server().group_parts());
+    const auto applied = apply_seed(*parse_seed(text, "s"), *running.server().node().own_client(), false);
     return applied ? "" : applied.error();
   };
   EXPECT_THAT(apply("topics: {'a b': }"), HasSubstr("seed: topic a b: "));

@@ -28,9 +28,12 @@ class ControllerClient {
 
   // `done` gets the response, or the last error after `timeout`, on an I/O thread.
   template <class Response, class Request>
-  void ask(Request request, std::chrono::milliseconds timeout, client::Callback<Response> done) {
-    attempt(std::make_shared<Question<Request, Response>>(
-        std::move(request), std::chrono::steady_clock::now() + timeout, std::move(done)));
+  void ask(Request request, std::chrono::milliseconds timeout, client::Callback<Response> done,
+           std::int16_t max_version = INT16_MAX) {
+    auto question = std::make_shared<Question<Request, Response>>(
+        std::move(request), std::chrono::steady_clock::now() + timeout, std::move(done));
+    question->max_version = max_version;
+    attempt(std::move(question));
   }
   void stop() { servers_.stop(); }
 
@@ -44,6 +47,7 @@ class ControllerClient {
     const Request request;
     const std::chrono::steady_clock::time_point deadline;
     client::Callback<Response> done;
+    std::int16_t max_version = 0;
     client::Error last{client::Error::Kind::kCannotConnect, "there is no active controller"};
   };
 
@@ -65,7 +69,8 @@ class ControllerClient {
     const ControllerLocation::Leader leader = location_.leader();
     const auto& address = leader.address;
     if (!address || !leader.is_confirmed) return again(std::move(question));
-    servers_.send<Response>(*address, Request(question->request), {.timeout = left},
+    servers_.send<Response>(*address, Request(question->request),
+                            {.timeout = left, .max_version = question->max_version},
                             [this, question, at = *address](Result<Response, client::Error> response) {
                               answered(question, at, std::move(response));
                             });

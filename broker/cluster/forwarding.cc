@@ -8,7 +8,17 @@
 
 #include "broker/token_requests.h"
 #include "common/text.h"
+#include "protocol/messages/create_acls_request.h"
+#include "protocol/messages/create_acls_response.h"
+#include "protocol/messages/create_partitions_request.h"
+#include "protocol/messages/create_partitions_response.h"
+#include "protocol/messages/create_topics_request.h"
+#include "protocol/messages/create_topics_response.h"
 #include "protocol/messages/default_principal_data.h"
+#include "protocol/messages/delete_acls_request.h"
+#include "protocol/messages/delete_acls_response.h"
+#include "protocol/messages/delete_topics_request.h"
+#include "protocol/messages/delete_topics_response.h"
 #include "protocol/messages/envelope_request.h"
 #include "protocol/messages/envelope_response.h"
 #include "protocol/wire/writer.h"
@@ -84,7 +94,27 @@ void add_token_api(api::ApiTable& apis, ControllerClient& client) {
       });
 }
 
+template <class Request, class Response>
+void add_own_api(api::ApiTable& apis, ControllerClient& client) {
+  apis.add<Request, Response>(
+      [&client](const api::RequestContext& context, Request&& request, api::Reply<Response> reply) {
+        auto answered = [reply = std::move(reply)](Result<Response, client::Error> response) mutable {
+          if (response) return reply.send(*response);
+          reply.close(concat("the controller does not answer: ", response.error().to_string()));
+        };
+        client.ask<Response>(std::move(request), kForwardTimeout, std::move(answered), context.api_version);
+      });
+}
+
 }  // namespace
+
+void add_own_change_apis(api::ApiTable& apis, ControllerClient& client) {
+  add_own_api<protocol::CreateTopicsRequest, protocol::CreateTopicsResponse>(apis, client);
+  add_own_api<protocol::DeleteTopicsRequest, protocol::DeleteTopicsResponse>(apis, client);
+  add_own_api<protocol::CreatePartitionsRequest, protocol::CreatePartitionsResponse>(apis, client);
+  add_own_api<protocol::CreateAclsRequest, protocol::CreateAclsResponse>(apis, client);
+  add_own_api<protocol::DeleteAclsRequest, protocol::DeleteAclsResponse>(apis, client);
+}
 
 void add_forwarded_apis(api::ApiTable& apis, ControllerClient& client) {
   for (const ApiKey key : kForwarded)

@@ -10,4 +10,8 @@ namespace barnabas::broker {
 // name and address, and makes the response. `client` must outlive the table's last request.
 void add_forwarded_apis(api::ApiTable& apis, ControllerClient& client);
 
+// Adds the changes of topics and ACLs for requests of this node itself. They go to the controller without an
+// envelope, and so with the rights of the broker.
+void add_own_change_apis(api::ApiTable& apis, ControllerClient& client);
+
 }  // namespace barnabas::broker

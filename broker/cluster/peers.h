@@ -38,11 +38,14 @@ class Peers {
   template <class Response, class Request>
   void send(std::int32_t broker, Request request, client::RequestOptions options,
             client::Callback<Response> done) {
+    send(broker, client::make_call<Response>(std::move(request), options, std::move(done)));
+  }
+  void send(std::int32_t broker, std::unique_ptr<client::Call> call) {
     auto address = address_of(broker);
     if (!address)
-      return done(unexpected(client::Error{client::Error::Kind::kCannotConnect,
-                                           concat("broker ", broker, " has no listener ", listener_)}));
-    servers_.send(std::move(*address), std::move(request), options, std::move(done));
+      return call->fail(
+          {client::Error::Kind::kCannotConnect, concat("broker ", broker, " has no listener ", listener_)});
+    servers_.send(std::move(*address), std::move(call));
   }
 
   std::optional<client::Address> address_of(std::int32_t broker) const {

@@ -12,6 +12,8 @@
 #include "protocol/messages/delete_share_group_offsets_response.h"
 #include "protocol/messages/describe_share_group_offsets_request.h"
 #include "protocol/messages/describe_share_group_offsets_response.h"
+#include "protocol/messages/list_offsets_request.h"
+#include "protocol/messages/list_offsets_response.h"
 
 namespace barnabas::broker {
 namespace {
@@ -41,22 +43,64 @@ void put_error(At& at, ErrorCode error, std::string_view message = {}) {
   at.error_message = std::string(message.empty() ? protocol::error_message(error) : message);
 }
 
+using LogEnd = Result<std::int64_t, ErrorCode>;
+
+LogEnd end_in(const Result<protocol::ListOffsetsResponse, client::Error>& response) {
+  if (!response || response->topics.empty() || response->topics.front().partitions.empty())
+    return unexpected(ErrorCode::kNetworkException);
+  const auto& found = response->topics.front().partitions.front();
+  if (found.error_code != 0) return unexpected(protocol::error_from_wire(found.error_code));
+  return found.offset;
+}
+
+// Finds the high watermark of the partition's leader, which may be another broker.
+void find_log_end(const ShareGroupService& service, const TopicPartition& name,
+                  std::move_only_function<void(LogEnd)> done) {
+  const auto here = service.partitions.find(name.topic, name.partition);
+  if (here && (*here)->is_leader()) return done((*here)->log().high_watermark());
+  const auto topic = service.metadata.get()->topic(name.topic);
+  const auto* partition = topic ? topic->partition(name.partition) : nullptr;
+  if (partition == nullptr) return done(unexpected(ErrorCode::kUnknownTopicOrPartition));
+  if (!partition->has_leader() || service.brokers == nullptr)
+    return done(unexpected(ErrorCode::kLeaderNotAvailable));
+  constexpr std::int64_t kLatest = -1;
+  protocol::ListOffsetsRequest request;
+  request.replica_id = -1;
+  request.topics.emplace_back().name = name.topic;
+  auto& wanted = request.topics.back().partitions.emplace_back();
+  wanted.partition_index = name.partition;
+  wanted.timestamp = kLatest;
+  service.brokers->send_to_node<protocol::ListOffsetsResponse>(
+      partition->leader, std::move(request), {.timeout = std::chrono::seconds(5)},
+      [done = std::move(done)](const Result<protocol::ListOffsetsResponse, client::Error>& response) mutable {
+        done(end_in(response));
+      });
+}
+
 // The lag is known only if the state has a start offset and a count of completed deliveries (KIP-1226).
-void put_summary(const share::StateSummary& summary, const PartitionManager& partitions,
-                 const std::string& topic, PartitionResponse& out) {
+void describe_state(const ShareGroupService& service, const TopicPartition& name,
+                    const share::StateSummary& summary, Answerer<PartitionResponse> answerer) {
+  PartitionResponse out;
+  out.partition_index = name.partition;
   out.start_offset = kUnknownOffset;
   out.lag = kUnknownLag;
-  if (summary.result.error != ErrorCode::kNone) return;
+  if (summary.result.error != ErrorCode::kNone) return answerer(std::move(out));
   out.start_offset = summary.start_offset;
   out.leader_epoch = summary.leader_epoch;
-  if (summary.start_offset == kUnknownOffset || summary.delivery_complete_count == -1) return;
-  const auto partition = partitions.find(topic, out.partition_index);
-  if (!partition) {
-    out.start_offset = 0;
-    out.leader_epoch = 0;
-    return put_error(out, partition.error());
-  }
-  out.lag = (*partition)->log().high_watermark() - summary.start_offset - summary.delivery_complete_count;
+  if (summary.start_offset == kUnknownOffset || summary.delivery_complete_count == -1)
+    return answerer(std::move(out));
+  find_log_end(service, name,
+               [out = std::move(out), delivered = summary.delivery_complete_count,
+                answerer = std::move(answerer)](LogEnd end) mutable {
+                 if (end) {
+                   out.lag = *end - out.start_offset - delivered;
+                 } else {
+                   out.start_offset = 0;
+                   out.leader_epoch = 0;
+                   put_error(out, end.error());
+                 }
+                 answerer(std::move(out));
+               });
 }
 
 // Adds the state summaries of all topics with an id and responds.
@@ -73,12 +117,13 @@ void describe_states(const ShareGroupService& service, GroupResponse group,
     const TopicResponse& topic = asked.topics[i];
     if (topic.topic_id == Uuid()) continue;
     for (std::size_t j = 0; j < topic.partitions.size(); ++j) {
-      service.persister.read_summary({asked.group_id, topic.topic_id, topic.partitions[j].partition_index}, 0,
-                                     [gathering, i, j, &partitions = service.partitions,
-                                      name = topic.topic_name](share::StateSummary&& summary) {
-                                       gathering->part([&](GroupResponse& all) {
-                                         put_summary(summary, partitions, name, all.topics[i].partitions[j]);
-                                       });
+      const TopicPartition name{topic.topic_name, topic.partitions[j].partition_index};
+      auto put = [gathering, i, j](PartitionResponse&& state) {
+        gathering->part([&](GroupResponse& all) { all.topics[i].partitions[j] = std::move(state); });
+      };
+      service.persister.read_summary({asked.group_id, topic.topic_id, name.partition}, 0,
+                                     [&service, name, put](share::StateSummary&& summary) {
+                                       describe_state(service, name, summary, put);
                                      });
     }
   }

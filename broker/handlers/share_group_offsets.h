@@ -6,6 +6,7 @@
 #include "api/request_context.h"
 #include "broker/metadata_cache.h"
 #include "broker/partition/partition_manager.h"
+#include "client/sender.h"
 #include "coordinators/groups/group_coordinator.h"
 #include "coordinators/share/persister.h"
 #include "protocol/messages/alter_share_group_offsets_request.h"
@@ -23,6 +24,7 @@ struct ShareGroupService {
   const MetadataCache& metadata;
   const PartitionManager& partitions;
   share::Persister& persister;
+  client::Sender* brokers = nullptr;  // to ask the leaders of other partitions; null: there are none
 };
 
 void handle_describe_share_group_offsets(const api::RequestContext& context, const ShareGroupService& service,

@@ -86,7 +86,7 @@ class Service:
 
 def start_brokers(service: Service, brokers: list[Broker]) -> None:
     ours = [broker for broker in brokers if not isinstance(broker, Kafka)]
-    for broker in ours:
+    for broker in (*service.controllers, *ours):
         broker.change({"admin.token": TOKEN})
     service.brokers = brokers
     service.addresses = [broker.address for broker in brokers]

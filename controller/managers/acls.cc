@@ -4,9 +4,9 @@
 #include <set>
 #include <tuple>
 
-#include "common/address_range.h"
 #include "common/text.h"
 #include "controller/features.h"
+#include "protocol/acl_rules.h"
 
 namespace barnabas::controller {
 
@@ -25,39 +25,18 @@ struct EntryOrder {
   bool operator()(const AclEntry& a, const AclEntry& b) const { return parts(a) < parts(b); }
 };
 
-// Names of the codes that are invalid in an entry: UNKNOWN (0), ANY (1) and the pattern type MATCH (2).
-std::string_view name_of(std::int8_t code) {
-  if (code == kMatch) return "MATCH";
-  return code == kAny ? "ANY" : "UNKNOWN";
-}
+static_assert(std::size(protocol::kAclResourceTypes) == kLastResourceType + 1);
+static_assert(std::size(protocol::kAclOperations) == kLastOperation + 1);
 
 ApiError invalid(auto&&... parts) {
   return {ErrorCode::kInvalidRequest, concat(parts...)};
 }
 
-// Returns the errors of Kafka's controller (INVALID_REQUEST with a message). Differs from Kafka: its broker
-// rejects ANY and MATCH earlier, with UNKNOWN_SERVER_ERROR for the whole request, and closes the connection
-// on UNKNOWN.
+// Differs from Kafka: its broker rejects ANY and MATCH earlier, with UNKNOWN_SERVER_ERROR for the whole
+// request, and closes the connection on UNKNOWN.
 ApiError check(const AclEntry& entry, std::int16_t metadata_version) {
-  if (entry.resource_type == kCluster && entry.resource_name != "kafka-cluster") {
-    return invalid("The only valid name for the CLUSTER resource is kafka-cluster");
-  }
-  if (entry.resource_name.empty()) return invalid("Invalid empty resource name");
-  const std::int8_t resource_type = known_code(entry.resource_type, kLastResourceType);
-  if (resource_type <= kAny) return invalid("Invalid resourceType ", name_of(resource_type));
-  const std::int8_t pattern_type = known_code(entry.pattern_type, kPrefixed);
-  if (pattern_type < kLiteral) return invalid("Invalid patternType ", name_of(pattern_type));
-  const std::int8_t operation = known_code(entry.operation, kLastOperation);
-  if (operation <= kAny) return invalid("Invalid operation ", name_of(operation));
-  const std::int8_t permission = known_code(entry.permission_type, kAllow);
-  if (permission <= kAny) return invalid("Invalid permissionType ", name_of(permission));
-  if (entry.principal.find(':') == std::string::npos) {
-    return invalid("Could not parse principal from `", entry.principal,
-                   "` (no colon is present separating the principal type from the principal name)");
-  }
-  if (metadata_version >= kLevelAddressRanges && entry.host.contains('/') && !parse_address_range(entry.host))
-    return invalid("Invalid CIDR notation '", entry.host, "'");
-  return {};
+  const std::string fault = protocol::acl_fault(entry, metadata_version >= kLevelAddressRanges);
+  return fault.empty() ? ApiError() : invalid(fault);
 }
 
 protocol::AccessControlEntryRecord to_record(const Uuid& id, const AclEntry& entry) {

@@ -1,0 +1,47 @@
+// The backend of the HTTP endpoint, for a node and for a proxy. It speaks Kafka's protocol to a cluster.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "admin/backend.h"
+#include "admin/cluster/cluster.h"
+#include "admin/cluster/producer.h"
+#include "client/sender.h"
+#include "security/authorizer.h"
+
+namespace barnabas::admin::cluster {
+
+// What the protocol cannot tell about the node that has the endpoint. Any thread; no method blocks.
+class Node {
+ public:
+  virtual ~Node() = default;
+  // With the active controller; Metadata responses name any broker.
+  virtual ClusterInfo cluster() const = 0;
+  // Why the node is not ready, as a sentence; empty if it is.
+  virtual std::string trouble() const = 0;
+  virtual std::string metrics() const = 0;
+  // Null if every user may do everything.
+  virtual const security::Authorizer* authorizer() const = 0;
+};
+
+using ListClusters = std::function<void(Answer<std::vector<ClusterInfo>>)>;
+
+struct BackendParts {
+  // Null if a proxy cannot send requests of its own to the cluster; then all calls fail.
+  std::shared_ptr<client::Sender> sender = nullptr;
+  // Its tasks wait for responses, so the cluster's handlers must not need the same threads.
+  RunBlocking run_blocking = {};
+  AddressOf address_of = {};
+  std::unique_ptr<const Node> node = nullptr;  // null in a proxy
+  // Only in a proxy: the name of this virtual cluster, and the list of all.
+  std::string name = {};
+  ListClusters clusters = {};
+};
+
+// Answers come after at most 10 s; for records, 30 s.
+std::unique_ptr<BrokerBackend> make_backend(BackendParts parts);
+
+}  // namespace barnabas::admin::cluster

@@ -1,0 +1,99 @@
+// Requests to a cluster, for code that waits for the responses.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <future>
+#include <limits>
+#include <utility>
+
+#include "admin/backend.h"
+#include "client/sender.h"
+#include "common/result.h"
+
+namespace barnabas::admin::cluster {
+
+template <class T>
+using Outcome = Result<T, BackendError>;
+using Time = std::chrono::steady_clock::time_point;
+
+BackendError backend_error_of(const client::Error& error);
+
+// A response that is on its way.
+template <class Response>
+class Pending {
+ public:
+  Pending(std::future<Result<Response, client::Error>> response, Time deadline)
+      : response_(std::move(response)), deadline_(deadline) {}
+
+  // Waits for the response, at most until the requester's deadline. Called once.
+  Outcome<Response> get() {
+    // The sender's own timeout says more, and so comes first.
+    constexpr std::chrono::milliseconds kGrace(50);
+    if (response_.wait_until(deadline_ + kGrace) != std::future_status::ready)
+      return unexpected(backend_error_of({client::Error::Kind::kTimedOut, "no response"}));
+    auto response = response_.get();
+    if (!response) return unexpected(backend_error_of(response.error()));
+    return std::move(*response);
+  }
+
+ private:
+  std::future<Result<Response, client::Error>> response_;
+  Time deadline_;
+};
+
+// Sends the Kafka requests that one task needs; they share a deadline. The responses do not wait for each
+// other, so send all requests before the first get(). For one thread, which may block.
+class Requester {
+ public:
+  static constexpr std::int16_t kNewest = std::numeric_limits<std::int16_t>::max();
+
+  // `sender` outlives the requester. The time counts from now.
+  Requester(client::Sender& sender, std::chrono::milliseconds time)
+      : sender_(sender), timeout_(std::chrono::steady_clock::now() + time), deadline_(timeout_) {}
+
+  // A copy that waits at most for `time`. Its requests keep their timeout, because that closes the
+  // connection, which other tasks share.
+  Requester within(std::chrono::milliseconds time) const;
+  // A copy whose to_any() asks this broker.
+  Requester at(std::int32_t broker) const;
+
+  template <class Response, class Request>
+  Pending<Response> to_any(Request request, std::int16_t max_version = kNewest) {
+    return send<Response>(any_, std::move(request), max_version);
+  }
+  template <class Response, class Request>
+  Pending<Response> to_node(std::int32_t id, Request request, std::int16_t max_version = kNewest) {
+    return send<Response>({client::Target::Kind::kNode, id}, std::move(request), max_version);
+  }
+  template <class Response, class Request>
+  Pending<Response> to_controller(Request request, std::int16_t max_version = kNewest) {
+    return send<Response>({client::Target::Kind::kController}, std::move(request), max_version);
+  }
+
+  // The time until the requests time out, at least 1 ms.
+  std::chrono::milliseconds time_left() const;
+  // Sleeps before the next look at something that changes soon. Returns false at the deadline.
+  bool pause();
+
+ private:
+  template <class Response, class Request>
+  Pending<Response> send(client::Target target, Request request, std::int16_t max_version) {
+    std::promise<Result<Response, client::Error>> promise;
+    Pending<Response> pending(promise.get_future(), deadline_);
+    sender_.send(target, client::make_call<Response>(
+                             std::move(request), {.timeout = time_left(), .max_version = max_version},
+                             [promise = std::move(promise)](Result<Response, client::Error> outcome) mutable {
+                               promise.set_value(std::move(outcome));
+                             }));
+    return pending;
+  }
+
+  client::Sender& sender_;
+  const Time timeout_;
+  Time deadline_;
+  client::Target any_;
+  std::chrono::milliseconds pause_{1};
+};
+
+}  // namespace barnabas::admin::cluster

@@ -1,0 +1,60 @@
+"""All nodes get the same seed file, and the cluster has its contents once."""
+import contextlib
+import json
+import subprocess
+
+import pytest
+
+from harness.broker import PROGRAM, free_ports
+from harness.nodes import start_all
+from harness.rest import ask, call, cluster_url
+from harness.waiting import wait
+
+pytestmark = pytest.mark.quick
+VALUES = [f"{number} \N{GRINNING FACE}" for number in range(900)]
+SEED = {"topics": {"orders": {"partitions": 3, "records": VALUES}},
+        "groups": {"early": {"orders": "earliest"}, "late": {"orders": "latest"}}}
+
+
+@pytest.fixture(autouse=True)
+def seed_file(tmp_path, monkeypatch):
+    (tmp_path / "seed.json").write_text(json.dumps(SEED))
+    monkeypatch.setenv("BARNABAS_SEED", str(tmp_path / "seed.json"))
+
+
+def check_contents(endpoint):
+    wait("it is ready", lambda: ask("GET", f"{endpoint}/readyz")[0] == 200, despite=(OSError,))
+    records = call("GET", f"{endpoint}/barnabas/v1/topics/orders/records?limit=10000")["data"]
+    for number in range(3):
+        assert [one["value"] for one in records if one["partition_id"] == number] == VALUES[number::3]
+    groups = f"{cluster_url(endpoint)}/consumer-groups"
+    assert [call("GET", f"{groups}/{group}/lag-summary")["total_lag"] for group in SEED["groups"]] == [900, 0]
+
+
+@pytest.mark.not_on(kafka="has no seed files", against="runs already", proxy="is the same as three",
+                    tenant="is the same as one")
+def test_it_is_applied_once(new_service):
+    service = new_service({})
+    for endpoint in service.endpoints:
+        check_contents(endpoint)
+    for broker in service.brokers:
+        broker.kill()
+    start_all(service.brokers)
+    service.wait_registered()
+    for endpoint in service.endpoints:
+        wait("it serves again", lambda endpoint=endpoint: ask(
+            "GET", f"{endpoint}/readyz?topic=orders&group=early&group=late")[0] == 200)
+        check_contents(endpoint)
+
+
+def test_barnabas_cluster_applies_it(tmp_path):
+    [port] = free_ports(1)
+    command = [PROGRAM, "cluster", "--nodes", "3", "--port", "0", "--http-port", str(port), "--directory", tmp_path]
+    with subprocess.Popen(command) as cluster, contextlib.ExitStack() as stack:
+        stack.callback(cluster.terminate)
+        check_contents(f"http://127.0.0.1:{port}")
+
+
+def test_the_help_of_barnabas_cluster_has_both_meanings():
+    done = subprocess.run([PROGRAM, "cluster", "--help"], capture_output=True, text=True, check=False)
+    assert "--nodes" in done.stdout and "list-endpoints" in done.stdout + done.stderr

@@ -1,0 +1,32 @@
+"""What a coordinator tells about partitions that other brokers lead."""
+import pytest
+from confluent_kafka import Producer
+from confluent_kafka.admin import AdminClient, NewTopic
+
+from harness.waiting import wait
+
+SETTINGS = {"share.coordinator.state.topic.replication.factor": 1, "share.coordinator.state.topic.min.isr": 1,
+            "share.coordinator.state.topic.num.partitions": 3, "offsets.topic.num.partitions": 3}
+
+
+@pytest.mark.quick
+def test_the_lag_of_a_share_group(service, name):
+    admin, producer = AdminClient(service.of_librdkafka()), Producer(service.of_librdkafka())
+    admin.create_topics([NewTopic(name, 3, 1)])[name].result(30)
+    for number in range(30):
+        producer.produce(name, "x", partition=number % 3)
+    assert producer.flush(30) == 0
+    starts = [{"TopicName": name, "Partitions": [{"PartitionIndex": number, "StartOffset": 4} for number in range(3)]}]
+
+    def lags():
+        with service.connect() as node:
+            found = node.call("FindCoordinator", {"Key": name}, 3)
+        if found["ErrorCode"]:
+            return None
+        with service.connect(f"{found['Host']}:{found['Port']}") as coordinator:
+            coordinator.call("AlterShareGroupOffsets", {"GroupId": name, "Topics": starts})
+            answer = coordinator.call("DescribeShareGroupOffsets", {"Groups": [{"GroupId": name, "Topics": None}]})
+        return [(one["ErrorCode"], one["StartOffset"], one["Lag"])
+                for topic in answer["Groups"][0]["Topics"] for one in topic["Partitions"]]
+
+    wait("each partition has its lag", lambda: lags() == [(0, 4, 6)] * 3, 20)

@@ -1,0 +1,42 @@
+// What makes an access control entry invalid.
+#pragma once
+
+#include <cstdint>
+#include <iterator>
+#include <string>
+#include <string_view>
+
+#include "common/address_range.h"
+#include "common/text.h"
+#include "protocol/acl_names.h"
+
+namespace barnabas::protocol {
+
+// Returns the message of Kafka's controller, which comes with INVALID_REQUEST; empty for a valid entry.
+// `has_ranges`: a host with a slash must be a range of addresses.
+template <class Entry>
+std::string acl_fault(const Entry& entry, bool has_ranges) {
+  // The name of a code that stands for no single value; empty for the others.
+  const auto vague = [](const auto& names, std::int8_t code) -> std::string_view {
+    const std::string_view name = code >= 0 && code < std::ssize(names) ? names[code] : "UNKNOWN";
+    return name == "UNKNOWN" || name == "ANY" || name == "MATCH" ? name : "";
+  };
+  constexpr std::int8_t kClusterType = 4;
+  if (entry.resource_type == kClusterType && entry.resource_name != "kafka-cluster")
+    return "The only valid name for the CLUSTER resource is kafka-cluster";
+  if (entry.resource_name.empty()) return "Invalid empty resource name";
+  for (const auto& [field, name] :
+       {std::pair("resourceType", vague(kAclResourceTypes, entry.resource_type)),
+        std::pair("patternType", vague(kAclPatternTypes, entry.pattern_type)),
+        std::pair("operation", vague(kAclOperations, entry.operation)),
+        std::pair("permissionType", vague(kAclPermissions, entry.permission_type))})
+    if (!name.empty()) return concat("Invalid ", field, " ", name);
+  if (!entry.principal.contains(':'))
+    return concat("Could not parse principal from `", entry.principal,
+                  "` (no colon is present separating the principal type from the principal name)");
+  if (has_ranges && entry.host.contains('/') && !parse_address_range(entry.host))
+    return concat("Invalid CIDR notation '", entry.host, "'");
+  return {};
+}
+
+}  // namespace barnabas::protocol
