@@ -120,10 +120,12 @@ def separate(service: Service, settings: Settings) -> None:
 
 def add_proxy(service: Service, *options: str) -> None:
     """Puts a proxy in front of the addresses, in their place."""
-    http = f"http://127.0.0.1:{free_ports(1)[0]}"
+    [port] = free_ports(1)
+    http = f"http://127.0.0.1:{port}"
     proxy = Proxy(service.folder / "proxy", ",".join(service.addresses),
                   options=["--admin-listeners", http, "--admin-token", TOKEN, *options])
     service.proxy = proxy.start()
+    wait("HTTP is open", lambda: Connection(f"127.0.0.1:{port}").close() or True, pause=0.02, despite=(OSError,))
     service.addresses, service.endpoints = [proxy.address], [http]
 
 

@@ -127,7 +127,7 @@ def test_what_a_stopped_broker_has_is_unknown(new_service, lost):
         assert ask("GET", f"{url}/consumer-groups")[0] == 503
 
 
-@pytest.mark.parametrize("layout", ["separate"])
+@pytest.mark.parametrize("layout", ["separate"], scope="module")
 def test_controllers_show_the_topics_of_the_brokers(service, urls, name):
     call("POST", f"{urls[0]}/topics", {"topic_name": name})
     for controller in service.controllers:
