@@ -68,11 +68,16 @@ TEST(JsonStreams, AcceptValuesWithOrWithoutSpaceBetween) {
   EXPECT_FALSE(parse_json("1]").has_value());
 }
 
+TEST(JsonValues, NumbersKeepTheirText) {
+  for (const char* text : {"18446744073709551616", "1.5e-3", "1E2", "1e-999", R"({"a\"":[1.50,{},"b"]})"})
+    EXPECT_EQ(to_text(parse_json(text).value()), text);
+  EXPECT_EQ(parse_json_stream("1.50[2]").value().size(), 2u);
+}
+
 TEST(JsonValues, MatchThoseOfNlohmann) {
-  for (const char* text :
-       {"0", "-0", "-17", "18446744073709551615", "18446744073709551616", "-9223372036854775808", "1.5e-3",
-        "1E2", "1e-999", "true", "false", "null", R"("")", R"("\"\\\/\b\f\n\r\t\u00e4\ud83d\uDE00 ä")", "[]",
-        "{}", R"( [ 1 , [ ] , { "b" : { } , "a" : [ null ] } ] )"}) {
+  for (const char* text : {"0", "-0", "-17", "18446744073709551615", "-9223372036854775808", "0.0015", "true",
+                           "false", "null", R"("")", R"("\"\\\/\b\f\n\r\t\u00e4\ud83d\uDE00 ä")", "[]", "{}",
+                           R"( [ 1 , [ ] , { "b" : { } , "a" : [ null ] } ] )"}) {
     const auto parsed = parse_json(text);
     ASSERT_TRUE(parsed.has_value()) << text << ": " << parsed.error();
     const Json wanted = Json::parse(text);

@@ -120,12 +120,11 @@ def separate(service: Service, settings: Settings) -> None:
 
 def add_proxy(service: Service, *options: str) -> None:
     """Puts a proxy in front of the addresses, in their place."""
-    [port] = free_ports(1)
-    http = f"http://127.0.0.1:{port}"
+    http = f"http://127.0.0.1:{free_ports(1)[0]}"
     proxy = Proxy(service.folder / "proxy", ",".join(service.addresses),
                   options=["--admin-listeners", http, "--admin-token", TOKEN, *options])
     service.proxy = proxy.start()
-    wait("HTTP is open", lambda: Connection(f"127.0.0.1:{port}").close() or True, pause=0.02, despite=(OSError,))
+    wait("HTTP is open", lambda: "Proxy started" in proxy.log(), pause=0.02)
     service.addresses, service.endpoints = [proxy.address], [http]
 
 

@@ -44,7 +44,7 @@ def test_brokers(service, answers):
 def test_topics(answers):
     for answer in answers("/topics"):
         assert [(topic["topic_name"], topic["partitions_count"]) for topic in answer["data"]
-                if not topic["is_internal"] and not topic["topic_name"].startswith("test-")] == [("orders", 3)]
+                if not topic["topic_name"].startswith(("__", "test-"))] == [("orders", 3)]
 
 
 @pytest.mark.fails_on(tenant=UNPREFIXED)
@@ -61,7 +61,8 @@ def test_lag(answers):
 @pytest.mark.fails_on(tenant=UNPREFIXED)
 def test_offsets_of_every_leader(answers):
     for number in range(3):
-        assert {answer["latest_offset"] for answer in answers(f"/topics/orders/partitions/{number}/offset")} == {10}
+        found = answers(f"/topics/orders/partitions/{number}/offset")
+        assert {answer["latest_offset"] for answer in found} == {10}
 
 
 def test_settings_of_every_broker(service, answers):

@@ -49,7 +49,8 @@ def test_it_is_applied_once(new_service):
 
 def test_barnabas_cluster_applies_it(tmp_path):
     [port] = free_ports(1)
-    command = [PROGRAM, "cluster", "--nodes", "3", "--port", "0", "--http-port", str(port), "--directory", tmp_path]
+    command = [PROGRAM, "cluster", "--nodes", "3", "--port", "0", "--http-port", str(port),
+               "--directory", tmp_path]
     with subprocess.Popen(command) as cluster, contextlib.ExitStack() as stack:
         stack.callback(cluster.terminate)
         check_contents(f"http://127.0.0.1:{port}")

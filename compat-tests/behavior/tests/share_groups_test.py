@@ -16,7 +16,7 @@ def test_the_lag_of_a_share_group(service, name):
     for number in range(30):
         producer.produce(name, "x", partition=number % 3)
     assert producer.flush(30) == 0
-    starts = [{"TopicName": name, "Partitions": [{"PartitionIndex": number, "StartOffset": 4} for number in range(3)]}]
+    starts = [{"PartitionIndex": number, "StartOffset": 4} for number in range(3)]
 
     def lags():
         with service.connect() as node:
@@ -24,8 +24,10 @@ def test_the_lag_of_a_share_group(service, name):
         if found["ErrorCode"]:
             return None
         with service.connect(f"{found['Host']}:{found['Port']}") as coordinator:
-            coordinator.call("AlterShareGroupOffsets", {"GroupId": name, "Topics": starts})
-            answer = coordinator.call("DescribeShareGroupOffsets", {"Groups": [{"GroupId": name, "Topics": None}]})
+            coordinator.call("AlterShareGroupOffsets",
+                             {"GroupId": name, "Topics": [{"TopicName": name, "Partitions": starts}]})
+            answer = coordinator.call("DescribeShareGroupOffsets",
+                                      {"Groups": [{"GroupId": name, "Topics": None}]})
         return [(one["ErrorCode"], one["StartOffset"], one["Lag"])
                 for topic in answer["Groups"][0]["Topics"] for one in topic["Partitions"]]
 
