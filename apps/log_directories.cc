@@ -6,8 +6,8 @@
 #include <optional>
 
 #include "broker/configs/component_settings.h"
-#include "broker/configs/config_providers.h"
 #include "broker/options/all_options.h"
+#include "common/config_providers.h"
 #include "common/text.h"
 
 namespace barnabas::apps {
@@ -70,7 +70,7 @@ std::optional<std::string_view> misunderstanding(std::string_view path) {
     return "a comment needs a line of its own";
   if (path.size() > 1 && path[1] == ':' && is_letter(path[0])) return "drive letters are not supported";
   if (path.starts_with("file:")) return "a URL is not a path";
-  if (broker::has_reference(path)) return "a reference needs config.providers";
+  if (has_reference(path)) return "a reference needs config.providers";
   if (path.contains('$') || path.front() == '%') {
     return "variables are not expanded; with config.providers, ${env:NAME} is";
   }

@@ -9,9 +9,9 @@
 #include "apps/listener_security.h"
 #include "apps/network_settings.h"
 #include "apps/node_backend.h"
-#include "apps/provider_sources.h"
 #include "apps/starting_api.h"
 #include "broker/options/all_options.h"
+#include "common/config_providers.h"
 #include "common/logging.h"
 #include "common/process_metrics.h"
 #include "common/text.h"
@@ -70,7 +70,7 @@ Server::Server(broker::ConfigTexts fixed, OtherUsers other_users, const security
       files_(storage::posix_file_system()),
       options_(broker::all_options()),
       metrics_(clock_),
-      configs_(options_, fixed, broker::ConfigProviders(fixed, provider_sources())),
+      configs_(options_, fixed, ConfigProviders(fixed, provider_sources())),
       open_files_(share_open_files(read_process_use().open_files_max)) {}
 
 Server::~Server() {

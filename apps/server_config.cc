@@ -4,9 +4,9 @@
 #include <iterator>
 
 #include "apps/log_directories.h"
-#include "apps/provider_sources.h"
 #include "broker/configs/listeners.h"
 #include "broker/configs/static_checks.h"
+#include "common/config_providers.h"
 #include "common/file_reader.h"
 #include "common/properties.h"
 #include "common/text.h"
@@ -162,8 +162,8 @@ Result<ServerConfig, std::string> read_server_config(const CommandLine& line, co
   }
   if (!line.properties_file) complete_without_file(config.texts);
 
-  const broker::ConfigProviders providers(config.texts, provider_sources());
-  broker::ResolvedConfigs resolved = providers.resolve(config.texts);
+  const ConfigProviders providers(config.texts, provider_sources());
+  ResolvedConfigs resolved = providers.resolve(config.texts);
   for (const auto& [key, sentence] : resolved.failures) {
     // Unknown keys may belong to plugins of Kafka, which are not used here.
     if (options.find(OptionScope::kBroker, without_listener_prefix(key)) != nullptr)

@@ -1,4 +1,4 @@
-#include "broker/configs/config_providers.h"
+#include "common/config_providers.h"
 
 #include <gmock/gmock.h>
 

@@ -11,10 +11,11 @@
 #include <utility>
 #include <vector>
 
-#include "broker/configs/config_layers.h"
 #include "common/result.h"
 
-namespace barnabas::broker {
+namespace barnabas {
+
+using ConfigTexts = std::map<std::string, std::string, std::less<>>;
 
 // The sources that providers read. Errors are messages without a final period. Must be thread-safe.
 struct ProviderSources {
@@ -22,6 +23,9 @@ struct ProviderSources {
   std::function<Result<std::string, std::string>(const std::string& path)> text;
   std::function<Result<std::string, std::string>(const std::string& path)> bytes;
 };
+
+// The environment and the files of this process. Files are limited to the size in common/file_reader.h.
+ProviderSources provider_sources();
 
 // Settings with resolved references.
 struct ResolvedConfigs {
@@ -75,4 +79,4 @@ class ConfigProviders {
 // Whether a text contains a reference of the form ${NAME:...}.
 bool has_reference(std::string_view text);
 
-}  // namespace barnabas::broker
+}  // namespace barnabas

@@ -1,14 +1,16 @@
-#include "broker/configs/config_providers.h"
+#include "common/config_providers.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 
+#include "common/file_reader.h"
 #include "common/java_regex.h"
 #include "common/properties.h"
 #include "common/text.h"
 #include "common/text_encoding.h"
 
-namespace barnabas::broker {
+namespace barnabas {
 
 namespace {
 
@@ -56,6 +58,18 @@ void replace_words(std::string& text, std::string_view word, std::string_view by
 }
 
 }  // namespace
+
+ProviderSources provider_sources() {
+  ProviderSources sources;
+  sources.variable = [](const std::string& name) -> std::optional<std::string> {
+    const char* value = std::getenv(name.c_str());
+    if (value == nullptr) return std::nullopt;
+    return value;
+  };
+  sources.text = [](const std::string& path) { return read_file_text(path, FileKind::kRegular); };
+  sources.bytes = [](const std::string& path) { return read_file_bytes(path, FileKind::kRegular); };
+  return sources;
+}
 
 bool has_reference(std::string_view text) {
   for (std::size_t at = text.find("${"); at != std::string_view::npos; at = text.find("${", at + 2)) {
@@ -221,4 +235,4 @@ ConfigProviders::Value ConfigProviders::from_directory(const Reference& referenc
   return sources_.bytes(concat(path, "/", reference.key));
 }
 
-}  // namespace barnabas::broker
+}  // namespace barnabas
