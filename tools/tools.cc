@@ -8,6 +8,7 @@
 #include "tools/commands/commands.h"
 #include "tools/framework/failure.h"
 #include "tools/framework/print.h"
+#include "tools/framework/stop_signal.h"
 
 namespace barnabas::tools {
 namespace {
@@ -104,6 +105,7 @@ Invocation find_invocation(std::span<char* const> words) {
 }
 
 int run(const Invocation& invocation) {
+  end_at_stop_signals();
   set_log_level(LogLevel::kWarn);
   set_log_sink([](std::string_view line) { print_error_line(line); });
   int code = EXIT_FAILURE;

@@ -12,19 +12,22 @@ namespace {
 using client::Error;
 using protocol::ErrorCode;
 
-constexpr std::chrono::milliseconds kMostBackoff{1000};  // retry.backoff.max.ms
 constexpr std::chrono::milliseconds kLeastDelay{10};
 
 }  // namespace
 
 AdminClient::AdminClient(AdminSettings settings) : settings_(std::move(settings)) {
-  cluster_ = std::make_unique<client::Cluster>(
-      threads_, threads_.shared_loop(0),
-      client::ClusterOptions{.bootstrap_servers = settings_.bootstrap_servers,
-                             .client_id = settings_.client_id,
-                             .metadata_timeout = settings_.request_timeout,
-                             .security = settings_.security,
-                             .on_nodes_changed = [this](const client::ClusterNodes&) { has_nodes_ = true; }});
+  client::ClusterOptions options = settings_.cluster;
+  options.bootstrap_servers = settings_.bootstrap_servers;
+  options.client_id = settings_.client_id;
+  options.metadata_timeout = settings_.request_timeout;
+  options.security = settings_.security;
+  options.on_nodes_changed = [this](const client::ClusterNodes&) { has_nodes_ = true; };
+  cluster_ = std::make_unique<client::Cluster>(threads_, threads_.shared_loop(0), std::move(options));
+}
+
+void AdminClient::stop() {
+  cluster_->stop();
 }
 
 bool AdminClient::is_busy_code(std::int16_t code) {
@@ -45,14 +48,19 @@ AdminClient::Attempts AdminClient::begin(std::string_view call) const {
           .timeout = std::min(settings_.request_timeout, settings_.api_timeout)};
 }
 
-bool AdminClient::prepare_next(Attempts& attempts, const Error* error) const {
+bool AdminClient::prepare_next(Attempts& attempts, const Error* error) {
   ++attempts.count;
+  if (stop_is_overdue()) {
+    stop();
+    return false;
+  }
   if (!settings_.retries) return false;
   if (error != nullptr &&
       (error->kind == Error::Kind::kUnsupportedVersion || error->kind == Error::Kind::kMalformedResponse ||
        error->kind == Error::Kind::kNotAuthenticated || error->kind == Error::Kind::kStopped))
     return false;
-  const client::Backoff backoff{settings_.retry_backoff, std::max(settings_.retry_backoff, kMostBackoff)};
+  const client::Backoff backoff{settings_.retry_backoff,
+                                std::max(settings_.retry_backoff, settings_.cluster.refresh.max)};
   // Without a connection, the cluster has already waited before its next round of attempts.
   const bool has_waited = error != nullptr && error->kind == Error::Kind::kCannotConnect;
   const auto delay = has_waited ? kLeastDelay : backoff.delay(attempts.count, *system_random());
@@ -72,8 +80,10 @@ void AdminClient::fail(const Attempts& attempts, const Error& error) const {
     case Error::Kind::kNotAuthenticated:
       throw Failure(ErrorCode::kSaslAuthenticationFailed, error.message);
     case Error::Kind::kMalformedResponse:
-    case Error::Kind::kStopped:
       throw Failure("org.apache.kafka.common.KafkaException", error.to_string());
+    case Error::Kind::kStopped:
+      throw Failure(ErrorCode::kRequestTimedOut,
+                    concat("The tool was stopped before the cluster answered. Call: ", attempts.call));
     case Error::Kind::kCannotConnect:
     case Error::Kind::kDisconnected:
     case Error::Kind::kTimedOut:

@@ -17,6 +17,7 @@
 #include "client/retry.h"
 #include "network/io_threads.h"
 #include "tools/admin/settings.h"
+#include "tools/framework/stop_signal.h"
 
 namespace barnabas::tools {
 
@@ -29,11 +30,12 @@ inline Target node(std::int32_t id) {
 }
 
 // Single-threaded. Repeats a request until a server answers or default.api.timeout.ms has passed, so that a
-// tool can wait for a broker that starts.
+// tool can wait for a broker that starts. After a stop signal it waits only until stop_is_overdue(), and then
+// calls stop().
 class AdminClient {
  public:
   explicit AdminClient(AdminSettings settings);
-  ~AdminClient() { cluster_->stop(); }
+  ~AdminClient() { stop(); }
   AdminClient(const AdminClient&) = delete;
 
   // Returns the response, which may contain error codes other than those of a cluster that is busy with
@@ -48,7 +50,7 @@ class AdminClient {
       send<Response>(
           target_of(where), request, {.timeout = attempts.timeout, .max_version = max_version},
           [&answer](Result<Response, client::Error> outcome) { answer.set_value(std::move(outcome)); });
-      Result<Response, client::Error> outcome = answer.get_future().get();
+      Result<Response, client::Error> outcome = await(answer.get_future());
       if (outcome && !is_busy(*outcome)) return std::move(*outcome);
       if (!prepare_next(attempts, outcome ? nullptr : &outcome.error())) {
         if (outcome) return std::move(*outcome);
@@ -65,6 +67,18 @@ class AdminClient {
                    {.timeout = timeout, .max_version = max_version, .no_response = no_response},
                    std::move(done));
   }
+
+  // Waits for a result that the callback of a request sets.
+  template <class Answer>
+  Answer await(std::future<Answer> answer) {
+    const auto began = std::chrono::steady_clock::now();
+    while (answer.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready)
+      if (stop_is_overdue(began)) stop();
+    return answer.get();
+  }
+
+  // Outstanding and later requests fail at once.
+  void stop();
 
   // The nodes and the id of the cluster.
   const client::ClusterNodes& nodes();
@@ -112,7 +126,7 @@ class AdminClient {
   Attempts begin(std::string_view call) const;
   // Waits before the next attempt. False if there is no time left or the error is final. `error` is null if a
   // server has answered.
-  bool prepare_next(Attempts& attempts, const client::Error* error) const;
+  bool prepare_next(Attempts& attempts, const client::Error* error);
   [[noreturn]] void fail(const Attempts& attempts, const client::Error& error) const;
 
   AdminSettings settings_;

@@ -12,9 +12,10 @@ using protocol::ErrorCode;
 using Offsets = std::map<TopicPartition, Result<std::int64_t, Failure>>;
 
 protocol::ListOffsetsRequest request_for(const std::vector<TopicPartition>& partitions,
-                                         std::int64_t timestamp) {
+                                         std::int64_t timestamp, bool committed_only) {
   protocol::ListOffsetsRequest request;
   request.replica_id = -1;
+  request.isolation_level = committed_only ? 1 : 0;
   request.timeout_ms = 30'000;
   for (const TopicPartition& each : partitions) {
     if (request.topics.empty() || request.topics.back().name != each.topic)
@@ -29,12 +30,12 @@ protocol::ListOffsetsRequest request_for(const std::vector<TopicPartition>& part
 }  // namespace
 
 Offsets list_offsets(AdminClient& admin, const std::vector<TopicPartition>& partitions,
-                     std::int64_t timestamp) {
+                     std::int64_t timestamp, bool committed_only) {
   Offsets offsets;
   std::map<TopicPartition, Failure> errors;
   for (const auto& [leader, led] : by_leader(admin, {partitions.begin(), partitions.end()}, errors)) {
-    const auto response =
-        admin.ask<protocol::ListOffsetsResponse>("listOffsets", node(leader), request_for(led, timestamp));
+    const auto response = admin.ask<protocol::ListOffsetsResponse>(
+        "listOffsets", node(leader), request_for(led, timestamp, committed_only));
     for (const auto& topic : response.topics) {
       for (const auto& partition : topic.partitions) {
         const auto code = protocol::error_from_wire(partition.error_code);

@@ -6,6 +6,7 @@
 #include "network/socket_address.h"
 #include "security/settings.h"
 #include "tools/framework/print.h"
+#include "tools/framework/property_options.h"
 
 namespace barnabas::tools {
 namespace {
@@ -104,17 +105,35 @@ std::optional<std::string> broker_instead_of_zookeeper(const Options& options) {
   return servers;
 }
 
-AdminSettings admin_settings(const Properties& properties, std::optional<std::string> bootstrap_servers,
-                             std::string_view client) {
+AdminSettings connection_settings(const Properties& properties, std::optional<std::string> bootstrap_servers,
+                                  ClientKind kind) {
+  const std::string_view client = kind == ClientKind::kAdmin      ? "create new KafkaAdminClient"
+                                  : kind == ClientKind::kProducer ? "construct kafka producer"
+                                                                  : "construct kafka consumer";
   AdminSettings settings;
   read_milliseconds(properties, "default.api.timeout.ms", settings.api_timeout);
   read_milliseconds(properties, "request.timeout.ms", settings.request_timeout);
   read_milliseconds(properties, "retry.backoff.ms", settings.retry_backoff);
+  client::ClusterOptions& cluster = settings.cluster;
+  cluster.refresh.max = time_property(properties, "retry.backoff.max.ms", cluster.refresh.max);
+  cluster.refresh.initial = std::min(settings.retry_backoff, cluster.refresh.max);
+  cluster.reconnect.initial = time_property(properties, "reconnect.backoff.ms", cluster.reconnect.initial);
+  cluster.reconnect.max =
+      std::max(cluster.reconnect.initial,
+               time_property(properties, "reconnect.backoff.max.ms", cluster.reconnect.max));
+  cluster.connect_timeout =
+      time_property(properties, "socket.connection.setup.timeout.ms", cluster.connect_timeout);
+  cluster.metadata_max_age = time_property(properties, "metadata.max.age.ms", cluster.metadata_max_age);
+  cluster.idle_timeout = time_property(properties, "connections.max.idle.ms", cluster.idle_timeout, -1);
+  if (cluster.idle_timeout.count() < 0) cluster.idle_timeout = kLongestTime;
   if (const std::string* id = find_property(properties, "client.id")) settings.client_id = *id;
   if (!bootstrap_servers) {
     const std::string* configured = find_property(properties, "bootstrap.servers");
     if (configured != nullptr) bootstrap_servers = *configured;
   }
+  const bool is_consumer = kind == ClientKind::kConsumer || kind == ClientKind::kShareConsumer;
+  if (is_consumer || find_property(properties, "default.api.timeout.ms") == nullptr)
+    settings.api_timeout = std::max(settings.api_timeout, settings.request_timeout);
   if (settings.api_timeout < settings.request_timeout) {
     throw Failure(
         std::string(kConfigException),
@@ -124,6 +143,11 @@ AdminSettings admin_settings(const Properties& properties, std::optional<std::st
   settings.security = security_of(properties, client);
   settings.bootstrap_servers = parse_servers(bootstrap_servers.value_or(""), client);
   return settings;
+}
+
+AdminSettings admin_settings(const Properties& properties, std::optional<std::string> bootstrap_servers) {
+  return connection_settings(client_properties(properties, ClientKind::kAdmin), std::move(bootstrap_servers),
+                             ClientKind::kAdmin);
 }
 
 AdminSettings admin_settings(const Options& options) {

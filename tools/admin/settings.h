@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "client/metadata.h"
+#include "client/options.h"
 #include "common/properties.h"
 #include "security/client_security.h"
 #include "tools/framework/options.h"
@@ -25,7 +25,8 @@ struct AdminSettings {
   std::chrono::milliseconds request_timeout{30'000};  // request.timeout.ms: for one attempt
   std::chrono::milliseconds retry_backoff{100};       // retry.backoff.ms
   std::shared_ptr<const security::ClientSecurity> security = {};
-  bool retries = true;  // false: one attempt for each request
+  bool retries = true;                  // false: one attempt for each request
+  client::ClusterOptions cluster = {};  // its times; the members above replace the other options
 };
 
 // The options of a tool that connects: --bootstrap-server, --command-config, and --zookeeper and
@@ -40,13 +41,17 @@ std::optional<std::string> bootstrap_servers(const Options& options);
 // line on standard error names it.
 std::optional<std::string> broker_instead_of_zookeeper(const Options& options);
 
-// Throws Failure for invalid values, as Kafka's client does when it is created. `client` is that client in
-// the error "Failed to ...".
-inline constexpr std::string_view kAdminCreation = "create new KafkaAdminClient";
-inline constexpr std::string_view kProducerCreation = "construct kafka producer";
-inline constexpr std::string_view kConsumerCreation = "construct kafka consumer";
-AdminSettings admin_settings(const Properties& properties, std::optional<std::string> bootstrap_servers,
-                             std::string_view client = kAdminCreation);
+enum class ClientKind : std::uint8_t { kAdmin, kProducer, kConsumer, kShareConsumer };
+
+// The properties with their references such as ${env:NAME} resolved. Logs a warning for each reference that
+// stays as it is, and for each setting of this kind of Kafka's clients that has no effect here.
+Properties client_properties(const Properties& properties, ClientKind kind);
+// The part of client_properties() that all kinds have in common. `bootstrap_servers` replaces the property of
+// that name. Throws Failure for invalid values, as Kafka's client does when it is created.
+AdminSettings connection_settings(const Properties& properties, std::optional<std::string> bootstrap_servers,
+                                  ClientKind kind);
+// Both steps, for an admin client.
+AdminSettings admin_settings(const Properties& properties, std::optional<std::string> bootstrap_servers);
 // From --command-config and the option for the servers.
 AdminSettings admin_settings(const Options& options);
 

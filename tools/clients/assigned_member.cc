@@ -51,6 +51,7 @@ std::optional<AssignedMember::Response> AssignedMember::send(Request request) {
       generation_ = response.member_epoch;
       return response;
     case ErrorCode::kUnreleasedInstanceId:  // another member has not left yet
+      if (stop_signal() != 0) admin_.stop();
       std::this_thread::sleep_for(kInstanceRetry);
       [[fallthrough]];
     case ErrorCode::kFencedMemberEpoch:

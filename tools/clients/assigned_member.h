@@ -15,7 +15,7 @@
 
 namespace barnabas::tools {
 
-// Single-threaded. Takes and gives up partitions in one step: after heartbeat() has returned false, join()
+// Not thread-safe. Takes and gives up partitions in one step: after heartbeat() has returned false, join()
 // returns the new ones and confirms them.
 class AssignedMember : public GroupClient {
  public:

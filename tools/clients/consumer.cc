@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "common/clock.h"
 #include "common/logging.h"
 #include "protocol/messages/fetch_request.h"
 #include "tools/admin/topics.h"
@@ -17,12 +18,15 @@ const Logger logger("org.apache.kafka.clients.consumer");
 
 constexpr std::int16_t kFetchByName = 12;  // the newest version with the names of topics
 
-// Knows which batches belong to aborted transactions. The list of a response is sorted by first offset.
+// Knows which batches belong to aborted transactions.
 class AbortedBatches {
  public:
   using Transactions = std::vector<protocol::FetchResponse::AbortedTransaction>;
 
-  explicit AbortedBatches(const Transactions& transactions) : transactions_(transactions) {}
+  // Servers list the transactions in the order of their ends.
+  explicit AbortedBatches(Transactions transactions) : transactions_(std::move(transactions)) {
+    std::ranges::sort(transactions_, {}, &protocol::FetchResponse::AbortedTransaction::first_offset);
+  }
 
   // To be called for each batch in the order of offsets.
   bool contains(const records::BatchView& batch) {
@@ -34,7 +38,7 @@ class AbortedBatches {
   }
 
  private:
-  const Transactions& transactions_;
+  Transactions transactions_;
   std::size_t next_ = 0;
   std::unordered_set<std::int64_t> open_;
 };
@@ -57,16 +61,20 @@ std::size_t Consumer::poll(Time deadline, See see) {
   }
 }
 
-// Replaces kEarliest and kLatest by offsets, as far as the leaders answer.
+// Replaces kEarliest, kLatest and kByAge by offsets, as far as the leaders answer.
 void Consumer::resolve_positions() {
   if (steady_clock::now() < next_search_) return;
   std::map<std::int64_t, std::vector<TopicPartition>> by_time;
   for (const auto& [partition, offset] : positions_)
     if (offset < 0) by_time[offset].push_back(partition);
   for (const auto& [time, partitions] : by_time) {
-    for (const auto& [partition, offset] : list_offsets(admin_, partitions, time)) {
+    const std::int64_t timestamp =
+        time != kByAge ? time
+                       : std::max<std::int64_t>(SystemClock().wall_ms() - settings_.reset_age.count(), 0);
+    for (const auto& [partition, offset] :
+         list_offsets(admin_, partitions, timestamp, settings_.committed_only)) {
       if (offset) {
-        positions_[partition] = *offset;
+        positions_[partition] = *offset < 0 ? kLatest : *offset;
       } else if (protocol::is_retriable(offset.error().code())) {
         next_search_ = steady_clock::now() + settings_.connection.retry_backoff;
       } else {
@@ -107,7 +115,7 @@ void Consumer::fetch_from(std::int32_t leader, Positions positions) {
   busy_.insert(leader);
   protocol::FetchRequest request;
   request.max_wait_ms = static_cast<std::int32_t>(settings_.fetch_wait.count());
-  request.min_bytes = 1;
+  request.min_bytes = settings_.least_fetch_bytes;
   request.max_bytes = settings_.fetch_bytes;
   request.isolation_level = settings_.committed_only ? 1 : 0;
   for (const auto& [partition, offset] : positions) {
@@ -119,7 +127,7 @@ void Consumer::fetch_from(std::int32_t leader, Positions positions) {
     added.partition_max_bytes = settings_.partition_bytes;
   }
   fetching_.start<protocol::FetchResponse>(
-      node(leader), std::move(request), settings_.connection.request_timeout,
+      node(leader), std::move(request), settings_.connection.request_timeout + settings_.fetch_wait,
       [this, leader, asked = std::move(positions)](Result<protocol::FetchResponse, client::Error> response) {
         answers_.push({leader, asked, std::move(response)});
       },
@@ -158,8 +166,7 @@ std::size_t Consumer::read(const TopicPartition& partition,
                            const protocol::FetchResponse::PartitionData& data, See see, bool& goes_on) {
   if (!data.records || data.records->empty()) return 0;
   std::int64_t& position = positions_[partition];
-  static const AbortedBatches::Transactions kNone;
-  AbortedBatches aborted(data.aborted_transactions ? *data.aborted_transactions : kNone);
+  AbortedBatches aborted(data.aborted_transactions.value_or(AbortedBatches::Transactions()));
   FetchedRecords fetched(partition, position, data.records->contiguous());
   std::size_t count = 0;
   while (const records::BatchView* batch = fetched.next_batch()) {

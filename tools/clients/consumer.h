@@ -21,14 +21,21 @@
 
 namespace barnabas::tools {
 
+// In place of an offset: the first record that is not older than ConsumerSettings::reset_age.
+inline constexpr std::int64_t kByAge = -100;
+
 // Names in comments are those of Kafka's consumer, with its defaults.
 struct ConsumerSettings {
   AdminSettings connection;
-  std::optional<std::int64_t> reset = kLatest;  // auto.offset.reset: kEarliest, kLatest or none
+  std::optional<std::int64_t> reset = kLatest;  // auto.offset.reset: kEarliest, kLatest, kByAge or none
+  std::chrono::milliseconds reset_age{0};       // auto.offset.reset=by_duration:...
   bool committed_only = false;                  // isolation.level=read_committed
   std::chrono::milliseconds fetch_wait{500};    // fetch.max.wait.ms
+  std::int32_t least_fetch_bytes = 1;           // fetch.min.bytes
   std::int32_t fetch_bytes = 52'428'800;        // fetch.max.bytes
   std::int32_t partition_bytes = 1'048'576;     // max.partition.fetch.bytes
+  bool creates_topics = true;                   // allow.auto.create.topics
+  bool excludes_internal = true;                // exclude.internal.topics
 };
 
 // Single-threaded. The next offset of each partition.
@@ -42,7 +49,9 @@ class Consumer {
 
   explicit Consumer(ConsumerSettings settings);
 
-  // Replaces the partitions. Offsets may be kEarliest and kLatest.
+  const ConsumerSettings& settings() const { return settings_; }
+
+  // Replaces the partitions. Offsets may be kEarliest, kLatest and kByAge.
   void assign(Positions positions) { positions_ = std::move(positions); }
   const Positions& positions() const { return positions_; }
 

@@ -30,7 +30,7 @@ struct GroupSettings {
   std::optional<std::string> assignor = std::nullopt;               // group.remote.assignor
 };
 
-// Single-threaded. The group's leader assigns the partitions by range, as Kafka's consumer does by default.
+// Not thread-safe. The group's leader assigns the partitions by range, as Kafka's consumer does by default.
 class GroupClient {
  public:
   using Time = std::chrono::steady_clock::time_point;
@@ -50,8 +50,8 @@ class GroupClient {
   void commit(const Positions& positions, bool now);
   // Commits these offsets at once, also without a commit interval. Throws Failure.
   void commit_now(const Positions& positions);
-  // When heartbeat() has something to do.
-  Time next_heartbeat() const { return next_heartbeat_; }
+  // False before join(), and after the group has removed the member. Then heartbeat() must not be called.
+  bool is_member() const { return generation_ >= 0; }
 
  protected:
   template <class Response, class Request>

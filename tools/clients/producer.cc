@@ -4,6 +4,7 @@
 #include <future>
 #include <map>
 
+#include "common/assert.h"
 #include "common/clock.h"
 #include "protocol/messages/init_producer_id_request.h"
 #include "protocol/messages/init_producer_id_response.h"
@@ -34,6 +35,11 @@ std::int64_t size_of(const std::optional<std::string>& text) {
 ErrorCode code_of(client::Error::Kind kind) {
   if (kind == client::Error::Kind::kUnsupportedVersion) return ErrorCode::kUnsupportedVersion;
   return kind == client::Error::Kind::kTimedOut ? ErrorCode::kRequestTimedOut : ErrorCode::kNetworkException;
+}
+
+Failure stopped_producer() {
+  return {"org.apache.kafka.common.KafkaException",
+          "The producer was stopped before the record was acknowledged."};
 }
 
 // Calls are short, so that a producer can be closed while no server answers; they are repeated here.
@@ -94,47 +100,62 @@ void Producer::add(const OutgoingRecord& record) {
   }
   if (failure_) throw *failure_;
 
-  const auto partition_of = [&]() REQUIRES(mutex_) {
-    if (!key) return keyless_partition_;
-    return static_cast<std::size_t>(
-        records::partition_of_key(*key, static_cast<std::int32_t>(partitions_.size())));
-  };
-  std::size_t index = partition_of();
-  auto* batches = &partitions_[index].batches;
-  if (!batches->empty() && !batches->back()->full &&
-      batches->back()->builder.uncompressed_size() + bound > settings_.batch_bytes) {
-    batches->back()->full = true;
-    if (!key) choose_partition();
-    index = partition_of();
-    batches = &partitions_[index].batches;
-  }
+  const std::size_t index = partition_for(key, bound);
   const Time now = steady_clock::now();
-  const bool begins = batches->empty() || batches->back()->full;
-  if (begins) {
-    records::BatchOptions options;
-    options.codec = settings_.codec;
-    options.transactional = transactions_ != nullptr;
-    auto batch = std::make_unique<Batch>(
-        Batch{.builder = records::BatchBuilder(options), .delivery = {}, .created = now});
-    batch->delivery.partition = static_cast<std::int32_t>(index);
-    batches->push_back(std::move(batch));
-  }
-  Batch& batch = *batches->back();
+  const bool begins = !has_room(index, bound);
+  auto& batches = partitions_[index].batches;
+  if (begins) batches.push_back(new_batch(static_cast<std::int32_t>(index), now));
+  Batch& batch = *batches.back();
   batch.builder.add(record.timestamp.value_or(SystemClock().wall_ms()), key, value, headers);
   batch.delivery.records.push_back({now, size_of(record.key), size_of(record.value), record.tag});
   batch.bytes += bound;
   buffered_ += bound;
-  const bool wakes = begins || batches->size() > 1;
   lock.unlock();
-  if (wakes) changed_.notify_all();
+  if (begins) changed_.notify_all();
 }
 
-void Producer::choose_partition() {
+std::unique_ptr<Producer::Batch> Producer::new_batch(std::int32_t partition, Time created) const {
+  records::BatchOptions options;
+  options.codec = settings_.codec;
+  options.level = settings_.level;
+  options.transactional = transactions_ != nullptr;
+  auto batch = std::make_unique<Batch>(
+      Batch{.builder = records::BatchBuilder(options), .delivery = {}, .created = created});
+  batch->delivery.partition = partition;
+  return batch;
+}
+
+// Whether the last batch of the partition takes a record of this size. If not, that batch is full.
+bool Producer::has_room(std::size_t partition, std::size_t bytes) {
+  const auto& batches = partitions_[partition].batches;
+  if (batches.empty()) return false;
+  Batch& last = *batches.back();
+  last.full = last.full || last.builder.uncompressed_size() + bytes > settings_.batch_bytes;
+  return !last.full;
+}
+
+// Records without a key stay with one partition for the size of a batch (KIP-794).
+std::size_t Producer::partition_for(std::optional<ByteView> key, std::size_t bytes) {
+  if (settings_.round_robin) return available_partition(turn_++);
+  if (key && !settings_.ignores_keys)
+    return static_cast<std::size_t>(
+        records::partition_of_key(*key, static_cast<std::int32_t>(partitions_.size())));
+  if (records::kBatchHeaderBytes + keyless_bytes_ + bytes > settings_.batch_bytes &&
+      !has_room(keyless_partition_, bytes)) {
+    keyless_partition_ = available_partition(random_->next());
+    keyless_bytes_ = 0;
+    changed_.notify_all();  // the batch of the previous partition is due
+  }
+  keyless_bytes_ += bytes;
+  return keyless_partition_;
+}
+
+// The partition with this number, modulo their count, among those with a leader.
+std::size_t Producer::available_partition(std::uint64_t number) const {
   std::vector<std::size_t> available;
   for (std::size_t i = 0; i < partitions_.size(); ++i)
     if (partitions_[i].leader >= 0) available.push_back(i);
-  const std::uint64_t drawn = random_->next();
-  keyless_partition_ = available.empty() ? drawn % partitions_.size() : available[drawn % available.size()];
+  return available.empty() ? number % partitions_.size() : available[number % available.size()];
 }
 
 void Producer::flush() {
@@ -186,8 +207,9 @@ bool Producer::find_partitions() {
       partitions_ = std::vector<Queue>(topic->partitions.size());
       for (std::size_t i = 0; i < partitions_.size(); ++i)
         partitions_[i].leader = topic->partitions[i].leader;
-      choose_partition();
+      keyless_partition_ = available_partition(random_->next());
     }
+    if (!failure_ && partitions_.empty() && stop_is_overdue()) failure_ = stopped_producer();
     if (failure_ || !partitions_.empty()) {
       changed_.notify_all();
       return !failure_;
@@ -203,15 +225,14 @@ void Producer::refresh_leaders() {
     partitions_[i].leader = topic && i < topic->partitions.size() ? topic->partitions[i].leader : -1;
 }
 
-// Gets a producer id, with which servers drop duplicates. Without acknowledgement by all replicas, and with
-// servers that refuse it, records are sent without one.
+// Gets a producer id, with which servers drop duplicates. If they refuse it, records are sent without one.
 void Producer::begin_sequences() {
   if (transactions_) {
     producer_id_ = transactions_->producer_id();
     producer_epoch_ = transactions_->producer_epoch();
     return;
   }
-  if (settings_.acks != -1 || settings_.retries == 0) return;
+  if (!settings_.idempotent) return;
   protocol::InitProducerIdRequest request;
   request.transactional_id = std::nullopt;
   request.transaction_timeout_ms = INT32_MAX;
@@ -320,7 +341,6 @@ void Producer::send_once(std::vector<Sending>& batches) {
     auto& topic = request.topic_data.emplace_back();
     topic.name = topic_;
     for (Sending* each : led) {
-      ++each->attempts;
       auto& partition = topic.partition_data.emplace_back();
       partition.index = each->batch->delivery.partition;
       partition.records = Payload(each->bytes);
@@ -334,10 +354,12 @@ void Producer::send_once(std::vector<Sending>& batches) {
   }
   for (const auto& [leader, led] : by_node) {
     const auto found = answers.find(leader);
-    const Answer answer = found == answers.end()
-                              ? Answer(unexpected(client::Error{client::Error::Kind::kDisconnected, ""}))
-                              : found->second.get();
+    const Answer answer =
+        found == answers.end()
+            ? Answer(unexpected(client::Error{client::Error::Kind::kCannotConnect, "no leader"}))
+            : admin_.await(std::move(found->second));
     for (Sending* each : led) {
+      if (answer || answer.error().kind != client::Error::Kind::kCannotConnect) ++each->attempts;
       if (!answer) {
         finish(*each, protocol::wire(code_of(answer.error().kind)), answer.error().to_string());
         continue;
@@ -361,7 +383,13 @@ void Producer::send_once(std::vector<Sending>& batches) {
 void Producer::finish(Sending& sending, std::int16_t code, const std::optional<std::string>& message) {
   const ErrorCode error = protocol::error_from_wire(code);
   if (error == ErrorCode::kNone || error == ErrorCode::kDuplicateSequenceNumber) return report(sending);
+  if (error == ErrorCode::kMessageTooLarge && sending.batch->delivery.records.size() > 1)
+    return split(sending);
   if (!protocol::is_retriable(error)) return fail(sending, Failure(error, message));
+  if (stop_is_overdue()) {
+    admin_.stop();  // the batches that wait fail at once, too
+    return fail(sending, stopped_producer());
+  }
   const auto age =
       std::chrono::duration_cast<std::chrono::milliseconds>(steady_clock::now() - sending.batch->created);
   const Delivery& delivery = sending.batch->delivery;
@@ -373,6 +401,33 @@ void Producer::finish(Sending& sending, std::int16_t code, const std::optional<s
   } else if (sending.attempts > settings_.retries) {
     fail(sending, Failure(error, message));
   }
+}
+
+// Replaces the batch by its halves at the front of its queue. They get its sequence numbers, which is safe
+// because no other batch of the partition is under way.
+void Producer::split(Sending& sending) {
+  const Batch& whole = *sending.batch;
+  const records::BatchView view(sending.bytes.view);
+  records::BatchRecords written(view, {.max_batch_bytes = SIZE_MAX, .max_record_bytes = SIZE_MAX});
+  std::unique_ptr<Batch> halves[] = {new_batch(whole.delivery.partition, whole.created),
+                                     new_batch(whole.delivery.partition, whole.created)};
+  const std::size_t count = whole.delivery.records.size();
+  for (std::size_t i = 0; i < count; ++i) {
+    const records::RecordView* record = written.next();
+    ASSERT(record != nullptr);
+    Batch& half = *halves[i < count / 2 ? 0 : 1];
+    half.builder.add_copy(half.builder.count(), written.timestamp(), *record);
+    half.delivery.records.push_back(whole.delivery.records[i]);
+    half.full = true;
+  }
+  halves[0]->bytes = whole.bytes / 2;
+  halves[1]->bytes = whole.bytes - halves[0]->bytes;
+  sending.done = true;
+  const MutexLock lock(mutex_);
+  Queue& queue = partitions_[static_cast<std::size_t>(whole.delivery.partition)];
+  if (producer_id_ >= 0) queue.next_sequence = view.base_sequence();
+  queue.batches.push_front(std::move(halves[1]));
+  queue.batches.push_front(std::move(halves[0]));
 }
 
 void Producer::fail(Sending& sending, const Failure& failure) {

@@ -23,16 +23,20 @@ namespace barnabas::tools {
 
 // Names in comments are those of Kafka's producer, with its defaults.
 struct ProducerSettings {
-  AdminSettings connection;                          // api_timeout: delivery.timeout.ms
-  std::chrono::milliseconds max_block{60'000};       // max.block.ms
-  std::chrono::milliseconds linger{0};               // linger.ms
-  std::size_t batch_bytes = 16'384;                  // batch.size
-  std::size_t buffer_bytes = std::size_t{32} << 20;  // buffer.memory
-  std::size_t record_bytes = std::size_t{1} << 20;   // max.request.size
-  std::int16_t acks = -1;                            // acks
-  records::Codec codec = records::Codec::kNone;      // compression.type
-  std::int64_t retries = INT32_MAX;                  // retries; 0 also turns off the detection of duplicates
-  std::optional<std::string> transactional_id;       // transactional.id
+  AdminSettings connection;                               // api_timeout: delivery.timeout.ms
+  std::chrono::milliseconds max_block{60'000};            // max.block.ms
+  std::chrono::milliseconds linger{0};                    // linger.ms
+  std::size_t batch_bytes = 16'384;                       // batch.size
+  std::size_t buffer_bytes = std::size_t{32} << 20;       // buffer.memory
+  std::size_t record_bytes = std::size_t{1} << 20;        // max.request.size
+  std::int16_t acks = -1;                                 // acks
+  records::Codec codec = records::Codec::kNone;           // compression.type
+  std::int64_t retries = INT32_MAX;                       // retries
+  bool idempotent = true;                                 // enable.idempotence
+  std::optional<int> level;                               // compression.CODEC.level
+  bool round_robin = false;                               // partitioner.class
+  bool ignores_keys = false;                              // partitioner.ignore.keys
+  std::optional<std::string> transactional_id;            // transactional.id
   std::chrono::milliseconds transaction_timeout{60'000};  // transaction.timeout.ms
 };
 
@@ -58,7 +62,8 @@ struct Delivery {
   std::optional<Failure> error;
 };
 
-// The methods belong to one thread; another one sends, one batch of each partition at a time.
+// The methods belong to one thread; another one sends, one batch of each partition at a time. A batch that is
+// too large for the topic is split. After a stop signal, batches fail if the cluster does not take them soon.
 class Producer {
  public:
   using Done = std::function<void(const Delivery&)>;
@@ -104,15 +109,19 @@ class Producer {
   bool find_partitions();
   void refresh_leaders();
   void begin_sequences();
+  std::unique_ptr<Batch> new_batch(std::int32_t partition, Time created) const;
   std::vector<Sending> take_due();
   void build(Sending& sending);
   bool join_transaction(std::vector<Sending>& batches);
   void send(std::vector<Sending>& batches);
   void send_once(std::vector<Sending>& batches);
   void finish(Sending& sending, std::int16_t code, const std::optional<std::string>& message);
+  void split(Sending& sending);
   void fail(Sending& sending, const Failure& failure);
   void report(Sending& sending);
-  void choose_partition() REQUIRES(mutex_);
+  std::size_t partition_for(std::optional<ByteView> key, std::size_t bytes) REQUIRES(mutex_);
+  std::size_t available_partition(std::uint64_t number) const REQUIRES(mutex_);
+  bool has_room(std::size_t partition, std::size_t bytes) REQUIRES(mutex_);
   bool room_or_failure() const REQUIRES(mutex_) { return failure_ || buffered_ < settings_.buffer_bytes; }
 
   const ProducerSettings settings_;
@@ -136,6 +145,8 @@ class Producer {
   std::optional<Failure> failure_ GUARDED_BY(mutex_);  // of the topic
   std::size_t buffered_ GUARDED_BY(mutex_) = 0;
   std::size_t keyless_partition_ GUARDED_BY(mutex_) = 0;  // for records without a key
+  std::size_t keyless_bytes_ GUARDED_BY(mutex_) = 0;      // added since that partition was chosen
+  std::uint64_t turn_ GUARDED_BY(mutex_) = 0;             // with round_robin
   bool flushing_ GUARDED_BY(mutex_) = false;
   bool sending_ GUARDED_BY(mutex_) = false;
   bool closing_ GUARDED_BY(mutex_) = false;

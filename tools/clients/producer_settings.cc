@@ -23,35 +23,55 @@ std::int16_t acks_of(const Properties& properties) {
       concat("Invalid value ", text, " for configuration acks: String must be one of: all, -1, 0, 1"));
 }
 
+// Settings that exclude idempotence turn it off, unless it is asked for.
+bool is_idempotent(const Properties& properties, const ProducerSettings& settings) {
+  const bool is_possible = settings.acks == -1 && settings.retries > 0;
+  const bool is_wanted = flag_property(properties, "enable.idempotence", is_possible);
+  if (is_possible || !is_wanted) return is_wanted;
+  throw Failure("org.apache.kafka.common.config.ConfigException",
+                settings.retries == 0 ? "Must set retries to non-zero when using the idempotent producer."
+                                      : "Must set acks to all in order to use the idempotent producer. "
+                                        "Otherwise we cannot guarantee idempotence.");
+}
+
 }  // namespace
 
-ProducerSettings producer_settings(const Properties& properties,
-                                   std::optional<std::string> bootstrap_servers) {
-  Properties connection = properties;
-  connection.emplace_back("default.api.timeout.ms",
+ProducerSettings producer_settings(const Properties& given, std::optional<std::string> bootstrap_servers,
+                                   bool commits) {
+  Properties properties = client_properties(given, ClientKind::kProducer);
+  properties.emplace_back("default.api.timeout.ms",
                           concat(number_property(properties, "delivery.timeout.ms", kDeliveryTimeout)));
   ProducerSettings settings;
-  const auto time = [&](std::string_view name, std::chrono::milliseconds otherwise) {
-    return std::chrono::milliseconds(number_property(properties, name, otherwise.count()));
-  };
   const auto size = [&](std::string_view name, std::size_t otherwise) {
     return static_cast<std::size_t>(number_property(properties, name, static_cast<std::int64_t>(otherwise)));
   };
-  settings.connection = admin_settings(connection, std::move(bootstrap_servers), kProducerCreation);
-  settings.max_block = time("max.block.ms", settings.max_block);
-  settings.linger = time("linger.ms", settings.linger);
+  settings.connection = connection_settings(properties, std::move(bootstrap_servers), ClientKind::kProducer);
+  settings.max_block = time_property(properties, "max.block.ms", settings.max_block);
+  settings.linger = time_property(properties, "linger.ms", settings.linger);
   settings.batch_bytes = size("batch.size", settings.batch_bytes);
   settings.buffer_bytes = size("buffer.memory", settings.buffer_bytes);
   settings.record_bytes = size("max.request.size", settings.record_bytes);
   settings.acks = acks_of(properties);
   settings.retries = number_property(properties, "retries", settings.retries);
+  settings.idempotent = is_idempotent(properties, settings);
   settings.codec = codec_of(properties);
-  settings.transaction_timeout = time("transaction.timeout.ms", settings.transaction_timeout);
+  const std::string level =
+      concat("compression.", text_property(properties, "compression.type", ""), ".level");
+  if (find_property(properties, level) != nullptr)
+    settings.level = int_property(properties, level, 0, INT32_MIN);
+  settings.round_robin = trim(text_property(properties, "partitioner.class", "")) ==
+                         "org.apache.kafka.clients.producer.RoundRobinPartitioner";
+  settings.ignores_keys = flag_property(properties, "partitioner.ignore.keys", settings.ignores_keys);
+  settings.transaction_timeout =
+      time_property(properties, "transaction.timeout.ms", settings.transaction_timeout);
   if (const std::string* id = find_property(properties, "transactional.id")) {
-    if (settings.acks != -1 || settings.retries == 0) {
+    if (!settings.idempotent) {
       throw Failure("org.apache.kafka.common.config.ConfigException",
                     "Cannot set a transactional.id without also enabling idempotence.");
     }
+    if (!commits)
+      throw Failure("java.lang.IllegalStateException",
+                    "transactional.id is set, but this tool commits no transactions.");
     settings.transactional_id = *id;
   }
   return settings;

@@ -9,8 +9,9 @@
 
 namespace barnabas::tools {
 
-// `bootstrap_servers` replaces the property of that name. Throws Failure for invalid values.
-ProducerSettings producer_settings(const Properties& properties,
-                                   std::optional<std::string> bootstrap_servers);
+// `bootstrap_servers` replaces the property of that name. Throws Failure for invalid values, and for a
+// transactional id unless the tool `commits`: its records would be aborted.
+ProducerSettings producer_settings(const Properties& properties, std::optional<std::string> bootstrap_servers,
+                                   bool commits = false);
 
 }  // namespace barnabas::tools

@@ -19,6 +19,7 @@ const Logger logger("org.apache.kafka.clients.consumer");
 
 constexpr std::int32_t kLastEpoch = -1;  // of sessions and members: ends them
 constexpr std::chrono::milliseconds kCloseTimeout{2000};
+constexpr std::chrono::milliseconds kAssignmentCheck{50};
 
 // Appends acknowledgements to a partition of ShareFetch or ShareAcknowledge.
 template <class Partition>
@@ -36,15 +37,18 @@ void put(const AcknowledgedRanges& ranges, Partition& partition) {
 ShareConsumer::ShareConsumer(ShareSettings settings)
     : settings_(std::move(settings)),
       member_(Uuid::random(*system_random()).to_string()),
+      group_admin_(settings_.connection),
+      coordinator_(group_admin_, settings_.group),
       admin_(settings_.connection),
-      coordinator_(admin_, settings_.group),
-      fetching_(settings_.connection) {}
+      fetching_(settings_.connection) {
+  heartbeats_.emplace([this] { heartbeat(); });
+}
 
 std::size_t ShareConsumer::poll(Time deadline, See see) {
   for (;;) {
-    heartbeat();
+    take_assignments();
     fetch();
-    Time until = std::min(deadline, next_heartbeat_);
+    Time until = std::min(deadline, steady_clock::now() + kAssignmentCheck);
     if (!knows_leaders()) until = std::min(until, next_search_);
     if (const auto answer = answers_.pop(until)) {
       busy_.erase(answer->node);
@@ -64,23 +68,29 @@ void ShareConsumer::heartbeat() {
   const auto response =
       coordinator_.ask<protocol::ShareGroupHeartbeatResponse>("shareGroupHeartbeat", request);
   const ErrorCode error = protocol::error_from_wire(response.error_code);
-  if (error == ErrorCode::kUnknownMemberId || error == ErrorCode::kFencedMemberEpoch) return rejoin();
+  if (error == ErrorCode::kUnknownMemberId || error == ErrorCode::kFencedMemberEpoch) {
+    epoch_ = 0;
+    return assignments_.push({.topic = {}, .partitions = {}, .ends_sessions = true});
+  }
   throw_if_error(response.error_code, response.error_message);
   epoch_ = response.member_epoch;
   next_heartbeat_ = steady_clock::now() + std::chrono::milliseconds(response.heartbeat_interval_ms);
   if (!response.assignment) return;
-  assigned_.clear();
+  Assignment assignment;
   for (const auto& topic : response.assignment->topic_partitions) {  // there is only one topic
-    assigned_topic_ = topic.topic_id;
-    assigned_.insert(topic.partitions.begin(), topic.partitions.end());
+    assignment.topic = topic.topic_id;
+    assignment.partitions.insert(topic.partitions.begin(), topic.partitions.end());
   }
+  assignments_.push(std::move(assignment));
 }
 
-// The group has removed the member.
-void ShareConsumer::rejoin() {
-  epoch_ = 0;
-  assigned_.clear();
-  sessions_.clear();
+void ShareConsumer::take_assignments() {
+  heartbeats_->check();
+  while (auto assignment = assignments_.pop({})) {
+    if (assignment->ends_sessions) sessions_.clear();
+    if (!assignment->partitions.empty()) assigned_topic_ = assignment->topic;
+    assigned_ = std::move(assignment->partitions);
+  }
 }
 
 bool ShareConsumer::knows_leaders() const {
@@ -92,7 +102,7 @@ bool ShareConsumer::knows_leaders() const {
 
 void ShareConsumer::find_leaders() {
   next_search_ = steady_clock::now() + settings_.connection.retry_backoff;
-  topic_ = find_topic(admin_, settings_.topic, true);
+  topic_ = find_topic(admin_, settings_.topic, settings_.creates_topic);
 }
 
 // Sends a fetch to each broker that has none under way, if there is something to fetch or to say.
@@ -118,7 +128,7 @@ void ShareConsumer::fetch_from(std::int32_t leader, Session& session, const Part
   request.member_id = member_;
   request.share_session_epoch = session.epoch;
   request.max_wait_ms = static_cast<std::int32_t>(settings_.fetch_wait.count());
-  request.min_bytes = 1;
+  request.min_bytes = settings_.least_fetch_bytes;
   request.max_bytes = settings_.fetch_bytes;
   request.max_records = request.batch_size = settings_.most_records;
   Partitions named;  // those that are new in the session, or have acknowledgements
@@ -231,8 +241,9 @@ void ShareConsumer::forget_acknowledgements() {
 }
 
 void ShareConsumer::close() {
+  heartbeats_.reset();
   fetching_.limit_time(kCloseTimeout);
-  admin_.limit_time(kCloseTimeout);
+  group_admin_.limit_time(kCloseTimeout);
   try {
     for (const auto& [leader, session] : sessions_) {
       if (session.epoch == 0) continue;

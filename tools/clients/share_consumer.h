@@ -19,6 +19,7 @@
 #include "tools/clients/acquired_records.h"
 #include "tools/clients/answer_queue.h"
 #include "tools/clients/fetched_records.h"
+#include "tools/clients/heartbeats.h"
 
 namespace barnabas::tools {
 
@@ -28,11 +29,14 @@ struct ShareSettings {
   std::string group;  // group.id
   std::string topic;
   std::chrono::milliseconds fetch_wait{500};  // fetch.max.wait.ms
+  std::int32_t least_fetch_bytes = 1;         // fetch.min.bytes
+  bool creates_topic = true;                  // allow.auto.create.topics
   std::int32_t fetch_bytes = 52'428'800;      // fetch.max.bytes
   std::int32_t most_records = 500;            // max.poll.records
 };
 
-// Single-threaded. The group chooses the partitions. Has a session with each broker that leads some of them.
+// The methods belong to one thread; another one joins the group and sends the heartbeats. The group chooses
+// the partitions. Has a session with each broker that leads some of them.
 class ShareConsumer {
  public:
   using Time = std::chrono::steady_clock::time_point;
@@ -44,7 +48,7 @@ class ShareConsumer {
 
   explicit ShareConsumer(ShareSettings settings);
 
-  // Joins the group and keeps the membership. Passes on records that have arrived, or that arrive until
+  // Passes on records that have arrived, or that arrive until
   // `deadline`, and returns their number. Acknowledges them with the next call. Throws Failure.
   std::size_t poll(Time deadline, See see);
   // Forgets the answers for the records of the last poll(), which will be delivered again.
@@ -64,8 +68,14 @@ class ShareConsumer {
     Result<protocol::ShareFetchResponse, client::Error> response;
   };
 
+  struct Assignment {
+    Uuid topic;
+    Partitions partitions;
+    bool ends_sessions = false;  // the group has removed the member
+  };
+
   void heartbeat();
-  void rejoin();
+  void take_assignments();
   bool knows_leaders() const;
   void find_leaders();
   void fetch();
@@ -78,10 +88,15 @@ class ShareConsumer {
 
   const ShareSettings settings_;
   const std::string member_;
-  AdminClient admin_;  // for the group and for metadata
+
+  // Used by the thread of heartbeats_, and by close() after it has ended.
+  AdminClient group_admin_;
   Coordinator coordinator_;
   std::int32_t epoch_ = 0;  // of the member; 0: not in the group
   Time next_heartbeat_{};
+
+  AnswerQueue<Assignment> assignments_;
+  AdminClient admin_;  // for metadata
   Uuid assigned_topic_;
   Partitions assigned_;
   std::optional<Topic> topic_;                // nullopt: unknown, or to be asked for again
@@ -93,6 +108,7 @@ class ShareConsumer {
 
   // As in Consumer: has connections of its own, and ends before the members that its callbacks use.
   AdminClient fetching_;
+  std::optional<Heartbeats> heartbeats_;
 };
 
 }  // namespace barnabas::tools

@@ -3,7 +3,7 @@
 #include <set>
 
 #include "common/logging.h"
-#include "tools/clients/consumer.h"
+#include "tools/clients/consumer_settings.h"
 #include "tools/commands/commands.h"
 #include "tools/console/record_output.h"
 #include "tools/console/record_printer.h"
@@ -59,19 +59,23 @@ std::int64_t first_offset(const Options& options) {
   return *offset;
 }
 
-std::optional<std::int64_t> reset_policy(const Options& options, const Properties& properties) {
-  const std::string* policy = find_property(properties, "auto.offset.reset");
-  if (policy == nullptr) return options.has("from-beginning") ? kEarliest : kLatest;
-  if (options.has("from-beginning") && *policy != "earliest") {
-    print_error_line("Can't simultaneously specify --from-beginning and 'auto.offset.reset=", *policy,
-                     "', please remove one option");
-    throw Exit{1};
+// The consumer's properties, with those that options stand for.
+Properties consumer_properties(const Options& options, const Properties& given) {
+  Properties properties = client_properties(given, ClientKind::kConsumer);
+  if (options.has("from-beginning")) {
+    const std::string policy = text_property(properties, "auto.offset.reset", "earliest");
+    if (policy != "earliest") {
+      print_error_line("Can't simultaneously specify --from-beginning and 'auto.offset.reset=", policy,
+                       "', please remove one option");
+      throw Exit{1};
+    }
+    properties.emplace_back("auto.offset.reset", policy);
   }
-  if (*policy == "earliest") return kEarliest;
-  if (*policy == "latest") return kLatest;
-  if (*policy == "none") return std::nullopt;
-  throw Failure("org.apache.kafka.common.config.ConfigException",
-                concat("Invalid value ", *policy, " for configuration auto.offset.reset"));
+  if (options.has("isolation-level"))
+    properties.emplace_back("isolation.level", options.value("isolation-level"));
+  if (find_property(properties, "client.id") == nullptr)
+    properties.emplace_back("client.id", "console-consumer");
+  return properties;
 }
 
 std::optional<std::string> group_of(const Options& options, const Properties& properties) {
@@ -89,27 +93,14 @@ std::optional<std::string> group_of(const Options& options, const Properties& pr
   return *groups.begin();
 }
 
-GroupSettings group_settings(std::string group, AdminSettings connection, const Properties& properties) {
-  GroupSettings settings{.connection = std::move(connection), .group = std::move(group)};
-  const auto time = [&](std::string_view name, std::chrono::milliseconds otherwise) {
-    return std::chrono::milliseconds(number_property(properties, name, otherwise.count()));
-  };
-  settings.session_timeout = time("session.timeout.ms", settings.session_timeout);
-  settings.heartbeat_interval = time("heartbeat.interval.ms", settings.heartbeat_interval);
-  settings.rebalance_timeout = time("max.poll.interval.ms", settings.rebalance_timeout);
-  settings.commit_interval = time("auto.commit.interval.ms", *settings.commit_interval);
-  if (!flag_property(properties, "enable.auto.commit", true)) settings.commit_interval = std::nullopt;
-  settings.servers_assign = text_property(properties, "group.protocol", "classic") == "consumer";
-  return settings;
-}
-
 struct Plan {
   std::optional<std::int64_t> most_records;
   std::optional<std::chrono::milliseconds> timeout;
   bool skips_errors = false;
 };
 
-// Prints records until the plan, the reader of the output or a signal ends it. Returns the exit code.
+// Prints records until the plan, the reader of the output or a signal ends it. Commits only offsets of
+// records that have been written. Returns the exit code.
 int print_records(const Plan& plan, const RecordPrinter& printer, Consumer& consumer,
                   Subscription* subscription, std::int64_t& count) {
   RecordOutput output;
@@ -123,7 +114,8 @@ int print_records(const Plan& plan, const RecordPrinter& printer, Consumer& cons
       logger.error("Error processing message, skipping this message: \n", failure.to_string());
     }
     readable = output.flush_if_large();
-    return readable && (!plan.most_records || count < *plan.most_records);
+    const bool is_interrupted = stop_signal() != 0 || (subscription != nullptr && subscription->must_join());
+    return readable && !is_interrupted && (!plan.most_records || count < *plan.most_records);
   };
   auto last = steady_clock::now();
   while (stop_signal() == 0 && (!plan.most_records || count < *plan.most_records)) {
@@ -142,7 +134,7 @@ int print_records(const Plan& plan, const RecordPrinter& printer, Consumer& cons
     readable = output.flush() && readable;
     if (!readable) {
       print_error_line("Unable to write to standard out, closing consumer.");
-      break;
+      return stop_code();
     }
     const auto now = steady_clock::now();
     if (arrived > 0) {
@@ -153,6 +145,7 @@ int print_records(const Plan& plan, const RecordPrinter& printer, Consumer& cons
       break;
     }
   }
+  if (subscription != nullptr) subscription->finish(consumer);
   return stop_code();
 }
 
@@ -170,9 +163,10 @@ void check_options(const Options& options) {
 }
 
 int consume(const Options& options, std::int64_t& count) {
-  const Properties properties = property_options(options, {"command-config", "consumer.config"},
-                                                 {"consumer-property", "command-property"});
-  const auto group = group_of(options, properties);
+  const Properties given = property_options(options, {"command-config", "consumer.config"},
+                                            {"consumer-property", "command-property"});
+  const bool has_group = group_of(options, given).has_value();
+  const Properties properties = consumer_properties(options, given);
   const std::int64_t first = first_offset(options);
   const RecordPrinter printer = printer_of(options);
   Plan plan;
@@ -182,15 +176,7 @@ int consume(const Options& options, std::int64_t& count) {
   if (const auto timeout = options.number<std::int64_t>("timeout-ms"); timeout && *timeout >= 0)
     plan.timeout = std::chrono::milliseconds(*timeout);
 
-  ConsumerSettings settings;
-  settings.connection = admin_settings(properties, bootstrap_servers(options));
-  if (find_property(properties, "client.id") == nullptr) settings.connection.client_id = "console-consumer";
-  settings.reset = reset_policy(options, properties);
-  settings.committed_only =
-      options.optional("isolation-level").value_or(text_property(properties, "isolation.level", "")) ==
-      "read_committed";
-  settings.fetch_wait = std::chrono::milliseconds(
-      number_property(properties, "fetch.max.wait.ms", settings.fetch_wait.count()));
+  const ConsumerSettings settings = consumer_settings(properties, bootstrap_servers(options));
   AdminSettings connection = settings.connection;  // for calls that are repeated
   connection.api_timeout = connection.request_timeout = std::min(kCallTime, plan.timeout.value_or(kCallTime));
 
@@ -199,15 +185,15 @@ int consume(const Options& options, std::int64_t& count) {
     consumer.assign({{{options.value("topic"), *options.number<std::int32_t>("partition")}, first}});
     return print_records(plan, printer, consumer, nullptr, count);
   }
-  SubscriptionSettings subscribed{.topic = options.optional("topic"), .filter = {}, .group = {}, .reset = {}};
-  subscribed.reset = settings.reset;
+  SubscriptionSettings subscribed{.topic = options.optional("topic"), .filter = {}, .group = {}};
   if (!subscribed.topic)
     subscribed.filter = TopicFilter(options.optional("include").value_or(options.value("whitelist")));
-  if (group) subscribed.group = group_settings(*group, settings.connection, properties);
+  if (has_group) {
+    subscribed.group = group_settings(text_property(properties, "group.id", options.value("group")),
+                                      settings.connection, properties);
+  }
   Subscription subscription(connection, std::move(subscribed));
-  const int code = print_records(plan, printer, consumer, &subscription, count);
-  subscription.finish(consumer);
-  return code;
+  return print_records(plan, printer, consumer, &subscription, count);
 }
 
 }  // namespace

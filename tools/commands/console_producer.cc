@@ -38,8 +38,8 @@ Syntax producer_syntax() {
        {"producer-property", "key=value", "A setting of the producer."},
        {"command-property", "key=value", "The same as --producer-property."},
        {"producer.config", "file", "The same as --command-config."},
-       // Accepted, but without effect here.
-       {"message-send-max-retries", "number", {}},
+       {"message-send-max-retries", "number", "How often a batch is sent again. Default: for two minutes."},
+       // Accepted with a warning that they have no effect.
        {"metadata-expiry-ms", "ms", {}},
        {"socket-buffer-size", "bytes", {}},
        {"line-reader", "class", {}}});
@@ -65,6 +65,12 @@ Properties producer_properties(const Options& options) {
       properties.emplace_back(each.property,
                               options.optional(each.option).value_or(std::string(each.otherwise)));
   }
+  for (const auto& [option, property] : {std::pair("message-send-max-retries", "retries"),
+                                         std::pair("metadata-expiry-ms", "metadata.max.age.ms"),
+                                         std::pair("socket-buffer-size", "send.buffer.bytes")})
+    if (options.has(option)) properties.emplace_back(property, options.value(option));
+  if (options.has("line-reader") && !options.value("line-reader").ends_with("LineMessageReader"))
+    logger.warn("The option --line-reader has no effect in this tool");
   if (options.has("compression-codec")) {
     const std::string codec = options.optional("compression-codec").value_or("");
     properties.emplace_back("compression.type", codec.empty() ? "gzip" : codec);
@@ -132,7 +138,7 @@ int run_console_producer(Arguments arguments) {
     write_lines(options, parser);
   } catch (const Failure& failure) {
     print_error_line(failure.to_string());
-    return 1;
+    return stop_signal() == 0 ? 1 : stop_code();
   }
   return stop_code();
 }

@@ -78,20 +78,23 @@ void refuse_unsupported(const Properties& properties) {
                 concat(joined(found, ", "), " cannot be set when using a share group."));
 }
 
-ShareSettings share_settings(const Options& options, const Properties& properties, std::string group,
+ShareSettings share_settings(const Options& options, const Properties& given, const std::string& group,
                              std::optional<std::chrono::milliseconds> timeout) {
-  refuse_unsupported(properties);
-  ShareSettings settings{.connection = admin_settings(properties, bootstrap_servers(options)),
-                         .group = std::move(group),
-                         .topic = options.value("topic")};
+  refuse_unsupported(given);
+  const Properties properties = client_properties(given, ClientKind::kShareConsumer);
+  ShareSettings settings{
+      .connection = connection_settings(properties, bootstrap_servers(options), ClientKind::kShareConsumer),
+      .group = text_property(properties, "group.id", group),
+      .topic = options.value("topic")};
   AdminSettings& connection = settings.connection;
   if (find_property(properties, "client.id") == nullptr) connection.client_id = "console-share-consumer";
   connection.api_timeout = connection.request_timeout =
       std::min(kShareCallTime, timeout.value_or(kShareCallTime));
-  settings.fetch_wait = std::chrono::milliseconds(
-      number_property(properties, "fetch.max.wait.ms", settings.fetch_wait.count()));
-  settings.most_records = static_cast<std::int32_t>(std::min<std::int64_t>(
-      INT32_MAX, number_property(properties, "max.poll.records", settings.most_records, 1)));
+  settings.fetch_wait = time_property(properties, "fetch.max.wait.ms", settings.fetch_wait);
+  settings.least_fetch_bytes = int_property(properties, "fetch.min.bytes", settings.least_fetch_bytes);
+  settings.fetch_bytes = int_property(properties, "fetch.max.bytes", settings.fetch_bytes);
+  settings.most_records = int_property(properties, "max.poll.records", settings.most_records, 1);
+  settings.creates_topic = flag_property(properties, "allow.auto.create.topics", settings.creates_topic);
   return settings;
 }
 
@@ -119,7 +122,8 @@ void print_shared_records(const SharePlan& plan, const RecordPrinter& printer, S
       acknowledgement = Acknowledgement::kReject;
     }
     readable = output.flush_if_large();
-    return {acknowledgement, readable && (!plan.most_records || count < *plan.most_records)};
+    return {acknowledgement,
+            readable && stop_signal() == 0 && (!plan.most_records || count < *plan.most_records)};
   };
   auto last = steady_clock::now();
   while (stop_signal() == 0 && (!plan.most_records || count < *plan.most_records)) {

@@ -2,7 +2,7 @@
 #include <ctime>
 
 #include "common/clock.h"
-#include "tools/clients/consumer.h"
+#include "tools/clients/consumer_settings.h"
 #include "tools/commands/commands.h"
 #include "tools/console/subscription.h"
 #include "tools/framework/print.h"
@@ -70,30 +70,38 @@ double seconds_since(steady_clock::time_point time) {
   return std::chrono::duration<double>(steady_clock::now() - time).count();
 }
 
+// Options win. As in Kafka's tool, they alone choose the group and the first offset.
+Properties perf_consumer_properties(const Options& options) {
+  Properties properties =
+      property_options(options, {"command-config", "consumer.config"}, {"command-property"});
+  if (find_property(properties, "client.id") == nullptr)
+    properties.emplace_back("client.id", "perf-consumer-client");
+  properties.emplace_back("auto.offset.reset", options.has("from-latest") ? "latest" : "earliest");
+  properties.emplace_back("group.id", concat("perf-consumer-", system_random()->below(100'000)));
+  for (const auto& [option, property] :
+       {std::pair("group", "group.id"), std::pair("fetch-size", "max.partition.fetch.bytes"),
+        std::pair("socket-buffer-size", "receive.buffer.bytes")})
+    if (options.has(option)) properties.emplace_back(property, options.value(option));
+  return client_properties(properties, ClientKind::kConsumer);
+}
+
 int measure_consumer(const Options& options) {
   options.require({"topic"});
   const auto count = options.has("num-records") ? options.number<std::int64_t>("num-records")
                                                 : options.number<std::int64_t>("messages");
   if (!count) options.refuse("Missing required argument \"[num-records]\"");
-  Properties properties =
-      property_options(options, {"command-config", "consumer.config"}, {"command-property"});
-  if (find_property(properties, "client.id") == nullptr)
-    properties.emplace_back("client.id", "perf-consumer-client");
+  const Properties properties = perf_consumer_properties(options);
   const std::chrono::milliseconds timeout(options.number<std::int64_t>("timeout").value_or(10'000));
   const std::chrono::milliseconds interval(
       options.number<std::int64_t>("reporting-interval").value_or(5'000));
   const bool shows_intervals = options.has("show-detailed-stats");
 
-  ConsumerSettings settings;
-  settings.connection = admin_settings(properties, bootstrap_servers(options));
-  settings.reset = options.has("from-latest") ? kLatest : kEarliest;
-  settings.partition_bytes = options.number<std::int32_t>("fetch-size").value_or(settings.partition_bytes);
-  GroupSettings group{
-      .connection = settings.connection,
-      .group = options.optional("group").value_or(concat("perf-consumer-", system_random()->below(100'000)))};
+  const ConsumerSettings settings = consumer_settings(properties, bootstrap_servers(options));
   Subscription subscription(
       settings.connection,
-      {.topic = options.value("topic"), .filter = {}, .group = std::move(group), .reset = settings.reset});
+      {.topic = options.value("topic"),
+       .filter = {},
+       .group = group_settings(*find_property(properties, "group.id"), settings.connection, properties)});
   if (!options.has("hide-header")) {
     print_line(
         shows_intervals ? "time, threadId" : "start.time, end.time",

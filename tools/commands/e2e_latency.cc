@@ -7,7 +7,7 @@
 #include "protocol/messages/create_topics_response.h"
 #include "tools/admin/offsets.h"
 #include "tools/admin/topics.h"
-#include "tools/clients/consumer.h"
+#include "tools/clients/consumer_settings.h"
 #include "tools/clients/producer.h"
 #include "tools/clients/producer_settings.h"
 #include "tools/commands/commands.h"
@@ -221,8 +221,8 @@ int measure_latency(const Options& options) {
   if (count <= 0) options.refuse("Value for --num-records must be a positive integer.");
   const RecordShape shape = record_shape(options);
   Properties properties = read_command_config(options.optional("command-config"));
-  ConsumerSettings consumer;
-  consumer.connection = admin_settings(properties, bootstrap_servers(options), kConsumerCreation);
+  ConsumerSettings consumer =
+      consumer_settings(client_properties(properties, ClientKind::kConsumer), bootstrap_servers(options));
   consumer.fetch_wait = std::chrono::milliseconds(0);
   for (const auto& [name, value] : {std::pair{"linger.ms", "0"}, {"acks", acks.c_str()}})
     properties.emplace_back(name, value);

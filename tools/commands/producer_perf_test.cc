@@ -233,7 +233,7 @@ ProducerSettings perf_producer_settings(const CommandLine& line) {
   else if (line.has("--transaction-duration-ms") && find_property(properties, "transactional.id") == nullptr)
     properties.emplace_back("transactional.id",
                             concat("performance-producer-", Uuid::random(*system_random())));
-  return producer_settings(properties, line.value("--bootstrap-server"));
+  return producer_settings(properties, line.value("--bootstrap-server"), true);
 }
 
 int measure_producer(const CommandLine& line) {

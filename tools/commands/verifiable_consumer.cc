@@ -2,13 +2,12 @@
 #include <algorithm>
 
 #include "common/logging.h"
-#include "tools/clients/consumer.h"
+#include "tools/clients/consumer_settings.h"
 #include "tools/commands/commands.h"
 #include "tools/console/subscription.h"
 #include "tools/framework/events.h"
 #include "tools/framework/json_text.h"
 #include "tools/framework/print.h"
-#include "tools/framework/property_options.h"
 #include "tools/framework/stop_signal.h"
 #include "tools/framework/subcommands.h"
 #include "tools/framework/text_file.h"
@@ -129,34 +128,23 @@ class ReadRecords {
   std::int64_t count_ = 0;
 };
 
-std::optional<std::int64_t> reset_policy(const CommandLine& line) {
-  const std::string policy = line.value("--reset-policy").value_or("earliest");
-  if (policy == "earliest") return kEarliest;
-  if (policy == "latest") return kLatest;
-  if (policy == "none") return std::nullopt;
-  throw Failure(
-      "org.apache.kafka.common.config.ConfigException",
-      concat("Invalid value ", policy, " for configuration auto.offset.reset: Invalid value `", policy,
-             "` for configuration auto.offset.reset. The value must be either 'earliest', 'latest', "
-             "'none' or of the format 'by_duration:<PnDTnHnMn.nS.>'."));
-}
-
 // The protocol of the group. Throws Failure for options that do not belong to it.
-GroupSettings verifiable_group(const CommandLine& line, const AdminSettings& connection) {
-  GroupSettings group{.connection = connection,
-                      .group = *line.value("--group-id"),
-                      .instance_id = line.value("--group-instance-id")};
-  std::string protocol = line.value("--group-protocol").value_or("classic");
+GroupSettings verifiable_group(const CommandLine& line, const AdminSettings& connection,
+                               const Properties& properties) {
+  GroupSettings group = group_settings(*line.value("--group-id"), connection, properties);
+  if (line.has("--group-instance-id")) group.instance_id = line.value("--group-instance-id");
+  std::string protocol =
+      line.value("--group-protocol").value_or(group.servers_assign ? "consumer" : "classic");
   std::ranges::transform(protocol, protocol.begin(),
                          [](unsigned char letter) { return std::toupper(letter); });
   const auto timeout = line.number<std::int32_t>("--session-timeout");
-  if (protocol == "CONSUMER") {
+  group.servers_assign = protocol == "CONSUMER";
+  if (group.servers_assign) {
     if (timeout) {
       throw Failure("org.apache.kafka.common.config.ConfigException",
                     "session.timeout.ms cannot be set when group.protocol=CONSUMER");
     }
-    group.servers_assign = true;
-    group.assignor = line.value("--group-remote-assignor");
+    if (line.has("--group-remote-assignor")) group.assignor = line.value("--group-remote-assignor");
   } else if (protocol != "CLASSIC") {
     throw Failure(std::string(kIllegalArgument),
                   concat("No enum constant org.apache.kafka.clients.consumer.GroupProtocol.", protocol));
@@ -164,11 +152,10 @@ GroupSettings verifiable_group(const CommandLine& line, const AdminSettings& con
     throw Failure(std::string(kIllegalArgument), concat("The only assignment strategy is ", kRangeAssignor));
   }
   if (timeout) group.session_timeout = std::chrono::milliseconds(*timeout);
-  if (!line.has("--enable-autocommit")) group.commit_interval = std::nullopt;
   return group;
 }
 
-ConsumerSettings verifiable_consumer_settings(const CommandLine& line) {
+Properties verifiable_consumer_properties(const CommandLine& line) {
   if (!line.has("--bootstrap-server") && !line.has("--broker-list"))
     line.refuse("argument --bootstrap-server is required");
   if (line.has("--consumer.config") && line.has("--command-config"))
@@ -181,19 +168,17 @@ ConsumerSettings verifiable_consumer_settings(const CommandLine& line) {
   } catch (const Failure& failure) {
     line.refuse(failure.message());
   }
-  ConsumerSettings settings;
-  settings.reset = reset_policy(line);
-  settings.committed_only = text_property(properties, "isolation.level", "") == "read_committed";
-  const auto servers =
-      line.has("--bootstrap-server") ? line.value("--bootstrap-server") : line.value("--broker-list");
-  settings.connection = admin_settings(properties, servers, kConsumerCreation);
-  return settings;
+  properties.emplace_back("auto.offset.reset", line.value("--reset-policy").value_or("earliest"));
+  properties.emplace_back("enable.auto.commit", concat(line.has("--enable-autocommit")));
+  return client_properties(properties, ClientKind::kConsumer);
 }
 
 int read_and_report(const CommandLine& line) {
   const std::int64_t limit = line.number<std::int32_t>("--max-messages").value_or(-1);
-  const ConsumerSettings settings = verifiable_consumer_settings(line);
-  GroupSettings group = verifiable_group(line, settings.connection);
+  const Properties properties = verifiable_consumer_properties(line);
+  const ConsumerSettings settings = consumer_settings(
+      properties, line.value(line.has("--bootstrap-server") ? "--bootstrap-server" : "--broker-list"));
+  GroupSettings group = verifiable_group(line, settings.connection, properties);
   const bool commits = !group.commit_interval;
   Consumer consumer(settings);
   Positions assigned;
@@ -206,7 +191,6 @@ int read_and_report(const CommandLine& line) {
     Subscription subscription(settings.connection, {.topic = line.value("--topic"),
                                                     .filter = {},
                                                     .group = std::move(group),
-                                                    .reset = settings.reset,
                                                     .assigned =
                                                         [&assigned](const Positions& positions) {
                                                           assigned = positions;
@@ -220,7 +204,7 @@ int read_and_report(const CommandLine& line) {
         subscription.maintain(consumer);
         consumer.poll(std::chrono::steady_clock::now() + kReadTime, [&](const ReceivedRecord& received) {
           records.add(received);
-          return ++count != limit && stop_signal() == 0;
+          return ++count != limit && stop_signal() == 0 && !subscription.must_join();
         });
         records.finish();
       }

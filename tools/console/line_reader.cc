@@ -51,7 +51,7 @@ std::optional<std::string> LineSource::next() {
     }
     searched = buffer_.size() - start_;
     if (fill()) continue;
-    if (searched == 0) return std::nullopt;
+    if (searched == 0 || stop_signal() != 0) return std::nullopt;  // a signal may cut a line short
     start_ = buffer_.size();
     return buffer_.substr(buffer_.size() - searched);
   }

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdio>
 #include <string>
 
 namespace barnabas::tools {
@@ -10,13 +9,12 @@ namespace barnabas::tools {
 // Writes formatted records in larger pieces.
 class RecordOutput {
  public:
+  // Ignores SIGPIPE from now on, so that a consumer can leave its group when the reader ends.
+  RecordOutput();
+
   std::string& text() { return text_; }
-  // False if the reader of standard output has closed it.
-  bool flush() {
-    const bool written = std::fwrite(text_.data(), 1, text_.size(), stdout) == text_.size();
-    text_.clear();
-    return std::fflush(stdout) == 0 && written;
-  }
+  // False if the reader of standard output has closed it, or does not read after a stop signal.
+  bool flush();
   bool flush_if_large() { return text_.size() < kPieceBytes || flush(); }
 
  private:

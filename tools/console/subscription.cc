@@ -11,60 +11,77 @@ namespace {
 using std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds kFirstSearch{100};  // while there is nothing to read
-constexpr std::chrono::seconds kNextSearch{10};
+constexpr std::chrono::milliseconds kNextSearch{10'000};
 
 }  // namespace
 
 Subscription::Subscription(AdminSettings connection, SubscriptionSettings settings)
-    : settings_(std::move(settings)), admin_(std::move(connection)) {
-  if (settings_.group) member_ = make_group_client(*settings_.group);
+    : settings_(std::move(settings)),
+      admin_(std::move(connection)),
+      member_(settings_.group ? make_group_client(*settings_.group) : nullptr) {
+  if (member_) heartbeats_.emplace([this] { heartbeat(); });
+}
+
+// Goes on during a rebalance, so that the member can still commit its offsets before it joins again.
+void Subscription::heartbeat() {
+  const MutexLock lock(mutex_);
+  if (member_->is_member() && !member_->heartbeat()) must_join_ = true;
 }
 
 void Subscription::maintain(Consumer& consumer) {
-  const bool changed = steady_clock::now() >= next_search_ && search();
+  const bool changed = steady_clock::now() >= next_search_ && search(consumer.settings());
   if (!member_) {
     if (changed) read_all(consumer);
     return;
   }
-  if (topics_.empty()) return;
-  if (changed || !began_ || !member_->heartbeat())
-    join(consumer);
-  else
-    member_->commit(consumer.positions(), false);
+  heartbeats_->check();
+  if (topics_.empty()) {
+    must_join_ = false;  // the next change joins
+    return;
+  }
+  if (changed) must_join_ = true;
+  if (must_join_) return join(consumer);
+  if (!mutex_.try_lock()) return;  // a heartbeat waits for the coordinator
+  const MutexLock lock(mutex_, std::adopt_lock);
+  member_->commit(consumer.positions(), false);
 }
 
 // True if there are other topics or partitions than before.
-bool Subscription::search() {
+bool Subscription::search(const ConsumerSettings& consumer) {
   std::map<std::string, std::int32_t> found;
   const auto add = [&found](const Topic& topic) {
     if (!topic.partitions.empty()) found[topic.name] = static_cast<std::int32_t>(topic.partitions.size());
   };
   if (settings_.filter) {
-    for (const Topic& topic : list_topics(admin_, true))
+    for (const Topic& topic : list_topics(admin_, !consumer.excludes_internal))
       if (settings_.filter->allows(topic.name)) add(topic);
-  } else if (const auto topic = find_topic(admin_, *settings_.topic, true)) {
+  } else if (const auto topic = find_topic(admin_, *settings_.topic, consumer.creates_topics)) {
     add(*topic);
   }
-  next_search_ = steady_clock::now() + (found.empty() ? kFirstSearch : kNextSearch);
+  const auto pause = std::clamp(consumer.connection.cluster.metadata_max_age, kFirstSearch, kNextSearch);
+  next_search_ = steady_clock::now() + (found.empty() ? kFirstSearch : pause);
   if (found == topics_) return false;
   topics_ = std::move(found);
   return true;
 }
 
 void Subscription::join(Consumer& consumer) {
-  member_->commit(consumer.positions(), true);
+  finish(consumer);
   if (began_ && settings_.revoked) settings_.revoked();
   std::set<std::string> names;
   for (const auto& [name, partitions] : topics_) names.insert(name);
+  ReleasableLock lock(mutex_);
   Positions positions = member_->join(names);
+  must_join_ = false;
+  lock.unlock();
   if (settings_.assigned) settings_.assigned(positions);
   for (auto& [partition, offset] : positions) {
     if (offset >= 0) continue;
-    if (!settings_.reset) {
+    if (!consumer.settings().reset) {
       throw Failure("org.apache.kafka.clients.consumer.NoOffsetForPartitionException",
                     concat("Undefined offset with no reset policy for partitions: [", partition, "]"));
     }
-    offset = *settings_.reset;
+    offset = *consumer.settings().reset;
   }
   consumer.assign(std::move(positions));
   began_ = true;
@@ -77,7 +94,7 @@ void Subscription::read_all(Consumer& consumer) {
       const TopicPartition partition{name, i};
       const auto known = consumer.positions().find(partition);
       // Partitions that appear later only have records that are new.
-      const std::int64_t first = began_ ? kEarliest : settings_.reset.value_or(kLatest);
+      const std::int64_t first = began_ ? kEarliest : consumer.settings().reset.value_or(kLatest);
       positions[partition] = known == consumer.positions().end() ? first : known->second;
     }
   }
@@ -86,10 +103,12 @@ void Subscription::read_all(Consumer& consumer) {
 }
 
 void Subscription::commit(const Positions& positions) {
+  const MutexLock lock(mutex_);
   member_->commit_now(positions);
 }
 
 void Subscription::finish(const Consumer& consumer) {
+  const MutexLock lock(mutex_);
   if (member_) member_->commit(consumer.positions(), true);
 }
 

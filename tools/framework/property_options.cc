@@ -49,4 +49,16 @@ std::int64_t number_property(const Properties& properties, std::string_view name
                        number ? concat("Value must be at least ", least) : "Not a number of type LONG"));
 }
 
+std::chrono::milliseconds time_property(const Properties& properties, std::string_view name,
+                                        std::chrono::milliseconds otherwise, std::int64_t least) {
+  return std::min(std::chrono::milliseconds(number_property(properties, name, otherwise.count(), least)),
+                  kLongestTime);
+}
+
+std::int32_t int_property(const Properties& properties, std::string_view name, std::int32_t otherwise,
+                          std::int32_t least) {
+  return static_cast<std::int32_t>(
+      std::min<std::int64_t>(number_property(properties, name, otherwise, least), INT32_MAX));
+}
+
 }  // namespace barnabas::tools

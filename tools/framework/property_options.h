@@ -1,6 +1,8 @@
 // Properties on the command line: files, and options such as `--property print.key=true`.
 #pragma once
 
+#include <chrono>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -18,5 +20,12 @@ std::string text_property(const Properties& properties, std::string_view name, s
 // Throws Failure for a value that is not a number from `least` on.
 std::int64_t number_property(const Properties& properties, std::string_view name, std::int64_t otherwise,
                              std::int64_t least = 0);
+// The same in milliseconds, up to kLongestTime: a longer time could overflow a deadline.
+inline constexpr std::chrono::milliseconds kLongestTime{INT32_MAX};
+std::chrono::milliseconds time_property(const Properties& properties, std::string_view name,
+                                        std::chrono::milliseconds otherwise, std::int64_t least = 0);
+// The same up to INT32_MAX.
+std::int32_t int_property(const Properties& properties, std::string_view name, std::int32_t otherwise,
+                          std::int32_t least = 0);
 
 }  // namespace barnabas::tools

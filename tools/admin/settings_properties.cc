@@ -1,0 +1,105 @@
+// client_properties(): references in settings, and the settings of Kafka's clients that have no effect here.
+#include <algorithm>
+
+#include "common/config_providers.h"
+#include "common/logging.h"
+#include "tools/admin/settings.h"
+
+namespace barnabas::tools {
+namespace {
+
+const Logger logger("org.apache.kafka.common.config.AbstractConfig");
+
+// Sets of ClientKind.
+constexpr unsigned kOfAdmin = 1, kOfProducer = 2, kOfConsumer = 4, kOfShareConsumer = 8;
+constexpr unsigned kOfConsumers = kOfConsumer | kOfShareConsumer;
+constexpr unsigned kOfAll = kOfAdmin | kOfProducer | kOfConsumers;
+
+struct IdleSetting {
+  std::string_view name;  // with a dot at the end: all names that begin with it
+  unsigned kinds = kOfAll;
+  std::string_view unless = {};  // the value that describes what the tools do; a class without its package
+};
+
+// compat-tests/tools/tests/built_in_test.py checks this list against the settings of Kafka's clients.
+constexpr IdleSetting kIdleSettings[] = {
+    {"auto.commit.interval.ms", kOfShareConsumer},
+    {"check.crcs", kOfConsumers, "false"},
+    {"client.dns.lookup", kOfAll, "use_all_dns_ips"},
+    {"client.rack", kOfConsumers},
+    {"enable.metrics.push", kOfAll, "false"},
+    {"exclude.internal.topics", kOfShareConsumer},
+    {"interceptor.classes", kOfProducer | kOfConsumers},
+    {"key.deserializer", kOfConsumers, "ByteArrayDeserializer"},
+    {"key.serializer", kOfProducer, "ByteArraySerializer"},
+    {"max.in.flight.requests.per.connection", kOfProducer, "1"},
+    {"max.partition.fetch.bytes", kOfShareConsumer},
+    {"max.poll.interval.ms", kOfShareConsumer},
+    {"max.poll.records", kOfConsumer},
+    {"metadata.max.age.ms", kOfProducer | kOfShareConsumer},
+    {"metadata.max.idle.ms", kOfProducer},
+    {"metadata.recovery.rebootstrap.trigger.ms"},
+    {"metadata.recovery.strategy", kOfAll, "rebootstrap"},
+    {"metric.reporters"},
+    {"metrics."},
+    {"partition.assignment.strategy", kOfConsumer, "RangeAssignor"},
+    {"partitioner.adaptive.partitioning.enable", kOfProducer, "false"},
+    {"partitioner.availability.timeout.ms", kOfProducer, "0"},
+    {"partitioner.class", kOfProducer, "RoundRobinPartitioner"},
+    {"receive.buffer.bytes", kOfAll, "-1"},
+    {"retries", kOfAdmin},
+    {"sasl.client.callback.handler.class"},
+    {"sasl.kerberos.kinit.cmd"},
+    {"sasl.kerberos.min.time.before.relogin"},
+    {"sasl.kerberos.ticket."},
+    {"sasl.login.callback.handler.class", kOfAll, "OAuthBearerLoginCallbackHandler"},
+    {"sasl.login.class"},
+    {"sasl.login.connect.timeout.ms"},
+    {"sasl.login.read.timeout.ms"},
+    {"sasl.login.refresh."},
+    {"sasl.login.retry."},
+    {"sasl.oauthbearer.assertion."},
+    {"sasl.oauthbearer.clock.skew.seconds"},
+    {"sasl.oauthbearer.expected."},
+    {"sasl.oauthbearer.header.urlencode", kOfAll, "false"},
+    {"sasl.oauthbearer.jwks."},
+    {"sasl.oauthbearer.jwt."},
+    {"sasl.oauthbearer.scope.claim.name"},
+    {"sasl.oauthbearer.sub.claim.name"},
+    {"security.providers"},
+    {"send.buffer.bytes", kOfAll, "-1"},
+    {"share.acknowledgement.mode", kOfConsumers, "explicit"},
+    {"share.acquire.mode", kOfConsumers, "batch_optimized"},
+    {"socket.connection.setup.timeout.max.ms"},
+    {"ssl.keymanager.algorithm"},
+    {"ssl.protocol", kOfAll, "TLSv1.3"},
+    {"ssl.provider"},
+    {"ssl.secure.random.implementation"},
+    {"transaction.two.phase.commit.enable", kOfProducer, "false"},
+    {"value.deserializer", kOfConsumers, "ByteArrayDeserializer"},
+    {"value.serializer", kOfProducer, "ByteArraySerializer"},
+};
+
+bool has_no_effect(std::string_view name, std::string_view value, ClientKind kind) {
+  if (value.starts_with("org.apache.kafka.") && !value.contains(','))
+    value.remove_prefix(value.rfind('.') + 1);
+  return !value.empty() && std::ranges::any_of(kIdleSettings, [&](const IdleSetting& each) {
+    const bool matches = each.name.ends_with('.') ? name.starts_with(each.name) : name == each.name;
+    return matches && (each.kinds >> static_cast<unsigned>(kind) & 1) != 0 && value != each.unless;
+  });
+}
+
+}  // namespace
+
+Properties client_properties(const Properties& properties, ClientKind kind) {
+  ConfigTexts texts;
+  for (const auto& [name, value] : properties) texts[name] = value;
+  const ResolvedConfigs resolved = ConfigProviders(texts, provider_sources()).resolve(texts);
+  for (const auto& [name, reason] : resolved.failures) logger.warn(reason, "; the value stays as it is");
+  for (const auto& [name, value] : resolved.texts)
+    if (has_no_effect(name, trim(value), kind))
+      logger.warn("The setting ", name, " has no effect in this tool");
+  return {resolved.texts.begin(), resolved.texts.end()};
+}
+
+}  // namespace barnabas::tools
