@@ -15,6 +15,7 @@
 
 #include "client/cluster.h"
 #include "client/retry.h"
+#include "client/servers.h"
 #include "network/io_threads.h"
 #include "tools/admin/settings.h"
 #include "tools/framework/stop_signal.h"
@@ -25,6 +26,7 @@ using client::Target;
 
 inline constexpr Target kAnyNode{Target::Kind::kAny};
 inline constexpr Target kController{Target::Kind::kController};
+inline constexpr std::int8_t kControllerEndpoints = 2;  // in DescribeCluster
 inline Target node(std::int32_t id) {
   return {Target::Kind::kNode, id};
 }
@@ -82,6 +84,8 @@ class AdminClient {
 
   // The nodes and the id of the cluster.
   const client::ClusterNodes& nodes();
+  // Then the nodes are the controllers, and requests for any node go to the active one.
+  bool uses_controllers() const { return controllers_ != nullptr; }
 
   // Changes default.api.timeout.ms and request.timeout.ms for the next requests.
   void limit_time(std::chrono::milliseconds timeout);
@@ -97,6 +101,11 @@ class AdminClient {
   template <class Response, class Request>
   void send(Target target, const Request& request, client::RequestOptions options,
             client::Callback<Response> done) {
+    if (controllers_) {
+      auto address = find_controller(target, options.timeout);
+      if (!address) return done(unexpected(std::move(address.error())));
+      return controllers_->send<Response>(std::move(*address), request, options, std::move(done));
+    }
     if (target.kind == Target::Kind::kNode)
       cluster_->send_to_node<Response>(target.node, request, options, std::move(done));
     else if (target.kind == Target::Kind::kController)
@@ -123,6 +132,9 @@ class AdminClient {
   // True for the errors of a cluster that changes its controller or its coordinators.
   static bool is_busy_code(std::int16_t code);
 
+  // Asks one of the bootstrap controllers, and another one after an error. Updates nodes_.
+  Result<client::Address, client::Error> find_controller(Target target, std::chrono::milliseconds timeout);
+
   Attempts begin(std::string_view call) const;
   // Waits before the next attempt. False if there is no time left or the error is final. `error` is null if a
   // server has answered.
@@ -132,7 +144,10 @@ class AdminClient {
   AdminSettings settings_;
   network::IoThreads threads_{{.threads = 1, .blocking_threads = 1, .name = "admin"}};
   std::atomic<bool> has_nodes_ = false;  // a server has answered
+  // One of the two is null. Controllers do not answer Metadata, which Cluster needs.
   std::unique_ptr<client::Cluster> cluster_;
+  std::unique_ptr<client::Servers> controllers_;
+  std::size_t bootstrap_turn_ = 0;
   client::ClusterNodes nodes_;
 };
 

@@ -145,14 +145,23 @@ AdminSettings connection_settings(const Properties& properties, std::optional<st
   return settings;
 }
 
-AdminSettings admin_settings(const Properties& properties, std::optional<std::string> bootstrap_servers) {
-  return connection_settings(client_properties(properties, ClientKind::kAdmin), std::move(bootstrap_servers),
-                             ClientKind::kAdmin);
+AdminSettings admin_settings(const Properties& properties, std::optional<std::string> bootstrap_servers,
+                             std::optional<std::string> controllers) {
+  const Properties resolved = client_properties(properties, ClientKind::kAdmin);
+  if (!bootstrap_servers && !controllers)
+    if (const std::string* configured = find_property(resolved, "bootstrap.controllers"))
+      controllers = *configured;
+  AdminSettings settings =
+      connection_settings(resolved, controllers ? controllers : bootstrap_servers, ClientKind::kAdmin);
+  settings.of_controllers = controllers.has_value();
+  return settings;
 }
 
 AdminSettings admin_settings(const Options& options) {
   const Properties properties = read_command_config(options.optional("command-config"));
-  return admin_settings(properties, bootstrap_servers(options));
+  if (std::ranges::count(options.order(), "bootstrap-controller") == 0)  // not all tools have the option
+    return admin_settings(properties, bootstrap_servers(options));
+  return admin_settings(properties, std::nullopt, options.value("bootstrap-controller"));
 }
 
 }  // namespace barnabas::tools

@@ -20,6 +20,7 @@ namespace barnabas::tools {
 // Names in comments are those of Kafka's admin client.
 struct AdminSettings {
   std::vector<client::Address> bootstrap_servers;
+  bool of_controllers = false;  // bootstrap.controllers: those addresses are of controllers (KIP-919)
   std::string client_id = "adminclient-1";
   std::chrono::milliseconds api_timeout{60'000};      // default.api.timeout.ms: for all attempts together
   std::chrono::milliseconds request_timeout{30'000};  // request.timeout.ms: for one attempt
@@ -50,9 +51,10 @@ Properties client_properties(const Properties& properties, ClientKind kind);
 // that name. Throws Failure for invalid values, as Kafka's client does when it is created.
 AdminSettings connection_settings(const Properties& properties, std::optional<std::string> bootstrap_servers,
                                   ClientKind kind);
-// Both steps, for an admin client.
-AdminSettings admin_settings(const Properties& properties, std::optional<std::string> bootstrap_servers);
-// From --command-config and the option for the servers.
+// Both steps, for an admin client. `controllers` replaces the property bootstrap.controllers.
+AdminSettings admin_settings(const Properties& properties, std::optional<std::string> bootstrap_servers,
+                             std::optional<std::string> controllers = std::nullopt);
+// From --command-config and the options for the servers or the controllers.
 AdminSettings admin_settings(const Options& options);
 
 }  // namespace barnabas::tools

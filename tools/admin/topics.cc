@@ -193,7 +193,8 @@ void alter_configs(AdminClient& admin, ConfigResource type, const std::string& n
   };
   for (const std::string& key : changes.removed) add(key, ConfigOperation::kDelete, "");
   for (const auto& [key, value] : changes.set) add(key, ConfigOperation::kSet, value);
-  const bool of_broker = type == ConfigResource::kBroker || type == ConfigResource::kBrokerLogger;
+  const bool of_broker =
+      (type == ConfigResource::kBroker && !admin.uses_controllers()) || type == ConfigResource::kBrokerLogger;
   const auto id = of_broker ? parse_number<std::int32_t>(name) : std::nullopt;
   const auto response = admin.ask<protocol::IncrementalAlterConfigsResponse>(
       "incrementalAlterConfigs", id ? node(*id) : kController, request);

@@ -16,40 +16,43 @@ using Operations = std::vector<AclOperation>;
 const AclResource kClusterResource{ResourceKind::kCluster, "kafka-cluster", PatternKind::kLiteral};
 
 Syntax acls_syntax() {
-  return connecting("Lists, adds and removes access rules.",
-                    {{"bootstrap-controller", "host:port,...", {}},
-                     {"authorizer-properties", "zookeeper.connect=host:port",
-                      "Use the rules in ZooKeeper, as before Kafka 4.0."},
-                     {"zk-tls-config-file", "file", "A properties file with zookeeper.ssl.* settings."},
-                     {"authorizer", "class", {}},
-                     {"list", {}, "Print the rules, of the given resources or all."},
-                     {"add", {}, "Add rules."},
-                     {"remove", {}, "Remove rules."},
-                     {"topic", "name", "The topic; * for all. This and the next options may be repeated."},
-                     {"group", "id", "The group."},
-                     {"cluster", {}, "The cluster."},
-                     {"transactional-id", "id", "The transactional id."},
-                     {"delegation-token", "id", "The delegation token."},
-                     {"user-principal", "principal", "The user whose tokens are meant."},
-                     {"resource-pattern-type", "type",
-                      "literal (the default) or prefixed; with --list and --remove also any or match."},
-                     {"operation", "name", "What is allowed or denied; All without it."},
-                     {"allow-principal", "type:name", "Who is allowed, such as User:alice."},
-                     {"deny-principal", "type:name", "Who is denied."},
-                     {"allow-host", "host", "The address from which it is allowed; all without it."},
-                     {"deny-host", "host", "The address from which it is denied; all without it."},
-                     {"producer", {}, "The rules that a producer needs for --topic."},
-                     {"idempotent", {}, "With --producer: also for writing idempotently."},
-                     {"consumer", {}, "The rules that a consumer needs for --topic and --group."},
-                     {"principal", "type:name", "With --list: only the rules of this principal.", true},
-                     {"force", {}, "Do not ask before removing."}});
+  return connecting(
+      "Lists, adds and removes access rules.",
+      {{"bootstrap-controller", "host:port,...", "The controllers to connect to, instead of brokers."},
+       {"authorizer-properties", "zookeeper.connect=host:port",
+        "Use the rules in ZooKeeper, as before Kafka 4.0."},
+       {"zk-tls-config-file", "file", "A properties file with zookeeper.ssl.* settings."},
+       {"authorizer", "class", {}},
+       {"list", {}, "Print the rules, of the given resources or all."},
+       {"add", {}, "Add rules."},
+       {"remove", {}, "Remove rules."},
+       {"topic", "name", "The topic; * for all. This and the next options may be repeated."},
+       {"group", "id", "The group."},
+       {"cluster", {}, "The cluster."},
+       {"transactional-id", "id", "The transactional id."},
+       {"delegation-token", "id", "The delegation token."},
+       {"user-principal", "principal", "The user whose tokens are meant."},
+       {"resource-pattern-type", "type",
+        "literal (the default) or prefixed; with --list and --remove also any or match."},
+       {"operation", "name", "What is allowed or denied; All without it."},
+       {"allow-principal", "type:name", "Who is allowed, such as User:alice."},
+       {"deny-principal", "type:name", "Who is denied."},
+       {"allow-host", "host", "The address from which it is allowed; all without it."},
+       {"deny-host", "host", "The address from which it is denied; all without it."},
+       {"producer", {}, "The rules that a producer needs for --topic."},
+       {"idempotent", {}, "With --producer: also for writing idempotently."},
+       {"consumer", {}, "The rules that a consumer needs for --topic and --group."},
+       {"principal", "type:name", "With --list: only the rules of this principal.", true},
+       {"force", {}, "Do not ask before removing."}});
 }
 
 void check_acls(const Options& options) {
-  if (options.has("bootstrap-controller"))
-    options.refuse("--bootstrap-controller is not supported; use --bootstrap-server with a broker's address");
+  if (options.has("bootstrap-server") && options.has("bootstrap-controller"))
+    options.refuse("Only one of --bootstrap-server or --bootstrap-controller must be specified");
   options.forbid("bootstrap-server", {"authorizer-properties"});
-  if (!options.has_any({"bootstrap-server", "broker-list", "zookeeper", "authorizer-properties"}))
+  options.forbid("bootstrap-controller", {"authorizer-properties"});
+  if (!options.has_any(
+          {"bootstrap-server", "bootstrap-controller", "broker-list", "zookeeper", "authorizer-properties"}))
     options.refuse("One of --bootstrap-server or --bootstrap-controller must be specified");
   if (options.has("add") + options.has("remove") + options.has("list") != 1)
     options.refuse("Command must include exactly one action: --list, --add, --remove. ");

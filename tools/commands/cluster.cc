@@ -34,6 +34,7 @@ CommandSyntax cluster_syntax() {
 
 protocol::DescribeClusterResponse describe(AdminClient& admin, bool with_fenced) {
   protocol::DescribeClusterRequest request;
+  if (admin.uses_controllers()) request.endpoint_type = kControllerEndpoints;
   request.include_fenced_brokers = with_fenced;
   auto response = admin.ask<protocol::DescribeClusterResponse>("listNodes", kAnyNode, request);
   throw_if_error(response.error_code, response.error_message);
@@ -55,6 +56,10 @@ void unregister(AdminClient& admin, std::int32_t id) {
 }
 
 void list_endpoints(AdminClient& admin, bool with_fenced) {
+  if (with_fenced && admin.uses_controllers()) {
+    throw Failure(std::string(kIllegalArgument),
+                  "The option --include-fenced-brokers is only supported with --bootstrap-server option");
+  }
   const auto brokers = describe(admin, with_fenced).brokers;
   std::size_t host_width = brokers.empty() ? 100 : 0;
   std::size_t rack_width = 0;
@@ -66,12 +71,13 @@ void list_endpoints(AdminClient& admin, bool with_fenced) {
   const auto line = [&](std::string_view id, std::string_view host, std::string_view port,
                         std::string_view rack, std::string_view state, std::string_view type) {
     print_line(padded(id, 10), " ", padded(host, host_width), " ", padded(port, 10), " ",
-               padded(rack, rack_width), " ", padded(state, 10), " ", padded(type, 15));
+               padded(rack, rack_width), " ", admin.uses_controllers() ? "" : padded(state, 11),
+               padded(type, 15));
   };
   line("ID", "HOST", "PORT", "RACK", "STATE", "ENDPOINT_TYPE");
   for (const auto& broker : brokers) {
     line(concat(broker.broker_id), broker.host, concat(broker.port), broker.rack.value_or("null"),
-         broker.is_fenced ? "fenced" : "unfenced", "broker");
+         broker.is_fenced ? "fenced" : "unfenced", admin.uses_controllers() ? "controller" : "broker");
   }
 }
 
@@ -91,9 +97,8 @@ int run_cluster(Arguments arguments) {
                "Use --command-config instead.");
     file = former;
   }
-  if (line.has("--bootstrap-controller"))
-    line.refuse("--bootstrap-controller is not supported; use --bootstrap-server with a broker's address");
-  AdminClient admin(admin_settings(read_command_config(file), line.value("--bootstrap-server")));
+  AdminClient admin(admin_settings(read_command_config(file), line.value("--bootstrap-server"),
+                                   line.value("--bootstrap-controller")));
   if (line.command() == "cluster-id")
     print_line("Cluster ID: ", describe(admin, false).cluster_id);
   else if (line.command() == "unregister")

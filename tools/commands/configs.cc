@@ -27,7 +27,7 @@ constexpr ResourceType kResourceTypes[] = {
 Syntax configs_syntax() {
   return connecting(
       "Shows and changes the configurations of topics, brokers, groups, users, clients and addresses.",
-      {{"bootstrap-controller", "host:port,...", {}},
+      {{"bootstrap-controller", "host:port,...", "The controllers to connect to, instead of brokers."},
        {"describe", {}, "Print the configurations."},
        {"zk-tls-config-file", "file", "With --zookeeper: a properties file with zookeeper.ssl.* settings."},
        {"alter", {}, "Change a configuration."},
@@ -256,9 +256,11 @@ void check_configs(const Options& options) {
   if (options.has("alter") == options.has("describe"))
     options.refuse("Command must include exactly one action: --describe, --alter");
   options.forbid("describe", {"add-config", "delete-config"});
-  if (options.has("bootstrap-controller"))
-    options.refuse("--bootstrap-controller is not supported; use --bootstrap-server with a broker's address");
-  if (!options.has_any({"bootstrap-server", "broker-list", "zookeeper"})) {
+  if (options.has("bootstrap-server") && options.has("bootstrap-controller")) {
+    throw Failure(std::string(kIllegalArgument),
+                  "Only one of --bootstrap-server or --bootstrap-controller can be specified");
+  }
+  if (!options.has_any({"bootstrap-server", "bootstrap-controller", "broker-list", "zookeeper"})) {
     throw Failure(std::string(kIllegalArgument),
                   "Either --bootstrap-server or --bootstrap-controller must be specified.");
   }

@@ -171,12 +171,13 @@ int run_features(Arguments arguments) {
     print_version_mapping(line.value("--release-version").value_or(std::string(kLatestRelease)));
     return 0;
   }
-  if (line.has("--bootstrap-controller"))
-    line.refuse("--bootstrap-controller is not supported; use --bootstrap-server with a broker's address");
-  if (!line.has("--bootstrap-server"))
+  if (line.has("--bootstrap-server") && line.has("--bootstrap-controller"))
+    line.refuse("You cannot specify both --bootstrap-controller and --bootstrap-server.");
+  if (!line.has("--bootstrap-server") && !line.has("--bootstrap-controller"))
     line.refuse("You must specify either --bootstrap-controller or --bootstrap-server.");
   const Properties properties = read_command_config(line.value("--command-config"));
-  AdminClient admin(admin_settings(properties, line.value("--bootstrap-server")));
+  AdminClient admin(
+      admin_settings(properties, line.value("--bootstrap-server"), line.value("--bootstrap-controller")));
   if (line.command() == "describe")
     print_features(admin, line.number<std::int32_t>("--node-id"));
   else

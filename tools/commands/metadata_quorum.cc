@@ -134,10 +134,9 @@ void print_status(AdminClient& admin) {
 int run_metadata_quorum(Arguments arguments) {
   const CommandSyntax accepted = quorum_syntax();
   const CommandLine line(accepted, arguments);
-  if (line.has("--bootstrap-controller"))
-    line.refuse("--bootstrap-controller is not supported; use --bootstrap-server with a broker's address");
   const Properties properties = read_command_config(line.value("--command-config"));
-  AdminClient admin(admin_settings(properties, line.value("--bootstrap-server")));
+  AdminClient admin(
+      admin_settings(properties, line.value("--bootstrap-server"), line.value("--bootstrap-controller")));
   if (line.command() == "add-controller") return add_controller(admin, line, properties), 0;
   if (line.command() == "remove-controller") return remove_controller(admin, line), 0;
   const auto refuse = [](std::string message) {

@@ -18,30 +18,31 @@ constexpr std::string_view kTerseException = "org.apache.kafka.tools.TerseExcept
 constexpr std::chrono::milliseconds kMoveRetry{100};
 
 Syntax reassign_syntax() {
-  return {"Moves the replicas of partitions to other brokers and log directories.",
-          {{"bootstrap-server", "host:port,...", "The brokers to connect to."},
-           {"command-config", "file", "A properties file with settings of the connection."},
-           {"bootstrap-controller", "host:port,...", {}},
-           {"zookeeper", "host:port", {}},
-           {"generate", {}, "Print a proposal that spreads topics over brokers."},
-           {"execute", {}, "Start the reassignment in the file."},
-           {"verify", {}, "Print whether the reassignment in the file is complete; then remove throttles."},
-           {"cancel", {}, "Cancel the reassignment in the file."},
-           {"list", {}, "Print all reassignments that are not complete."},
-           {"reassignment-json-file", "file",
-            "The partitions: {\"version\": 1, \"partitions\": [{\"topic\": \"orders\", \"partition\": 0, "
-            "\"replicas\": [1, 2], \"log_dirs\": [\"any\", \"/data/2\"]}]}. log_dirs is optional."},
-           {"topics-to-move-json-file", "file",
-            "With --generate, the topics: {\"version\": 1, \"topics\": [{\"topic\": \"orders\"}]}."},
-           {"broker-list", "id,...", "With --generate, the brokers that get the partitions."},
-           {"disable-rack-aware", {}, "With --generate: ignore the racks of the brokers."},
-           {"additional", {}, "With --execute: also while other reassignments are not complete."},
-           {"disallow-replication-factor-change", {}, "With --execute: refuse other numbers of replicas."},
-           {"throttle", "bytes/second", "With --execute: the limit for copying between brokers."},
-           {"replica-alter-log-dirs-throttle", "bytes/second",
-            "With --execute: the limit for copying between the log directories of a broker."},
-           {"timeout", "ms", "How long to wait until moves between log directories begin. Default: 10000."},
-           {"preserve-throttles", {}, "With --verify and --cancel: do not remove throttles."}}};
+  return {
+      "Moves the replicas of partitions to other brokers and log directories.",
+      {{"bootstrap-server", "host:port,...", "The brokers to connect to."},
+       {"command-config", "file", "A properties file with settings of the connection."},
+       {"bootstrap-controller", "host:port,...", "With --list or --cancel: the controllers to connect to."},
+       {"zookeeper", "host:port", {}},
+       {"generate", {}, "Print a proposal that spreads topics over brokers."},
+       {"execute", {}, "Start the reassignment in the file."},
+       {"verify", {}, "Print whether the reassignment in the file is complete; then remove throttles."},
+       {"cancel", {}, "Cancel the reassignment in the file."},
+       {"list", {}, "Print all reassignments that are not complete."},
+       {"reassignment-json-file", "file",
+        "The partitions: {\"version\": 1, \"partitions\": [{\"topic\": \"orders\", \"partition\": 0, "
+        "\"replicas\": [1, 2], \"log_dirs\": [\"any\", \"/data/2\"]}]}. log_dirs is optional."},
+       {"topics-to-move-json-file", "file",
+        "With --generate, the topics: {\"version\": 1, \"topics\": [{\"topic\": \"orders\"}]}."},
+       {"broker-list", "id,...", "With --generate, the brokers that get the partitions."},
+       {"disable-rack-aware", {}, "With --generate: ignore the racks of the brokers."},
+       {"additional", {}, "With --execute: also while other reassignments are not complete."},
+       {"disallow-replication-factor-change", {}, "With --execute: refuse other numbers of replicas."},
+       {"throttle", "bytes/second", "With --execute: the limit for copying between brokers."},
+       {"replica-alter-log-dirs-throttle", "bytes/second",
+        "With --execute: the limit for copying between the log directories of a broker."},
+       {"timeout", "ms", "How long to wait until moves between log directories begin. Default: 10000."},
+       {"preserve-throttles", {}, "With --verify and --cancel: do not remove throttles."}}};
 }
 
 struct ReassignAction {
@@ -58,8 +59,8 @@ const std::vector<ReassignAction>& reassign_actions() {
        {"additional", "throttle", "replica-alter-log-dirs-throttle", "timeout",
         "disallow-replication-factor-change"}},
       {"verify", {"reassignment-json-file"}, {"preserve-throttles"}},
-      {"cancel", {"reassignment-json-file"}, {"preserve-throttles", "timeout"}},
-      {"list", {}, {}}};
+      {"cancel", {"reassignment-json-file"}, {"preserve-throttles", "timeout", "bootstrap-controller"}},
+      {"list", {}, {"bootstrap-controller"}}};
   return kActions;
 }
 
@@ -75,9 +76,9 @@ std::string_view check_reassign_options(const Options& options) {
     ++count;
   }
   if (count != 1) options.refuse(concat("Command must include exactly one action: ", joined(names, ", ")));
-  if (options.has("bootstrap-controller"))
-    options.refuse("--bootstrap-controller is not supported; use --bootstrap-server with a broker's address");
-  if (!options.has_any({"bootstrap-server", "zookeeper"}))
+  if (options.has("bootstrap-server") && options.has("bootstrap-controller"))
+    options.refuse("Please don't specify both --bootstrap-server and --bootstrap-controller");
+  if (!options.has_any({"bootstrap-server", "bootstrap-controller", "zookeeper"}))
     options.refuse("Please specify either --bootstrap-server or --bootstrap-controller");
   for (const std::string_view name : action->required) options.require({name});
   for (const std::string_view name : options.order()) {
@@ -346,9 +347,10 @@ void run_reassign_action(std::string_view action, const Options& options) {
   Properties properties = read_command_config(options.optional("command-config"));
   if (find_property(properties, "client.id") == nullptr)
     properties.emplace_back("client.id", "reassign-partitions-tool");
-  AdminClient admin(admin_settings(properties, options.has("bootstrap-server")
-                                                   ? options.optional("bootstrap-server")
-                                                   : broker_instead_of_zookeeper(options)));
+  AdminClient admin(admin_settings(properties,
+                                   options.has("bootstrap-server") ? options.optional("bootstrap-server")
+                                                                   : broker_instead_of_zookeeper(options),
+                                   options.optional("bootstrap-controller")));
   if (action == "generate") return generate_reassignment(admin, options);
   if (action == "list") return print_reassignments(admin);
   const ReassignmentFile file = parse_reassignment(read_json_file(options.value("reassignment-json-file")));
