@@ -1,131 +1,17 @@
 // kafka-dump-log: the content of records.
 #include <cctype>
 
-#include "common/base64.h"
-#include "protocol/json/consumer_protocol.h"
 #include "protocol/json/control_records.h"
-#include "protocol/json/records.h"
-#include "protocol/wire/reader.h"
 #include "records/batch_builder.h"
 #include "tools/commands/dump_log.h"
-#include "tools/framework/java_number.h"
-#include "tools/framework/json_text.h"
+#include "tools/console/coordinator_record.h"
+#include "tools/console/message_json.h"
 
 namespace barnabas::tools {
 namespace {
 
 namespace control_type = records::control_type;
-using protocol::GroupMetadataValue;
 using protocol::Reader;
-
-// Writes records as Kafka's JSON converters do.
-class JsonWriter {
- public:
-  // `consumers`: the members of a group are consumers, whose subscriptions and assignments are known.
-  JsonWriter(std::int16_t version, bool consumers) : version_(version), consumers_(consumers) {}
-
-  template <class T>
-  void write(const T& value) {
-    if constexpr (std::is_same_v<T, double>) {
-      out_ += java_double(value);
-    } else if constexpr (std::is_arithmetic_v<T>) {
-      out_ += concat(value);
-    } else if constexpr (std::is_same_v<T, std::string>) {
-      out_ += json_text(value);
-    } else if constexpr (std::is_same_v<T, Uuid>) {
-      out_ += json_text(value.to_string());
-    } else if constexpr (std::is_same_v<T, Buffer>) {
-      out_ += concat("\"", base64_encode(value, Base64::kStandard), "\"");
-    } else {
-      write_object(value);
-    }
-  }
-  template <class T>
-  void write(const std::optional<T>& value) {
-    if (value)
-      write(*value);
-    else
-      out_ += "null";
-  }
-  template <class T>
-    requires(!std::is_same_v<T, std::uint8_t>)
-  void write(const std::vector<T>& values) {
-    out_ += '[';
-    for (const auto& value : values) {
-      if (&value != &values.front()) out_ += ',';
-      write(value);
-    }
-    out_ += ']';
-  }
-
-  const std::string& text() const { return out_; }
-
- private:
-  template <class Struct>
-  void write_object(const Struct& value) {
-    out_ += '{';
-    protocol::JsonFields<Struct>::visit(value, version_, [this](std::string_view name, const auto& member) {
-      if (out_.back() != '{') out_ += ',';
-      out_ += concat("\"", name, "\":");
-      if constexpr (std::is_same_v<Struct, GroupMetadataValue::MemberMetadata>)
-        if (write_consumer(name, member)) return;
-      write(member);
-    });
-    out_ += '}';
-  }
-
-  // Writes the subscription or the assignment of a consumer instead of its bytes. False for other fields.
-  bool write_consumer(std::string_view name, const auto& member) {
-    if constexpr (std::is_same_v<decltype(member), const Buffer&>) {
-      if (consumers_ && name == "subscription")
-        return write_embedded<protocol::ConsumerProtocolSubscription>(member);
-      if (consumers_ && name == "assignment")
-        return write_embedded<protocol::ConsumerProtocolAssignment>(member);
-    }
-    return false;
-  }
-
-  template <class Message>
-  bool write_embedded(const Buffer& bytes) {
-    Reader reader{ByteView(bytes)};
-    const std::int16_t version = reader.int16();
-    Message message;
-    if (reader.failed() || !message.decode(reader, version)) return false;
-    JsonWriter writer(version, false);
-    writer.write(message);
-    out_ += writer.text();
-    return true;
-  }
-
-  const std::int16_t version_;
-  const bool consumers_;
-  std::string out_;
-};
-
-template <class Message>
-std::string json_of(const Message& message, std::int16_t version) {
-  bool consumers = false;
-  if constexpr (std::is_same_v<Message, GroupMetadataValue>) consumers = message.protocol_type == "consumer";
-  JsonWriter writer(version, consumers);
-  writer.write(message);
-  return writer.text();
-}
-
-template <class... Parts>
-Failure undecodable(const Parts&... parts) {
-  return {std::string(kRuntimeException), concat(parts...)};
-}
-
-// Reads a message of which nothing may be left. Throws Failure.
-template <class Message>
-Message read_message(Reader& reader, std::int16_t version) {
-  Message message;
-  if (reader.failed() || !message.decode(reader, version))
-    throw undecodable("Cannot read ", Message::kName, " with version ", version);
-  if (reader.remaining() > 0)
-    throw undecodable("There are bytes after ", Message::kName, " with version ", version);
-  return message;
-}
 
 // "PARTITION_CHANGE_RECORD" of "PartitionChangeRecord"
 std::string type_name(std::string_view name) {
@@ -162,40 +48,21 @@ DecodedRecord decode_metadata(const records::RecordView& record, std::int64_t of
   }
 }
 
-template <class Value>
-std::string coordinator_value(const std::optional<ByteView>& bytes) {
-  if (!bytes) return "<DELETE>";
-  Reader reader(*bytes);
-  const std::int16_t version = reader.int16();
-  return concat("{\"version\":\"", version,
-                "\",\"data\":", json_of(read_message<Value>(reader, version), version), "}");
-}
-
-// `select` is one of the functions with_..._record.
-template <class Select>
-RecordDecoder coordinator_decoder(const Select& select) {
-  return [select](const records::RecordView& record, std::int64_t offset) -> DecodedRecord {
+RecordDecoder coordinator_decoder(CoordinatorLog log) {
+  return [log](const records::RecordView& record, std::int64_t offset) -> DecodedRecord {
     if (!record.key) {
       throw Failure(std::string(kRuntimeException),
                     concat("Failed to decode message at offset ", offset,
                            " using the specified decoder (message had a missing key)"));
     }
-    Reader reader(*record.key);
-    const std::int16_t type = reader.int16();
-    DecodedRecord decoded;
-    if (reader.failed()) {
-      decoded.key =
-          concat("Error at offset ", offset, ", skipping. Could not read version from key's buffer.");
-      return decoded;
-    }
     try {
-      const bool known = select(type, [&]<class Key, class Value>() {
-        decoded.key =
-            concat("{\"type\":\"", type, "\",\"data\":", json_of(read_message<Key>(reader, 0), 0), "}");
-        decoded.value = coordinator_value<Value>(record.value);
-      });
-      if (!known) decoded.key = concat("Unknown record type ", type, " at offset ", offset, ", skipping.");
-      return decoded;
+      const CoordinatorRecord read = read_coordinator_record(log, *record.key, record.value, true);
+      if (read.key_name.empty())
+        return {.key = concat("Unknown record type ", read.type, " at offset ", offset, ", skipping."),
+                .value = {}};
+      return {.key = concat("{\"type\":\"", read.type, "\",\"data\":", read.key, "}"),
+              .value = read.value ? concat("{\"version\":\"", read.version, "\",\"data\":", *read.value, "}")
+                                  : "<DELETE>"};
     } catch (const Failure& error) {
       return {.key = concat("Error at offset ", offset, ", skipping. ", error.message()), .value = {}};
     }
@@ -233,17 +100,12 @@ std::string control_json(const records::RecordView& record) {
 }  // namespace
 
 RecordDecoder record_decoder(const Options& options) {
-  const auto of = [](const auto& select) { return coordinator_decoder(select); };
-  if (options.has("offsets-decoder"))
-    return of([](std::int16_t type, const auto& visit) { return protocol::with_group_record(type, visit); });
-  if (options.has("transaction-log-decoder"))
-    return of(
-        [](std::int16_t type, const auto& visit) { return protocol::with_transaction_record(type, visit); });
+  if (options.has("offsets-decoder")) return coordinator_decoder(CoordinatorLog::kGroups);
+  if (options.has("transaction-log-decoder")) return coordinator_decoder(CoordinatorLog::kTransactions);
   if (options.has("cluster-metadata-decoder")) return decode_metadata;
   if (options.has("remote-log-metadata-decoder"))
     throw Failure(std::string(kIllegalArgument), "--remote-log-metadata-decoder is not supported");
-  if (options.has("share-group-state-decoder"))
-    return of([](std::int16_t type, const auto& visit) { return protocol::with_share_record(type, visit); });
+  if (options.has("share-group-state-decoder")) return coordinator_decoder(CoordinatorLog::kShares);
   const TextDecoder decode_value = text_decoder(options.optional("value-decoder-class"));
   const TextDecoder decode_key = text_decoder(options.optional("key-decoder-class"));
   return [decode_key, decode_value](const records::RecordView& record, std::int64_t) {

@@ -55,12 +55,39 @@ constexpr NamedDeserializer kDeserializers[] = {
     {"UUIDDeserializer", text_of_uuid},
 };
 
+constexpr InternalFormatter kInternalFormatters[] = {
+    {"OffsetsMessageFormatter", CoordinatorLog::kGroups, "OffsetCommitKey"},
+    {"GroupMetadataMessageFormatter", CoordinatorLog::kGroups, "GroupMetadataKey"},
+    {"ShareGroupMessageFormatter", CoordinatorLog::kGroups, "ShareGroup"},
+    {"TransactionLogMessageFormatter", CoordinatorLog::kTransactions, ""},
+    {"ShareGroupStateMessageFormatter", CoordinatorLog::kShares, ""},
+};
+
+void print_internal(const InternalFormatter& formatter, const ReceivedRecord& received, std::string& out) {
+  if (!received.record->key) return;
+  CoordinatorRecord read;
+  try {
+    read = read_coordinator_record(formatter.log, *received.record->key, received.record->value, false);
+  } catch (const Failure& failure) {
+    throw Failure(failure.type(), concat("Could not read record at offset ", received.offset,
+                                         " due to: ", failure.message()));
+  }
+  if (read.key_name.starts_with("Legacy")) read.key_name.remove_prefix(std::string_view("Legacy").size());
+  if (read.key_name.empty() || !read.key_name.starts_with(formatter.keys)) return;
+  out += concat("{\"key\":{\"type\":", read.type, ",\"data\":", read.key, "},\"value\":",
+                read.value ? concat("{\"version\":", read.version, ",\"data\":", *read.value, "}") : "null",
+                "}\n");
+}
+
 }  // namespace
 
 RecordPrinter::RecordPrinter(std::string_view formatter, const Properties& properties) {
   const std::string_view name = formatter.substr(formatter.rfind('.') + 1);
   silent_ = name == "NoOpMessageFormatter";
-  if (!silent_ && name != "DefaultMessageFormatter")
+  for (const InternalFormatter& each : kInternalFormatters)
+    if (name == each.name) internal_ = &each;
+  if (!silent_ && internal_ == nullptr && name != "DefaultMessageFormatter" &&
+      name != "LoggingMessageFormatter")
     throw Failure("java.lang.ClassNotFoundException", std::string(formatter));
   timestamp_ = flag_property(properties, "print.timestamp", timestamp_);
   partition_ = flag_property(properties, "print.partition", partition_);
@@ -114,6 +141,7 @@ void RecordPrinter::append_headers(std::string& out, const records::HeaderList& 
 
 void RecordPrinter::print(const ReceivedRecord& received, std::string& out) const {
   if (silent_) return;
+  if (internal_ != nullptr) return print_internal(*internal_, received, out);
   const std::size_t before = out.size();
   // Between the columns, and before the first one nothing.
   const auto begin_column = [&] {
@@ -167,7 +195,9 @@ void add_printer_options(Syntax& syntax) {
        "value.deserializer, headers.deserializer."},
       {"formatter-property", "key=value", "The same as --property."},
       {"formatter-config", "file", "A file with such properties; those on the command line win."},
-      {"formatter", "class", "DefaultMessageFormatter or NoOpMessageFormatter, as Kafka's classes."},
+      {"formatter", "class",
+       "One of Kafka's classes: DefaultMessageFormatter, NoOpMessageFormatter, or one for an internal topic "
+       "such as OffsetsMessageFormatter."},
       {"key-deserializer", "class", "One of org.apache.kafka.common.serialization."},
       {"value-deserializer", "class", "One of org.apache.kafka.common.serialization."}};
   syntax.options.insert(syntax.options.end(), options.begin(), options.end());

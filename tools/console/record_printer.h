@@ -7,9 +7,17 @@
 #include "common/bytes.h"
 #include "common/properties.h"
 #include "tools/clients/fetched_records.h"
+#include "tools/console/coordinator_record.h"
 #include "tools/framework/options.h"
 
 namespace barnabas::tools {
+
+// A formatter for an internal topic.
+struct InternalFormatter {
+  std::string_view name;
+  CoordinatorLog log;
+  std::string_view keys;  // it prints the records whose key has a name that begins so
+};
 
 // Properties: print.timestamp, .partition, .offset, .delivery, .epoch, .headers, .key, .value; key.separator,
 // line.separator, headers.separator, null.literal; key.deserializer, value.deserializer,
@@ -29,6 +37,7 @@ class RecordPrinter {
   void append_headers(std::string& out, const records::HeaderList& headers) const;
 
   bool silent_ = false;  // NoOpMessageFormatter
+  const InternalFormatter* internal_ = nullptr;
   bool timestamp_ = false;
   bool partition_ = false;
   bool offset_ = false;
