@@ -128,8 +128,9 @@ void Consumer::fetch_from(std::int32_t leader, Positions positions) {
   }
   fetching_.start<protocol::FetchResponse>(
       node(leader), std::move(request), settings_.connection.request_timeout + settings_.fetch_wait,
-      [this, leader, asked = std::move(positions)](Result<protocol::FetchResponse, client::Error> response) {
-        answers_.push({leader, asked, std::move(response)});
+      [this, leader, asked = std::move(positions),
+       sent = steady_clock::now()](Result<protocol::FetchResponse, client::Error> response) {
+        answers_.push({leader, asked, sent, std::move(response)});
       },
       kFetchByName);
 }
@@ -143,7 +144,14 @@ std::size_t Consumer::take(const Answer& answer, See see) {
     return 0;
   }
   throw_if_error(answer.response->error_code);
+  measured_.count("fetch");
+  measured_.sample_time("fetch-latency", answer.sent);
   std::size_t count = 0;
+  std::size_t bytes = 0;
+  const auto measure = [&](const ReceivedRecord& received) {
+    bytes += received.record->size_in_bytes;
+    return see(received);
+  };
   bool goes_on = true;
   for (const auto& topic : answer.response->responses) {
     for (const auto& data : topic.partitions) {
@@ -156,9 +164,12 @@ std::size_t Consumer::take(const Answer& answer, See see) {
       if (data.error_code != 0)
         take_error(partition, data.error_code);
       else if (goes_on)
-        count += read(partition, data, see, goes_on);
+        count += read(partition, data, measure, goes_on);
     }
   }
+  measured_.count("records-consumed", count);
+  measured_.count("bytes-consumed", bytes);
+  measured_.sample("fetch-size", static_cast<double>(bytes));
   return count;
 }
 

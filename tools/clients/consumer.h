@@ -18,6 +18,7 @@
 #include "tools/admin/offsets.h"
 #include "tools/clients/answer_queue.h"
 #include "tools/clients/fetched_records.h"
+#include "tools/clients/measurements.h"
 
 namespace barnabas::tools {
 
@@ -50,6 +51,7 @@ class Consumer {
   explicit Consumer(ConsumerSettings settings);
 
   const ConsumerSettings& settings() const { return settings_; }
+  const Measurements& measurements() const { return measured_; }
 
   // Replaces the partitions. Offsets may be kEarliest, kLatest and kByAge.
   void assign(Positions positions) { positions_ = std::move(positions); }
@@ -63,6 +65,7 @@ class Consumer {
   struct Answer {
     std::int32_t node = -1;
     Positions asked;
+    Time sent;
     Result<protocol::FetchResponse, client::Error> response;
   };
 
@@ -82,6 +85,7 @@ class Consumer {
   Time next_search_{};                              // for leaders
   std::set<std::int32_t> busy_;                     // nodes with a fetch under way
 
+  Measurements measured_;
   AnswerQueue<Answer> answers_;
 
   // Has connections of its own, because a server answers later requests on a connection only after the fetch.

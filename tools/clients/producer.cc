@@ -176,6 +176,13 @@ void Producer::commit() {
   transactions_->commit();
 }
 
+Measurements Producer::measurements() {
+  flush();
+  for (const std::string_view name : {"record-send", "record-retry", "record-error", "batch-split"})
+    measured_.count(name, 0);
+  return measured_;
+}
+
 void Producer::run() {
   if (!find_partitions()) return;
   begin_sequences();
@@ -280,6 +287,8 @@ std::vector<Producer::Sending> Producer::take_due() {
 void Producer::build(Sending& sending) {
   const std::int32_t count = sending.batch->builder.count();
   Buffer bytes = sending.batch->builder.build();
+  measured_.sample("batch-size", static_cast<double>(bytes.size()));
+  measured_.sample_time("record-queue-time", sending.batch->created);
   if (producer_id_ >= 0) {
     const MutexLock lock(mutex_);
     std::int32_t& next =
@@ -331,6 +340,7 @@ void Producer::send_once(std::vector<Sending>& batches) {
       if (!each.done) by_node[partitions_[partition].leader].push_back(&each);
     }
   }
+  const Time began = steady_clock::now();
   std::map<std::int32_t, std::future<Answer>> answers;
   for (const auto& [leader, led] : by_node) {
     if (leader < 0) continue;
@@ -358,8 +368,15 @@ void Producer::send_once(std::vector<Sending>& batches) {
         found == answers.end()
             ? Answer(unexpected(client::Error{client::Error::Kind::kCannotConnect, "no leader"}))
             : admin_.await(std::move(found->second));
+    if (answer) {
+      measured_.count("request");
+      measured_.sample_time("request-latency", began);
+    }
     for (Sending* each : led) {
-      if (answer || answer.error().kind != client::Error::Kind::kCannotConnect) ++each->attempts;
+      if (answer || answer.error().kind != client::Error::Kind::kCannotConnect) {
+        measured_.count("record-send", each->batch->delivery.records.size());
+        if (++each->attempts > 1) measured_.count("record-retry", each->batch->delivery.records.size());
+      }
       if (!answer) {
         finish(*each, protocol::wire(code_of(answer.error().kind)), answer.error().to_string());
         continue;
@@ -420,6 +437,7 @@ void Producer::split(Sending& sending) {
     half.delivery.records.push_back(whole.delivery.records[i]);
     half.full = true;
   }
+  measured_.count("batch-split");
   halves[0]->bytes = whole.bytes / 2;
   halves[1]->bytes = whole.bytes - halves[0]->bytes;
   sending.done = true;
@@ -432,6 +450,7 @@ void Producer::split(Sending& sending) {
 
 void Producer::fail(Sending& sending, const Failure& failure) {
   lost_batch_ = true;
+  measured_.count("record-error", sending.batch->delivery.records.size());
   if (transactions_) lost_in_transaction_ = failure;
   sending.batch->delivery.error = failure;
   report(sending);

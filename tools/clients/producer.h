@@ -16,6 +16,7 @@
 #include "common/random.h"
 #include "records/batch_builder.h"
 #include "tools/admin/client.h"
+#include "tools/clients/measurements.h"
 #include "tools/clients/transactions.h"
 #include "tools/framework/failure.h"
 
@@ -82,6 +83,8 @@ class Producer {
   // Waits as flush() and commits the records since the last commit. Only with a transactional id. Throws
   // Failure if a record was lost.
   void commit();
+  // Waits as flush() and returns the metrics.
+  Measurements measurements();
 
  private:
   using Time = std::chrono::steady_clock::time_point;
@@ -138,6 +141,7 @@ class Producer {
   // Null without a transactional id. Used by the sending thread, and by the other one after flush().
   const std::unique_ptr<Transactions> transactions_;
   std::optional<Failure> lost_in_transaction_;
+  Measurements measured_;  // used by the same threads
 
   Mutex mutex_;
   Condition changed_;

@@ -32,7 +32,7 @@ Syntax perf_consumer_syntax() {
        {"command-property", "key=value", "A setting of the consumer."},
        {"consumer.config", "file", "The same as --command-config."},
        {"socket-buffer-size", "bytes", {}},
-       {"print-metrics", {}, {}}});
+       {"print-metrics", {}, "Print the metrics of the consumer at the end."}});
 }
 
 // "2026-12-31 23:59:59:999", local time
@@ -142,10 +142,13 @@ int measure_consumer(const Options& options) {
     print_line("WARNING: Exiting before consuming the expected number of messages: timeout (",
                timeout.count(), " ms) exceeded. You can use the --timeout option to increase the timeout.");
   }
-  if (shows_intervals) return 0;
-  const double seconds = seconds_since(began);
-  print_line(time_text(began_ms), ", ", time_text(clock.wall_ms()), ", ", rates(all, all, seconds), ", ",
-             fetch_rates(all, seconds, joining));
+  if (!shows_intervals) {
+    const double seconds = seconds_since(began);
+    print_line(time_text(began_ms), ", ", time_text(clock.wall_ms()), ", ", rates(all, all, seconds), ", ",
+               fetch_rates(all, seconds, joining));
+  }
+  if (options.has("print-metrics"))
+    consumer.measurements().print("consumer-fetch-manager-metrics", settings.connection.client_id);
   return 0;
 }
 

@@ -34,7 +34,7 @@ const CommandSyntax& perf_producer_syntax() {
        {"--command-property", 0, "KEY=VALUE ...", "Settings of the producer, such as acks and batch.size."},
        {"--producer.config", 0, "FILE", "The same as --command-config."},
        {"--command-config", 0, "FILE", "A file with settings of the producer."},
-       {"--print-metrics", 0, {}, {}},
+       {"--print-metrics", 0, {}, "Print the metrics of the producer at the end."},
        {"--transactional-id", 0, "ID", "Write in transactions with this id."},
        {"--transaction-duration-ms", 0, "MS", "Commit a transaction after this time. Default: 3000."},
        {"--warmup-records", 0, "NUMBER", "Measure also without the first records."},
@@ -255,6 +255,7 @@ int measure_producer(const CommandLine& line) {
     }
     (steady ? *steady : all).print_window();
   };
+  Measurements measured;
   {
     Producer producer(settings, *line.value("--topic"), count);
     if (plan.warmup > 0) {
@@ -272,9 +273,11 @@ int measure_producer(const CommandLine& line) {
       pace.wait_for(i + 1);
     }
     if (settings.transactional_id) producer.commit();
+    measured = producer.measurements();
   }
   all.print_total();
   if (steady) steady->print_total();
+  if (line.has("--print-metrics")) measured.print("producer-metrics", settings.connection.client_id);
   return 0;
 }
 
