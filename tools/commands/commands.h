@@ -25,6 +25,7 @@ int run_producer_perf_test(Arguments arguments);
 int run_consumer_perf_test(Arguments arguments);
 int run_share_groups(Arguments arguments);
 int run_streams_groups(Arguments arguments);
+int run_streams_application_reset(Arguments arguments);
 int run_console_share_consumer(Arguments arguments);
 int run_client_metrics(Arguments arguments);
 int run_delegation_tokens(Arguments arguments);

@@ -82,7 +82,9 @@ NewOffsets from_file(AdminClient& admin, const Options& options, const std::stri
   const std::string path = options.value("from-file");
   const std::string text = read_text_file(path);
   NewOffsets wanted;
-  const bool one_group = options.values("group").size() == 1;
+  const auto& given = options.order();
+  const bool one_group =
+      std::ranges::count(given, "group") + std::ranges::count(given, "application-id") == 1;
   bool found = false;
   for (const std::string& line : split(text, '\n')) {
     if (line.empty()) continue;
