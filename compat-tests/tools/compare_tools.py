@@ -33,7 +33,8 @@ class Runner:
     def __init__(self, broker: Broker, scratch: Path) -> None:
         self.broker = broker
         self.scratch = scratch
-        self.names = {"broker": broker.address, "closed": str(free_ports(1)[0]), "data": str(broker.data)}
+        self.names = {"broker": broker.address, "closed": str(free_ports(1)[0]), "data": str(broker.data),
+                      "controller": f"127.0.0.1:{broker.controller_port}"}
 
     def run(self, call: str, native: bool, bare: bool = False, stdin: str = "") -> Output:
         tool, *words = shlex.split(call)

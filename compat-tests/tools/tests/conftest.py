@@ -1,10 +1,12 @@
-"""The options choose one file: --native, --dump DIR, or the tests of Kafka's tools."""
+"""The options choose the files: --native, --dump DIR, or the tests of Kafka's tools."""
 import pytest
 
 
 def pytest_ignore_collect(collection_path, config):
-    chosen = "native" if config.option.native else "directory" if config.option.dump else "checks"
-    return collection_path.name != f"{chosen}_test.py" if collection_path.suffix == ".py" else None
+    given = config.option
+    chosen = ("native", "built_in") if given.native else ("directory",) if given.dump else ("checks",)
+    name = collection_path.stem.removesuffix("_test")
+    return name not in chosen if collection_path.suffix == ".py" else None
 
 
 @pytest.hookimpl(wrapper=True)
