@@ -75,7 +75,7 @@ std::string usage() {
       "\n"
       "Tools, with the options and the output of Apache Kafka's:\n";
   for (const tools::Tool& tool : tools::all_tools()) {
-    const std::string indent(24 - tool.name.size(), ' ');
+    const std::string indent(28 - tool.name.size(), ' ');
     text += concat("  ", tool.name, indent, tool.summary, "\n");
   }
   return text;
