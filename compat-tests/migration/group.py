@@ -109,8 +109,11 @@ class Group:
         wait(f"records are read {when}", lambda: len(self.values) > before + 50, PATIENCE_SECONDS)
 
     def described(self) -> str:
+        """If the coordinator leaves the metadata while librdkafka 2.15 connects to it, librdkafka does not
+        look for a new one. The call then ends only with its timeout, which is therefore short."""
         try:
-            found = self.ask(lambda admin: admin.describe_consumer_groups([self.name])[self.name])
+            found = self.ask(
+                lambda admin: admin.describe_consumer_groups([self.name], request_timeout=5)[self.name])
         except KafkaException as failure:
             return str(failure)
         return f"{found.type.name} {found.state.name} {len(found.members)}"
