@@ -163,7 +163,7 @@ std::string set_access(ProxySettings&, ClusterSettings* cluster, std::string_vie
 }
 
 std::string set_topic_names(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
-  const RE2 pattern(text, RE2::Quiet);
+  const RE2 pattern(std::string(text), RE2::Quiet);
   if (!pattern.ok()) return concat("'", text, "' is not a regular expression: ", pattern.error());
   cluster->policies.topic_names = text;
   return {};

@@ -213,7 +213,12 @@ void Conversation::move_partitions() {
   topic.partitions = {0};
   const auto folders =
       ask<protocol::DescribeLogDirsResponse>(describe, [](protocol::DescribeLogDirsResponse& response) {
-        for (auto& each : response.results) each.total_bytes = each.usable_bytes = -1;
+        for (auto& each : response.results) {
+          each.total_bytes = each.usable_bytes = -1;
+          // The marker of the last transaction may still be on its way.
+          for (auto& listed : each.topics)
+            for (auto& log : listed.partitions) log.partition_size = log.partition_size > 0 ? 1 : 0;
+        }
       });
   protocol::AlterReplicaLogDirsRequest move;
   auto& to = move.dirs.emplace_back();
