@@ -35,8 +35,10 @@ def write(written, value):
 
 
 @pytest.fixture(scope="module")
-def written(image):
+def written(image, options):
     """Starts the cluster. Returns the acknowledged records, in their order."""
+    if not image and options.quick_part:
+        pytest.skip("no Docker engine runs or starts")
     assert image == "barnabas", "the example needs a Docker engine, and takes no --image"
     try:
         compose("up", "-d")
@@ -48,6 +50,7 @@ def written(image):
 
 
 @pytest.mark.quick
+@pytest.mark.optional
 @pytest.mark.usefixtures("written")
 def test_new_topic_has_three_replicas():
     leader_with_all_in_sync()
@@ -67,6 +70,7 @@ def test_any_node_may_be_killed(written, note):
 
 
 @pytest.mark.quick
+@pytest.mark.optional
 def test_containers_reach_the_brokers(written):
     leader_with_all_in_sync()
     read = compose("exec", "-T", "kafka-1", "kafka-console-consumer", "--bootstrap-server", "kafka-2:29092",
