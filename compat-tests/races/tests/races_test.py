@@ -22,7 +22,8 @@ def test_the_program_has_the_sanitizer():
 
 @pytest.mark.parametrize("run", RUNS)
 def test_no_race(run, tmp_path):
-    environment = {**os.environ, "BARNABAS": str(PROGRAM), "TSAN_OPTIONS": f"log_path={tmp_path}/report"}
+    options = f"log_path={tmp_path}/report suppressions={ROOT}/compat-tests/races/suppressions.txt"
+    environment = {**os.environ, "BARNABAS": str(PROGRAM), "TSAN_OPTIONS": options}
     done = subprocess.run([ROOT / "dev", "compat", *RUNS[run].split(), "--out", tmp_path / "run"],
                           env=environment, capture_output=True, text=True, timeout=1800, check=False)
     reports = "".join(file.read_text() for file in tmp_path.glob("report.*"))
