@@ -12,14 +12,14 @@ namespace barnabas::proxy {
 namespace {
 
 TEST_F(LoginProxyTest, LogsInToTheBrokersInItsOwnName) {
-  SecuredBroker broker({{"proxy", "proxy-secret"}});
+  SecuredBroker broker(security::Passwords{{"proxy", "proxy-secret"}});
   start(settings(broker));
   EXPECT_EQ(principal_upstream(user("alice", "alice-secret")), "User:proxy");
   EXPECT_EQ(principal_upstream(user("bob", "bob-secret")), "User:proxy");
 }
 
 TEST_F(LoginProxyTest, RefusesClientsAsABrokerDoes) {
-  SecuredBroker broker({{"proxy", "proxy-secret"}});
+  SecuredBroker broker(security::Passwords{{"proxy", "proxy-secret"}});
   start(settings(broker));
   EXPECT_THAT(principal_upstream(user("alice", "wrong")),
               ::testing::HasSubstr("Authentication failed: Invalid username or password"));
@@ -38,7 +38,7 @@ TEST_F(LoginProxyTest, RefusesClientsAsABrokerDoes) {
 
 // All frames of a client arrive together: the login, whose tokens have no header, and the first request.
 TEST_F(LoginProxyTest, TakesTokensWithoutAHeaderAndRequestsBehindThem) {
-  SecuredBroker broker({{"proxy", "proxy-secret"}});
+  SecuredBroker broker(security::Passwords{{"proxy", "proxy-secret"}});
   start(settings(broker));
   TestClient client(port());
   protocol::SaslHandshakeRequest handshake;
@@ -52,7 +52,7 @@ TEST_F(LoginProxyTest, TakesTokensWithoutAHeaderAndRequestsBehindThem) {
 }
 
 TEST_F(LoginProxyTest, WrongCredentialsOfTheProxyDisconnectClientsWithOneLine) {
-  SecuredBroker broker({{"proxy", "changed"}});
+  SecuredBroker broker(security::Passwords{{"proxy", "changed"}});
   start(settings(broker));
   const network::LogCapture log;
   for (int i = 0; i < 3; ++i) {
@@ -95,7 +95,7 @@ TEST_F(LoginProxyTest, RenewsItsOwnLoginBetweenTheRequestsOfAClient) {
 }
 
 TEST_F(LoginProxyTest, SessionsOfClientsEndUnlessTheyAreRenewed) {
-  SecuredBroker broker({{"proxy", "proxy-secret"}});
+  SecuredBroker broker(security::Passwords{{"proxy", "proxy-secret"}});
   ClusterSettings cluster = settings(broker);
   cluster.client_security = client_file("connections.max.reauth.ms=1500\n");
   start(std::move(cluster));
@@ -116,7 +116,7 @@ TEST_F(LoginProxyTest, SessionsOfClientsEndUnlessTheyAreRenewed) {
 }
 
 TEST_F(LoginProxyTest, KeepsClientsAwayFromTheBrokersOwnUsers) {
-  SecuredBroker broker({{"proxy", "proxy-secret"}});
+  SecuredBroker broker(security::Passwords{{"proxy", "proxy-secret"}});
   start(settings(broker));
   TestClient client(port());
   const auto versions = ask<protocol::ApiVersionsResponse>(client, protocol::ApiVersionsRequest(), 3);
@@ -134,7 +134,7 @@ TEST_F(LoginProxyTest, KeepsClientsAwayFromTheBrokersOwnUsers) {
 }
 
 TEST_F(LoginProxyTest, KnowsScramUsersByTheirKeys) {
-  SecuredBroker broker({{"proxy", "proxy-secret"}});
+  SecuredBroker broker(security::Passwords{{"proxy", "proxy-secret"}});
   ClusterSettings cluster = settings(broker);
   const std::string name = "alice = # 1";
   cluster.client_security =
@@ -158,7 +158,7 @@ TEST_F(LoginProxyTest, KnowsScramUsersByTheirKeys) {
 }
 
 TEST_F(LoginProxyTest, TakesNewUsersWithoutARestart) {
-  SecuredBroker broker({{"proxy", "proxy-secret"}});
+  SecuredBroker broker(security::Passwords{{"proxy", "proxy-secret"}});
   start(settings(broker));
   const network::LogCapture log;
   write("clients.properties",
@@ -169,7 +169,7 @@ TEST_F(LoginProxyTest, TakesNewUsersWithoutARestart) {
 }
 
 TEST_F(LoginProxyTest, NamesSettingsThatCannotBeUsed) {
-  SecuredBroker broker({{"proxy", "proxy-secret"}});
+  SecuredBroker broker(security::Passwords{{"proxy", "proxy-secret"}});
   const auto error = [&](const std::string& text) {
     ClusterSettings cluster = settings(broker);
     cluster.client_security = write("clients.properties", text);
