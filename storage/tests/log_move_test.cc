@@ -56,7 +56,8 @@ class LogMove : public ::testing::Test {
   std::string directory_of(const Log& log) { return parent_path(log.directory()); }
   std::vector<std::string> partitions_in(const std::string& directory) {
     std::vector<std::string> names;
-    for (const DirectoryEntry& entry : files.list(directory).value())
+    const auto entries = files.list(directory).value();
+    for (const DirectoryEntry& entry : entries)
       if (entry.is_directory) names.push_back(entry.name);
     return names;
   }
