@@ -55,7 +55,8 @@ class HttpUsersTest : public ::testing::Test {
   }
   static std::vector<std::string> topics_of(std::string_view user) {
     std::vector<std::string> names;
-    for (const Json& topic : get(user, "/topics?include_authorized_operations=true").json()["data"])
+    const Json list = get(user, "/topics?include_authorized_operations=true").json();
+    for (const Json& topic : list["data"])
       names.push_back(
           concat(topic["topic_name"].get<std::string>(), " ", topic["authorized_operations"].dump()));
     return names;
