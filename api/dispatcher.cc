@@ -1,5 +1,6 @@
 #include "api/dispatcher.h"
 
+#include "api/facts.h"
 #include "api/requests_behind.h"
 #include "common/text.h"
 #include "protocol/error_code.h"
@@ -22,23 +23,6 @@ void refuse_api_versions(RawReply reply, const ServedApi& served) {
   range.min_version = served.min_version;
   range.max_version = served.max_version;
   reply.send(response);
-}
-
-// Whether clients send the request to any broker, such as one in bootstrap.servers, and then continue
-// elsewhere.
-bool goes_to_any_broker(ApiKey key) {
-  switch (key) {
-    case ApiKey::kApiVersions:
-    case ApiKey::kMetadata:
-    case ApiKey::kFindCoordinator:
-    case ApiKey::kDescribeCluster:
-    case ApiKey::kInitProducerId:
-    case ApiKey::kGetTelemetrySubscriptions:
-    case ApiKey::kPushTelemetry:
-      return true;
-    default:
-      return false;
-  }
 }
 
 bool decode_header(const ServedApi& served, std::int16_t version, protocol::Reader& reader,
@@ -121,7 +105,7 @@ void Dispatcher::dispatch(std::shared_ptr<ClientConnection> client, SharedBytes 
         concat("api key ", key, " (", served->info->name, ") with unsupported version ", version));
   }
 
-  if (!client->works.load(std::memory_order_relaxed) && !goes_to_any_broker(served->info->key))
+  if (!client->works.load(std::memory_order_relaxed) && !facts_of(key).has_any(kAnyBroker))
     client->works = true;
 
   protocol::Reader reader(frame.view);

@@ -15,7 +15,6 @@ using Resource = security::ResourceType;
 
 // Kafka's name, such as "DescribeConfigs".
 std::string_view operation_name(Operation operation);
-std::optional<Operation> operation_by_name(std::string_view name);
 
 // nullopt if the API does not need a permission for this kind of resource.
 std::optional<Operation> required_operation(protocol::ApiKey api, Resource resource);

@@ -1,5 +1,4 @@
-barnabas_folder(NAME apps NEEDS tools proxy broker security client controller storage network protocol records admin
-                common)
+barnabas_folder(NAME apps NEEDS node tools proxy_http)
 
 # The program. Only its main file is outside the folder's library, so that tests can start servers.
 add_executable(barnabas main/main.cc)
@@ -22,5 +21,6 @@ install(SCRIPT ${CMAKE_SOURCE_DIR}/packaging/install.cmake)
 if(TARGET apps_tests)
   target_link_libraries(apps_tests PRIVATE protocol_testing)
   target_sources(apps_tests PRIVATE ${CMAKE_SOURCE_DIR}/client/tests/support.cc
-                                    ${CMAKE_SOURCE_DIR}/security/tests/support/certificates.cc)
+                                    ${CMAKE_SOURCE_DIR}/node/tests/kafka_client.cc
+                                    ${CMAKE_SOURCE_DIR}/node/tests/running_server.cc)
 endif()

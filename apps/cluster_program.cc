@@ -8,13 +8,13 @@
 #include <optional>
 #include <string_view>
 
-#include "apps/local_cluster.h"
-#include "apps/open_files.h"
 #include "apps/stop_signals.h"
 #include "broker/configs/static_checks.h"
 #include "broker/options/all_options.h"
 #include "common/logging.h"
 #include "common/text.h"
+#include "node/local_cluster.h"
+#include "node/open_files.h"
 
 namespace barnabas::apps {
 namespace {
@@ -31,8 +31,8 @@ constexpr std::string_view kOwn[] = {
     "node.id", "broker.id",       "listeners",     "log.dirs",
     "log.dir", "admin.listeners", "process.roles", "controller.listener.names"};
 
-Result<LocalCluster::Settings, std::string> parse(const std::vector<std::string>& arguments) {
-  LocalCluster::Settings settings;
+Result<node::LocalCluster::Settings, std::string> parse(const std::vector<std::string>& arguments) {
+  node::LocalCluster::Settings settings;
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     std::string_view option = arguments[i];
     std::optional<std::string> value;
@@ -119,7 +119,7 @@ int run_cluster(const std::vector<std::string>& arguments) {
     logger.fatal(checked.error());
     return EXIT_FAILURE;
   }
-  auto seed = seed_of_environment();
+  auto seed = node::seed_of_environment();
   if (!seed) {
     logger.fatal(seed.error());
     return EXIT_FAILURE;
@@ -127,8 +127,8 @@ int run_cluster(const std::vector<std::string>& arguments) {
   settings->seed = std::move(*seed);
   signal(SIGPIPE, SIG_IGN);
   StopSignals signals;
-  raise_open_files_limit();
-  LocalCluster cluster(*settings);
+  node::raise_open_files_limit();
+  node::LocalCluster cluster(*settings);
   if (const auto started = cluster.start(); !started) {
     logger.fatal("The cluster cannot start: ", started.error());
     return EXIT_FAILURE;

@@ -23,13 +23,13 @@ Result<CommandLine, std::string> parse_server(std::span<const char* const> words
       if (equals == std::string_view::npos || equals == 0) {
         return unexpected(concat("--override needs KEY=VALUE, not '", pair, "'"));
       }
-      line.overrides.emplace_back(trim(pair.substr(0, equals)), trim(pair.substr(equals + 1)));
+      line.settings.overrides.emplace_back(trim(pair.substr(0, equals)), trim(pair.substr(equals + 1)));
     } else if (word.starts_with("-")) {
       return unexpected(concat("unknown option '", word, "'"));
-    } else if (line.properties_file) {
+    } else if (line.settings.properties_file) {
       return unexpected(concat("a second properties file '", word, "'"));
     } else {
-      line.properties_file = word;
+      line.settings.properties_file = word;
     }
   }
   return line;

@@ -8,8 +8,11 @@
 #include <vector>
 
 #include "common/result.h"
+#include "node/server_config.h"
 
 namespace barnabas::apps {
+
+inline constexpr int kBadUsage = 2;  // the exit code for a wrong command line
 
 // kPrintConfiguration writes docs/configuration.md to standard output.
 enum class Command {
@@ -27,8 +30,7 @@ enum class Command {
 
 struct CommandLine {
   Command command = Command::kHelp;
-  std::optional<std::string> properties_file = {};                  // server.properties
-  std::vector<std::pair<std::string, std::string>> overrides = {};  // --override KEY=VALUE, in their order
+  node::ConfigSources settings = {};
   std::vector<std::string> arguments = {};  // all after "proxy", "storage", "cluster" or "container"
 };
 

@@ -8,13 +8,14 @@
 #include <vector>
 
 #include "admin/server.h"
-#include "apps/open_files.h"
-#include "apps/proxy_api.h"
+#include "apps/command_line.h"
 #include "apps/proxy_settings.h"
 #include "apps/scram_user.h"
 #include "apps/stop_signals.h"
 #include "common/logging.h"
 #include "common/text.h"
+#include "node/open_files.h"
+#include "proxy/http/routes.h"
 #include "proxy/proxy.h"
 
 namespace barnabas::apps {
@@ -22,7 +23,6 @@ namespace {
 
 const Logger logger("apps.Proxy");
 
-constexpr int kBadUsage = 2;
 constexpr std::chrono::milliseconds kStopGrace{10'000};
 
 std::optional<std::string> environment(const std::string& name) {
@@ -81,14 +81,14 @@ int run_proxy(std::span<const std::string> words) {
     if (const auto done = reload(*running, words); !done)
       logger.error("Reload: nothing has changed: ", done.error());
   });
-  raise_open_files_limit();
+  node::raise_open_files_limit();
   proxy::Proxy proxy(command->settings);
   running = &proxy;
   if (const auto started = proxy.start(); !started) {
     logger.fatal("The proxy cannot start: ", started.error());
     return EXIT_FAILURE;
   }
-  const admin::Router router = make_proxy_api(proxy, [&] { return reload(proxy, words); });
+  const admin::Router router = proxy::make_proxy_api(proxy, [&] { return reload(proxy, words); });
   std::unique_ptr<admin::Server> admin;
   if (!command->settings.admin_listeners.empty()) {
     auto started = admin::Server::start({.listeners = command->settings.admin_listeners,

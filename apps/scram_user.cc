@@ -7,12 +7,11 @@
 #include <cstdlib>
 #include <iostream>
 
+#include "apps/command_line.h"
 #include "proxy/login/scram_users.h"
 
 namespace barnabas::apps {
 namespace {
-
-constexpr int kBadUsage = 2;
 
 // A terminal does not show the password while it is typed.
 std::string read_password() {

@@ -7,17 +7,17 @@
 #include <string>
 #include <vector>
 
-#include "apps/discovery/stack.h"
-#include "apps/first_use.h"
-#include "apps/log_directories.h"
-#include "apps/open_files.h"
-#include "apps/seed/apply.h"
-#include "apps/seed/seed.h"
-#include "apps/server_config.h"
 #include "apps/stop_signals.h"
 #include "broker/options/all_options.h"
 #include "common/logging.h"
 #include "common/text.h"
+#include "node/discovery/stack.h"
+#include "node/first_use.h"
+#include "node/log_directories.h"
+#include "node/open_files.h"
+#include "node/seed/apply.h"
+#include "node/seed/seed.h"
+#include "node/server_config.h"
 
 namespace barnabas::apps {
 namespace {
@@ -33,7 +33,7 @@ std::string joined(const std::vector<std::string>& parts) {
   return text;
 }
 
-void log_start(const Server& server, const std::string& node_id, std::int64_t ms) {
+void log_start(const node::Server& server, const std::string& node_id, std::int64_t ms) {
   if (server.is_broker())
     lifecycle_logger.info("[BrokerLifecycleManager id=", node_id,
                           "] The broker has been unfenced. Transitioning from RECOVERY to RUNNING.");
@@ -45,27 +45,28 @@ void log_start(const Server& server, const std::string& node_id, std::int64_t ms
 enum class End : std::uint8_t { kSignal, kLeftCluster };
 
 // Runs until a signal, or until the node finds the cluster that it belongs to while its own is unused.
-Result<End, std::string> run_node(ServerConfig config, const Server::Prepare& prepare, StopSignals& signals,
-                                  std::int64_t began_ns) {
-  std::optional<Stack> stack;
+Result<End, std::string> run_node(node::ServerConfig config, const node::Server::Prepare& prepare,
+                                  StopSignals& signals, std::int64_t began_ns) {
+  std::optional<node::Stack> stack;
   if (config.stack) {
     stack.emplace(std::move(*config.stack),
-                  parse_number<std::int32_t>(trim(config.texts.at("node.id"))).value_or(-1), machine_name());
+                  parse_number<std::int32_t>(trim(config.texts.at("node.id"))).value_or(-1),
+                  node::machine_name());
     if (const auto chosen = stack->choose_role(config.texts); !chosen) return unexpected(chosen.error());
   }
   const auto find_user = [&stack](security::ScramHash hash, const std::string& user) {
     return stack ? stack->users().find(hash, user) : std::nullopt;
   };
-  std::optional<FirstUse> use;
+  std::optional<node::FirstUse> use;
   std::atomic<bool> is_misplaced = false;
-  Server server(config.texts, find_user, stack ? &stack->acls() : nullptr);
+  node::Server server(config.texts, find_user, stack ? &stack->acls() : nullptr);
   const auto found_other = [&](const std::string& reason) {
     is_misplaced = !reason.empty();
     if (server.set_trouble(reason)) signals.interrupt();
   };
   server.on_other_cluster(found_other);
   if (stack) server.use_arbiter(stack->arbiter());
-  const auto done = server.start([&](Server& started) {
+  const auto done = server.start([&](node::Server& started) {
     use.emplace(started.node());
     // Before the topics of `prepare`, which may need the other brokers
     if (stack)
@@ -95,17 +96,17 @@ Result<End, std::string> run_node(ServerConfig config, const Server::Prepare& pr
   server.stop();
   // A client may have come first. Then the next start finds the other cluster again.
   if (leaves && !use->has_happened())
-    if (auto erased = erase_cluster(log_directory_paths(config.texts)); !erased)
+    if (auto erased = node::erase_cluster(node::log_directory_paths(config.texts)); !erased)
       return unexpected(erased.error());
   return leaves ? End::kLeftCluster : End::kSignal;
 }
 
 }  // namespace
 
-int run_server(const CommandLine& line, const Server::Prepare& prepare) {
+int run_server(const CommandLine& line, const node::Server::Prepare& prepare) {
   const SystemClock clock;
   const std::int64_t began_ns = clock.monotonic_ns();
-  auto config = read_server_config(line, broker::all_options());
+  auto config = node::read_server_config(line.settings, broker::all_options());
   if (!config) {
     logger.fatal("Exiting Kafka due to fatal exception: ", config.error());
     return EXIT_FAILURE;
@@ -114,19 +115,19 @@ int run_server(const CommandLine& line, const Server::Prepare& prepare) {
   logger.info(config->directories);
   signal(SIGPIPE, SIG_IGN);
   StopSignals signals;
-  raise_open_files_limit();
-  const auto seed = seed_of_environment();
+  node::raise_open_files_limit();
+  const auto seed = node::seed_of_environment();
   if (!seed) {
     logger.fatal("Exiting Kafka due to fatal exception: ", seed.error());
     return EXIT_FAILURE;
   }
-  const auto fill = [&](Server& started) -> Result<void, std::string> {
+  const auto fill = [&](node::Server& started) -> Result<void, std::string> {
     if (prepare)
       if (auto prepared = prepare(started); !prepared) return prepared;
     if (seed->empty() || !started.is_broker()) return {};
     started.serve_brokers();
-    return apply_seed(*seed, *started.node().own_client(),
-                      config->stack || started.node().has_other_controllers());
+    return node::apply_seed(*seed, *started.node().own_client(),
+                            config->stack || started.node().has_other_controllers());
   };
   auto end = run_node(*config, fill, signals, began_ns);
   while (end == End::kLeftCluster) {

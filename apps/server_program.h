@@ -2,13 +2,13 @@
 #pragma once
 
 #include "apps/command_line.h"
-#include "apps/server.h"
+#include "node/server.h"
 
 namespace barnabas::apps {
 
 // Runs a server until a signal stops it, and returns the exit code. The environment variable BARNABAS_SEED
-// names a file that describes what a new broker contains; see apps/seed/seed.h. It is applied after
+// names a file that describes what a new broker contains; see node/seed/seed.h. It is applied after
 // `prepare`.
-int run_server(const CommandLine& line, const Server::Prepare& prepare = {});
+int run_server(const CommandLine& line, const node::Server::Prepare& prepare = {});
 
 }  // namespace barnabas::apps

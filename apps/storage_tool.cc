@@ -5,10 +5,6 @@
 #include <optional>
 #include <vector>
 
-#include "apps/command_line.h"
-#include "apps/initial_voters.h"
-#include "apps/log_directories.h"
-#include "apps/server_config.h"
 #include "broker/configs/initial_users.h"
 #include "broker/options/all_options.h"
 #include "common/clock.h"
@@ -17,6 +13,9 @@
 #include "common/uuid.h"
 #include "controller/features.h"
 #include "controller/format.h"
+#include "node/initial_voters.h"
+#include "node/log_directories.h"
+#include "node/server_config.h"
 #include "storage/log_directory.h"
 #include "storage/posix_file_system.h"
 
@@ -110,11 +109,10 @@ Result<std::vector<std::string>, std::string> directories_of(const Options& opti
                                                              broker::ConfigTexts& texts) {
   if (options.config.empty()) return unexpected(std::string("argument --config/-c is required"));
   const OptionRegistry registry = broker::all_options();
-  auto config =
-      read_server_config({.command = Command::kServer, .properties_file = options.config}, registry);
+  auto config = node::read_server_config({.properties_file = options.config}, registry);
   if (!config) return unexpected(std::move(config.error()));
   texts = std::move(config->texts);
-  return log_directory_paths(texts);
+  return node::log_directory_paths(texts);
 }
 
 // The voters that the command line names; none if the server decides when it first starts.
@@ -130,10 +128,10 @@ Result<controller::VoterSet, std::string> chosen_voters(const Options& options,
       return controller::VoterSet();
     return unexpected(std::string("controller.quorum.voters names the controllers already"));
   }
-  const auto self = own_voter(settings, node_id);
+  const auto self = node::own_voter(settings, node_id);
   if (!self) return unexpected(self.error());
   if (options.is_standalone) return controller::VoterSet({*self});
-  return parse_initial_controllers(options.initial_controllers, self->endpoints.front().listener);
+  return node::parse_initial_controllers(options.initial_controllers, self->endpoints.front().listener);
 }
 
 int format(const Options& options) {

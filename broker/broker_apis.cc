@@ -4,7 +4,9 @@
 #include "broker/cluster/own_client.h"
 #include "broker/configs/cluster_settings.h"
 #include "broker/configs/component_settings.h"
+#include "broker/fetch/replica_selector.h"
 #include "broker/handlers/partition_reassignments.h"
+#include "broker/leader_hints.h"
 #include "broker/served_apis.h"
 
 namespace barnabas::broker {
@@ -18,89 +20,85 @@ std::shared_ptr<Gauge> waiting_requests(MetricsRegistry& metrics, const std::str
 
 }  // namespace
 
-void Broker::add_apis() {
+template <class Service, class... Arguments>
+Service& Broker::keep(Arguments&&... arguments) {
+  const std::shared_ptr<Service> service(new Service{std::forward<Arguments>(arguments)...});
+  services_.push_back(service);
+  return *service;
+}
+
+void Broker::add_record_apis() {
   const auto layers = configs_.layers();
-  transaction_verifier_ = std::make_unique<TransactionVerifier>(
-      transaction_router_, environment_.clock, environment_.scheduler, verifier_settings(configs_));
-  produce_service_ = std::make_unique<ProduceService>(ProduceService{
-      partitions_, environment_.clock, topic_metrics_, *transaction_verifier_, &environment_.scheduler,
-      waiting_requests(environment_.metrics, "Produce"), &leader_hints_, &metadata_});
-  txn_offset_commit_service_ = std::make_unique<TxnOffsetCommitService>(
-      TxnOffsetCommitService{*groups_, metadata_, partitions_, *transaction_verifier_});
-  fetch_service_ = std::make_unique<FetchService>(
-      FetchService{partitions_, fetch_sessions_, environment_.scheduler, topic_metrics_,
-                   static_cast<std::int32_t>(layers->integer("fetch.max.bytes")),
-                   waiting_requests(environment_.metrics, "Fetch"), &leader_hints_,
-                   selects_by_rack(*layers) ? &rack_selector_ : nullptr,
-                   [this](const auto& partition, controller::AlterPartition wanted) {
-                     replication_->propose(partition, std::move(wanted));
-                   },
-                   &quotas_.leader, &metadata_, &follower_hurry_});
-  share_service_ = std::make_unique<ShareService>(
-      ShareService{share_partitions_, share_sessions_, metadata_, addresses_, environment_.scheduler,
-                   topic_metrics_, static_cast<std::int32_t>(layers->integer("fetch.max.bytes")),
-                   waiting_requests(environment_.metrics, "ShareFetch")});
-  metadata_service_ = std::make_unique<MetadataService>(
-      MetadataService{metadata_, *topic_creator_, addresses_, unreached_,
-                      [this] { return configs_.layers()->flag("auto.create.topics.enable"); }});
-  config_service_ = std::make_unique<ConfigService>(
-      ConfigService{metadata_, configs_, is_broker() ? identity_.node_id : -1,
-                    [this](controller::AlterConfigsCommand command, ConfigService::Altered done) {
-                      controller().alter_configs(std::move(command), std::move(done));
-                    }});
-  coordinator_lookup_ =
-      std::make_unique<CoordinatorLookup>(CoordinatorLookup{metadata_, *topic_creator_, addresses_});
+  const auto fetch_bytes = static_cast<std::int32_t>(layers->integer("fetch.max.bytes"));
+  Scheduler& scheduler = environment_.scheduler;
+  MetricsRegistry& metrics = environment_.metrics;
+  const auto& hints = keep<LeaderHints>(metadata_, shared_.addresses);
+  auto& verifier = keep<TransactionVerifier>(coordinators_.transaction_router, environment_.clock, scheduler,
+                                             verifier_settings(configs_));
+  auto& produce = keep<ProduceService>(partitions_, environment_.clock, topic_metrics_, verifier, &scheduler,
+                                       waiting_requests(metrics, "Produce"), &hints, &metadata_);
+  auto& fetch = keep<FetchService>(
+      partitions_, fetch_sessions_, scheduler, topic_metrics_, fetch_bytes,
+      waiting_requests(metrics, "Fetch"), &hints,
+      selects_by_rack(*layers) ? &keep<RackSelector>(metadata_, node_id_) : nullptr,
+      [this](const auto& partition, controller::AlterPartition wanted) {
+        replication_->propose(partition, std::move(wanted));
+      },
+      &quotas_.leader, &metadata_, &follower_hurry_);
+  auto& share =
+      keep<ShareService>(coordinators_.share_partitions, share_sessions_, metadata_, shared_.addresses,
+                         scheduler, topic_metrics_, fetch_bytes, waiting_requests(metrics, "ShareFetch"));
+  add_log_apis(apis_, {produce, fetch, share,
+                       keep<TxnOffsetCommitService>(coordinators_.groups, metadata_, partitions_, verifier),
+                       keep<MarkerServices>(coordinators_.marker_writer, partitions_, metadata_), partitions_,
+                       logs_, keep<ReplicaMoveService>(partitions_, logs_, *moves_, scheduler)});
+}
 
-  marker_services_ = std::make_unique<MarkerServices>(MarkerServices{marker_writer_, partitions_, metadata_});
-
-  replica_move_service_ = std::make_unique<ReplicaMoveService>(
-      ReplicaMoveService{partitions_, *logs_, *moves_, environment_.scheduler});
-  add_log_apis(apis_, {*produce_service_, *fetch_service_, *share_service_, *txn_offset_commit_service_,
-                       *marker_services_, partitions_, *logs_, *replica_move_service_});
-  add_cluster_apis(apis_, {*metadata_service_, *config_service_, metadata_, client_metrics_});
-  add_group_apis(apis_, *groups_, metadata_, *coordinator_lookup_);
-  streams_topic_creator_ = std::make_unique<StreamsTopicCreator>(
+void Broker::add_coordinator_apis() {
+  groups::GroupCoordinator& groups = coordinators_.groups;
+  add_group_apis(apis_, groups, metadata_,
+                 keep<CoordinatorLookup>(metadata_, *topic_creator_, shared_.addresses));
+  auto& streams_topics = keep<StreamsTopicCreator>(
       environment_.clock,
       [this](controller::CreateTopicsCommand command, StreamsTopicCreator::Created created) {
         controller().create_topics(std::move(command), std::move(created));
       },
       [this] { return configs_.layers()->flag("barnabas.replication.factor.cap"); });
-  streams_group_service_ = std::make_unique<StreamsGroupService>(
-      StreamsGroupService{*groups_, metadata_, *streams_topic_creator_});
-  add_streams_group_apis(apis_, *streams_group_service_);
-  groups_->use_persister(persister_);
-  share_group_service_ = std::make_unique<ShareGroupService>(
-      ShareGroupService{*groups_, metadata_, partitions_, persister_, own_client_.get()});
-  add_share_group_apis(apis_, *share_group_service_);
-  add_share_state_apis(apis_, *share_states_);
-  add_transaction_apis(apis_, {*transactions_, *groups_, metadata_, producer_ids_});
-  admin_service_ = std::make_unique<AdminService>(
-      AdminService{*controller_, metadata_, configs_, addresses_, false, other_entries_});
-  add_description_apis(apis_, *admin_service_);
-  if (!remote_) add_change_apis(apis_, *admin_service_);
+  add_streams_group_apis(apis_, keep<StreamsGroupService>(groups, metadata_, streams_topics));
+  groups.use_persister(coordinators_.persister);
+  add_share_group_apis(apis_, keep<ShareGroupService>(groups, metadata_, partitions_, coordinators_.persister,
+                                                      own_client_.get()));
+  add_share_state_apis(apis_, coordinators_.share_states);
+  add_transaction_apis(apis_, {coordinators_.transactions, groups, metadata_, coordinators_.producer_ids});
+}
+
+void Broker::add_apis() {
+  add_record_apis();
+  add_coordinator_apis();
+  auto& topics =
+      keep<MetadataService>(metadata_, *topic_creator_, shared_.addresses, shared_.unreached,
+                            [this] { return configs_.layers()->flag("auto.create.topics.enable"); });
+  auto& settings =
+      keep<ConfigService>(metadata_, configs_, shared_.is_broker() ? node_id_ : -1,
+                          [this](controller::AlterConfigsCommand command, ConfigService::Altered done) {
+                            controller().alter_configs(std::move(command), std::move(done));
+                          });
+  add_cluster_apis(apis_, {topics, settings, metadata_, shared_.client_metrics});
+  auto& admin = keep<AdminService>(*own_controller_, metadata_, configs_, shared_.addresses, false,
+                                   shared_.other_entries);
+  add_description_apis(apis_, admin);
+  if (!remote_) add_change_apis(apis_, admin);
   api::ApiTable& own_apis = own_client_->apis() = apis_;
   if (remote_) {
     add_forwarded_apis(apis_, remote_->forwarding());
     add_own_change_apis(own_apis, remote_->forwarding());
     // From this node's metadata, so that topics can be listed without a controller.
-    own_apis.serve(handle_list_partition_reassignments, *admin_service_);
+    own_apis.serve(handle_list_partition_reassignments, admin);
   }
 
-  add_login_apis(apis_);
-  add_api_versions(apis_, metadata_, client_metrics_, client_software_, unreached_);
-  request_metrics_.add(apis_);
-  dispatcher_.guard(authorization_.authorizer(), &client_quotas_);
-}
-
-void Broker::add_controller_apis() {
-  const MetadataCache& metadata = follows_own_controller() ? metadata_ : own_metadata_;
-  controller_services_->add_apis(controller_apis_);
-  add_login_apis(controller_apis_);
-  add_api_versions(controller_apis_, metadata, client_metrics_, client_software_, unreached_);
-  request_metrics_.add(controller_apis_);
-  const Authorization& authorization = follows_own_controller() ? authorization_ : own_authorization_;
-  controller_dispatcher_.guard(authorization.authorizer(), &client_quotas_);
-  if (environment_.serve_controllers) environment_.serve_controllers();
+  shared_.add_connection_apis(apis_, metadata_);
+  shared_.request_metrics.add(apis_);
+  dispatcher_.guard(shared_.authorization.authorizer(), &shared_.client_quotas);
 }
 
 }  // namespace barnabas::broker

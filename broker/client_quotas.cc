@@ -5,6 +5,7 @@
 #include <optional>
 #include <string_view>
 
+#include "api/facts.h"
 #include "api/request_context.h"
 #include "common/text.h"
 
@@ -18,35 +19,6 @@ using std::chrono::milliseconds;
 
 // The number of clients of each kind that a scrape shows.
 constexpr std::size_t kShownClients = 1000;
-
-// Requests of brokers and controllers, and logins.
-bool is_exempt(ApiKey key) {
-  switch (key) {
-    case ApiKey::kSaslHandshake:
-    case ApiKey::kSaslAuthenticate:
-    case ApiKey::kWriteTxnMarkers:
-    case ApiKey::kVote:
-    case ApiKey::kBeginQuorumEpoch:
-    case ApiKey::kEndQuorumEpoch:
-    case ApiKey::kAlterPartition:
-    case ApiKey::kEnvelope:
-    case ApiKey::kFetchSnapshot:
-    case ApiKey::kBrokerRegistration:
-    case ApiKey::kBrokerHeartbeat:
-    case ApiKey::kAllocateProducerIds:
-    case ApiKey::kControllerRegistration:
-    case ApiKey::kAssignReplicasToDirs:
-    case ApiKey::kUpdateRaftVoter:
-    case ApiKey::kInitializeShareGroupState:
-    case ApiKey::kReadShareGroupState:
-    case ApiKey::kWriteShareGroupState:
-    case ApiKey::kDeleteShareGroupState:
-    case ApiKey::kReadShareGroupStateSummary:
-      return true;
-    default:
-      return false;
-  }
-}
 
 // "alice" of "User:alice".
 std::string_view user_of(const api::RequestContext& context) {
@@ -161,7 +133,8 @@ void ClientQuotas::set(const controller::QuotaMap& quotas) {
 
 std::shared_ptr<api::Meter> ClientQuotas::meter(const api::RequestContext& context,
                                                 std::size_t request_bytes) {
-  if (!has_rules_.load(std::memory_order_relaxed) || is_exempt(context.api_key)) return nullptr;
+  if (!has_rules_.load(std::memory_order_relaxed)) return nullptr;
+  if (api::facts_of(context.api_key).has_any(api::kInternal | api::kNoQuota)) return nullptr;
   const auto rules = rules_.load();
   std::optional<ClientRules::Match> bytes;
   const bool is_produce = context.api_key == ApiKey::kProduce;

@@ -1,8 +1,9 @@
-// The table of all APIs. A row contains the handler and its dependencies. The request, the response and the
-// versions follow from the handler's type. A guarded handler is only called if the client may perform the
-// operation on the cluster; the others check the client's rights themselves.
+// The handlers of all APIs. A row contains the handler and its dependencies. The request, the response and
+// the versions follow from the handler's type. api/facts.h says which handlers are called only if the client
+// may perform an operation on the cluster.
 #include "broker/served_apis.h"
 
+#include "api/facts.h"
 #include "broker/cluster_refusals.h"
 #include "broker/handlers/acls.h"
 #include "broker/handlers/add_offsets_to_txn.h"
@@ -59,132 +60,151 @@
 #include "broker/nodes/quorum.h"
 
 namespace barnabas::broker {
+namespace {
+
+template <class... Parameters>
+constexpr const api::ApiFacts& facts_of_handler(void (*)(Parameters...)) {
+  using Request = std::tuple_element_t<sizeof...(Parameters) - 2, std::tuple<Parameters...>>;
+  return api::facts_of(std::remove_cvref_t<Request>::kApiKey);
+}
+
+template <auto* kHandler, class... Services>
+void serve(api::ApiTable& apis, Services&... services) {
+  constexpr api::ApiFacts kFacts = facts_of_handler(kHandler);
+  if constexpr (kFacts.has_any(api::kGuarded))
+    apis.serve(guarded<kFacts.cluster.value(), kHandler>, services...);
+  else
+    apis.serve(kHandler, services...);
+}
+
+}  // namespace
 
 void add_log_apis(api::ApiTable& apis, const LogServices& services) {
-  apis.serve(handle_produce, services.produce);
-  apis.serve(handle_fetch, services.fetch);
-  apis.serve(handle_share_fetch, services.share);
-  apis.serve(handle_share_acknowledge, services.share);
-  apis.serve(handle_list_offsets, services.partitions, services.produce.clock);
-  apis.serve(handle_offset_for_leader_epoch, services.partitions);
-  apis.serve(handle_delete_records, services.partitions);
-  apis.serve(handle_describe_producers, services.partitions);
-  apis.serve(guarded<Operation::kDescribe, handle_describe_log_dirs>, services.logs);
-  apis.serve(guarded<Operation::kAlter, handle_alter_replica_log_dirs>, services.moves);
-  apis.serve(handle_write_txn_markers, services.markers);
-  apis.serve(handle_txn_offset_commit, services.offsets);
+  serve<handle_produce>(apis, services.produce);
+  serve<handle_fetch>(apis, services.fetch);
+  serve<handle_share_fetch>(apis, services.share);
+  serve<handle_share_acknowledge>(apis, services.share);
+  serve<handle_list_offsets>(apis, services.partitions, services.produce.clock);
+  serve<handle_offset_for_leader_epoch>(apis, services.partitions);
+  serve<handle_delete_records>(apis, services.partitions);
+  serve<handle_describe_producers>(apis, services.partitions);
+  serve<handle_describe_log_dirs>(apis, services.logs);
+  serve<handle_alter_replica_log_dirs>(apis, services.moves);
+  serve<handle_write_txn_markers>(apis, services.markers);
+  serve<handle_txn_offset_commit>(apis, services.offsets);
 }
 
 void add_cluster_apis(api::ApiTable& apis, const ClusterServices& services) {
-  apis.serve(handle_metadata, services.metadata);
+  serve<handle_metadata>(apis, services.metadata);
   add_config_apis(apis, services.configs);
-  apis.serve(guarded<Operation::kDescribeConfigs, handle_list_config_resources>, services.cache);
-  apis.serve(handle_get_telemetry_subscriptions, services.telemetry);
-  apis.serve(handle_push_telemetry, services.telemetry);
+  serve<handle_list_config_resources>(apis, services.cache);
+  serve<handle_get_telemetry_subscriptions>(apis, services.telemetry);
+  serve<handle_push_telemetry>(apis, services.telemetry);
 }
 
 void add_config_apis(api::ApiTable& apis, const ConfigService& service) {
-  apis.serve(handle_describe_configs, service);
-  apis.serve(handle_alter_configs, service);
-  apis.serve(handle_incremental_alter_configs, service);
+  serve<handle_describe_configs>(apis, service);
+  serve<handle_alter_configs>(apis, service);
+  serve<handle_incremental_alter_configs>(apis, service);
 }
 
 void add_change_apis(api::ApiTable& apis, const AdminService& service) {
-  apis.serve(handle_create_topics, service);
-  apis.serve(handle_delete_topics, service);
-  apis.serve(handle_create_partitions, service);
-  apis.serve(handle_elect_leaders, service);
-  apis.serve(guarded<Operation::kAlter, handle_alter_partition_reassignments>, service);
-  apis.serve(guarded<Operation::kDescribe, handle_list_partition_reassignments>, service);
-  apis.serve(guarded<Operation::kAlter, handle_update_features>, service);
-  apis.serve(guarded<Operation::kAlter, handle_unregister_broker>, service);
-  apis.serve(guarded<Operation::kDescribe, handle_describe_quorum>, service);
-  apis.serve(guarded<Operation::kAlter, handle_add_raft_voter>, service);
-  apis.serve(guarded<Operation::kAlter, handle_remove_raft_voter>, service);
-  apis.serve(guarded<Operation::kAlter, handle_create_acls>, service);
-  apis.serve(guarded<Operation::kAlter, handle_delete_acls>, service);
-  apis.serve(guarded<Operation::kAlter, handle_alter_user_scram_credentials>, service);
-  apis.serve(guarded<Operation::kAlterConfigs, handle_alter_client_quotas>, service);
-  apis.serve(handle_create_delegation_token, service);
-  apis.serve(handle_renew_delegation_token, service);
-  apis.serve(handle_expire_delegation_token, service);
+  serve<handle_create_topics>(apis, service);
+  serve<handle_delete_topics>(apis, service);
+  serve<handle_create_partitions>(apis, service);
+  serve<handle_elect_leaders>(apis, service);
+  serve<handle_alter_partition_reassignments>(apis, service);
+  serve<handle_list_partition_reassignments>(apis, service);
+  serve<handle_update_features>(apis, service);
+  serve<handle_unregister_broker>(apis, service);
+  serve<handle_describe_quorum>(apis, service);
+  serve<handle_add_raft_voter>(apis, service);
+  serve<handle_remove_raft_voter>(apis, service);
+  serve<handle_create_acls>(apis, service);
+  serve<handle_delete_acls>(apis, service);
+  serve<handle_alter_user_scram_credentials>(apis, service);
+  serve<handle_alter_client_quotas>(apis, service);
+  serve<handle_create_delegation_token>(apis, service);
+  serve<handle_renew_delegation_token>(apis, service);
+  serve<handle_expire_delegation_token>(apis, service);
 }
 
 void add_description_apis(api::ApiTable& apis, const AdminService& service) {
-  apis.serve(handle_describe_cluster, service);
-  apis.serve(handle_describe_topic_partitions, service);
-  apis.serve(guarded<Operation::kDescribe, handle_describe_acls>, service);
-  apis.serve(guarded<Operation::kDescribe, handle_describe_user_scram_credentials>, service);
-  apis.serve(guarded<Operation::kDescribeConfigs, handle_describe_client_quotas>, service.metadata);
-  apis.serve(handle_describe_delegation_token, service);
+  serve<handle_describe_cluster>(apis, service);
+  serve<handle_describe_topic_partitions>(apis, service);
+  serve<handle_describe_acls>(apis, service);
+  serve<handle_describe_user_scram_credentials>(apis, service);
+  serve<handle_describe_client_quotas>(apis, service.metadata);
+  serve<handle_describe_delegation_token>(apis, service);
 }
 
 void add_node_apis(api::ApiTable& apis, const NodeService& service) {
+  // Unlike the Fetch of consumers
   apis.serve(guarded<Operation::kClusterAction, handle_metadata_fetch>, service);
-  apis.serve(guarded<Operation::kClusterAction, handle_fetch_snapshot>, service);
-  apis.serve(guarded<Operation::kClusterAction, handle_broker_registration>, service);
-  apis.serve(guarded<Operation::kClusterAction, handle_broker_heartbeat>, service);
-  apis.serve(guarded<Operation::kClusterAction, handle_allocate_producer_ids>, service);
-  apis.serve(guarded<Operation::kClusterAction, handle_alter_partition>, service);
-  apis.serve(guarded<Operation::kClusterAction, handle_assign_replicas_to_dirs>, service);
-  apis.serve(guarded<Operation::kClusterAction, handle_envelope>, service);
-  apis.serve(guarded<Operation::kClusterAction, handle_vote>, service);
-  apis.serve(guarded<Operation::kClusterAction, handle_begin_quorum_epoch>, service);
-  apis.serve(guarded<Operation::kClusterAction, handle_end_quorum_epoch>, service);
-  apis.serve(guarded<Operation::kClusterAction, handle_update_raft_voter>, service);
-  apis.serve(guarded<Operation::kClusterAction, handle_controller_registration>, service);
+  serve<handle_fetch_snapshot>(apis, service);
+  serve<handle_broker_registration>(apis, service);
+  serve<handle_broker_heartbeat>(apis, service);
+  serve<handle_allocate_producer_ids>(apis, service);
+  serve<handle_alter_partition>(apis, service);
+  serve<handle_assign_replicas_to_dirs>(apis, service);
+  serve<handle_envelope>(apis, service);
+  serve<handle_vote>(apis, service);
+  serve<handle_begin_quorum_epoch>(apis, service);
+  serve<handle_end_quorum_epoch>(apis, service);
+  serve<handle_update_raft_voter>(apis, service);
+  serve<handle_controller_registration>(apis, service);
 }
 
 void add_group_apis(api::ApiTable& apis, groups::GroupCoordinator& groups, const MetadataCache& metadata,
                     CoordinatorLookup& lookup) {
-  apis.serve(handle_find_coordinator, lookup);
-  apis.serve(handle_join_group, groups);
-  apis.serve(handle_sync_group, groups);
-  apis.serve(handle_heartbeat, groups);
-  apis.serve(handle_leave_group, groups);
-  apis.serve(handle_list_groups, groups);
-  apis.serve(handle_describe_groups, groups);
-  apis.serve(handle_delete_groups, groups);
-  apis.serve(handle_consumer_group_heartbeat, groups, metadata);
-  apis.serve(handle_consumer_group_describe, groups, metadata);
-  apis.serve(handle_offset_commit, groups, metadata);
-  apis.serve(handle_offset_fetch, groups, metadata);
-  apis.serve(handle_offset_delete, groups, metadata);
+  serve<handle_find_coordinator>(apis, lookup);
+  serve<handle_join_group>(apis, groups);
+  serve<handle_sync_group>(apis, groups);
+  serve<handle_heartbeat>(apis, groups);
+  serve<handle_leave_group>(apis, groups);
+  serve<handle_list_groups>(apis, groups);
+  serve<handle_describe_groups>(apis, groups);
+  serve<handle_delete_groups>(apis, groups);
+  serve<handle_consumer_group_heartbeat>(apis, groups, metadata);
+  serve<handle_consumer_group_describe>(apis, groups, metadata);
+  serve<handle_offset_commit>(apis, groups, metadata);
+  serve<handle_offset_fetch>(apis, groups, metadata);
+  serve<handle_offset_delete>(apis, groups, metadata);
 }
 
 void add_streams_group_apis(api::ApiTable& apis, const StreamsGroupService& service) {
-  apis.serve(handle_streams_group_heartbeat, service);
-  apis.serve(handle_streams_group_describe, service);
+  serve<handle_streams_group_heartbeat>(apis, service);
+  serve<handle_streams_group_describe>(apis, service);
 }
 
 void add_share_group_apis(api::ApiTable& apis, const ShareGroupService& service) {
-  apis.serve(handle_share_group_heartbeat, service.groups, service.metadata);
-  apis.serve(handle_share_group_describe, service.groups, service.metadata);
-  apis.serve(handle_describe_share_group_offsets, service);
-  apis.serve(handle_alter_share_group_offsets, service);
-  apis.serve(handle_delete_share_group_offsets, service);
+  serve<handle_share_group_heartbeat>(apis, service.groups, service.metadata);
+  serve<handle_share_group_describe>(apis, service.groups, service.metadata);
+  serve<handle_describe_share_group_offsets>(apis, service);
+  serve<handle_alter_share_group_offsets>(apis, service);
+  serve<handle_delete_share_group_offsets>(apis, service);
 }
 
 void add_share_state_apis(api::ApiTable& apis, share::Persister& coordinator) {
-  apis.serve(guarded<Operation::kClusterAction, handle_initialize_share_group_state>, coordinator);
-  apis.serve(guarded<Operation::kClusterAction, handle_read_share_group_state>, coordinator);
-  apis.serve(guarded<Operation::kClusterAction, handle_write_share_group_state>, coordinator);
-  apis.serve(guarded<Operation::kClusterAction, handle_delete_share_group_state>, coordinator);
-  apis.serve(guarded<Operation::kClusterAction, handle_read_share_group_state_summary>, coordinator);
+  serve<handle_initialize_share_group_state>(apis, coordinator);
+  serve<handle_read_share_group_state>(apis, coordinator);
+  serve<handle_write_share_group_state>(apis, coordinator);
+  serve<handle_delete_share_group_state>(apis, coordinator);
+  serve<handle_read_share_group_state_summary>(apis, coordinator);
 }
 
 void add_transaction_apis(api::ApiTable& apis, const TransactionServices& services) {
-  apis.serve(handle_init_producer_id, services.producer_ids, services.transactions);
-  apis.serve(handle_add_partitions_to_txn, services.transactions, services.metadata);
-  apis.serve(handle_add_offsets_to_txn, services.transactions, services.groups);
-  apis.serve(handle_end_txn, services.transactions);
-  apis.serve(handle_describe_transactions, services.transactions);
-  apis.serve(handle_list_transactions, services.transactions);
+  serve<handle_init_producer_id>(apis, services.producer_ids, services.transactions);
+  serve<handle_add_partitions_to_txn>(apis, services.transactions, services.metadata);
+  serve<handle_add_offsets_to_txn>(apis, services.transactions, services.groups);
+  serve<handle_end_txn>(apis, services.transactions);
+  serve<handle_describe_transactions>(apis, services.transactions);
+  serve<handle_list_transactions>(apis, services.transactions);
 }
 
 void add_login_apis(api::ApiTable& apis) {
-  apis.serve(handle_sasl_handshake);
-  apis.serve(handle_sasl_authenticate);
+  serve<handle_sasl_handshake>(apis);
+  serve<handle_sasl_authenticate>(apis);
 }
 
 void add_api_versions(api::ApiTable& apis, const MetadataCache& metadata, const ClientMetrics& telemetry,

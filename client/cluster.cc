@@ -34,12 +34,6 @@ void Cluster::refresh(Callback<ClusterNodes> done) {
   run_on(*loop_, [router = router_, done = std::move(done)]() mutable { router->refresh(std::move(done)); });
 }
 
-void Cluster::find_topic(TopicKey key, Callback<std::optional<Topic>> done) {
-  run_on(*loop_, [router = router_, key = std::move(key), done = std::move(done)]() mutable {
-    router->find_topic(std::move(key), std::move(done));
-  });
-}
-
 void Cluster::after(std::chrono::milliseconds delay, Callback<void> done) {
   run_on(*loop_, [router = router_, delay, done = std::move(done)]() mutable {
     router->after(delay, std::move(done));

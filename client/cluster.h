@@ -4,7 +4,6 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <utility>
 
 #include "client/metadata.h"
@@ -20,7 +19,7 @@ namespace barnabas::client {
 // unless the cluster is stopped; they must not block.
 //
 // A request that could not be sent because its server does not answer is tried once more, with new metadata.
-// All other errors, and error codes in responses, are for the caller: see retry.h.
+// All other errors, and error codes in responses, are for the caller: see admin/admin.h.
 class Cluster final : public Sender {
  public:
   // Begins to connect at once. `threads` outlives the cluster, and `loop` is one of its loops.
@@ -33,10 +32,8 @@ class Cluster final : public Sender {
 
   // Refreshes the metadata. If a refresh is running, calls back with its result.
   void refresh(Callback<ClusterNodes> done);
-  // Finds a topic by name or id and remembers it; nullopt if it does not exist or may not be described.
-  void find_topic(TopicKey key, Callback<std::optional<Topic>> done);
   // Calls back after `delay`, or with kStopped at stop().
-  void after(std::chrono::milliseconds delay, Callback<void> done);
+  void after(std::chrono::milliseconds delay, Callback<void> done) override;
 
   // Completes all callbacks, with kStopped if there is no outcome yet, and closes all connections before it
   // returns. Later requests fail with kStopped, too. Not from an I/O thread. Idempotent.

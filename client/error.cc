@@ -20,12 +20,22 @@ std::string_view name_of(Error::Kind kind) {
       return "not authenticated";
     case Error::Kind::kStopped:
       return "stopped";
+    case Error::Kind::kRefused:
+      return "refused";
   }
   return "unknown error";
 }
 
 std::string Error::to_string() const {
-  return concat(name_of(kind), ": ", message);
+  return concat(name_of(kind), ": ", message.empty() ? protocol::error_message(code) : message);
+}
+
+std::unexpected<Error> refusal(protocol::ErrorCode code, const std::optional<std::string>& message) {
+  return unexpected(Error{Error::Kind::kRefused, message.value_or(""), code});
+}
+
+std::unexpected<Error> refusal(std::int16_t code, const std::optional<std::string>& message) {
+  return refusal(protocol::error_from_wire(code), message);
 }
 
 }  // namespace barnabas::client

@@ -5,12 +5,8 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <unordered_map>
-#include <variant>
 #include <vector>
 
-#include "common/text_map.h"
-#include "common/uuid.h"
 #include "protocol/messages/metadata_request.h"
 #include "protocol/messages/metadata_response.h"
 
@@ -39,35 +35,18 @@ struct ClusterNodes {
   const Node* find(std::int32_t id) const;  // null if unknown
 };
 
-struct Topic {
-  Uuid id;  // zero with servers before Kafka 2.8
-  std::string name;
-  bool operator==(const Topic&) const = default;
-};
-using TopicKey = std::variant<std::string, Uuid>;  // name or id
+// Without brokers whose port is invalid.
+ClusterNodes nodes_in(const protocol::MetadataResponse& response);
 
 // Single-threaded.
 class Metadata {
  public:
-  // Replaces the nodes and updates the topics in `response`. Returns true if the list of nodes has changed.
+  // Replaces the nodes. Returns true if the list of nodes has changed.
   bool update(const protocol::MetadataResponse& response);
-  void update_topics(const protocol::MetadataResponse& response);
-  void forget_topics();
   const ClusterNodes& cluster() const { return cluster_; }
 
-  // Nullopt if the topic does not exist or was in no response.
-  std::optional<Topic> find(const TopicKey& key) const;
-  // A request for the nodes and all topics known here.
-  protocol::MetadataRequest request() const;
-  // A request for one topic. Ids need servers from Kafka 3.1 on.
-  static protocol::MetadataRequest request_for(const TopicKey& key);
-
  private:
-  void forget(const Topic& topic);
-
   ClusterNodes cluster_;
-  TextMap<Uuid> ids_;                            // by name
-  std::unordered_map<Uuid, std::string> names_;  // by id; only ids that are not zero
 };
 
 }  // namespace barnabas::client

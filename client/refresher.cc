@@ -8,6 +8,15 @@
 namespace barnabas::client {
 namespace {
 
+protocol::MetadataRequest nodes_request() {
+  protocol::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  return request;
+}
+
+}  // namespace
+namespace {
+
 const Logger logger("client.Refresher");
 
 std::string list_of(const std::vector<Address>& servers) {
@@ -67,7 +76,7 @@ void Refresher::ask_next() {
     if (const auto self = weak.lock()) self->answered(std::move(response));
   };
   servers_.send(server, make_call<protocol::MetadataResponse>(
-                            metadata_.request(), {.timeout = options_.metadata_timeout}, std::move(done)));
+                            nodes_request(), {.timeout = options_.metadata_timeout}, std::move(done)));
 }
 
 void Refresher::answered(Result<protocol::MetadataResponse, Error> response) {

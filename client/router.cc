@@ -156,21 +156,13 @@ void Router::round_ended(const Result<void, Error>& result) {
   }
 }
 
-// Drops the metadata that a response shows to be out of date. Partition leaders are not part of it.
+// A response can show that the controller has moved.
 void Router::heed_errors(const Call& answered) {
   if (stopped_ || answered.api().key == protocol::ApiKey::kMetadata) return;
   answered.for_each_error([this](std::int16_t code) {
-    switch (protocol::error_from_wire(code)) {
-      case protocol::ErrorCode::kNotController:
-        controller_moved_ = true;
-        return refresher_->request();
-      case protocol::ErrorCode::kUnknownTopicOrPartition:
-      case protocol::ErrorCode::kUnknownTopicId:
-      case protocol::ErrorCode::kInconsistentTopicId:
-        return metadata_.forget_topics();
-      default:
-        return;
-    }
+    if (protocol::error_from_wire(code) != protocol::ErrorCode::kNotController) return;
+    controller_moved_ = true;
+    refresher_->request();
   });
 }
 
@@ -178,26 +170,6 @@ void Router::refresh(Callback<ClusterNodes> done) {
   if (stopped_) return done(unexpected(stopped()));
   refreshes_.push_back(std::move(done));
   refresher_->request();
-}
-
-void Router::find_topic(TopicKey key, Callback<std::optional<Topic>> done) {
-  if (stopped_) return done(unexpected(stopped()));
-  if (auto known = metadata_.find(key)) {
-    return after(std::chrono::milliseconds(0),
-                 [known = std::move(known), done = std::move(done)](Result<void, Error> waited) mutable {
-                   if (!waited) return done(unexpected(std::move(waited.error())));
-                   done(std::move(known));
-                 });
-  }
-  auto answered = [weak = weak_from_this(), key,
-                   done = std::move(done)](Result<protocol::MetadataResponse, Error> response) mutable {
-    if (!response) return done(unexpected(std::move(response.error())));
-    const auto self = weak.lock();
-    if (!self) return done(unexpected(stopped()));
-    self->metadata_.update_topics(*response);
-    done(self->metadata_.find(key));
-  };
-  send({}, make_call<protocol::MetadataResponse>(Metadata::request_for(key), {}, std::move(answered)));
 }
 
 void Router::after(std::chrono::milliseconds delay, Callback<void> done) {

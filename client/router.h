@@ -28,7 +28,6 @@ class Router final : public std::enable_shared_from_this<Router> {
   // See Cluster.
   void send(Target target, std::unique_ptr<Call> call);
   void refresh(Callback<ClusterNodes> done);
-  void find_topic(TopicKey key, Callback<std::optional<Topic>> done);
   void after(std::chrono::milliseconds delay, Callback<void> done);
 
  private:

@@ -1,6 +1,7 @@
 // The interface through which requests reach the nodes of a cluster.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <utility>
@@ -21,6 +22,8 @@ class Sender {
  public:
   virtual ~Sender() = default;
   virtual void send(Target target, std::unique_ptr<Call> call) = 0;
+  // Calls back after `delay`; with kStopped if the sender has stopped by then.
+  virtual void after(std::chrono::milliseconds delay, Callback<void> done) = 0;
 
   template <class Response, class Request>
   void send_to_any(Request request, RequestOptions options, Callback<Response> done) {

@@ -4,6 +4,7 @@ set(Boost_USE_STATIC_LIBS ON)
 find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS url)
 find_package(nlohmann_json REQUIRED)
 find_package(PkgConfig REQUIRED)
+find_path(XXHASH_HEADERS xxhash.h REQUIRED)
 find_path(GSSAPI_HEADERS gssapi/gssapi_krb5.h REQUIRED) # the program loads the library when it needs it
 
 # The released program links small libraries statically. RE2's file name, for example, differs between Debian

@@ -53,7 +53,7 @@ endfunction()
 
 # No request of a client passes through these folders, and -O1 takes a third less time than -O2. Each needs a header of
 # its own, because g++ stores the level in it.
-set(BARNABAS_COLD_FOLDERS admin apps tools)
+set(BARNABAS_COLD_FOLDERS admin apps node proxy_http tools)
 
 # barnabas_folder(NAME <folder> [NEEDS <targets>...])
 #   Builds a folder of the project as a static library: every .cc below it except those in tests/, fuzz/ and main/, and

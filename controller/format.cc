@@ -3,7 +3,7 @@
 #include "common/logging.h"
 #include "common/properties.h"
 #include "common/text.h"
-#include "common/xxh3.h"
+#include "common/xxhash.h"
 #include "controller/features.h"
 #include "controller/log/metadata_log.h"
 #include "controller/log/snapshot_file.h"

@@ -7,8 +7,8 @@ for package in lib{re2,absl,pcre2,snappy,lz4,xxhash,zstd,google-perftools,yaml-c
   zlib1g-dev nlohmann-json3-dev; do
   # shellcheck disable=SC2231 # a pattern
   for notice in /usr/share/doc/$package/copyright; do
-    # Newer versions of RE2 need Abseil, those of LZ4 xxHash; tcmalloc is optional.
-    case $package in libabsl-dev | libxxhash-dev | libgoogle-perftools-dev) [ -e "$notice" ] || continue ;; esac
+    # Newer versions of RE2 need Abseil; tcmalloc is optional.
+    case $package in libabsl-dev | libgoogle-perftools-dev) [ -e "$notice" ] || continue ;; esac
     printf '\n== %s\n\n' "$(basename "$(dirname "$notice")" -dev)"
     cat "$notice"
   done

@@ -3,7 +3,8 @@
 #include <lz4.h>
 
 #include <algorithm>
-#include <bit>
+
+#include "common/xxhash.h"
 
 namespace barnabas::records {
 namespace {
@@ -21,32 +22,10 @@ std::uint32_t load_le(const std::uint8_t* at) {
          static_cast<std::uint32_t>(at[2]) << 16 | static_cast<std::uint32_t>(at[3]) << 24;
 }
 
-// XXH32 with seed 0, the checksum of the lz4 frame format.
-std::uint32_t xxhash32(ByteView bytes) {
-  constexpr std::uint32_t k1 = 2654435761u, k2 = 2246822519u, k3 = 3266489917u, k4 = 668265263u,
-                          k5 = 374761393u;
-  const std::uint8_t* at = bytes.data();
-  const std::uint8_t* const end = at + bytes.size();
-  std::uint32_t hash = k5;
-  if (bytes.size() >= 16) {
-    std::uint32_t lanes[4] = {k1 + k2, k2, 0, 0u - k1};
-    for (; end - at >= 16; at += 16)
-      for (int i = 0; i < 4; ++i) lanes[i] = std::rotl(lanes[i] + load_le(at + 4 * i) * k2, 13) * k1;
-    hash =
-        std::rotl(lanes[0], 1) + std::rotl(lanes[1], 7) + std::rotl(lanes[2], 12) + std::rotl(lanes[3], 18);
-  }
-  hash += static_cast<std::uint32_t>(bytes.size());
-  for (; end - at >= 4; at += 4) hash = std::rotl(hash + load_le(at) * k3, 17) * k4;
-  for (; at < end; ++at) hash = std::rotl(hash + *at * k5, 11) * k1;
-  hash = (hash ^ hash >> 15) * k2;
-  hash = (hash ^ hash >> 13) * k3;
-  return hash ^ hash >> 16;
-}
-
 }  // namespace
 
 std::uint8_t lz4_header_checksum(ByteView described) {
-  return static_cast<std::uint8_t>(xxhash32(described) >> 8);
+  return static_cast<std::uint8_t>(xxh32(described) >> 8);
 }
 
 bool Lz4FrameDecompressor::read_header() {
@@ -79,7 +58,7 @@ bool Lz4FrameDecompressor::next_block(Block& block) {
   block = {in_.first(size), (field & kStoredBlock) == 0};
   in_ = in_.subspan(size);
   if (!has_block_checksums_) return true;
-  const bool intact = load_le(in_.data()) == xxhash32(block.bytes);
+  const bool intact = load_le(in_.data()) == xxh32(block.bytes);
   in_ = in_.subspan(checksum_bytes);
   return intact;
 }

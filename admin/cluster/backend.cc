@@ -40,8 +40,7 @@ BackendError no_client() {
 class ClusterBackend final : public BrokerBackend {
  public:
   explicit ClusterBackend(BackendParts parts) : parts_(std::move(parts)) {
-    if (parts_.sender)
-      producer_ = std::make_shared<Producer>(parts_.sender, parts_.run_blocking, kRecordsTimeout);
+    if (parts_.sender) producer_ = make_producer(*parts_.sender, kRecordsTimeout);
   }
 
   void cluster(Answer<ClusterInfo> answer) override {
@@ -154,7 +153,7 @@ class ClusterBackend final : public BrokerBackend {
   }
   void produce(NewRecord record, Answer<ProducedRecord> answer) override {
     if (!producer_) return answer(unexpected(no_client()));
-    producer_->produce(std::move(record), std::move(answer));
+    cluster::produce(*producer_, record, std::move(answer));
   }
 
   std::unique_ptr<Backend> limited_to(User user) override {
@@ -207,7 +206,7 @@ class ClusterBackend final : public BrokerBackend {
   }
 
   const BackendParts parts_;
-  std::shared_ptr<Producer> producer_;  // null without a client
+  std::shared_ptr<client::Producer> producer_;  // null without a client
 };
 
 }  // namespace

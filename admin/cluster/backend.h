@@ -8,8 +8,8 @@
 
 #include "admin/backend.h"
 #include "admin/cluster/cluster.h"
-#include "admin/cluster/producer.h"
 #include "client/sender.h"
+#include "common/scheduler.h"
 #include "security/authorizer.h"
 
 namespace barnabas::admin::cluster {
@@ -27,6 +27,8 @@ class Node {
   virtual const security::Authorizer* authorizer() const = 0;
 };
 
+// Queues a task on threads that may block.
+using RunBlocking = std::function<void(Task)>;
 using ListClusters = std::function<void(Answer<std::vector<ClusterInfo>>)>;
 
 struct BackendParts {

@@ -5,19 +5,16 @@
 #include "admin/cluster/cluster.h"
 #include "admin/cluster/errors.h"
 #include "admin/cluster/topics.h"
+#include "client/admin/groups.h"
 #include "common/letter_case.h"
 #include "common/text.h"
-#include "protocol/messages/find_coordinator_request.h"
-#include "protocol/messages/find_coordinator_response.h"
-#include "protocol/messages/list_groups_request.h"
-#include "protocol/messages/list_groups_response.h"
 
 namespace barnabas::admin::cluster {
 namespace {
 
 using protocol::ErrorCode;
 
-// Brokers differ in the case of the letters. Those before Kafka 3.8 have only classic groups and no types.
+// Brokers before Kafka 3.8 have only classic groups and no types.
 std::string type_of(std::string_view type) {
   return type.empty() ? "classic" : lower_case(type);
 }
@@ -34,19 +31,16 @@ Outcome<GroupsByType> list_groups(Requester& requester) {
                   concat("Not all groups are known: partition ", *offline, " has no leader."));
   const auto brokers = ask_for_brokers(requester).get();
   if (!brokers) return unexpected(brokers.error());
-  std::vector<std::pair<std::int32_t, Pending<protocol::ListGroupsResponse>>> responses;
-  for (const auto& broker : brokers->brokers) {
-    responses.emplace_back(broker.node_id, requester.to_node<protocol::ListGroupsResponse>(
-                                               broker.node_id, protocol::ListGroupsRequest()));
-  }
+  const auto listed =
+      requester
+          .begin<std::vector<client::GroupListing>>([&](const auto& admin, auto done) {
+            client::list_groups(admin, client::nodes_in(*brokers).nodes, {}, {}, std::move(done));
+          })
+          .get();
+  if (!listed) return unexpected(listed.error());
   GroupsByType groups;
-  for (auto& [broker, pending] : responses) {
-    auto response = pending.get();
-    if (!response) return unexpected(std::move(response.error()));
-    if (response->error_code != 0) return refuse(response->error_code);
-    for (auto& group : response->groups)
-      groups[type_of(group.group_type)][broker].push_back(std::move(group.group_id));
-  }
+  for (const client::GroupListing& group : *listed)
+    groups[type_of(group.type)][group.coordinator].push_back(group.id);
   return groups;
 }
 
@@ -57,14 +51,12 @@ Outcome<std::int32_t> coordinator_of(Requester& requester, const std::string& gr
 }
 
 Outcome<std::int32_t> find_coordinator(Requester& requester, const std::string& group_id) {
-  protocol::FindCoordinatorRequest request;
-  request.key = group_id;
-  constexpr std::int16_t kLastWithOneKey = 3;
-  const auto response =
-      requester.to_any<protocol::FindCoordinatorResponse>(std::move(request), kLastWithOneKey).get();
-  if (!response) return unexpected(response.error());
-  if (response->error_code != 0) return refuse(response->error_code, response->error_message);
-  return response->node_id;
+  const auto found =
+      requester
+          .begin<client::Node>([&](const auto& admin, auto done) { admin.find({group_id}, std::move(done)); })
+          .get();
+  if (!found) return unexpected(found.error());
+  return found->id;
 }
 
 bool is_left_out(std::int16_t code) {

@@ -8,15 +8,11 @@
 #include "admin/cluster/errors.h"
 #include "admin/cluster/offsets.h"
 #include "admin/cluster/topics.h"
+#include "client/admin/groups.h"
 #include "protocol/messages/consumer_group_describe_request.h"
 #include "protocol/messages/consumer_group_describe_response.h"
-#include "protocol/messages/consumer_protocol_assignment.h"
-#include "protocol/messages/delete_groups_request.h"
-#include "protocol/messages/delete_groups_response.h"
 #include "protocol/messages/describe_groups_request.h"
 #include "protocol/messages/describe_groups_response.h"
-#include "protocol/messages/offset_fetch_request.h"
-#include "protocol/messages/offset_fetch_response.h"
 
 namespace barnabas::admin::cluster {
 namespace {
@@ -58,7 +54,7 @@ std::optional<GroupInfo> info_of(DescribeGroupsResponse::DescribedGroup&& group,
     shown.instance_id = std::move(member.group_instance_id);
     shown.client_id = std::move(member.client_id);
     shown.client_host = std::move(member.client_host);
-    if (is_consumer) shown.assignment = assigned_partitions(member.member_assignment);
+    if (is_consumer) shown.assignment = client::assigned_partitions(member.member_assignment);
   }
   return info;
 }
@@ -106,23 +102,6 @@ std::optional<BackendError> collect(Asked<Response>& asked, std::vector<GroupInf
 
 }  // namespace
 
-std::vector<TopicPartition> assigned_partitions(ByteView assignment) {
-  std::vector<TopicPartition> partitions;
-  protocol::Reader reader(assignment);
-  const std::int16_t version = reader.int16();
-  protocol::ConsumerProtocolAssignment decoded;
-  // Later versions only append fields.
-  if (reader.failed() || version < 0 ||
-      !decoded.decode(reader, std::min(version, protocol::ConsumerProtocolAssignment::kMaxVersion))) {
-    return partitions;
-  }
-  for (const auto& topic : decoded.assigned_partitions) {
-    for (const std::int32_t number : topic.partitions) partitions.push_back({topic.topic, number});
-  }
-  std::ranges::sort(partitions);
-  return partitions;
-}
-
 Outcome<Done> check_coordinator(Requester& requester, const std::string& group_id) {
   const auto coordinator = find_coordinator(requester, group_id);
   if (!coordinator) return unexpected(coordinator.error());
@@ -136,23 +115,15 @@ Outcome<Done> check_coordinator(Requester& requester, const std::string& group_i
 Outcome<std::vector<GroupOffset>> committed(Requester& requester, const std::string& group_id) {
   const auto coordinator = coordinator_of(requester, group_id);
   if (!coordinator) return unexpected(coordinator.error());
-  protocol::OffsetFetchRequest request;
-  request.group_id = group_id;
-  request.topics.reset();
-  constexpr std::int16_t kLastWithOneGroup = 7;
-  auto response =
-      requester.to_node<protocol::OffsetFetchResponse>(*coordinator, std::move(request), kLastWithOneGroup)
+  const auto found =
+      requester
+          .begin<client::CommittedOffsets>([&](const auto& admin, auto done) {
+            client::fetch_offsets(admin, client::Coordinator::at(*coordinator, group_id), std::move(done));
+          })
           .get();
-  if (!response) return unexpected(std::move(response.error()));
-  if (response->error_code != 0) return refuse(response->error_code);
+  if (!found) return unexpected(found.error());
   std::vector<GroupOffset> offsets;
-  for (const auto& topic : response->topics) {
-    for (const auto& partition : topic.partitions) {
-      if (partition.error_code == 0 && partition.committed_offset >= 0)
-        offsets.push_back({{topic.name, partition.partition_index}, partition.committed_offset});
-    }
-  }
-  std::ranges::sort(offsets, {}, &GroupOffset::partition);
+  for (const auto& [partition, stored] : *found) offsets.push_back({partition, stored.offset});
   return offsets;
 }
 
@@ -216,13 +187,13 @@ Outcome<std::vector<GroupOffset>> group_offsets(Requester& requester, const std:
 Outcome<Done> delete_group(Requester& requester, const std::string& group_id) {
   const auto coordinator = coordinator_of(requester, group_id);
   if (!coordinator) return unexpected(coordinator.error());
-  protocol::DeleteGroupsRequest request;
-  request.groups_names.push_back(group_id);
-  const auto response =
-      requester.to_node<protocol::DeleteGroupsResponse>(*coordinator, std::move(request)).get();
-  if (!response) return unexpected(response.error());
-  for (const auto& result : response->results)
-    if (result.error_code != 0) return refuse(result.error_code);
+  const auto deleted =
+      requester
+          .begin<void>([&](const auto& admin, auto done) {
+            client::delete_group(admin, client::Coordinator::at(*coordinator, group_id), std::move(done));
+          })
+          .get();
+  if (!deleted) return unexpected(deleted.error());
   return Done{};
 }
 

@@ -20,8 +20,4 @@ Outcome<Done> delete_group(Requester& requester, const std::string& group_id);
 // find_coordinator.
 Outcome<Done> check_coordinator(Requester& requester, const std::string& group_id);
 
-// Decodes a member's assignment, as the group's leader wrote it. Sorted; empty if the bytes are of another
-// protocol.
-std::vector<TopicPartition> assigned_partitions(ByteView assignment);
-
 }  // namespace barnabas::admin::cluster

@@ -4,7 +4,6 @@
 
 #include "admin/cluster/errors.h"
 #include "admin/cluster/topics.h"
-#include "protocol/messages/list_offsets_request.h"
 
 namespace barnabas::admin::cluster {
 namespace {
@@ -23,36 +22,23 @@ Leaders leaders_of(const std::vector<TopicInfo>& topics) {
 }
 
 OffsetSearch::OffsetSearch(Requester& requester, const Leaders& partitions, std::int64_t timestamp_ms,
-                           Isolation isolation) {
-  std::map<std::int32_t, protocol::ListOffsetsRequest> requests;  // by broker
-  for (const auto& [partition, leader] : partitions) {
-    protocol::ListOffsetsRequest& request = requests[leader];
-    request.replica_id = -1;
-    request.isolation_level = static_cast<std::int8_t>(isolation);
-    if (request.topics.empty() || request.topics.back().name != partition.topic)
-      request.topics.emplace_back().name = partition.topic;
-    auto& wanted = request.topics.back().partitions.emplace_back();
-    wanted.partition_index = partition.partition;
-    wanted.timestamp = timestamp_ms;
-  }
-  for (auto& [broker, request] : requests)
-    pending_.push_back(requester.to_node<protocol::ListOffsetsResponse>(broker, std::move(request)));
-}
+                           Isolation isolation)
+    : pending_(requester.begin<client::FoundOffsets>([&](const auto& admin, auto done) {
+        client::list_offsets(admin, partitions, timestamp_ms, isolation == Isolation::kCommitted,
+                             std::move(done));
+      })) {}
 
 Outcome<Offsets> OffsetSearch::get() {
+  const auto found = pending_.get();
+  if (!found) return unexpected(found.error());
   Offsets offsets;
-  for (auto& pending : pending_) {
-    const auto response = pending.get();
-    if (!response) return unexpected(response.error());
-    for (const auto& topic : response->topics) {
-      for (const auto& partition : topic.partitions) {
-        const ErrorCode error = protocol::error_from_wire(partition.error_code);
-        // The leader has not learned of the partition yet, or the topic was just deleted.
-        if (error == ErrorCode::kUnknownTopicOrPartition) return refuse(ErrorCode::kNotLeaderOrFollower);
-        if (error != ErrorCode::kNone) return refuse(error);
-        if (partition.offset >= 0) offsets[{topic.name, partition.partition_index}] = partition.offset;
-      }
-    }
+  for (const auto& [partition, offset] : *found) {
+    if (offset && *offset >= 0) offsets[partition] = *offset;
+    if (offset) continue;
+    // The leader has not learned of the partition yet, or the topic was just deleted.
+    if (offset.error().code == ErrorCode::kUnknownTopicOrPartition)
+      return refuse(ErrorCode::kNotLeaderOrFollower);
+    return unexpected(backend_error_of(offset.error()));
   }
   return offsets;
 }

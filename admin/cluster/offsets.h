@@ -6,12 +6,11 @@
 #include <vector>
 
 #include "admin/cluster/requester.h"
-#include "common/topic_partition.h"
-#include "protocol/messages/list_offsets_response.h"
+#include "client/admin/topics.h"
 
 namespace barnabas::admin::cluster {
 
-using Leaders = std::map<TopicPartition, std::int32_t>;  // broker ids
+using client::Leaders;
 using Offsets = std::map<TopicPartition, std::int64_t>;
 
 // The partitions of these topics that have a leader.
@@ -23,7 +22,7 @@ enum class Isolation : std::int8_t { kUncommitted = 0, kCommitted = 1 };
 class OffsetSearch {
  public:
   // For `timestamp_ms`: the first offset, and the offset behind the last record.
-  static constexpr std::int64_t kEarliest = -2, kLatest = -1;
+  static constexpr std::int64_t kEarliest = client::kEarliest, kLatest = client::kLatest;
 
   // Sends the requests.
   OffsetSearch(Requester& requester, const Leaders& partitions, std::int64_t timestamp_ms,
@@ -32,7 +31,7 @@ class OffsetSearch {
   Outcome<Offsets> get();
 
  private:
-  std::vector<Pending<protocol::ListOffsetsResponse>> pending_;
+  Pending<client::FoundOffsets> pending_;
 };
 
 Outcome<OffsetRange> offset_range(Requester& requester, const TopicPartition& partition);

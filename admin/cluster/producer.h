@@ -1,60 +1,18 @@
-// Produces single records.
+// Produces the records that arrive over HTTP.
 #pragma once
 
 #include <chrono>
 #include <memory>
-#include <vector>
 
 #include "admin/backend.h"
-#include "admin/cluster/new_records.h"
-#include "admin/cluster/requester.h"
-#include "common/mutex.h"
-#include "common/scheduler.h"
-#include "protocol/messages/produce_response.h"
+#include "client/producer/producer.h"
 
 namespace barnabas::admin::cluster {
 
-// Queues a task on threads that may block.
-using RunBlocking = std::function<void(Task)>;
+// A producer with acks=all, for which a record either is written or has an error of its own.
+std::shared_ptr<client::Producer> make_producer(client::Sender& sender, std::chrono::milliseconds timeout);
 
-// A record on its way.
-struct Sent {
-  ProducedRecord made;
-  Pending<protocol::ProduceResponse> response;
-};
-
-// Sends a batch of this record with acks=all.
-Sent send_record(Requester& requester, std::int32_t leader, std::int32_t partition, const NewRecord& record,
-                 const records::BatchOptions& options = {});
-// Waits for the response.
-Outcome<ProducedRecord> outcome_of(Sent sent);
-
-// Sends records in the order of the calls, without waiting for the response to one before sending the next.
-// Any thread. Lives until its last answer.
-class Producer : public std::enable_shared_from_this<Producer> {
- public:
-  Producer(std::shared_ptr<client::Sender> sender, RunBlocking run_blocking,
-           std::chrono::milliseconds timeout)
-      : sender_(std::move(sender)), run_blocking_(std::move(run_blocking)), timeout_(timeout) {}
-
-  void produce(NewRecord record, Answer<ProducedRecord> answer);
-
- private:
-  struct Waiting {
-    NewRecord record;
-    Answer<ProducedRecord> answer;
-  };
-
-  void run();
-  void send(std::vector<Waiting> records);
-
-  const std::shared_ptr<client::Sender> sender_;
-  const RunBlocking run_blocking_;
-  const std::chrono::milliseconds timeout_;
-  PartitionChooser chooser_;
-  Mutex mutex_;
-  std::vector<Waiting> waiting_ GUARDED_BY(mutex_);
-  bool running_ GUARDED_BY(mutex_) = false;  // a task sends the records
-};
+client::OutgoingRecord outgoing(const NewRecord& record);
+void produce(client::Producer& producer, const NewRecord& record, Answer<ProducedRecord> answer);
 
 }  // namespace barnabas::admin::cluster

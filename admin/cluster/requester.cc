@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <thread>
 
+#include "admin/cluster/errors.h"
 #include "common/text.h"
 
 namespace barnabas::admin::cluster {
@@ -10,6 +11,8 @@ namespace barnabas::admin::cluster {
 BackendError backend_error_of(const client::Error& error) {
   using Kind = BackendError::Kind;
   switch (error.kind) {
+    case client::Error::Kind::kRefused:
+      return backend_error(error.code, error.message);
     case client::Error::Kind::kUnsupportedVersion:
       return {Kind::kUnsupported, concat("The brokers do not support this: ", error.message)};
     case client::Error::Kind::kMalformedResponse:

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "admin/backend.h"
-#include "client/sender.h"
+#include "client/admin/admin.h"
 #include "common/result.h"
 
 namespace barnabas::admin::cluster {
@@ -34,7 +34,10 @@ class Pending {
       return unexpected(backend_error_of({client::Error::Kind::kTimedOut, "no response"}));
     auto response = response_.get();
     if (!response) return unexpected(backend_error_of(response.error()));
-    return std::move(*response);
+    if constexpr (std::is_void_v<Response>)
+      return {};
+    else
+      return std::move(*response);
   }
 
  private:
@@ -71,6 +74,18 @@ class Requester {
     return send<Response>({client::Target::Kind::kController}, std::move(request), max_version);
   }
 
+  // Calls `start` with a client::Admin, which sends each request once, and with a callback.
+  template <class T, class Start>
+  Pending<T> begin(Start start) {
+    std::promise<Result<T, client::Error>> promise;
+    Pending<T> pending(promise.get_future(), deadline_);
+    start(client::Admin(sender_, {.total = time_left(), .attempt = time_left()}, any_),
+          client::Callback<T>([promise = std::move(promise)](Result<T, client::Error> outcome) mutable {
+            promise.set_value(std::move(outcome));
+          }));
+    return pending;
+  }
+
   // The time until the requests time out, at least 1 ms.
   std::chrono::milliseconds time_left() const;
   // Sleeps before the next look at something that changes soon. Returns false at the deadline.
@@ -79,14 +94,11 @@ class Requester {
  private:
   template <class Response, class Request>
   Pending<Response> send(client::Target target, Request request, std::int16_t max_version) {
-    std::promise<Result<Response, client::Error>> promise;
-    Pending<Response> pending(promise.get_future(), deadline_);
-    sender_.send(target, client::make_call<Response>(
-                             std::move(request), {.timeout = time_left(), .max_version = max_version},
-                             [promise = std::move(promise)](Result<Response, client::Error> outcome) mutable {
-                               promise.set_value(std::move(outcome));
-                             }));
-    return pending;
+    return begin<Response>([&](const client::Admin&, client::Callback<Response> done) {
+      sender_.send(target, client::make_call<Response>(std::move(request),
+                                                       {.timeout = time_left(), .max_version = max_version},
+                                                       std::move(done)));
+    });
   }
 
   client::Sender& sender_;

@@ -6,6 +6,7 @@
 
 #include "admin/cluster/cluster.h"
 #include "admin/cluster/errors.h"
+#include "client/admin/topics.h"
 #include "protocol/messages/create_partitions_request.h"
 #include "protocol/messages/create_partitions_response.h"
 #include "protocol/messages/create_topics_request.h"
@@ -14,8 +15,6 @@
 #include "protocol/messages/delete_topics_response.h"
 #include "protocol/messages/list_partition_reassignments_request.h"
 #include "protocol/messages/list_partition_reassignments_response.h"
-#include "protocol/messages/metadata_request.h"
-#include "protocol/messages/metadata_response.h"
 
 namespace barnabas::admin::cluster {
 namespace {
@@ -23,47 +22,39 @@ namespace {
 using protocol::ErrorCode;
 using Topics = std::vector<TopicInfo>;
 
-TopicInfo info_of(protocol::MetadataResponse::MetadataResponseTopic&& topic) {
+TopicInfo info_of(client::Topic&& topic) {
   TopicInfo info;
-  info.name = topic.name.value_or("");
-  info.topic_id = topic.topic_id.to_string();
-  info.internal = topic.is_internal;
-  for (auto& partition : topic.partitions) {
+  info.name = std::move(topic.name);
+  info.topic_id = topic.id.to_string();
+  info.internal = topic.internal;
+  for (client::Partition& partition : topic.partitions) {
     PartitionInfo& shown = info.partitions.emplace_back();
-    shown.partition = partition.partition_index;
-    shown.leader = partition.leader_id;
-    shown.replicas = std::move(partition.replica_nodes);
-    shown.in_sync_replicas = std::move(partition.isr_nodes);
+    shown.partition = partition.index;
+    shown.leader = partition.leader;
+    shown.replicas = std::move(partition.replicas);
+    shown.in_sync_replicas = std::move(partition.isr);
   }
-  std::ranges::sort(info.partitions, {}, &PartitionInfo::partition);
   return info;
 }
 
 // Sorted by name, without topics that do not exist.
-Outcome<Topics> read(Pending<protocol::MetadataResponse> pending) {
-  auto response = pending.get();
-  if (!response) return unexpected(std::move(response.error()));
+Outcome<Topics> read(Pending<std::vector<client::Topic>> pending) {
+  auto found = pending.get();
+  if (!found) return unexpected(std::move(found.error()));
   Topics infos;
-  for (auto& topic : response->topics) {
-    const ErrorCode error = protocol::error_from_wire(topic.error_code);
+  for (client::Topic& topic : *found) {
+    const ErrorCode error = topic.error;
     if (error == ErrorCode::kUnknownTopicOrPartition || error == ErrorCode::kInvalidTopicException) continue;
     if (error != ErrorCode::kNone && error != ErrorCode::kLeaderNotAvailable) return refuse(error);
     infos.push_back(info_of(std::move(topic)));
   }
-  std::ranges::sort(infos, {}, &TopicInfo::name);
   return infos;
 }
 
-Pending<protocol::MetadataResponse> ask(Requester& requester,
+Pending<std::vector<client::Topic>> ask(Requester& requester,
                                         const std::optional<std::vector<std::string>>& names) {
-  protocol::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  if (names) {
-    for (const std::string& name : *names) request.topics->emplace_back().name = name;
-  } else {
-    request.topics.reset();
-  }
-  return requester.to_any<protocol::MetadataResponse>(std::move(request));
+  return requester.begin<std::vector<client::Topic>>(
+      [&](const auto& admin, auto done) { client::find_topics(admin, names, false, std::move(done)); });
 }
 
 void add_reassignments(const protocol::ListPartitionReassignmentsResponse& response, Topics& topics) {

@@ -20,13 +20,13 @@
 #include "apps/container/settings_files.h"
 #include "apps/container/user.h"
 #include "apps/container/variable_files.h"
-#include "apps/log_directories.h"
-#include "apps/server_config.h"
 #include "apps/server_program.h"
 #include "broker/options/all_options.h"
 #include "common/file_reader.h"
 #include "common/logging.h"
 #include "common/text.h"
+#include "node/log_directories.h"
+#include "node/server_config.h"
 #include "security/java_properties.h"
 
 namespace barnabas::apps {
@@ -88,7 +88,7 @@ void log_notes(const ContainerSettings& settings) {
 }
 
 // Returns when as many brokers are there, or after some time.
-void wait_for_brokers(Server& server, std::int32_t count) {
+void wait_for_brokers(node::Server& server, std::int32_t count) {
   const auto deadline = std::chrono::steady_clock::now() + kTimeForOtherBrokers;
   const auto are_there = [&] {
     const auto image = server.metadata().get();
@@ -101,7 +101,7 @@ void wait_for_brokers(Server& server, std::int32_t count) {
 
 // Creates the topics of KAFKA_CREATE_TOPICS that do not exist yet. With `has_stack`, the brokers for their
 // replicas may still be starting.
-Result<void, std::string> create_topics(Server& server, const std::vector<admin::NewTopic>& topics,
+Result<void, std::string> create_topics(node::Server& server, const std::vector<admin::NewTopic>& topics,
                                         bool has_stack) {
   for (const admin::NewTopic& topic : topics) {
     if (has_stack) wait_for_brokers(server, topic.replication_factor.value_or(1));
@@ -128,15 +128,15 @@ void use_mounted_jaas_file() {
 int run(const CommandLine& line, const std::vector<admin::NewTopic>& topics,
         const std::vector<OwnersFile>& files = {}) {
   use_mounted_jaas_file();
-  const auto config = read_server_config(line, broker::all_options());
+  const auto config = node::read_server_config(line.settings, broker::all_options());
   if (!config) return fail(config.error());
-  if (std::string error = check_unused(files, line.properties_file.value_or(""), config->texts);
+  if (std::string error = check_unused(files, line.settings.properties_file.value_or(""), config->texts);
       !error.empty())
     return fail(error);
-  const std::vector<std::string> directories = log_directory_paths(config->texts);
+  const std::vector<std::string> directories = node::log_directory_paths(config->texts);
   if (const auto done = become_owner_of(directories); !done) return fail(done.error());
   if (const auto done = run_init_scripts(kInitScripts, directories.front()); !done) return fail(done.error());
-  return run_server(line, [&topics, has_stack = config->stack.has_value()](Server& server) {
+  return run_server(line, [&topics, has_stack = config->stack.has_value()](node::Server& server) {
     return create_topics(server, topics, has_stack);
   });
 }
@@ -154,7 +154,7 @@ int write_settings(const std::string& path, const std::vector<OwnersFile>& files
   if (is_owners) out << file->content << (file->content.ends_with('\n') ? "" : "\n");
   out << kGeneratedMark;
   for (const auto& [key, value] : is_owners ? settings->texts : all)
-    out << key << '=' << property_text(value) << '\n';
+    out << key << '=' << node::property_text(value) << '\n';
   out.close();
   if (!out) return fail(concat("cannot write ", path, ": ", std::strerror(errno)));
   return EXIT_SUCCESS;
@@ -170,7 +170,7 @@ int launch(const std::string& path) {
   const auto settings = read_environment(nullptr);
   if (!settings) return fail(settings.error());
   log_notes(*settings);
-  return run({.command = Command::kServer, .properties_file = path}, settings->topics);
+  return run({.command = Command::kServer, .settings = {path}}, settings->topics);
 }
 
 // Whether a variable stands for a key of server.properties. KAFKA_OPTS, for example, does not.
@@ -188,7 +188,7 @@ int start() {
   CommandLine line{.command = Command::kServer};
   if (file != nullptr) {
     logger.info("Reading the settings in ", file->path);
-    line.properties_file = file->path;
+    line.settings.properties_file = file->path;
     if (file->use == OwnersFile::Use::kAlone) return run(line, {}, *files);
   }
   if (const auto command = variables.find("CUSTOM_INIT_SCRIPT"); command != variables.end()) {
@@ -197,13 +197,13 @@ int start() {
     return launch(kChangeableFile);
   }
   if (!has_settings(variables) && (file == nullptr || file->path == kOwnFile)) {
-    line.properties_file = kOwnFile;
+    line.settings.properties_file = kOwnFile;
     return run(line, {}, *files);
   }
   const auto settings = read_environment(file);
   if (!settings) return fail(settings.error());
   log_notes(*settings);
-  line.overrides.assign(settings->texts.begin(), settings->texts.end());
+  line.settings.overrides.assign(settings->texts.begin(), settings->texts.end());
   return run(line, settings->topics, *files);
 }
 

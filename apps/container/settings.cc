@@ -7,9 +7,9 @@
 #include "apps/container/created_topics.h"
 #include "apps/container/listeners.h"
 #include "apps/container/security.h"
-#include "apps/discovery/stack_settings.h"
 #include "broker/configs/acl_settings.h"
 #include "common/text.h"
+#include "node/discovery/stack_settings.h"
 
 namespace barnabas::apps {
 namespace {
@@ -147,7 +147,7 @@ class Reader {
     derive_directories();
     if (is_only_node()) complete_single_node();
     for (auto& [variable, setting] : std::views::reverse(zookeeper_)) {  // the first of two counts
-      if (has_kraft_settings(texts))
+      if (node::has_kraft_settings(texts))
         ignored_.push_back(variable);
       else
         texts.insert_or_assign(std::move(setting.first), std::move(setting.second));

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "apps/discovery/stack_settings.h"
 #include "common/letter_case.h"
 #include "common/text.h"
+#include "node/discovery/stack_settings.h"
 
 namespace barnabas::apps {
 namespace {
@@ -203,7 +203,7 @@ VariableMeaning meaning_of(std::string_view variable) {
   if (variable.starts_with(kKafka) && !variable.ends_with("_FILE")) {
     std::string key =
         key_of(variable.substr(variable.starts_with(kBitnami) ? kBitnami.size() : kKafka.size()));
-    if (is_access_to_zookeeper(key)) return {Kind::kZooKeeper, std::move(key)};
+    if (node::is_access_to_zookeeper(key)) return {Kind::kZooKeeper, std::move(key)};
   }
   for (const Prefix& prefix : kIgnoredPrefixes) {
     if (variable.starts_with(prefix.start)) return {Kind::kIgnored, std::string(prefix.reason)};

@@ -21,8 +21,6 @@ namespace {
 
 using namespace barnabas;  // NOLINT: the program is the one user of everything
 
-constexpr int kBadUsage = 2;
-
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -37,7 +35,7 @@ int main(int argc, char** argv) {
   const auto line = apps::parse_command_line({argv + 1, static_cast<std::size_t>(argc - 1)});
   if (!line) {
     std::fprintf(stderr, "barnabas: %s\n%s", line.error().c_str(), apps::usage().c_str());
-    return kBadUsage;
+    return apps::kBadUsage;
   }
   switch (line->command) {
     case apps::Command::kServer:

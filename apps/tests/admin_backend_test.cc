@@ -2,17 +2,20 @@
 #include <set>
 #include <thread>
 
-#include "admin/cluster/groups.h"
+#include <nlohmann/json.hpp>
 #include "apps/tests/running_proxy.h"
-#include "apps/tests/running_server.h"
+#include "client/admin/groups.h"
 #include "common/text.h"
+#include "node/tests/running_server.h"
 #include "protocol/error_code.h"
 #include "records/key_partition.h"
 
 namespace barnabas::apps {
+
+using namespace node;
 namespace {
 
-using admin::cluster::assigned_partitions;
+using client::assigned_partitions;
 using protocol::ErrorCode;
 using testing::ElementsAre;
 using testing::HasSubstr;

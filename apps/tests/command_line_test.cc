@@ -28,21 +28,23 @@ TEST(ParseCommandLine, AcceptsFileAndOverridesInAnyOrder) {
   const auto line = parse({"server", "--override", "a=1", "server.properties", "--override", "b=x=y"});
   ASSERT_TRUE(line);
   EXPECT_EQ(line->command, Command::kServer);
-  EXPECT_EQ(line->properties_file, "server.properties");
-  EXPECT_THAT(line->overrides, testing::ElementsAre(testing::Pair("a", "1"), testing::Pair("b", "x=y")));
-  EXPECT_FALSE(parse({"server"})->properties_file.has_value());
+  EXPECT_EQ(line->settings.properties_file, "server.properties");
+  EXPECT_THAT(line->settings.overrides,
+              testing::ElementsAre(testing::Pair("a", "1"), testing::Pair("b", "x=y")));
+  EXPECT_FALSE(parse({"server"})->settings.properties_file.has_value());
 }
 
 TEST(ParseCommandLine, AcceptsOverrideAfterEqualsSign) {
   const auto line = parse({"server", "--override=a=1", "--override=b=x=y"});
   ASSERT_TRUE(line) << line.error();
-  EXPECT_THAT(line->overrides, testing::ElementsAre(testing::Pair("a", "1"), testing::Pair("b", "x=y")));
+  EXPECT_THAT(line->settings.overrides,
+              testing::ElementsAre(testing::Pair("a", "1"), testing::Pair("b", "x=y")));
 }
 
 TEST(ParseCommandLine, AcceptsEmptyValues) {
   const auto line = parse({"server", "--override", "admin.listeners="});
   ASSERT_TRUE(line);
-  EXPECT_THAT(line->overrides, testing::ElementsAre(testing::Pair("admin.listeners", "")));
+  EXPECT_THAT(line->settings.overrides, testing::ElementsAre(testing::Pair("admin.listeners", "")));
 }
 
 TEST(ParseCommandLine, ErrorsNameTheProblem) {

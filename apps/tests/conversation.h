@@ -15,7 +15,7 @@
 #include <type_traits>
 #include <vector>
 
-#include "apps/tests/kafka_client.h"
+#include "node/tests/kafka_client.h"
 #include "protocol/api_list.h"
 #include "protocol/header.h"
 #include "protocol/messages/init_producer_id_response.h"
@@ -25,6 +25,8 @@
 #include "records/batch_builder.h"
 
 namespace barnabas::apps {
+
+using namespace node;
 
 struct Exchange {
   const protocol::ApiInfo* api;

@@ -4,19 +4,22 @@
 
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "apps/discovery/stack.h"
-#include "apps/server_config.h"
-#include "apps/tests/running_server.h"
 #include "broker/configs/listeners.h"
 #include "broker/options/all_options.h"
 #include "client/tests/zookeeper_server.h"
 #include "common/text.h"
+#include "node/discovery/stack.h"
+#include "node/server_config.h"
+#include "node/tests/running_server.h"
 #include "tools/tools.h"
 
 namespace barnabas::apps {
+
+using namespace node;
 namespace {
 
 namespace zookeeper = client::zookeeper;

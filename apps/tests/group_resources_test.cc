@@ -1,14 +1,16 @@
 // Active share and streams groups in the HTTP endpoints of broker and proxy.
 #include <gtest/gtest.h>
 
+#include <nlohmann/json.hpp>
+
 #include <chrono>
 #include <functional>
 #include <thread>
 
-#include "apps/tests/kafka_client.h"
 #include "apps/tests/running_proxy.h"
-#include "apps/tests/running_server.h"
 #include "common/text.h"
+#include "node/tests/kafka_client.h"
+#include "node/tests/running_server.h"
 #include "protocol/messages/alter_share_group_offsets_request.h"
 #include "protocol/messages/alter_share_group_offsets_response.h"
 #include "protocol/messages/share_group_heartbeat_request.h"
@@ -17,6 +19,8 @@
 #include "protocol/messages/streams_group_heartbeat_response.h"
 
 namespace barnabas::apps {
+
+using namespace node;
 namespace {
 
 using protocol::ShareGroupHeartbeatRequest;

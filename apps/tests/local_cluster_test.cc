@@ -1,5 +1,5 @@
 // Three brokers in one process, which replicate as separate servers do.
-#include "apps/local_cluster.h"
+#include "node/local_cluster.h"
 
 #include <gtest/gtest.h>
 
@@ -13,9 +13,9 @@
 #include <thread>
 
 #include "apps/cluster_program.h"
-#include "apps/tests/kafka_client.h"
-#include "apps/tests/running_server.h"
 #include "broker/fetch/follower_hurry.h"
+#include "node/tests/kafka_client.h"
+#include "node/tests/running_server.h"
 #include "protocol/error_code.h"
 #include "protocol/messages/create_topics_request.h"
 #include "protocol/messages/create_topics_response.h"
@@ -38,6 +38,8 @@
 #include "records/batch_builder.h"
 
 namespace barnabas::apps {
+
+using namespace node;
 namespace {
 
 using protocol::ErrorCode;

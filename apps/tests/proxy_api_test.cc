@@ -1,16 +1,18 @@
-#include "apps/proxy_api.h"
+#include "proxy/http/routes.h"
 
 #include <gtest/gtest.h>
 
 #include <nlohmann/json.hpp>
 
-#include "apps/tests/kafka_client.h"
-#include "apps/tests/running_server.h"
 #include "common/text.h"
+#include "node/tests/kafka_client.h"
+#include "node/tests/running_server.h"
 #include "protocol/messages/metadata_request.h"
 #include "protocol/messages/metadata_response.h"
 
 namespace barnabas::apps {
+
+using namespace node;
 namespace {
 
 // A proxy in front of a Barnabas broker, asked without sockets.
@@ -25,7 +27,8 @@ class ProxyApiTest : public ::testing::Test {
   }
 
   std::string get(std::string_view path, std::string_view method = "GET") {
-    const admin::Router router = make_proxy_api(proxy, [] { return std::vector<std::string>{"as asked"}; });
+    const admin::Router router =
+        proxy::make_proxy_api(proxy, [] { return std::vector<std::string>{"as asked"}; });
     const admin::Router::Match match = router.match(method, path);
     EXPECT_NE(match.route, nullptr) << path;
     admin::Response answer;

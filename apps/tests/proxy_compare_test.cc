@@ -1,16 +1,17 @@
 #include <gtest/gtest.h>
 
+#include <nlohmann/json.hpp>
+
 #include <chrono>
 #include <fstream>
 #include <map>
 #include <sstream>
 #include <thread>
 
-#include "apps/proxy_api.h"
 #include "apps/proxy_settings.h"
-#include "apps/tests/kafka_client.h"
-#include "apps/tests/running_server.h"
 #include "common/text.h"
+#include "node/tests/kafka_client.h"
+#include "node/tests/running_server.h"
 #include "protocol/messages/create_topics_request.h"
 #include "protocol/messages/create_topics_response.h"
 #include "protocol/messages/describe_configs_request.h"
@@ -37,10 +38,13 @@
 #include "protocol/messages/produce_response.h"
 #include "protocol/messages/sync_group_request.h"
 #include "protocol/messages/sync_group_response.h"
+#include "proxy/http/routes.h"
 #include "proxy/proxy.h"
 #include "records/batch_builder.h"
 
 namespace barnabas::apps {
+
+using namespace node;
 namespace {
 
 using proxy::compare::Difference;
@@ -265,9 +269,9 @@ TEST_F(ProxyCompareTest, ReportsExactlyWhatDiffers) {
   ASSERT_EQ(found.size(), 2u) << text_of(found);
   EXPECT_EQ(found[0], (Difference{"results[2,short].configs[retention.ms].value", "1000", "2000"}));
 
-  EXPECT_TRUE(
-      proxy_metrics(*proxy).contains("barnabas_proxy_compared_different_total{cluster=\"default\"} 2"));
-  const admin::Router router = make_proxy_api(*proxy, [] { return std::vector<std::string>(); });
+  EXPECT_TRUE(proxy::proxy_metrics(*proxy).contains(
+      "barnabas_proxy_compared_different_total{cluster=\"default\"} 2"));
+  const admin::Router router = proxy::make_proxy_api(*proxy, [] { return std::vector<std::string>(); });
   Json shown;
   router.match("GET", "/barnabas/v1/proxy/differences")
       .route->handler(std::make_shared<admin::Request>(), admin::Responder([&](admin::Response response) {

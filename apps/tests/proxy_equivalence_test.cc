@@ -4,10 +4,10 @@
 #include <set>
 
 #include "apps/tests/conversation.h"
-#include "apps/tests/kafka_client.h"
-#include "apps/tests/running_server.h"
 #include "common/random.h"
 #include "common/text.h"
+#include "node/tests/kafka_client.h"
+#include "node/tests/running_server.h"
 #include "protocol/header.h"
 #include "protocol/messages/metadata_request.h"
 #include "protocol/messages/metadata_response.h"
@@ -17,6 +17,8 @@
 #include "proxy/rewrite/versions.h"
 
 namespace barnabas::apps {
+
+using namespace node;
 namespace {
 
 using protocol::ApiKey;

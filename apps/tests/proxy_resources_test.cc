@@ -1,25 +1,29 @@
 // The resources that the proxy reads from the clusters behind it. admin_backend_test.cc and
 // group_resources_test.cc also ask the proxy.
-#include "apps/proxy_resources.h"
+#include "proxy/http/resources.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include <nlohmann/json.hpp>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <chrono>
 #include <thread>
 
-#include "apps/tests/kafka_client.h"
 #include "apps/tests/running_proxy.h"
-#include "apps/tests/running_server.h"
 #include "common/text.h"
+#include "node/tests/kafka_client.h"
+#include "node/tests/running_server.h"
 #include "protocol/messages/consumer_group_heartbeat_request.h"
 #include "protocol/messages/consumer_group_heartbeat_response.h"
 #include "protocol/messages/offset_commit_request.h"
 #include "protocol/messages/offset_commit_response.h"
 
 namespace barnabas::apps {
+
+using namespace node;
 namespace {
 
 using testing::EndsWith;

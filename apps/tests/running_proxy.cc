@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "apps/proxy_api.h"
+#include "proxy/http/routes.h"
 
 namespace barnabas::apps {
 namespace {
@@ -13,7 +13,7 @@ constexpr std::string_view kToken = "proxy-token";
 
 RunningProxy::RunningProxy(std::vector<proxy::ClusterSettings> clusters)
     : proxy_({.clusters = std::move(clusters), .threads = 1}),
-      router_(make_proxy_api(proxy_, [] { return std::vector<std::string>(); })) {
+      router_(proxy::make_proxy_api(proxy_, [] { return std::vector<std::string>(); })) {
   const auto started = proxy_.start();
   EXPECT_TRUE(started) << started.error();
   auto server = admin::Server::start({.listeners = {"http://127.0.0.1:0"},

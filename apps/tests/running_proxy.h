@@ -8,10 +8,12 @@
 
 #include "admin/router.h"
 #include "admin/server.h"
-#include "apps/tests/running_server.h"
+#include "node/tests/running_server.h"
 #include "proxy/proxy.h"
 
 namespace barnabas::apps {
+
+using namespace node;
 
 // The endpoint that a test asks. Both have the same resources.
 enum class Through : std::uint8_t { kBroker, kProxy };

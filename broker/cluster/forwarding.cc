@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "api/facts.h"
 #include "broker/token_requests.h"
 #include "common/text.h"
 #include "protocol/messages/create_acls_request.h"
@@ -26,26 +27,9 @@
 namespace barnabas::broker {
 namespace {
 
-using protocol::ApiKey;
 using protocol::ErrorCode;
 
 constexpr std::chrono::milliseconds kForwardTimeout(30'000);
-
-constexpr std::array kForwarded = {ApiKey::kCreateTopics,
-                                   ApiKey::kDeleteTopics,
-                                   ApiKey::kCreatePartitions,
-                                   ApiKey::kCreateAcls,
-                                   ApiKey::kDeleteAcls,
-                                   ApiKey::kElectLeaders,
-                                   ApiKey::kAlterPartitionReassignments,
-                                   ApiKey::kListPartitionReassignments,
-                                   ApiKey::kAlterClientQuotas,
-                                   ApiKey::kAlterUserScramCredentials,
-                                   ApiKey::kDescribeQuorum,
-                                   ApiKey::kUpdateFeatures,
-                                   ApiKey::kUnregisterBroker,
-                                   ApiKey::kAddRaftVoter,
-                                   ApiKey::kRemoveRaftVoter};
 
 // The client's principal, after a version.
 Buffer principal_bytes(const api::ClientConnection& client) {
@@ -117,10 +101,11 @@ void add_own_change_apis(api::ApiTable& apis, ControllerClient& client) {
 }
 
 void add_forwarded_apis(api::ApiTable& apis, ControllerClient& client) {
-  for (const ApiKey key : kForwarded)
-    apis.relay(key, [&client](const api::RequestContext& context, api::RawReply reply) {
-      forward(client, context, std::move(reply));
-    });
+  for (const api::ApiFacts& facts : api::facts_table::kRows)
+    if (facts.has_any(api::kRelayed))
+      apis.relay(facts.key, [&client](const api::RequestContext& context, api::RawReply reply) {
+        forward(client, context, std::move(reply));
+      });
   add_token_api<protocol::CreateDelegationTokenRequest, protocol::CreateDelegationTokenResponse>(apis,
                                                                                                  client);
   add_token_api<protocol::RenewDelegationTokenRequest, protocol::RenewDelegationTokenResponse>(apis, client);

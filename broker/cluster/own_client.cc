@@ -32,6 +32,21 @@ void OwnClient::send(client::Target target, std::unique_ptr<client::Call> call) 
   send_here(std::move(call));
 }
 
+void OwnClient::after(std::chrono::milliseconds delay, client::Callback<void> done) {
+  auto due = [weak = weak_from_this(), done = std::move(done)]() mutable {
+    const auto self = weak.lock();
+    if (!self || self->is_stopped()) return done(unexpected(node_stops()));
+    done({});
+  };
+  loop_->post(
+      [loop = loop_.get(), delay, due = std::move(due)]() mutable { loop->after(delay, std::move(due)); });
+}
+
+bool OwnClient::is_stopped() {
+  const MutexLock lock(mutex_);
+  return stopped_;
+}
+
 void OwnClient::send_here(std::unique_ptr<client::Call> call) {
   const protocol::ApiInfo& api = call->api();
   const api::ServedApi* served = apis_.find(static_cast<std::int16_t>(api.key));
@@ -61,10 +76,7 @@ void OwnClient::send_here(std::unique_ptr<client::Call> call) {
 }
 
 void OwnClient::dispatch(std::uint64_t id, Buffer frame) {
-  {
-    const MutexLock lock(mutex_);
-    if (stopped_) return;
-  }
+  if (is_stopped()) return;
   auto asker = std::make_shared<api::ClientConnection>();
   asker->listener = listener();
   asker->peer_address = asker->local_address = "127.0.0.1";

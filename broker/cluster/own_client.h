@@ -29,6 +29,7 @@ class OwnClient final : public client::Sender,
   api::ApiTable& apis() { return apis_; }
 
   void send(client::Target target, std::unique_ptr<client::Call> call) override;
+  void after(std::chrono::milliseconds delay, client::Callback<void> done) override;
   // Ends all requests, also later ones, with kStopped. No handler is called afterwards. Not from an I/O
   // thread.
   void stop();
@@ -39,6 +40,7 @@ class OwnClient final : public client::Sender,
     std::int16_t version = 0;
   };
 
+  bool is_stopped();
   void send_here(std::unique_ptr<client::Call> call);
   void dispatch(std::uint64_t id, Buffer frame);
   std::string listener() const;

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "api/facts.h"
 #include "common/text.h"
 #include "protocol/error_code.h"
 #include "protocol/messages/default_principal_data.h"
@@ -15,37 +16,7 @@
 namespace barnabas::broker {
 namespace {
 
-using protocol::ApiKey;
 using protocol::ErrorCode;
-
-// The changes of the cluster that brokers leave to the controller.
-bool is_forwardable(std::int16_t key) {
-  switch (static_cast<ApiKey>(key)) {
-    case ApiKey::kCreateTopics:
-    case ApiKey::kDeleteTopics:
-    case ApiKey::kCreatePartitions:
-    case ApiKey::kCreateAcls:
-    case ApiKey::kDeleteAcls:
-    case ApiKey::kAlterConfigs:
-    case ApiKey::kIncrementalAlterConfigs:
-    case ApiKey::kElectLeaders:
-    case ApiKey::kAlterPartitionReassignments:
-    case ApiKey::kListPartitionReassignments:
-    case ApiKey::kAlterClientQuotas:
-    case ApiKey::kAlterUserScramCredentials:
-    case ApiKey::kDescribeQuorum:
-    case ApiKey::kUpdateFeatures:
-    case ApiKey::kUnregisterBroker:
-    case ApiKey::kAddRaftVoter:
-    case ApiKey::kRemoveRaftVoter:
-    case ApiKey::kCreateDelegationToken:
-    case ApiKey::kRenewDelegationToken:
-    case ApiKey::kExpireDelegationToken:
-      return true;
-    default:
-      return false;
-  }
-}
 
 std::optional<std::string> address_of(const Buffer& bytes) {
   std::array<char, INET6_ADDRSTRLEN> text{};
@@ -98,7 +69,8 @@ void handle_envelope(const api::RequestContext& context, const NodeService& serv
   const auto principal = principal_of(request.request_principal);
   const bool has_key = request.request_data.size() >= 2;
   if (!address || !principal || !has_key ||
-      !is_forwardable(load_be<std::int16_t>(request.request_data.data()))) {
+      !api::facts_of(load_be<std::int16_t>(request.request_data.data()))
+           .has_any(api::kRelayed | api::kInEnvelope)) {
     protocol::EnvelopeResponse response;
     response.error_code = protocol::wire(!principal ? ErrorCode::kPrincipalDeserializationFailure
                                          : !has_key ? ErrorCode::kUnsupportedVersion

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "client/retry.h"
+#include "client/admin/admin.h"
 #include "client/tests/support.h"
 #include "protocol/error_code.h"
 #include "protocol/messages/heartbeat_request.h"
@@ -36,37 +36,14 @@ class SharedMetadata {
       broker.rack = node.rack;
     }
   }
-  void set_topic(const std::string& name, const Uuid& id) {
+  MetadataResponse answer() {
     const std::scoped_lock lock(mutex_);
-    response_.topics.clear();
-    auto& topic = response_.topics.emplace_back();
-    topic.name = name;
-    topic.topic_id = id;
-  }
-  MetadataResponse answer(const MetadataRequest& request) {
-    const std::scoped_lock lock(mutex_);
-    MetadataResponse response = response_;
-    response.topics.clear();
-    for (const auto& wanted : *request.topics) {
-      auto& topic = response.topics.emplace_back();
-      topic.name = wanted.name;
-      topic.topic_id = wanted.topic_id;
-      topic.error_code = protocol::wire(ErrorCode::kUnknownTopicOrPartition);
-      for (const auto& known : response_.topics)
-        if (known.name == wanted.name || known.topic_id == wanted.topic_id) topic = known;
-      topics_asked_ += 1;
-    }
-    return response;
-  }
-  int topics_asked() {
-    const std::scoped_lock lock(mutex_);
-    return topics_asked_;
+    return response_;
   }
 
  private:
   std::mutex mutex_;
   MetadataResponse response_;  // under mutex_
-  int topics_asked_ = 0;       // under mutex_
 };
 
 // Stops the cluster before the servers, and those before the metadata.
@@ -76,7 +53,7 @@ class ClusterTest : public testing::Test {
   std::unique_ptr<FakeServer> serve(int id, std::uint16_t port = 0) {
     auto server = std::make_unique<FakeServer>(port);
     server->answer<MetadataRequest, MetadataResponse>(
-        [this](const MetadataRequest& request) { return metadata.answer(request); });
+        [this](const MetadataRequest&) { return metadata.answer(); });
     server->answer<HeartbeatRequest, HeartbeatResponse>([id](const HeartbeatRequest&) {
       HeartbeatResponse response;
       response.throttle_time_ms = id;
@@ -95,13 +72,6 @@ class ClusterTest : public testing::Test {
     Waiter<ClusterNodes> waiter;
     cluster->refresh(waiter.callback());
     return waiter.wait();
-  }
-  std::optional<Topic> find_topic(TopicKey key) {
-    Waiter<std::optional<Topic>> waiter;
-    cluster->find_topic(std::move(key), waiter.callback());
-    const auto outcome = waiter.wait();
-    EXPECT_TRUE(outcome) << outcome.error().to_string();
-    return outcome.value_or(std::nullopt);
   }
 
   static int server_of(const Result<HeartbeatResponse, Error>& outcome) {
@@ -126,10 +96,8 @@ class ClusterTest : public testing::Test {
   // With retries, since a request may be on its way when a server ends.
   Result<HeartbeatResponse, Error> insist_on_node(int id) {
     Waiter<HeartbeatResponse> waiter;
-    const auto attempt = [this, id](Callback<HeartbeatResponse> done) {
-      cluster->send_to_node<HeartbeatResponse>(id, HeartbeatRequest(), {}, std::move(done));
-    };
-    retry<HeartbeatResponse>(*cluster, {.attempts = 20, .backoff = {1ms, 50ms}}, attempt, waiter.callback());
+    Admin(*cluster, {.total = 5s, .backoff = {1ms, 50ms}, .goes_on = [] { return true; }})
+        .ask<HeartbeatResponse>(Target{Target::Kind::kNode, id}, HeartbeatRequest(), waiter.callback());
     return waiter.wait();
   }
 
@@ -236,24 +204,6 @@ TEST_F(ClusterTest, ReportsChangesOfNodes) {
   }));
   cluster->stop();
   EXPECT_EQ(sizes, (std::vector<std::size_t>{1, 2}));
-}
-
-TEST_F(ClusterTest, FindsTopicsByNameAndId) {
-  const Uuid id = Uuid::reserved(101), other_id = Uuid::reserved(102);
-  metadata.set({{1, first->address()}});
-  metadata.set_topic("t", id);
-  start({first->address()});
-  const std::optional<Topic> topic = Topic{id, "t"};
-  EXPECT_EQ(find_topic("t"), topic);
-  EXPECT_EQ(find_topic("t"), topic);
-  EXPECT_EQ(find_topic(id), topic);
-  EXPECT_EQ(metadata.topics_asked(), 1);
-  EXPECT_EQ(find_topic("u"), std::nullopt);
-
-  metadata.set_topic("t", other_id);  // deleted and created again
-  EXPECT_TRUE(refresh());
-  EXPECT_EQ(find_topic("t"), (std::optional<Topic>{{other_id, "t"}}));
-  EXPECT_EQ(find_topic(id), std::nullopt);
 }
 
 TEST_F(ClusterTest, ClosesIdleConnections) {

@@ -1,4 +1,4 @@
 // Headers that most files of apps/ include.
 #pragma once
-#include "apps/server.h"
 #include "cmake/precompiled/standard.h"
+#include "node/server.h"

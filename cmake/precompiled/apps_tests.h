@@ -1,4 +1,6 @@
 // Headers that most tests of apps/ include.
 #pragma once
-#include "apps/tests/running_server.h"
+#include <nlohmann/json.hpp>
+
 #include "cmake/precompiled/tests.h"
+#include "node/tests/running_server.h"

@@ -1,31 +1,18 @@
 #include "proxy/compare/order.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
+
+#include "api/facts.h"
 
 namespace barnabas::proxy::compare {
 namespace {
 
 using protocol::ApiKey;
 
-// Beside those whose names begin with Describe or List.
-constexpr std::array kReadingApis{ApiKey::kFetch,
-                                  ApiKey::kApiVersions,
-                                  ApiKey::kFindCoordinator,
-                                  ApiKey::kOffsetFetch,
-                                  ApiKey::kSaslHandshake,
-                                  ApiKey::kOffsetForLeaderEpoch,
-                                  ApiKey::kPushTelemetry,
-                                  ApiKey::kSaslAuthenticate,
-                                  ApiKey::kGetTelemetrySubscriptions,
-                                  ApiKey::kShareGroupDescribe,
-                                  ApiKey::kConsumerGroupDescribe};
-
 bool changes_something(const protocol::ApiInfo& api, const std::vector<Subject>& subjects) {
   if (api.key == ApiKey::kMetadata) return !subjects.empty();  // may create the topics that it names
-  return !api.name.starts_with("Describe") && !api.name.starts_with("List") &&
-         std::ranges::find(kReadingApis, api.key) == kReadingApis.end();
+  return !api::facts_of(api.key).has_any(api::kReads);
 }
 
 }  // namespace

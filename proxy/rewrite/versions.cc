@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/facts.h"
 #include "proxy/rewrite/old_versions.h"
 
 namespace barnabas::proxy {
@@ -9,60 +10,13 @@ namespace {
 
 using protocol::ApiKey;
 
-bool is_between_nodes(std::int16_t key) {
-  switch (static_cast<ApiKey>(key)) {
-    case ApiKey::kLeaderAndIsr:
-    case ApiKey::kStopReplica:
-    case ApiKey::kUpdateMetadata:
-    case ApiKey::kControlledShutdown:
-    case ApiKey::kVote:
-    case ApiKey::kBeginQuorumEpoch:
-    case ApiKey::kEndQuorumEpoch:
-    case ApiKey::kAlterPartition:
-    case ApiKey::kEnvelope:
-    case ApiKey::kFetchSnapshot:
-    case ApiKey::kBrokerRegistration:
-    case ApiKey::kBrokerHeartbeat:
-    case ApiKey::kAllocateProducerIds:
-    case ApiKey::kControllerRegistration:
-    case ApiKey::kAssignReplicasToDirs:
-    case ApiKey::kUpdateRaftVoter:
-    case ApiKey::kInitializeShareGroupState:
-    case ApiKey::kReadShareGroupState:
-    case ApiKey::kWriteShareGroupState:
-    case ApiKey::kDeleteShareGroupState:
-    case ApiKey::kReadShareGroupStateSummary:
-      return true;
-    default:
-      return false;
-  }
-}
-
-// APIs whose responses contain addresses: a version that the codec does not know could not be rewritten.
-bool has_addresses(std::int16_t key) {
-  switch (static_cast<ApiKey>(key)) {
-    case ApiKey::kProduce:
-    case ApiKey::kFetch:
-    case ApiKey::kMetadata:
-    case ApiKey::kFindCoordinator:
-    case ApiKey::kApiVersions:
-    case ApiKey::kDescribeCluster:
-    case ApiKey::kDescribeQuorum:
-    case ApiKey::kShareFetch:
-    case ApiKey::kShareAcknowledge:
-      return true;
-    default:
-      return false;
-  }
-}
-
 // The newest version to forward; nullopt if the API is not forwarded at all.
 std::optional<std::int16_t> newest_version(std::int16_t key, NewerRequests newer) {
-  if (is_between_nodes(key)) return std::nullopt;
+  if (api::facts_of(key).has_any(api::kInternal)) return std::nullopt;
   const protocol::ApiInfo* api = protocol::find_api(key);
   // Version 2 adds the addresses of the controllers, which clients cannot reach.
   if (static_cast<ApiKey>(key) == ApiKey::kDescribeQuorum) return std::int16_t{1};
-  if (newer == NewerRequests::kTransparent && !has_addresses(key)) return INT16_MAX;
+  if (newer == NewerRequests::kTransparent && !api::facts_of(key).has_any(api::kAddresses)) return INT16_MAX;
   return api == nullptr ? std::nullopt : std::optional(api->max_version);
 }
 
@@ -84,17 +38,7 @@ void offer_versions(protocol::ApiVersionsResponse& response, NewerRequests newer
 }
 
 bool is_for_logins(std::int16_t key) {
-  switch (static_cast<ApiKey>(key)) {
-    case ApiKey::kCreateDelegationToken:
-    case ApiKey::kRenewDelegationToken:
-    case ApiKey::kExpireDelegationToken:
-    case ApiKey::kDescribeDelegationToken:
-    case ApiKey::kDescribeUserScramCredentials:
-    case ApiKey::kAlterUserScramCredentials:
-      return true;
-    default:
-      return false;
-  }
+  return api::facts_of(key).has_any(api::kCredentials);
 }
 
 void hide_logins(protocol::ApiVersionsResponse& response) {

@@ -2,7 +2,7 @@
 
 #include "common/bytes.h"
 #include "common/text.h"
-#include "common/xxh3.h"
+#include "common/xxhash.h"
 
 namespace barnabas::security {
 namespace {

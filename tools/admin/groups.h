@@ -8,30 +8,17 @@
 #include <string_view>
 #include <vector>
 
-#include "common/topic_partition.h"
+#include "client/admin/groups.h"
 #include "tools/admin/client.h"
 
 namespace barnabas::tools {
 
-enum class CoordinatorKind : std::int8_t { kGroup = 0, kTransaction = 1 };
-// The broker that coordinates the group, or the transactions of a transactional id.
-client::Node find_coordinator(AdminClient& admin, const std::string& key,
-                              CoordinatorKind kind = CoordinatorKind::kGroup);
+using client::CommittedOffset;
+using client::CommittedOffsets;
+using client::GroupListing;
+using client::Membership;
 
-// Asks the group's coordinator, and finds it again before each attempt.
-template <class Response, class Request>
-Response ask_coordinator(AdminClient& admin, std::string_view call, const std::string& group,
-                         const Request& request, std::int16_t max_version = INT16_MAX) {
-  return admin.ask<Response>(
-      call, [&] { return node(find_coordinator(admin, group).id); }, request, max_version);
-}
-
-struct GroupListing {
-  std::string id;
-  std::string protocol;  // "consumer", "share", ...; empty for a group that only has offsets
-  std::string state;
-  std::string type;  // "Classic", "Consumer", "Share", "Streams"
-};
+client::Node find_coordinator(AdminClient& admin, const Coordinator& coordinator);
 
 // All groups in these states and of these types, sorted by id; all without filters.
 std::vector<GroupListing> list_groups(AdminClient& admin, const std::vector<std::string>& states,
@@ -73,20 +60,6 @@ std::string assignment_text(const std::vector<TopicPartition>& assignment);
 
 // Throws Failure with GROUP_ID_NOT_FOUND if the group does not exist.
 GroupDescription describe_consumer_group(AdminClient& admin, const std::string& group);
-
-struct CommittedOffset {
-  std::int64_t offset = -1;
-  std::int32_t leader_epoch = -1;  // -1: unknown
-  std::string metadata = {};
-};
-using CommittedOffsets = std::map<TopicPartition, CommittedOffset>;
-
-// For commits of a member of the group.
-struct Membership {
-  std::string member = {};
-  std::int32_t generation = -1;
-  std::optional<std::string> instance_id = std::nullopt;
-};
 
 CommittedOffsets committed_offsets(AdminClient& admin, const std::string& group);
 void commit_offsets(AdminClient& admin, const std::string& group, const CommittedOffsets& offsets,

@@ -29,7 +29,7 @@ GroupDescription describe_share_group(AdminClient& admin, const std::string& id)
   protocol::ShareGroupDescribeRequest request;
   request.group_ids = {id};
   auto response =
-      ask_coordinator<protocol::ShareGroupDescribeResponse>(admin, "describeShareGroups", id, request);
+      admin.ask<protocol::ShareGroupDescribeResponse>("describeShareGroups", Coordinator{id}, request);
   auto& group = response.groups.at(0);
   throw_if_error(group.error_code, std::move(group.error_message));
   GroupDescription out;
@@ -38,7 +38,7 @@ GroupDescription describe_share_group(AdminClient& admin, const std::string& id)
   out.assignor = std::move(group.assignor_name);
   out.epoch = group.group_epoch;
   out.target_epoch = group.assignment_epoch;
-  out.coordinator = find_coordinator(admin, id);
+  out.coordinator = find_coordinator(admin, {id});
   for (auto& member : group.members) {
     GroupMember& added = out.members.emplace_back();
     added.id = std::move(member.member_id);
@@ -58,8 +58,8 @@ std::map<TopicPartition, std::optional<ShareOffset>> share_offsets(AdminClient& 
   auto& wanted = request.groups.emplace_back();
   wanted.group_id = group;
   wanted.topics = std::nullopt;
-  const auto response = ask_coordinator<protocol::DescribeShareGroupOffsetsResponse>(
-      admin, "describeShareGroupOffsets", group, request);
+  const auto response = admin.ask<protocol::DescribeShareGroupOffsetsResponse>("describeShareGroupOffsets",
+                                                                               Coordinator{group}, request);
   std::map<TopicPartition, std::optional<ShareOffset>> offsets;
   for (const auto& found : response.groups) {
     throw_if_error(found.error_code, found.error_message);
@@ -93,8 +93,8 @@ void alter_share_offsets(AdminClient& admin, const std::string& group,
     added.partition_index = partition.partition;
     added.start_offset = offset;
   }
-  const auto response = ask_coordinator<protocol::AlterShareGroupOffsetsResponse>(
-      admin, "alterShareGroupOffsets", group, request);
+  const auto response = admin.ask<protocol::AlterShareGroupOffsetsResponse>("alterShareGroupOffsets",
+                                                                            Coordinator{group}, request);
   // An error of the group is one of all its partitions.
   ErrorCode error = protocol::error_from_wire(response.error_code);
   std::vector<TopicPartition> failed;
@@ -125,8 +125,8 @@ std::map<std::string, std::optional<Failure>> delete_share_offsets(AdminClient& 
     if (errors.emplace(topic, Failure(std::string(kIllegalArgument), reason)).second)
       request.topics.emplace_back().topic_name = topic;
   }
-  const auto response = ask_coordinator<protocol::DeleteShareGroupOffsetsResponse>(
-      admin, "deleteShareGroupOffsets", group, request);
+  const auto response = admin.ask<protocol::DeleteShareGroupOffsetsResponse>("deleteShareGroupOffsets",
+                                                                             Coordinator{group}, request);
   throw_if_error(response.error_code, response.error_message);
   for (const auto& topic : response.responses) {
     auto& error = errors[topic.topic_name];

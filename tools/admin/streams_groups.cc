@@ -24,7 +24,7 @@ StreamsGroup describe_streams_group(AdminClient& admin, const std::string& id) {
   protocol::StreamsGroupDescribeRequest request;
   request.group_ids = {id};
   auto response =
-      ask_coordinator<protocol::StreamsGroupDescribeResponse>(admin, "describeStreamsGroups", id, request);
+      admin.ask<protocol::StreamsGroupDescribeResponse>("describeStreamsGroups", Coordinator{id}, request);
   StreamsGroup& group = response.groups.at(0);
   throw_if_error(group.error_code, std::move(group.error_message));
   if (!group.topology) throw Failure("java.lang.IllegalStateException", "Topology information is missing");

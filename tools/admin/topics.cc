@@ -11,8 +11,6 @@
 #include "protocol/messages/incremental_alter_configs_response.h"
 #include "protocol/messages/list_config_resources_request.h"
 #include "protocol/messages/list_config_resources_response.h"
-#include "protocol/messages/metadata_request.h"
-#include "protocol/messages/metadata_response.h"
 
 namespace barnabas::tools {
 namespace {
@@ -29,30 +27,17 @@ void sort(std::vector<Topic>& topics) {
   for (Topic& topic : topics) std::ranges::sort(topic.partitions, {}, &Partition::index);
 }
 
-Topic to_topic(protocol::MetadataResponse::MetadataResponseTopic& topic) {
-  Topic out{topic.name.value_or(""), topic.topic_id, topic.is_internal, {}};
-  for (auto& partition : topic.partitions) {
-    out.partitions.push_back({partition.partition_index,
-                              partition.leader_id,
-                              std::move(partition.replica_nodes),
-                              std::move(partition.isr_nodes),
-                              {},
-                              {}});
-  }
-  return out;
+std::vector<Topic> ask_for_topics(AdminClient& admin, std::string_view call,
+                                  const std::optional<std::vector<std::string>>& names, bool create) {
+  return admin.wait<std::vector<Topic>>(call, [&](const auto& asker, auto done) {
+    client::find_topics(asker, names, create, std::move(done));
+  });
 }
 
-// The same through Metadata, for servers before Kafka 3.8.
+// For servers before Kafka 3.8.
 std::vector<Topic> describe_with_metadata(AdminClient& admin, const std::vector<std::string>& names) {
-  protocol::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  for (const std::string& name : names) request.topics->emplace_back().name = name;
-  auto response = admin.ask<protocol::MetadataResponse>("describeTopics", kAnyNode, request);
-  std::vector<Topic> topics;
-  for (auto& topic : response.topics) {
-    throw_if_error(topic.error_code);
-    topics.push_back(to_topic(topic));
-  }
+  std::vector<Topic> topics = ask_for_topics(admin, "describeTopics", names, false);
+  for (const Topic& topic : topics) throw_if_error(protocol::wire(topic.error));
   return topics;
 }
 
@@ -75,13 +60,8 @@ void append(std::vector<Topic>& topics, protocol::DescribeTopicPartitionsRespons
 }  // namespace
 
 std::vector<Topic> list_topics(AdminClient& admin, bool with_internal) {
-  protocol::MetadataRequest request;
-  request.topics = std::nullopt;
-  auto response = admin.ask<protocol::MetadataResponse>("listTopics", kAnyNode, request);
-  std::vector<Topic> topics;
-  for (auto& topic : response.topics)
-    if (with_internal || !topic.is_internal) topics.push_back(to_topic(topic));
-  sort(topics);
+  std::vector<Topic> topics = ask_for_topics(admin, "listTopics", std::nullopt, false);
+  std::erase_if(topics, [&](const Topic& topic) { return topic.internal && !with_internal; });
   return topics;
 }
 
@@ -115,21 +95,15 @@ std::vector<Topic> describe_topics(AdminClient& admin, const std::vector<std::st
 }
 
 std::optional<Topic> find_topic(AdminClient& admin, const std::string& name, bool create) {
-  protocol::MetadataRequest request;
-  request.allow_auto_topic_creation = create;
-  request.topics->emplace_back().name = name;
-  auto response = admin.ask<protocol::MetadataResponse>("metadata", kAnyNode, request);
-  if (response.topics.empty()) return std::nullopt;
-  auto& topic = response.topics.front();
-  const ErrorCode error = protocol::error_from_wire(topic.error_code);
+  std::vector<Topic> topics = ask_for_topics(admin, "metadata", std::vector{name}, create);
+  if (topics.empty()) return std::nullopt;
+  const ErrorCode error = topics.front().error;
   if (error == ErrorCode::kUnknownTopicOrPartition || error == ErrorCode::kLeaderNotAvailable)
     return std::nullopt;
   if (error == ErrorCode::kInvalidTopicException)
     throw Failure(error, concat("Invalid topics: [", name, "]"));
-  throw_if_error(topic.error_code);
-  std::ranges::sort(topic.partitions, {},
-                    &protocol::MetadataResponse::MetadataResponsePartition::partition_index);
-  return to_topic(topic);
+  throw_if_error(protocol::wire(error));
+  return std::move(topics.front());
 }
 
 std::vector<std::pair<std::string, Failure>> delete_topics(AdminClient& admin,

@@ -9,30 +9,15 @@
 #include <utility>
 #include <vector>
 
-#include "common/topic_partition.h"
-#include "common/uuid.h"
+#include "client/admin/topics.h"
 #include "protocol/messages/describe_configs_response.h"
 #include "tools/admin/client.h"
 
 namespace barnabas::tools {
 
-using Brokers = std::vector<std::int32_t>;
-
-struct Partition {
-  std::int32_t index = 0;
-  std::int32_t leader = -1;  // -1: none
-  Brokers replicas;
-  Brokers isr;
-  std::optional<Brokers> eligible_leaders;     // ELR (KIP-966); nullopt if the server does not know it
-  std::optional<Brokers> last_known_eligible;  // as eligible_leaders
-};
-
-struct Topic {
-  std::string name;
-  Uuid id;
-  bool internal = false;
-  std::vector<Partition> partitions;  // by index
-};
+using client::Brokers;
+using client::Partition;
+using client::Topic;
 
 // All topics, sorted by name.
 std::vector<Topic> list_topics(AdminClient& admin, bool with_internal);

@@ -79,7 +79,7 @@ std::map<std::string, std::vector<TopicPartition>> assign_by_range(
 GroupClient::GroupClient(GroupSettings settings)
     : settings_(std::move(settings)),
       admin_(patient(settings_.connection, settings_.rebalance_timeout)),
-      coordinator_(admin_, settings_.group) {}
+      coordinator_{settings_.group} {}
 
 GroupClient::~GroupClient() {
   if (generation_ < 0 || settings_.instance_id) return;
@@ -88,7 +88,7 @@ GroupClient::~GroupClient() {
   request.group_id = settings_.group;
   request.member_id = member_;
   try {
-    coordinator_.ask<protocol::LeaveGroupResponse>("leaveGroup", request, kLeaveOneMember);
+    ask<protocol::LeaveGroupResponse>("leaveGroup", request, kLeaveOneMember);
   } catch (const Failure& failure) {
     logger.warn("Cannot leave group ", settings_.group, ": ", failure.message());
   }
@@ -124,7 +124,7 @@ protocol::JoinGroupResponse GroupClient::enter(const std::set<std::string>& topi
   offered.metadata = write_embedded(subscription);
   for (;;) {
     request.member_id = member_;
-    auto response = coordinator_.ask<protocol::JoinGroupResponse>("joinGroup", request);
+    auto response = ask<protocol::JoinGroupResponse>("joinGroup", request);
     if (protocol::error_from_wire(response.error_code) == ErrorCode::kMemberIdRequired) {
       member_ = std::move(response.member_id);
     } else if (still_belongs(response.error_code)) {
@@ -169,7 +169,7 @@ std::optional<std::vector<TopicPartition>> GroupClient::synchronize(
       added.assignment = write_embedded(assignment);
     }
   }
-  const auto response = coordinator_.ask<protocol::SyncGroupResponse>("syncGroup", request);
+  const auto response = ask<protocol::SyncGroupResponse>("syncGroup", request);
   if (!still_belongs(response.error_code)) return std::nullopt;
   std::vector<TopicPartition> partitions;
   for (const auto& topic :

@@ -11,7 +11,6 @@
 #include "common/topic_partition.h"
 #include "protocol/messages/join_group_response.h"
 #include "tools/admin/client.h"
-#include "tools/admin/coordinator.h"
 #include "tools/admin/groups.h"
 #include "tools/clients/consumer.h"
 
@@ -56,7 +55,7 @@ class GroupClient {
  protected:
   template <class Response, class Request>
   Response ask(std::string_view call, const Request& request, std::int16_t max_version = INT16_MAX) {
-    return coordinator_.ask<Response>(call, request, max_version);
+    return admin_.ask<Response>(call, coordinator_, request, max_version);
   }
   // Begins with new partitions. Returns their committed offsets.
   Positions begin(const std::vector<TopicPartition>& assigned);

@@ -6,19 +6,10 @@
 
 namespace barnabas::tools {
 
-void Measurements::sample(std::string_view name, double value) {
-  Samples& samples = samples_[name];
-  ++samples.count;
-  samples.sum += value;
-  samples.largest = std::max(samples.largest, value);
-}
-
-void Measurements::sample_time(std::string_view name, std::chrono::steady_clock::time_point began) {
-  sample(name, std::chrono::duration<double, std::milli>(std::chrono::steady_clock::now() - began).count());
-}
-
-void Measurements::print(std::string_view group, std::string_view client_id) const {
-  const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - began_).count();
+void print_measurements(const client::Measurements& measured, std::string_view group,
+                        std::string_view client_id) {
+  const double seconds =
+      std::chrono::duration<double>(std::chrono::steady_clock::now() - measured.began).count();
   std::map<std::string, double> values;
   std::size_t width = 0;
   const auto add = [&](std::string_view name, std::string_view end, double value) {
@@ -26,11 +17,11 @@ void Measurements::print(std::string_view group, std::string_view client_id) con
     width = std::max(width, width_of(full));
     values[full] = value;
   };
-  for (const auto& [name, total] : totals_) {
+  for (const auto& [name, total] : measured.totals) {
     add(name, "-total", static_cast<double>(total));
     add(name, "-rate", static_cast<double>(total) / seconds);
   }
-  for (const auto& [name, samples] : samples_) {
+  for (const auto& [name, samples] : measured.samples) {
     add(name, "-avg", samples.sum / samples.count);
     add(name, "-max", samples.largest);
   }

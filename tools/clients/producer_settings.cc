@@ -61,7 +61,8 @@ ProducerSettings producer_settings(const Properties& given, std::optional<std::s
     settings.level = int_property(properties, level, 0, INT32_MIN);
   settings.round_robin = trim(text_property(properties, "partitioner.class", "")) ==
                          "org.apache.kafka.clients.producer.RoundRobinPartitioner";
-  settings.ignores_keys = flag_property(properties, "partitioner.ignore.keys", settings.ignores_keys);
+  settings.ignores_keys =
+      settings.round_robin || flag_property(properties, "partitioner.ignore.keys", settings.ignores_keys);
   settings.transaction_timeout =
       time_property(properties, "transaction.timeout.ms", settings.transaction_timeout);
   if (const std::string* id = find_property(properties, "transactional.id")) {

@@ -38,7 +38,7 @@ ShareConsumer::ShareConsumer(ShareSettings settings)
     : settings_(std::move(settings)),
       member_(Uuid::random(*system_random()).to_string()),
       group_admin_(settings_.connection),
-      coordinator_(group_admin_, settings_.group),
+      coordinator_{settings_.group},
       admin_(settings_.connection),
       fetching_(settings_.connection) {
   heartbeats_.emplace([this] { heartbeat(); });
@@ -66,7 +66,7 @@ void ShareConsumer::heartbeat() {
   request.member_epoch = epoch_;
   if (epoch_ == 0) request.subscribed_topic_names = {settings_.topic};
   const auto response =
-      coordinator_.ask<protocol::ShareGroupHeartbeatResponse>("shareGroupHeartbeat", request);
+      group_admin_.ask<protocol::ShareGroupHeartbeatResponse>("shareGroupHeartbeat", coordinator_, request);
   const ErrorCode error = protocol::error_from_wire(response.error_code);
   if (error == ErrorCode::kUnknownMemberId || error == ErrorCode::kFencedMemberEpoch) {
     epoch_ = 0;
@@ -154,12 +154,11 @@ void ShareConsumer::fetch_from(std::int32_t leader, Session& session, const Part
   session.partitions = wanted;
   session.acknowledged.clear();
   busy_.insert(leader);
-  fetching_.start<protocol::ShareFetchResponse>(
-      node(leader), std::move(request), settings_.connection.request_timeout + settings_.fetch_wait,
+  fetching_.sender().send_to_node<protocol::ShareFetchResponse>(
+      leader, std::move(request), {.timeout = settings_.connection.request_timeout + settings_.fetch_wait},
       [this, leader](Result<protocol::ShareFetchResponse, client::Error> response) {
         answers_.push({leader, std::move(response)});
-      },
-      INT16_MAX);
+      });
 }
 
 std::size_t ShareConsumer::take(const Answer& answer, See see) {
@@ -210,21 +209,20 @@ std::size_t ShareConsumer::read(std::int32_t index, const protocol::ShareFetchRe
   AcknowledgedRanges& acknowledged = session.acknowledged[index];
   AcquiredRecords acquired(data.acquired_records, acknowledged);
   std::size_t count = 0;
-  FetchedRecords fetched(partition, data.acquired_records.front().first_offset,
-                         data.records ? data.records->contiguous() : ByteView());
-  while (const records::BatchView* batch = fetched.next_batch()) {
-    if (batch->is_control()) continue;
-    goes_on_ = fetched.read([&](ReceivedRecord record) {
-      record.delivery_count = acquired.find(record.offset);
-      if (!record.delivery_count) return true;
-      ++count;
-      const Verdict verdict = see(record);
-      acknowledge(acknowledged, record.offset, record.offset, verdict.type);
-      return verdict.goes_on;
-    });
-    if (!goes_on_) return count;
-  }
-  acquired.finish();
+  const auto see_acquired = [&](ReceivedRecord record) {
+    record.delivery_count = acquired.find(record.offset);
+    if (!record.delivery_count) return true;
+    ++count;
+    const Verdict verdict = see(record);
+    acknowledge(acknowledged, record.offset, record.offset, verdict.type);
+    return verdict.goes_on;
+  };
+  std::int64_t position = data.acquired_records.front().first_offset;
+  const auto more = client::read_fetched(partition, data.records ? data.records->contiguous() : ByteView(),
+                                         client::HiddenBatches({}), position, see_acquired);
+  if (!more) throw failure_of(more.error());
+  goes_on_ = *more;
+  if (goes_on_) acquired.finish();
   return count;
 }
 
@@ -266,7 +264,7 @@ void ShareConsumer::close() {
     request.group_id = settings_.group;
     request.member_id = member_;
     request.member_epoch = kLastEpoch;
-    coordinator_.ask<protocol::ShareGroupHeartbeatResponse>("shareGroupHeartbeat", request);
+    group_admin_.ask<protocol::ShareGroupHeartbeatResponse>("shareGroupHeartbeat", coordinator_, request);
   } catch (const Failure& failure) {
     logger.warn("Cannot leave share group ", settings_.group, " in order: ", failure.message());
   }

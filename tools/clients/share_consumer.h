@@ -8,20 +8,21 @@
 #include <set>
 #include <string>
 
+#include "client/consumer/fetched_records.h"
 #include "client/error.h"
 #include "common/function_ref.h"
 #include "common/uuid.h"
 #include "protocol/messages/share_fetch_request.h"
 #include "protocol/messages/share_fetch_response.h"
 #include "tools/admin/client.h"
-#include "tools/admin/coordinator.h"
 #include "tools/admin/topics.h"
 #include "tools/clients/acquired_records.h"
 #include "tools/clients/answer_queue.h"
-#include "tools/clients/fetched_records.h"
 #include "tools/clients/heartbeats.h"
 
 namespace barnabas::tools {
+
+using client::ReceivedRecord;
 
 // Names in comments are those of Kafka's consumer, with its defaults.
 struct ShareSettings {

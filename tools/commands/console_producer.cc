@@ -84,7 +84,7 @@ std::string size_text(std::int64_t bytes) {
   return bytes < 0 ? "null" : concat(bytes, " bytes");
 }
 
-void log_lost(const std::string& topic, const Delivery::Record& record, const Failure& failure) {
+void log_lost(const std::string& topic, const Delivery& record, const Failure& failure) {
   logger.error("Error when sending message to topic ", topic, " with key: ", size_text(record.key_bytes),
                ", value: ", size_text(record.value_bytes), " with error:\n", failure.to_string());
 }
@@ -97,10 +97,11 @@ void write_lines(const Options& options, LineParser& parser) {
   std::optional<Failure> lost;  // with --sync; used by this thread after flush()
   Producer producer(producer_settings(producer_properties(options), bootstrap_servers(options)), topic,
                     [&](const Delivery& delivery) {
-                      if (!delivery.error) return;
-                      if (waits) lost = delivery.error;
-                      for (const Delivery::Record& record : delivery.records)
-                        if (!waits) log_lost(topic, record, *delivery.error);
+                      if (delivery.error == nullptr) return;
+                      if (waits)
+                        lost = *delivery.error;
+                      else
+                        log_lost(topic, delivery, *delivery.error);
                     });
   LineSource lines(STDIN_FILENO);
   for (;;) {
@@ -115,9 +116,7 @@ void write_lines(const Options& options, LineParser& parser) {
       producer.add(record);
     } catch (const Failure& failure) {
       if (waits) throw;
-      const auto size = [](const auto& text) { return text ? static_cast<std::int64_t>(text->size()) : -1; };
-      log_lost(topic, {.added = {}, .key_bytes = size(record.key), .value_bytes = size(record.value)},
-               failure);
+      log_lost(topic, Delivery(record, 0), failure);
     }
     if (!waits) continue;
     producer.flush();

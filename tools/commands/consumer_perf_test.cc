@@ -3,6 +3,7 @@
 
 #include "common/clock.h"
 #include "tools/clients/consumer_settings.h"
+#include "tools/clients/measurements.h"
 #include "tools/commands/commands.h"
 #include "tools/console/subscription.h"
 #include "tools/framework/print.h"
@@ -148,7 +149,8 @@ int measure_consumer(const Options& options) {
                fetch_rates(all, seconds, joining));
   }
   if (options.has("print-metrics"))
-    consumer.measurements().print("consumer-fetch-manager-metrics", settings.connection.client_id);
+    print_measurements(consumer.measurements(), "consumer-fetch-manager-metrics",
+                       settings.connection.client_id);
   return 0;
 }
 

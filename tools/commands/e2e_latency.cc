@@ -178,7 +178,10 @@ class LatencyTest {
  public:
   LatencyTest(const ProducerSettings& producer, const ConsumerSettings& consumer, const std::string& topic,
               Positions positions)
-      : producer_(producer, topic, [this](const Delivery& delivery) { lost_ = delivery.error; }),
+      : producer_(producer, topic,
+                  [this](const Delivery& delivery) {
+                    if (delivery.error != nullptr) lost_ = *delivery.error;
+                  }),
         consumer_(consumer) {
     consumer_.assign(std::move(positions));
   }

@@ -4,6 +4,7 @@
 
 #include "common/random.h"
 #include "common/uuid.h"
+#include "tools/clients/measurements.h"
 #include "tools/clients/producer.h"
 #include "tools/clients/producer_settings.h"
 #include "tools/commands/commands.h"
@@ -112,7 +113,7 @@ class Statistics {
     all_.began = window_.began = began;
   }
 
-  void add(const Delivery::Record& record) {
+  void add(const Delivery& record) {
     const auto latency =
         std::chrono::duration_cast<std::chrono::milliseconds>(steady_clock::now() - record.added).count();
     if (all_.records % sampling_ == 0) latencies_.push_back(latency);
@@ -242,20 +243,16 @@ int measure_producer(const CommandLine& line) {
   const ProducerSettings settings = perf_producer_settings(line);
   Statistics all(plan.records, plan.interval, "", steady_clock::now());
   std::optional<Statistics> steady;
-  const auto count = [&](const Delivery& delivery) {
-    for (const Delivery::Record& record : delivery.records) {
-      if (delivery.error) {
-        print_error_line(delivery.error->to_string());
-        continue;
-      }
-      all.add(record);
-      if (plan.warmup <= 0 || record.tag < plan.warmup) continue;
+  const auto count = [&](const Delivery& record) {
+    if (record.error != nullptr) return print_error_line(record.error->to_string());
+    all.add(record);
+    if (plan.warmup > 0 && record.tag >= plan.warmup) {
       if (!steady) steady.emplace(plan.records - plan.warmup, plan.interval, "steady state ", record.added);
       steady->add(record);
     }
     (steady ? *steady : all).print_window();
   };
-  Measurements measured;
+  client::Measurements measured;
   {
     Producer producer(settings, *line.value("--topic"), count);
     if (plan.warmup > 0) {
@@ -265,7 +262,7 @@ int measure_producer(const CommandLine& line) {
     const Pace pace(plan.throughput);
     auto transaction_began = steady_clock::now();
     for (std::int64_t i = 0; i < plan.records; ++i) {
-      producer.add({.key = std::nullopt, .value = payloads.value_of(i), .tag = i});
+      producer.add({.key = std::nullopt, .value = payloads.value_of(i)}, i);
       if (settings.transactional_id && steady_clock::now() - transaction_began >= plan.transaction) {
         producer.commit();
         transaction_began = steady_clock::now();
@@ -277,7 +274,8 @@ int measure_producer(const CommandLine& line) {
   }
   all.print_total();
   if (steady) steady->print_total();
-  if (line.has("--print-metrics")) measured.print("producer-metrics", settings.connection.client_id);
+  if (line.has("--print-metrics"))
+    print_measurements(measured, "producer-metrics", settings.connection.client_id);
   return 0;
 }
 

@@ -72,7 +72,7 @@ void require_no_members(AdminClient& admin, const Options& options, const std::s
   }
   print_line("Force deleting all active members in the group: ", group);
   if (options.has("dry-run")) return;
-  const auto response = ask_coordinator<protocol::LeaveGroupResponse>(admin, "leaveGroup", group, request);
+  const auto response = admin.ask<protocol::LeaveGroupResponse>("leaveGroup", Coordinator{group}, request);
   response.for_each_error([](std::int16_t code) {
     if (protocol::error_from_wire(code) != protocol::ErrorCode::kUnknownMemberId) throw_if_error(code);
   });

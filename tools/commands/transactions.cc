@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "client/producer/transactions.h"
 #include "common/clock.h"
 #include "protocol/messages/describe_producers_request.h"
 #include "protocol/messages/describe_producers_response.h"
@@ -13,7 +14,6 @@
 #include "protocol/messages/write_txn_markers_response.h"
 #include "tools/admin/groups.h"
 #include "tools/admin/topics.h"
-#include "tools/clients/transactions.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/print.h"
 #include "tools/framework/subcommands.h"
@@ -112,13 +112,11 @@ std::optional<DescribedTransaction> find_transaction(AdminClient& admin, const s
   DescribedTransaction found;
   protocol::DescribeTransactionsRequest request;
   request.transactional_ids = {id};
-  const auto coordinator = [&] {
-    found.coordinator = find_coordinator(admin, id, CoordinatorKind::kTransaction).id;
-    return node(found.coordinator);
-  };
+  const Coordinator coordinator{id, Coordinator::Kind::kTransaction};
   found.state =
       admin.ask<protocol::DescribeTransactionsResponse>("describeTransactions", coordinator, request)
           .transaction_states.at(0);
+  found.coordinator = *coordinator.node;
   if (protocol::error_from_wire(found.state.error_code) == protocol::ErrorCode::kTransactionalIdNotFound)
     return std::nullopt;
   throw_if_error(found.state.error_code);
@@ -243,7 +241,7 @@ void abort_transaction(AdminClient& admin, const CommandLine& line) {
                 ", coordinatorEpoch=", marker.coordinator_epoch, ")"),
          [&] {
            const auto response =
-               admin.ask<protocol::WriteTxnMarkersResponse>("abortTransaction", leader, request);
+               admin.ask<protocol::WriteTxnMarkersResponse>("abortTransaction", leader(), request);
            throw_if_error(response.markers.at(0).topics.at(0).partitions.at(0).error_code);
          });
 }
@@ -314,7 +312,10 @@ int run_transactions(Arguments arguments) {
     const std::string id = *line.value("--transactionalId");
     // A new producer with the id makes the coordinator abort the transaction of the previous one.
     try_to(concat("force terminate transactionalId `", id, "`"), [&] {
-      const Transactions successor(settings, id, settings.request_timeout, settings.api_timeout);
+      AdminClient(settings).wait<client::ProducerId>("initProducerId", [&](const auto& admin, auto done) {
+        client::init_producer(admin, Coordinator{id, Coordinator::Kind::kTransaction},
+                              settings.request_timeout, std::move(done));
+      });
     });
     return 0;
   }

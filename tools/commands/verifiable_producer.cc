@@ -101,27 +101,19 @@ int write_numbers(const CommandLine& line) {
   std::int64_t acknowledged = 0;  // used by the producer's thread, and by this one once it has ended
   {
     Producer producer(settings, topic, [&](const Delivery& delivery) {
-      std::int64_t offset = delivery.base_offset;
-      for (const Delivery::Record& record : delivery.records) {
-        if (delivery.error) {
-          print_lost(topic, records.describe(record.tag), *delivery.error);
-          continue;
-        }
-        ++acknowledged;
-        print_event("producer_send_success",
-                    concat(records.describe(record.tag), ",\"offset\":", offset,
-                           ",\"topic\":", json_text(topic), ",\"partition\":", delivery.partition));
-        if (offset >= 0) ++offset;
-      }
+      if (delivery.error != nullptr)
+        return print_lost(topic, records.describe(delivery.tag), *delivery.error);
+      ++acknowledged;
+      print_event("producer_send_success",
+                  concat(records.describe(delivery.tag), ",\"offset\":", delivery.written.offset,
+                         ",\"topic\":", json_text(topic), ",\"partition\":", delivery.written.partition));
     });
     print_event("startup_complete");
     const Pace pace(throughput);
     for (; (limit < 0 || sent < limit) && stop_signal() == 0; ++sent) {
       try {
-        producer.add({.key = records.key_of(sent),
-                      .value = records.value_of(sent),
-                      .timestamp = timestamp,
-                      .tag = sent});
+        producer.add({.key = records.key_of(sent), .value = records.value_of(sent), .timestamp = timestamp},
+                     sent);
       } catch (const Failure& failure) {
         print_lost(topic, records.describe(sent), failure);
       }

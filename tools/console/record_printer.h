@@ -4,13 +4,15 @@
 #include <functional>
 #include <string>
 
+#include "client/consumer/fetched_records.h"
 #include "common/bytes.h"
 #include "common/properties.h"
-#include "tools/clients/fetched_records.h"
 #include "tools/console/coordinator_record.h"
 #include "tools/framework/options.h"
 
 namespace barnabas::tools {
+
+using client::ReceivedRecord;
 
 // A formatter for an internal topic.
 struct InternalFormatter {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/xxh3.h"
+#include "common/xxhash.h"
 #include "coordinators/groups/consumer/reconciliation.h"
 #include "coordinators/runtime/java_text.h"
 

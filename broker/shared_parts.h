@@ -1,0 +1,83 @@
+// What the broker role and the controller role of a node have in common.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "api/api_table.h"
+#include "api/request_log.h"
+#include "broker/advertised_addresses.h"
+#include "broker/authorization.h"
+#include "broker/client_quotas.h"
+#include "broker/configs/listeners.h"
+#include "broker/configs/live_configs.h"
+#include "broker/metadata_cache.h"
+#include "broker/metrics/client_software.h"
+#include "broker/metrics/request_metrics.h"
+#include "broker/telemetry/client_metrics.h"
+#include "broker/unreached_addresses.h"
+#include "common/clock.h"
+#include "common/metrics.h"
+#include "common/random.h"
+#include "controller/controller.h"
+#include "network/io_threads.h"
+#include "security/settings.h"
+#include "storage/log_manager.h"
+
+namespace barnabas::broker {
+
+// Dependencies of a node. All must outlive the node and the last callback of its threads.
+struct NodeEnvironment {
+  storage::FileSystem& files;
+  const Clock& clock;
+  Random& random;
+  network::IoThreads& scheduler;  // and the connections to other nodes
+  MetricsRegistry& metrics;
+  // Of connections to other brokers and to controllers; null: PLAINTEXT.
+  std::shared_ptr<const security::ClientSecurity> broker_security = {};
+  std::shared_ptr<const security::ClientSecurity> controller_security = {};
+  std::size_t log_files_max = 8000;  // maximum number of file descriptors that the logs keep open
+  // Ends the process immediately, for the given reason. If empty, the node continues without the failed
+  // directories.
+  std::function<void(const std::string& reason)> halt = {};
+};
+
+struct NodeIdentity {
+  std::int32_t node_id = 1;
+  std::string cluster_id;  // empty: read from the log directories, or generated
+  std::string host_name;   // registered for listeners without an advertised host
+};
+
+// Outlives both roles, whose waiting replies refer to it. Any thread; only the start changes `identity` and
+// `other_entries`.
+struct SharedParts {
+  // `live` contains the static configuration and outlives the object. `bound` has the actual ports.
+  SharedParts(const NodeEnvironment& given, LiveConfigs& live, NodeIdentity own, ListenerSettings bound);
+
+  // False with process.roles=controller: the node keeps the metadata of other brokers and has no partitions.
+  bool is_broker() const { return !listeners.broker.empty(); }
+  // An advertised listener as other nodes are told.
+  controller::Endpoint registered(const ListenerEndpoint& endpoint) const;
+  // Adds the APIs that every listener has: logins, and ApiVersions with the features of `features`.
+  void add_connection_apis(api::ApiTable& apis, const MetadataCache& features);
+
+  const NodeEnvironment environment;
+  LiveConfigs& configs;
+  NodeIdentity identity;
+  const ListenerSettings listeners;
+  AdvertisedAddresses addresses;
+  UnreachedAddresses unreached;
+  MetadataCache metadata;  // as the broker role has applied it
+  controller::OtherEntries other_entries;
+  Authorization authorization;  // by `metadata`
+  api::RequestLog request_log;
+  RequestMetrics request_metrics;
+  ClientQuotas client_quotas;
+  ClientMetrics client_metrics;
+  ClientSoftware client_software;
+  storage::LogManager logs;
+};
+
+}  // namespace barnabas::broker

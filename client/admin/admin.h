@@ -1,0 +1,114 @@
+// Requests that find their node, and are repeated while the cluster is busy with itself.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <memory>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "client/backoff.h"
+#include "client/metadata.h"
+#include "client/sender.h"
+#include "protocol/error_code.h"
+
+namespace barnabas::client {
+
+inline constexpr std::int16_t kNewestVersion = std::numeric_limits<std::int16_t>::max();
+
+// The broker that coordinates a group, or the transactions of a transactional id. Copies remember together
+// which broker that is, until a request to it has to be repeated.
+struct Coordinator {
+  enum class Kind : std::int8_t { kGroup = 0, kTransaction = 1 };
+  std::string key;
+  Kind kind = Kind::kGroup;
+  std::shared_ptr<std::atomic<std::int32_t>> node = std::make_shared<std::atomic<std::int32_t>>(-1);
+
+  // A group whose coordinator is known.
+  static Coordinator at(std::int32_t broker, std::string group) {
+    return {std::move(group), Kind::kGroup, std::make_shared<std::atomic<std::int32_t>>(broker)};
+  }
+};
+using Destination = std::variant<Target, Coordinator>;
+
+// True for the errors of a cluster that changes its controller or its coordinators.
+bool is_busy(protocol::ErrorCode code);
+
+// Names in comments are those of Kafka's admin client.
+struct Patience {
+  std::chrono::milliseconds total{60'000};    // default.api.timeout.ms: for all attempts together
+  std::chrono::milliseconds attempt{30'000};  // request.timeout.ms
+  Backoff backoff{std::chrono::milliseconds(100), std::chrono::milliseconds(1000)};  // retry.backoff.*
+  // Asked on any thread before each repetition. Empty: a request is sent once.
+  std::function<bool()> goes_on = {};
+  // The error codes in a response that make another attempt worthwhile.
+  bool (*passes)(protocol::ErrorCode) = is_busy;
+};
+
+// A value that any thread may use and copy. Nothing blocks; callbacks run as those of the sender, which must
+// outlive the calls but not the requests. The files beside this one have the common requests.
+class Admin {
+ public:
+  // Requests for any node go to `any`.
+  Admin(Sender& sender, Patience patience, Target any = {})
+      : sender_(&sender), patience_(std::move(patience)), any_(any) {}
+
+  // `done` gets the last response, whose error codes are for the caller. A request without a response is
+  // repeated, too, although the server may have handled it.
+  template <class Response, class Request>
+  void ask(Destination to, Request request, Callback<Response> done,
+           std::int16_t max_version = kNewestVersion) const {
+    const auto last = std::make_shared<Response>();
+    auto make = [request = std::move(request), last, passes = patience_.passes](RequestOptions options,
+                                                                                Callback<bool> answered) {
+      return make_call<Response>(
+          request, options,
+          [last, passes, answered = std::move(answered)](Result<Response, Error> got) mutable {
+            if (!got) return answered(unexpected(std::move(got.error())));
+            *last = std::move(*got);
+            bool again = false;
+            const auto visit = [&](std::int16_t code) { again |= passes(protocol::error_from_wire(code)); };
+            if constexpr (requires { last->for_each_error(visit); }) last->for_each_error(visit);
+            answered(again);
+          });
+    };
+    repeat(std::move(to), max_version, std::move(make),
+           [last, done = std::move(done)](Result<void, Error> ended) mutable {
+             if (!ended) return done(unexpected(std::move(ended.error())));
+             done(std::move(*last));
+           });
+  }
+
+  // The same, but `done` gets what `read` makes of the response: a Result<T, Error>.
+  template <class Response, class T, class Request, class Read>
+  void ask_for(Destination to, Request request, Read read, Callback<T> done,
+               std::int16_t max_version = kNewestVersion) const {
+    ask<Response>(
+        std::move(to), std::move(request),
+        [read = std::move(read), done = std::move(done)](Result<Response, Error> response) mutable {
+          if (!response) return done(unexpected(std::move(response.error())));
+          done(read(*response));
+        },
+        max_version);
+  }
+
+  // Asks again, also if the coordinator is known. A broker creates the coordinators' topic if it is missing.
+  void find(const Coordinator& coordinator, Callback<Node> done) const;
+
+ private:
+  class Attempts;
+  // Makes one attempt, whose callback gets whether the response calls for another one.
+  using MakeCall = std::move_only_function<std::unique_ptr<Call>(RequestOptions, Callback<bool>)>;
+
+  void repeat(Destination to, std::int16_t max_version, MakeCall make, Callback<void> done) const;
+
+  Sender* sender_;
+  Patience patience_;
+  Target any_;
+};
+
+}  // namespace barnabas::client

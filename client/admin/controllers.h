@@ -1,0 +1,39 @@
+// A client of the controllers of a cluster (KIP-919), which do not answer Metadata.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <vector>
+
+#include "client/options.h"
+#include "client/sender.h"
+#include "client/servers.h"
+#include "protocol/messages/describe_cluster_response.h"
+
+namespace barnabas::client {
+
+inline constexpr std::int8_t kControllerEndpoints = 2;  // in DescribeCluster
+
+ClusterNodes nodes_in(const protocol::DescribeClusterResponse& response);
+
+// Asks a bootstrap server for the controllers before each request, and another one after an error. Requests
+// for any node go to the active controller. Any thread; otherwise as Cluster.
+class Controllers final : public Sender {
+ public:
+  Controllers(network::IoThreads& threads, std::shared_ptr<network::EventLoop> loop, ClusterOptions options);
+  ~Controllers() override { stop(); }
+  Controllers(const Controllers&) = delete;
+
+  void send(Target target, std::unique_ptr<Call> call) override;
+  void after(std::chrono::milliseconds delay, Callback<void> done) override;
+  void stop();
+
+ private:
+  const std::shared_ptr<network::EventLoop> loop_;
+  const ClusterOptions options_;
+  std::atomic<std::size_t> bootstrap_turn_ = 0;
+  const std::shared_ptr<std::atomic<bool>> stopped_ = std::make_shared<std::atomic<bool>>();  // for delays
+  Servers servers_;
+};
+
+}  // namespace barnabas::client

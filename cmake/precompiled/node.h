@@ -1,0 +1,4 @@
+// Headers that most files of node/ include.
+#pragma once
+#include "cmake/precompiled/standard.h"
+#include "node/node.h"

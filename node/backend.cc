@@ -1,0 +1,54 @@
+#include "node/backend.h"
+
+#include "admin/cluster/backend.h"
+#include "common/text.h"
+
+namespace barnabas::node {
+namespace {
+
+class OwnNode final : public admin::cluster::Node {
+ public:
+  OwnNode(const node::Node& node, MetricsRegistry& metrics) : node_(node), metrics_(metrics) {}
+
+  admin::ClusterInfo cluster() const override {
+    const auto image = node_.metadata().get();
+    admin::ClusterInfo info{node_.cluster_id()};
+    if (image->broker(image->controller_id()) != nullptr) info.controller_id = image->controller_id();
+    return info;
+  }
+  std::string trouble() const override {
+    if (std::string known = node_.trouble(); !known.empty()) return known;
+    const auto image = node_.metadata().get();
+    if (image->controller_id() < 0) return "There is no active controller.";
+    const std::int32_t id = node_.node_id();
+    const bool is_only_controller = image->controllers().contains(id) && image->broker(id) == nullptr;
+    return image->broker_active(id) || is_only_controller ? "" : concat("Broker ", id, " is fenced.");
+  }
+  std::string metrics() const override { return metrics_.text(); }
+  const security::Authorizer* authorizer() const override { return node_.authorizer(); }
+
+ private:
+  const node::Node& node_;
+  MetricsRegistry& metrics_;
+};
+
+// The address of the broker's first listener. The node's own requests see those of the inter-broker listener.
+std::optional<client::Address> first_address(const controller::MetadataImage& image, std::int32_t id) {
+  const auto* broker = image.broker(id);
+  if (broker == nullptr || broker->endpoints.empty()) return std::nullopt;
+  return client::Address{broker->endpoints.front().host, broker->endpoints.front().port};
+}
+
+}  // namespace
+
+std::unique_ptr<admin::BrokerBackend> make_node_backend(const Node& node, MetricsRegistry& metrics,
+                                                        network::BlockingPool& waiting) {
+  return admin::cluster::make_backend(
+      {.sender = node.own_client(),
+       .run_blocking = [&waiting](Task task) { waiting.run(std::move(task)); },
+       .address_of = [&node](std::int32_t id,
+                             const client::Address&) { return first_address(*node.metadata().get(), id); },
+       .node = std::make_unique<OwnNode>(node, metrics)});
+}
+
+}  // namespace barnabas::node

@@ -1,0 +1,17 @@
+// The backend of a node's HTTP endpoint.
+#pragma once
+
+#include <memory>
+
+#include "admin/backend.h"
+#include "common/metrics.h"
+#include "network/blocking_pool.h"
+#include "node/node.h"
+
+namespace barnabas::node {
+
+// Call its methods after the broker has started. The arguments outlive the result and its answers.
+std::unique_ptr<admin::BrokerBackend> make_node_backend(const Node& node, MetricsRegistry& metrics,
+                                                        network::BlockingPool& waiting);
+
+}  // namespace barnabas::node

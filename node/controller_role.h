@@ -1,0 +1,70 @@
+// The controller role of a node: its controller, the link to the other voters, and what the controller
+// listeners serve.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "api/dispatcher.h"
+#include "broker/configs/config_schema.h"
+#include "broker/handlers/admin_service.h"
+#include "broker/handlers/config_service.h"
+#include "broker/nodes/liveness.h"
+#include "broker/nodes/node_service.h"
+#include "broker/shared_parts.h"
+#include "controller/controller.h"
+#include "node/quorum_search.h"
+#include "node/voter_link.h"
+
+namespace barnabas::node {
+
+// Made when the directories are open. One thread starts and stops it; the other methods can be called from
+// any thread. On a node that is only a broker it is never started, and its controller refuses everything.
+class ControllerRole {
+ public:
+  using Publish =
+      std::function<void(std::shared_ptr<const controller::MetadataImage>, const controller::ImageChanges&)>;
+  struct Settings {
+    QuorumPlace place;
+    controller::Arbiter* arbiter = nullptr;
+    // This node has founded a cluster, but is a voter of an older one. Any thread, and repeatedly.
+    std::function<void(const std::string& reason)> found_other_cluster;
+  };
+
+  // The references outlive the object. If the broker role follows the leader, the controller has `metadata`
+  // and `authorization` to itself; otherwise they are those of `shared`.
+  ControllerRole(broker::SharedParts& shared, broker::MetadataCache& metadata,
+                 broker::Authorization& authorization, Settings settings);
+
+  // Replays the metadata log. `to_broker` gets each image, unless the broker role follows the leader.
+  Result<void, std::string> start(Publish to_broker);
+  // Returns the dispatcher for the controller listeners, with the APIs that Kafka serves there. Call once.
+  const api::Dispatcher& serve();
+  void stop();
+
+  controller::Controller& controller() { return controller_; }
+
+ private:
+  void published();
+  void addressed_as_voter(const Uuid& directory);
+
+  broker::SharedParts& shared_;
+  broker::MetadataCache& metadata_;
+  broker::Authorization& authorization_;
+  const Settings settings_;
+  broker::BrokerConfigSchema schema_;
+  controller::Controller controller_;
+  std::optional<VoterLink> voter_link_;  // none if no other controllers are possible
+  api::ApiTable apis_;
+  api::Dispatcher dispatcher_;
+  std::atomic<bool> was_active_ = false;
+  broker::Liveness liveness_;
+  const broker::NodeService nodes_;
+  const broker::AdminService admin_;
+  const broker::ConfigService configs_;
+};
+
+}  // namespace barnabas::node

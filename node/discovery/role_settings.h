@@ -1,0 +1,41 @@
+// The settings of KRaft for the brokers of a stack with ZooKeeper.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/configs/config_layers.h"
+#include "client/metadata.h"
+#include "common/result.h"
+
+namespace barnabas::node {
+
+// Makes the broker the only controller, too. Other brokers reach that at the advertised address of the
+// inter-broker listener. It also listens at that listener's port plus 1000 or the next free one, where nodes
+// of earlier versions have recorded it. Keeps a controller listener that is there. Returns the address for
+// others, whose port is 0 if the system will choose it. The error is a sentence for the operator.
+Result<client::Address, std::string> make_founder(broker::ConfigTexts& texts, const std::string& host_name);
+
+// Makes the broker a member of the cluster of that controller.
+void make_member(broker::ConfigTexts& texts, const client::Address& controller);
+
+// Makes the broker a controller among others, which it finds at the given addresses or, if there are none, in
+// its own metadata. `texts` has gone through make_founder().
+void share_control(broker::ConfigTexts& texts, const std::vector<client::Address>& others);
+
+// What the log directories hold.
+struct HeldData {
+  enum class Kind : std::uint8_t {
+    kNothing,   // or no more than a start that was interrupted
+    kMetadata,  // those of a founder, or of anything that this program refuses to start with
+    kRecords,   // those of a member, or of a controller that is no voter yet
+  };
+  Kind kind{};
+  std::string cluster_id = {};  // empty if unknown
+  std::optional<std::int32_t> node_id = {};
+};
+HeldData held_data(const broker::ConfigTexts& texts);
+
+}  // namespace barnabas::node

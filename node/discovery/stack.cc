@@ -1,0 +1,433 @@
+#include "node/discovery/stack.h"
+
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+
+#include <algorithm>
+#include <chrono>
+#include <fstream>
+#include <future>
+#include <utility>
+
+#include "broker/configs/acl_settings.h"
+#include "common/file_reader.h"
+#include "common/logging.h"
+#include "common/random.h"
+#include "common/text.h"
+#include "common/uuid.h"
+#include "network/socket_address.h"
+#include "network/unique_socket.h"
+#include "node/log_directories.h"
+
+namespace barnabas::node {
+
+namespace zookeeper = client::zookeeper;
+using std::chrono::milliseconds;
+using Kind = Founding::Outcome::Kind;
+
+namespace {
+
+const Logger logger("apps.Stack");
+
+constexpr milliseconds kBetweenLooks{50};
+constexpr milliseconds kTimeForLone{1'000};   // for the one attempt of a broker that is probably alone
+constexpr milliseconds kTimeToListen{2'000};  // of a founder, after it has published itself
+// A member that knows its controller from an earlier start needs ZooKeeper only if the controller has moved.
+constexpr milliseconds kTimeForKnown{2'000};
+constexpr milliseconds kTimeForNodes{2'000};  // of users and ACLs
+constexpr milliseconds kBetweenUpdates{1'000};
+constexpr milliseconds kGraceForEnd{1'000};
+
+std::string joined(const std::vector<Founding::Member>& members) {
+  std::string text;
+  for (const Founding::Member& member : members) text += concat(text.empty() ? "" : ", ", member.node_id);
+  return text;
+}
+
+std::string orphans_text(const Founding::Outcome& outcome) {
+  return concat(
+      "Broker ", outcome.founder.node_id, " has founded cluster ", outcome.founder.cluster_id,
+      " and kept its metadata, but its log directories are empty, while these brokers still have data "
+      "of that cluster: ",
+      joined(outcome.members),
+      ". Restore its volume; or, for a new cluster, empty theirs, too, or delete /barnabas in ZooKeeper");
+}
+
+bool offers_scram(const broker::ConfigTexts& texts) {
+  return std::ranges::any_of(texts, [](const auto& setting) {
+    return setting.first.ends_with("sasl.enabled.mechanisms") && setting.second.contains("SCRAM-");
+  });
+}
+
+// Whether a program accepts connections at the address. Blocks for up to half a second.
+bool listens(const client::Address& address) {
+  const auto found = network::resolve_for_connecting(address.host, address.port);
+  if (!found || found->empty()) return false;
+  const network::UniqueSocket socket(
+      ::socket(found->front().family(), SOCK_STREAM | SOCK_CLOEXEC, IPPROTO_TCP));
+  const timeval patience{0, 500'000};
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+  return socket.get() >= 0 && ::connect(socket.get(), found->front().get(), found->front().size) == 0;
+}
+
+// Runs `stop`, but does not wait long: it may have to wait for the resolver of a network that is down.
+void stop_soon(std::unique_ptr<network::IoThreads> threads) {
+  std::promise<void> stopped;
+  std::future<void> end = stopped.get_future();
+  std::thread stopper([threads = std::move(threads), stopped = std::move(stopped)]() mutable {
+    threads->stop();
+    stopped.set_value();
+  });
+  if (end.wait_for(kGraceForEnd) == std::future_status::ready) {
+    stopper.join();
+  } else {
+    stopper.detach();
+  }
+}
+
+}  // namespace
+
+Stack::Stack(StackSettings settings, std::int32_t node_id, std::string host_name)
+    : settings_(std::move(settings)), node_id_(node_id), host_name_(std::move(host_name)) {}
+
+void Stack::connect() {
+  if (client_) return;
+  threads_ = std::make_unique<network::IoThreads>(
+      network::IoThreads::Options{.threads = 1, .blocking_threads = 1, .name = "zookeeper"});
+  zookeeper::ClientOptions options;
+  options.ensemble = settings_.ensemble;
+  options.access = settings_.access;
+  options.session_timeout = settings_.session_timeout;
+  options.on_connected = [this](bool is_new) {
+    const MutexLock lock(mutex_);
+    is_connected_ = has_news_ = true;
+    has_new_session_ |= is_new;
+    changed_.notify_all();
+  };
+  options.on_failure = [this](const std::string& why) {
+    const MutexLock lock(mutex_);
+    if (std::exchange(is_connected_, false))
+      logger.info("The connection to ZooKeeper has ended: ", why, ". The broker goes on without it");
+    failure_ = why;
+    changed_.notify_all();
+  };
+  options.on_change = [this](const std::string&) {
+    const MutexLock lock(mutex_);
+    has_news_ = true;
+    changed_.notify_all();
+  };
+  client_ = zookeeper::Client::open(*threads_, threads_->shared_loop(0), std::move(options));
+  nodes_ = std::make_unique<zookeeper::Nodes>(client_);
+  arbiter_.use(client_);
+}
+
+Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
+  const HeldData held = held_data(texts);
+  memory_ = concat(log_directory_paths(texts).front(), "/barnabas.founder");
+  broker::ConfigTexts of_founder = texts;
+  auto controller = make_founder(of_founder, host_name_);
+  if (!controller) return unexpected(std::move(controller.error()));
+  self_ = {held.cluster_id, node_id_, std::move(*controller)};
+  const bool needs_cluster = held.kind != HeldData::Kind::kMetadata;
+  if (needs_cluster) {
+    std::string& wanted = of_founder["barnabas.cluster.id"];
+    if (!held.cluster_id.empty()) wanted = held.cluster_id;
+    if (wanted.empty()) wanted = Uuid::random(*system_random()).to_string();
+    self_.cluster_id = wanted;
+  }
+  connect();
+  const bool is_alone = may_be_alone(held) && !(connects_at_once() && decide({}));
+  if (settings_.lowest_id) {
+    node_id_ = held.node_id.value_or(node_id_);
+    if (!is_alone)
+      if (auto chosen = choose_id(held); !chosen) return chosen;
+    self_.node_id = node_id_;
+    for (const char* key : {"broker.id", "node.id"}) texts[key] = of_founder[key] = concat(node_id_);
+  }
+  if (needs_cluster && !is_alone)
+    if (auto found = wait_for_founder(held); !found) return found;
+  if (!needs_cluster && settings_.is_replicated && !self_.cluster_id.empty()) claim_early();
+  if (founds_ || settings_.is_replicated) {
+    texts = std::move(of_founder);
+    // The cluster survives the loss of any broker, so all of them are controllers.
+    if (settings_.is_replicated) share_control(texts, controllers_);
+  } else {
+    make_member(texts, founder_.controller);
+  }
+  protect_folders();
+  if (offers_scram(texts)) users_.follow(*nodes_, kTimeForNodes);
+  const auto acl_settings = broker::acl_settings(texts);
+  if (!acl_settings) return unexpected(acl_settings.error());
+  if (*acl_settings) {
+    StackAcls::Patience patience{kTimeForNodes};
+    if ((*acl_settings)->allows_without_rules) patience.if_required = settings_.connection_timeout;
+    if (auto known = acls_.follow(*nodes_, log_directory_paths(texts).front(), patience); !known)
+      return known;
+  }
+  if (!founds_) {
+    logger.info("Broker ", node_id_, " joins cluster ", founder_.cluster_id, ", which broker ",
+                founder_.node_id, " has founded, at ", founder_.controller.to_string());
+  }
+  return {};
+}
+
+bool Stack::may_be_alone(const HeldData& held) const {
+  return held.kind == HeldData::Kind::kNothing && !settings_.is_replicated && !settings_.expects_others;
+}
+
+bool Stack::connects_at_once() {
+  ReleasableLock lock(mutex_);
+  changed_.wait_for(lock, kTimeForLone,
+                    [this]() REQUIRES(mutex_) { return is_connected_ || !failure_.empty(); });
+  return is_connected_;
+}
+
+Result<Founding::Outcome, zookeeper::Error> Stack::decide(Founding::Rights rights) const {
+  const Founding founding(*nodes_);
+  auto outcome = founding.decide(self_, {.may_found = rights.may_found, .replaces_lost = false});
+  if (!outcome || outcome->kind != Kind::kJoins || outcome->founder.node_id != self_.node_id ||
+      !rights.replaces_lost)
+    return outcome;
+  const auto deadline = std::chrono::steady_clock::now() + kTimeToListen;
+  while (outcome->founder.controller != self_.controller && std::chrono::steady_clock::now() < deadline) {
+    if (listens(outcome->founder.controller)) return outcome;
+    std::this_thread::sleep_for(kBetweenLooks);
+  }
+  return founding.decide(self_, rights);
+}
+
+// After ZooKeeper has lost its data, a broker with a new directory would otherwise keep a cluster of its own.
+void Stack::claim_early() {
+  early_claim_.start(
+      [founding = Founding(*nodes_), self = self_]() -> std::optional<milliseconds> {
+        const auto outcome = founding.decide(self, {.replaces_lost = false});
+        if (!outcome) return std::nullopt;
+        // A failure is repeated with the next read.
+        if (outcome->kind == Kind::kJoins && outcome->founder.cluster_id != self.cluster_id)
+          (void)founding.note_rival(self);
+        return kBetweenUpdates;
+      },
+      {});
+}
+
+// Without replication, the founder keeps the default id, as a broker without ZooKeeper does.
+Result<void, std::string> Stack::choose_id(const HeldData& held) {
+  if (held.node_id || held.kind != HeldData::Kind::kNothing) return {};
+  if (!settings_.is_replicated && connects_at_once())
+    if (const auto outcome = decide({}); outcome && outcome->kind != Kind::kJoins) return {};
+  const auto deadline = std::chrono::steady_clock::now() + settings_.connection_timeout;
+  node_id_ = -1;
+  std::string refusal;
+  do {
+    if (is_connected()) {
+      const auto taken = Founding(*nodes_).take_id(*settings_.lowest_id);
+      if (taken) {
+        node_id_ = *taken;
+        logger.info("No broker.id is set, so this broker takes ", node_id_, " from ZooKeeper");
+        return {};
+      }
+      refusal = concat("ZooKeeper gives this broker no id: ", taken.error().message, ". Set broker.id");
+    }
+    std::this_thread::sleep_for(kBetweenLooks);
+  } while (std::chrono::steady_clock::now() < deadline);
+  return unexpected(refusal.empty() ? explain_silence() : refusal);
+}
+
+Result<void, std::string> Stack::wait_for_founder(const HeldData& held) {
+  using Clock = std::chrono::steady_clock;
+  const auto known =
+      held.cluster_id.empty() ? std::nullopt : parse_founder(read_file_bytes(memory_).value_or(""));
+  auto began = Clock::now();  // to wait for ZooKeeper, then for a founder
+  bool had_connection = false;
+  std::string open;
+  while (true) {
+    if (is_connected()) {
+      if (!std::exchange(had_connection, true)) began = Clock::now();
+      open = look_for_founder(held);
+      if (open.empty()) return {};
+    }
+    const auto waited = Clock::now() - began;
+    if (known && waited >= (had_connection ? settings_.connection_timeout : kTimeForKnown)) {
+      logger.info("The controller is expected where it was before, since ZooKeeper does not name it");
+      founder_ = *known;
+      controllers_ = {known->controller};
+      founds_ = false;
+      return {};
+    }
+    if (!had_connection && waited >= settings_.connection_timeout) {
+      const bool can_be_alone = held.kind == HeldData::Kind::kNothing && !settings_.is_replicated;
+      if (!can_be_alone) return unexpected(explain_silence());
+      logger.warn(explain_silence(), ". It starts as a cluster of its own");
+      return {};
+    }
+    if (had_connection && waited >= settings_.connection_timeout)
+      return unexpected(concat("The brokers of this stack find no cluster in ZooKeeper at ",
+                               settings_.ensemble.to_string(), ": ", open));
+    std::this_thread::sleep_for(kBetweenLooks);
+  }
+}
+
+bool Stack::is_connected() {
+  const MutexLock lock(mutex_);
+  if (!is_connected_ && !failure_.empty() && !std::exchange(told_silence_, true))
+    logger.info("Waiting for ZooKeeper at ", settings_.ensemble.to_string(), ": ", failure_);
+  return is_connected_;
+}
+
+std::string Stack::look_for_founder(const HeldData& held) {
+  const Founding founding(*nodes_);
+  const bool is_new = held.cluster_id.empty();
+  // Tells the founder, which may have lost its data, that nothing here depends on them.
+  if (is_new && !has_noted_) has_noted_ = founding.note_member({node_id_, {}}, "").has_value();
+  const bool may_found = is_new || may_be_alone(held);
+  auto outcome = decide({.may_found = may_found});
+  if (!outcome) return outcome.error().message;
+  // A broker that knows the cluster's id finds its own entry also after it has lost the metadata.
+  if (outcome->kind == Kind::kFounds) {
+    auto members = founding.others_of(self_, node_id_);
+    if (!members) return members.error().message;
+    if (!members->empty() || held.kind == HeldData::Kind::kRecords)
+      *outcome = {Kind::kOrphans, self_, std::move(*members)};
+  }
+  founds_ = outcome->kind == Kind::kFounds;
+  founder_ = outcome->founder;
+  controllers_.clear();
+  if (outcome->kind == Kind::kJoins && founder_.controller.port != 0)
+    controllers_.push_back(founder_.controller);
+  for (const Founding::Member& member : outcome->members)
+    if (member.controller) controllers_.push_back(*member.controller);
+  switch (outcome->kind) {
+    case Kind::kFounds:
+      return {};
+    case Kind::kOpen:
+      return "no broker has published that it has founded the cluster";
+    case Kind::kOrphans:
+      // The other controllers have the metadata, unless they have lost theirs, too, and wait for a founder.
+      if (settings_.is_replicated && std::ranges::any_of(controllers_, listens)) return {};
+      return orphans_text(*outcome);
+    case Kind::kJoins:
+      break;
+  }
+  if (!is_new && founder_.cluster_id != held.cluster_id)
+    return concat("the log directories belong to cluster ", held.cluster_id, ", but broker ",
+                  founder_.node_id, " has founded cluster ", founder_.cluster_id);
+  return controllers_.empty() ? "the founder has not started yet" : "";
+}
+
+std::string Stack::explain_silence() const {
+  const MutexLock lock(mutex_);
+  return concat(
+      "ZooKeeper at ", settings_.ensemble.to_string(), " does not answer within ",
+      settings_.connection_timeout.count(), " ms", failure_.empty() ? "" : ": ", failure_, ". ",
+      node_id_ < 0 ? "This broker" : concat("Broker ", node_id_),
+      " is one of several, which find each other there. Start ZooKeeper; or remove zookeeper.connect "
+      "for a broker on its own");
+}
+
+std::string Stack::advice() const {
+  if (founds_) return {};
+  return concat(". According to ZooKeeper, broker ", founder_.node_id, " has founded the cluster, at ",
+                founder_.controller.to_string(),
+                ". If that broker is gone for good, delete /barnabas in ZooKeeper");
+}
+
+void Stack::publish(Running running) {
+  running_ = std::make_unique<Running>(std::move(running));
+  self_.cluster_id = running_->cluster_id;
+  if (running_->controller_port != 0) self_.controller.port = running_->controller_port;
+  publication_ = std::make_unique<Publication>(*nodes_, clock_, node_id_);
+  publisher_ = std::thread([this] { keep_published(); });
+}
+
+void Stack::keep_published() {
+  early_claim_.stop();
+  bool is_done = false;
+  while (true) {
+    {
+      ReleasableLock lock(mutex_);
+      if (!stops_ && !(is_connected_ && has_news_)) changed_.wait_for(lock, kBetweenUpdates);
+      if (stops_) return;
+      if (!is_connected_) {
+        if (!failure_.empty() && !std::exchange(told_silence_, true))
+          logger.info("ZooKeeper at ", settings_.ensemble.to_string(), " does not answer: ", failure_,
+                      ". The broker runs without it, and will publish itself there later");
+        continue;
+      }
+      if (std::exchange(has_new_session_, false)) publication_->begin_session();
+      if (std::exchange(has_news_, false)) is_done = false;
+    }
+    const auto image = running_->metadata.get();
+    if (is_done && image == published_) continue;
+    is_done = publish_once();
+    if (is_done) published_ = image;
+  }
+}
+
+// Below a node that does not exist yet, everybody could create users and ACLs.
+bool Stack::protect_folders() {
+  if (!settings_.access.protects_nodes || has_protected_) return true;
+  std::vector<std::string> folders = zookeeper::acl_folders();
+  folders.emplace_back("/config/users");
+  has_protected_ = std::ranges::all_of(folders, [this](const std::string& path) {
+    return nodes_->exists(path) == true || zookeeper::put_node(*nodes_, path, "");
+  });
+  return has_protected_;
+}
+
+bool Stack::publish_once() {
+  const bool is_protected = protect_folders();
+  const Founding founding(*nodes_);
+  const bool controls = running_->controller_port != 0;
+  const bool may_give_way = (founds_ || is_founder_) && !running_->is_used();
+  if (is_founder_ && may_give_way && !founding.give_way(self_)) return false;
+  const auto outcome = decide({.may_found = controls, .replaces_lost = !is_founder_});
+  if (!outcome) return false;
+  // Two sole controllers are two clusters, also with one cluster id.
+  const bool is_same =
+      outcome->founder.cluster_id == self_.cluster_id && (!controls || settings_.is_replicated);
+  if (outcome->kind == Kind::kOrphans || (outcome->kind == Kind::kJoins && !is_same)) {
+    running_->found_other_cluster(concat("Broker ", node_id_, " belongs to cluster ", self_.cluster_id,
+                                         ", but broker ", outcome->founder.node_id, " has founded cluster ",
+                                         outcome->founder.cluster_id, " for this ZooKeeper"));
+    if (controls && running_->is_used()) (void)founding.note_rival(self_);
+    return false;
+  }
+  running_->found_other_cluster("");
+  is_founder_ = outcome->kind == Kind::kFounds;
+  if (!founds_ && outcome->kind == Kind::kJoins && is_same) {
+    if (outcome->founder != founder_ && outcome->founder.controller.port != 0)
+      running_->controller_moved(outcome->founder.controller);
+    founder_ = outcome->founder;
+    std::ofstream(memory_, std::ios::trunc) << json_of(founder_);
+  }
+  Founding::Member self{node_id_, {}};
+  if (controls) self.controller = self_.controller;
+  if (!founding.note_member(self, self_.cluster_id)) return false;
+  const auto image = running_->metadata.get();
+  return publication_->update(image, image->controller_id() == node_id_) && !may_give_way && is_protected;
+}
+
+void Stack::withdraw() {
+  arbiter_.use(nullptr);
+  {
+    const MutexLock lock(mutex_);
+    stops_ = true;
+    changed_.notify_all();
+  }
+  if (client_) {
+    std::promise<void> closed;
+    const std::future<void> end = closed.get_future();
+    client_->close([closed = std::move(closed)]() mutable { closed.set_value(); });
+    end.wait_for(kGraceForEnd);
+  }
+  if (publisher_.joinable()) publisher_.join();
+  early_claim_.stop();
+  users_.stop();
+  acls_.stop();
+  nodes_.reset();
+  client_.reset();
+  if (threads_) stop_soon(std::move(threads_));
+}
+
+}  // namespace barnabas::node

@@ -1,0 +1,126 @@
+// A broker among others that know each other only through ZooKeeper.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "broker/configs/config_layers.h"
+#include "broker/metadata_cache.h"
+#include "client/zookeeper/client.h"
+#include "client/zookeeper/nodes.h"
+#include "common/clock.h"
+#include "common/mutex.h"
+#include "common/result.h"
+#include "network/io_threads.h"
+#include "node/discovery/founding.h"
+#include "node/discovery/publication.h"
+#include "node/discovery/role_settings.h"
+#include "node/discovery/stack_acls.h"
+#include "node/discovery/stack_arbiter.h"
+#include "node/discovery/stack_settings.h"
+#include "node/discovery/stack_users.h"
+
+namespace barnabas::node {
+
+// Chooses the role of a broker before it starts, and publishes it while it runs. A broker that is probably
+// alone tries ZooKeeper only once, and does not need one. Created and used by one thread.
+class Stack {
+ public:
+  // `node_id` is a default if the settings have `lowest_id`. `host_name` is for listeners without an
+  // advertised host.
+  Stack(StackSettings settings, std::int32_t node_id, std::string host_name);
+  ~Stack() { withdraw(); }
+  Stack(const Stack&) = delete;
+
+  // Completes the static configuration of the server. Waits for ZooKeeper if the broker is one of several, or
+  // a member of a cluster already. The error is a sentence for the operator.
+  Result<void, std::string> choose_role(broker::ConfigTexts& texts);
+  // Where a member that cannot start has searched its controller; empty for a founder.
+  std::string advice() const;
+  // Filled from choose_role() on, if a listener offers SCRAM.
+  const StackUsers& users() const { return users_; }
+  // The same, if there is an authorizer.
+  const security::OtherAcls& acls() const { return acls_.rules(); }
+
+  controller::Arbiter& arbiter() { return arbiter_; }
+
+  struct Running {
+    const broker::MetadataCache& metadata;  // outlives the publication
+    std::string cluster_id;
+    std::uint16_t controller_port = 0;  // 0: the broker is no controller
+    // Another address of the controller, for members. Any thread.
+    std::function<void(const client::Address&)> controller_moved;
+    // Whether the broker's cluster has data of clients. Any thread.
+    std::function<bool()> is_used = [] { return true; };
+    // Gets a sentence while ZooKeeper names another cluster, and otherwise an empty one. Any thread.
+    std::function<void(const std::string&)> found_other_cluster = [](const std::string&) {};
+  };
+  // Publishes the broker in the background until withdraw().
+  void publish(Running running);
+  // Ends the session, which removes the broker from ZooKeeper. Idempotent.
+  void withdraw();
+
+ private:
+  void connect();
+  // For a broker without an id in its settings: sets `node_id_`.
+  Result<void, std::string> choose_id(const HeldData& held);
+  bool may_be_alone(const HeldData& held) const;
+  // Waits for the first attempt to connect.
+  bool connects_at_once();
+  // Founding::decide for this broker. Replaces a founder with its id only if that has ended.
+  Result<Founding::Outcome, client::zookeeper::Error> decide(Founding::Rights rights) const;
+  // Claims ZooKeeper for the cluster of a controller that may still wait for its quorum.
+  void claim_early();
+  // Returns when this broker or another one is the founder, and sets `founder_`.
+  Result<void, std::string> wait_for_founder(const HeldData& held);
+  // One look at ZooKeeper. Returns why the role is still open; empty: `founds_` and `founder_` are set.
+  std::string look_for_founder(const HeldData& held);
+  bool is_connected();
+  std::string explain_silence() const;
+  // With zookeeper.set.acl. Returns false if it has to be called again.
+  bool protect_folders();
+  void keep_published();
+  // Returns false if it has to be called again.
+  bool publish_once();
+
+  const StackSettings settings_;
+  std::int32_t node_id_;
+  const std::string host_name_;
+  const SystemClock clock_;
+  std::string memory_;  // the file with the founder that a member has followed last
+  Founder self_;        // as if this broker were the founder
+  Founder founder_;
+  std::vector<client::Address> controllers_;  // of the cluster that this broker joins
+  bool founds_ = true;
+  bool is_founder_ = false;  // has been published as such
+  bool has_protected_ = false;
+  bool has_noted_ = false;  // in ZooKeeper, that this broker has no data
+
+  std::unique_ptr<network::IoThreads> threads_;
+  std::shared_ptr<client::zookeeper::Client> client_;
+  std::unique_ptr<client::zookeeper::Nodes> nodes_;
+  StackUsers users_;
+  StackAcls acls_;
+  StackArbiter arbiter_;
+  RepeatedRead early_claim_;
+  std::unique_ptr<Publication> publication_;
+  std::unique_ptr<Running> running_;
+  std::shared_ptr<const controller::MetadataImage> published_;
+
+  mutable Mutex mutex_;
+  Condition changed_;
+  bool is_connected_ GUARDED_BY(mutex_) = false;
+  bool has_new_session_ GUARDED_BY(mutex_) = false;
+  bool has_news_ GUARDED_BY(mutex_) = false;  // publish again, whatever the metadata
+  bool stops_ GUARDED_BY(mutex_) = false;
+  bool told_silence_ GUARDED_BY(mutex_) = false;  // in the log
+  std::string failure_ GUARDED_BY(mutex_);        // why there is no connection
+  std::thread publisher_;
+};
+
+}  // namespace barnabas::node

@@ -1,0 +1,97 @@
+#include "node/discovery/stack_acls.h"
+
+#include <algorithm>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "common/file_reader.h"
+#include "common/logging.h"
+#include "common/text.h"
+#include "storage/posix_file_system.h"
+
+namespace barnabas::node {
+namespace {
+
+const Logger logger("apps.StackAcls");
+
+constexpr std::chrono::seconds kAfterRefusal{10};
+
+}  // namespace
+
+Result<void, std::string> StackAcls::follow(const client::zookeeper::Nodes& nodes,
+                                            const std::string& log_directory, Patience patience) {
+  directory_ = log_directory;
+  const bool has_copy = path_exists(file());
+  if (has_copy) load();
+  reader_.start([this, &nodes] { return read(nodes); },
+                is_known_ ? patience.usual : patience.if_required.value_or(patience.usual));
+  if (is_known_) return {};
+  if (has_copy)
+    return unexpected(concat("The ACLs in ZooKeeper are not known, and ", file(),
+                             " with a copy of them cannot be read. Start ZooKeeper, or delete the file"));
+  if (patience.if_required)
+    return unexpected(
+        "The ACLs in ZooKeeper are not known, and with allow.everyone.if.no.acl.found=true their resources "
+        "would be open to everybody. Start ZooKeeper and let this broker read them; or remove "
+        "zookeeper.connect");
+  logger.warn("The ACLs in ZooKeeper are not known yet. They apply as soon as they can be read");
+  return {};
+}
+
+std::optional<std::chrono::milliseconds> StackAcls::read(const client::zookeeper::Nodes& nodes) {
+  using enum client::zookeeper::Error::Kind;
+  auto found = client::zookeeper::read_acl_nodes(nodes);
+  if (!found) {
+    if (found.error().kind != kRefused && found.error().kind != kMalformed) return std::nullopt;
+    warn(concat("The ACLs in ZooKeeper cannot be read, so the last ones still apply: ",
+                found.error().message));
+    return kAfterRefusal;
+  }
+  if (!is_known_ || *found != nodes_) {
+    apply(std::move(*found));
+    is_saved_ = false;
+    logger.info("ZooKeeper has ACLs for ", nodes_.size(), " resources");
+  }
+  if (!is_saved_) save();
+  return RepeatedRead::pause_after(2 * nodes_.size());
+}
+
+void StackAcls::apply(client::zookeeper::AclNodes nodes) {
+  nodes_ = std::move(nodes);
+  auto acls = client::zookeeper::acls_of(nodes_);
+  if (!acls.damaged.empty())
+    warn(concat("The node ", acls.damaged.front(), " in ZooKeeper has no valid ACLs. Its resource is closed ",
+                "until they are removed. Nodes like this: ", acls.damaged.size()));
+  rules_.store(acls.rules.empty() ? nullptr
+                                  : std::make_shared<const security::AclTable>(std::move(acls.rules)));
+  is_known_ = true;
+}
+
+void StackAcls::load() {
+  const auto content = storage::read_file(*storage::posix_file_system(), file());
+  const auto json = nlohmann::json::parse(content ? as_text(*content) : "", nullptr, false);
+  is_saved_ = json.is_object() && std::ranges::all_of(json, &nlohmann::json::is_string);
+  if (is_saved_) apply(json.get<client::zookeeper::AclNodes>());
+}
+
+void StackAcls::save() {
+  if (!path_exists(concat(directory_, "/meta.properties"))) return;  // the server has not formatted it yet
+  const std::string text =
+      nlohmann::json(nodes_).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  const auto written = storage::replace_file(*storage::posix_file_system(), file(), as_bytes(text));
+  is_saved_ = written.has_value();
+  if (!written)
+    warn(concat("The ACLs of ZooKeeper cannot be copied to ", file(), ": ", written.error().to_string()));
+}
+
+std::string StackAcls::file() const {
+  return concat(directory_, "/barnabas.acls");
+}
+
+void StackAcls::warn(std::string text) {
+  if (text != warning_) logger.warn(text);
+  warning_ = std::move(text);
+}
+
+}  // namespace barnabas::node

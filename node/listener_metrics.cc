@@ -1,0 +1,59 @@
+#include "node/listener_metrics.h"
+
+#include <string>
+
+#include "common/text.h"
+#include "network/io_threads.h"
+#include "network/listener.h"
+
+namespace barnabas::node {
+
+ListenerMetrics::ListenerMetrics(MetricsRegistry& registry,
+                                 const std::vector<std::unique_ptr<network::Listener>>& listeners,
+                                 const network::IoThreads& threads, const Clock& clock)
+    : listeners_(listeners),
+      threads_(threads),
+      idle_(clock,
+            [&threads] {
+              double seconds = 0;
+              for (std::size_t index = 0; index < threads.size(); ++index)
+                seconds += threads.cpu_seconds(index);
+              return seconds;
+            }),
+      registration_(registry.collect([this](MetricsWriter& writer) { write(writer); })) {}
+
+void ListenerMetrics::write(MetricsWriter& writer) {
+  const std::size_t threads = threads_.size();
+  const double idle = idle_.measure(threads_.in_use());
+  writer.gauge("kafka_network_socketserver_networkprocessoravgidle_percent",
+               "Share of time that the I/O threads were idle, 0 to 1.", {}, idle);
+  writer.gauge("kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent",
+               "Share of time that the I/O threads, which handle requests, were idle, 0 to 1.", {}, idle);
+  writer.counter("kafka_server_kafkarequesthandlerpool_requesthandleravgidlepercent_total",
+                 "Nanoseconds that the I/O threads were idle, on average.", {}, idle_.idle_ns());
+  for (const auto& listener : listeners_) {
+    for (std::size_t thread = 0; thread < threads; ++thread) {
+      writer.gauge("kafka_server_socket_server_metrics_connection_count", "Open connections.",
+                   {{"listener", listener->name()}, {"networkProcessor", std::to_string(thread)}},
+                   static_cast<double>(listener->connections_on(thread)));
+    }
+    const network::ListenerCounters counters = listener->counters();
+    const auto counter = [&](std::string_view name, std::string_view help, std::int64_t value) {
+      writer.counter(concat("kafka_server_socket_server_metrics_", name, "_total"), help,
+                     {{"listener", listener->name()}}, static_cast<double>(value));
+    };
+    counter("connection_creation", "Connections accepted.", counters.accepted);
+    counter("connection_close", "Connections closed.", counters.closed);
+    counter("connection_refused", "Connections refused at a connection limit.", counters.refused);
+    counter("expired_connections_killed", "Connections closed by a timeout.", counters.closed_idle);
+    counter("request", "Requests read.", counters.frames_in);
+    counter("response", "Responses written.", counters.frames_out);
+    counter("incoming_byte", "Bytes read.", counters.bytes_in);
+    counter("outgoing_byte", "Bytes written.", counters.bytes_out);
+    writer.gauge("kafka_network_acceptor_acceptorblockedpercent",
+                 "Share of time that accepting connections waited for a thread: always 0.",
+                 {{"listener", listener->name()}}, 0);
+  }
+}
+
+}  // namespace barnabas::node

@@ -1,0 +1,166 @@
+#include "node/listener_security.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "common/letter_case.h"
+#include "common/text.h"
+
+namespace barnabas::node {
+namespace {
+
+// A client that connects and then says nothing keeps its place only for so long.
+constexpr std::int64_t kLoginTimeoutMs = 60'000;
+
+std::string prefix_of(std::string_view listener) {
+  return concat("listener.name.", lower_case(listener), ".");
+}
+
+// The setting that applies to a listener: listener.name.NAME.MECHANISM.KEY before listener.name.NAME.KEY
+// before KEY.
+std::optional<std::string> setting_in(const broker::ConfigLayers& layers, std::string_view listener,
+                                      std::string_view name) {
+  const std::string prefix = prefix_of(listener);
+  std::string key = concat(prefix, name.starts_with("sasl.oauthbearer.") ? "oauthbearer." : "", name);
+  // Only the operator chooses addresses. A client that may change settings must not make the broker read one.
+  if (name.ends_with(".url")) {
+    const std::string of_listener = concat(prefix, name);
+    for (const std::string_view one : {std::string_view(key), std::string_view(of_listener), name})
+      if (const auto found = layers.fixed().find(one); found != layers.fixed().end())
+        return std::string(trim(found->second));
+    return std::nullopt;
+  }
+  if (!layers.is_set(key)) key = concat(prefix, without_listener_prefix(key));
+  const auto value = layers.find(key);
+  return value ? std::optional(option_text(*value)) : std::nullopt;
+}
+
+// Clients with a password need a certificate only if the listener's own ssl.client.auth says so (KIP-684).
+Result<security::TlsSettings, std::string> tls_in(const broker::ConfigLayers& layers,
+                                                  const std::string& listener, bool has_passwords) {
+  auto tls =
+      security::read_tls_settings([&](std::string_view name) { return setting_in(layers, listener, name); });
+  if (tls && has_passwords && !layers.is_set(prefix_of(listener) + "ssl.client.auth"))
+    tls->client_auth = security::ClientAuth::kNone;
+  return tls;
+}
+
+// The listener whose settings apply to this one.
+std::string model_of(const broker::LiveConfigs& configs, const std::string& listener) {
+  const auto layers = configs.layers();
+  const std::string model = layers->text("barnabas.controller.security.listener");
+  const auto controller = layers->find("controller.listener.names");
+  return !model.empty() && controller && upper_case(option_text(*controller)) == listener ? model : listener;
+}
+
+// The settings that apply to a listener now.
+security::SettingLookup settings_of(const broker::LiveConfigs& configs, const std::string& listener) {
+  return
+      [&configs, listener](std::string_view name) { return setting_in(*configs.layers(), listener, name); };
+}
+
+Result<std::shared_ptr<security::RenewedTls>, std::string> open_tls(broker::LiveConfigs& configs,
+                                                                    const std::string& listener,
+                                                                    bool has_passwords,
+                                                                    Scheduler& scheduler) {
+  auto tls = security::RenewedTls::for_server(
+      listener, [=, &configs] { return tls_in(*configs.layers(), listener, has_passwords); }, scheduler);
+  if (!tls) return tls;
+  configs.observe(
+      [tls = *tls](const broker::ConfigLayers&, const broker::ConfigLayers&) { tls->look_soon(); });
+  configs.add_check([tls = *tls, listener, has_passwords](const broker::ConfigLayers& wanted) {
+    return tls->objection(tls_in(wanted, listener, has_passwords));
+  });
+  return tls;
+}
+
+Result<std::shared_ptr<const security::ClientSecurity>, std::string> secure_client(
+    const broker::LiveConfigs& configs, const std::string& listener, const std::string& protocol_name,
+    std::string_view mechanism_key) {
+  const auto protocol = security::protocol_by_name(protocol_name).value_or(security::Protocol::kPlaintext);
+  if (protocol == security::Protocol::kPlaintext) return nullptr;
+  const security::SettingLookup settings = settings_of(configs, listener);
+  const std::string mechanism = security::setting_or(settings, mechanism_key, "GSSAPI");
+  // Between nodes, both sides use the JAAS entry of the listener.
+  const auto own = [settings, prefix = lower_case(mechanism)](std::string_view name) {
+    return settings(name.starts_with("sasl.jaas") ? concat(prefix, ".", name) : std::string(name));
+  };
+  const auto contexts = security::jaas_contexts_of_environment();
+  if (!contexts) return unexpected(contexts.error());
+  auto security = security::read_client_security(
+      protocol, mechanism, own, *contexts, {concat(lower_case(listener), ".KafkaServer"), "KafkaServer"});
+  if (!security)
+    return unexpected(
+        concat("Connections to other nodes through listener ", listener, ": ", security.error()));
+  return security;
+}
+
+std::unexpected<std::string> failure_of(const broker::ListenerEndpoint& endpoint, std::string_view error) {
+  return unexpected(concat("Listener ", endpoint.name, " (", endpoint.protocol, "): ", error));
+}
+
+}  // namespace
+
+Result<std::shared_ptr<const security::ListenerLogin>, std::string> secure_listener(
+    broker::LiveConfigs& configs, const broker::ListenerEndpoint& endpoint,
+    const security::LoginEnvironment& environment, network::ListenerOptions& options) {
+  const auto protocol =
+      security::protocol_by_name(endpoint.protocol).value_or(security::Protocol::kPlaintext);
+  if (protocol == security::Protocol::kPlaintext) return nullptr;
+  if (security::uses_tls(protocol)) {
+    const auto tls = open_tls(configs, model_of(configs, endpoint.name), security::uses_sasl(protocol),
+                              environment.scheduler);
+    if (!tls) return failure_of(endpoint, tls.error());
+    options.make_transport = (*tls)->transports();
+  }
+  auto login = read_login(configs, endpoint, environment, options.max_frame_bytes);
+  if (!login) return login;
+  options.login_timeout_ms = kLoginTimeoutMs;
+  if (!(*login)->mechanisms.empty())
+    options.max_frame_bytes = std::min((*login)->message_bytes_max, options.max_frame_bytes);
+  return login;
+}
+
+Result<std::shared_ptr<const security::ListenerLogin>, std::string> read_login(
+    const broker::LiveConfigs& configs, const broker::ListenerEndpoint& endpoint,
+    const security::LoginEnvironment& environment, std::int32_t request_bytes_max) {
+  const auto contexts = security::jaas_contexts_of_environment();
+  if (!contexts) return failure_of(endpoint, contexts.error());
+  const std::string model = model_of(configs, endpoint.name);
+  const auto login = security::read_listener_login(model, *security::protocol_by_name(endpoint.protocol),
+                                                   settings_of(configs, model), *contexts, environment);
+  if (!login) return failure_of(endpoint, login.error());
+  security::ListenerLogin rules = **login;
+  rules.request_bytes_max = request_bytes_max;
+  return std::make_shared<const security::ListenerLogin>(std::move(rules));
+}
+
+bool has_stored_login(const broker::ConfigLayers& layers, const broker::ListenerEndpoint& endpoint) {
+  const auto applies = [&](const auto& setting) {
+    const std::string_view name = without_listener_prefix(setting.first);
+    return (name.starts_with("sasl.") || name == "principal.builder.class") &&
+           (name == setting.first || setting.first.starts_with(prefix_of(endpoint.name)));
+  };
+  return std::ranges::any_of(layers.own(), applies) || std::ranges::any_of(layers.cluster(), applies);
+}
+
+Result<std::shared_ptr<security::RenewedTls>, std::string> secure_admin(broker::LiveConfigs& configs,
+                                                                        Scheduler& scheduler) {
+  auto tls = open_tls(configs, "admin", true, scheduler);
+  if (!tls) return unexpected(concat("admin.listeners: ", tls.error()));
+  return tls;
+}
+
+Result<NodeSecurity, std::string> secure_connections(const broker::LiveConfigs& configs,
+                                                     const broker::ListenerSettings& listeners) {
+  auto brokers = secure_client(configs, listeners.inter_broker_name, listeners.inter_broker_protocol,
+                               "sasl.mechanism.inter.broker.protocol");
+  if (!brokers) return unexpected(std::move(brokers.error()));
+  auto controllers = secure_client(configs, model_of(configs, listeners.controller_name),
+                                   listeners.controller_protocol, "sasl.mechanism.controller.protocol");
+  if (!controllers) return unexpected(std::move(controllers.error()));
+  return NodeSecurity{std::move(*brokers), std::move(*controllers)};
+}
+
+}  // namespace barnabas::node

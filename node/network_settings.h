@@ -1,0 +1,29 @@
+// Builds the settings of threads, listeners and the HTTP server from the options.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "admin/server.h"
+#include "broker/configs/config_layers.h"
+#include "broker/configs/listeners.h"
+#include "network/connection_limits.h"
+#include "network/io_threads.h"
+#include "network/listener.h"
+
+namespace barnabas::node {
+
+network::IoThreads::Options io_thread_options(const broker::ConfigLayers& layers);
+// Limits the total to `most` if max.connections is higher.
+network::ConnectionLimits::Limits connection_limits(const broker::ConfigLayers& layers,
+                                                    std::int64_t most = INT64_MAX);
+network::ListenerOptions listener_options(const broker::ConfigLayers& layers,
+                                          const broker::ListenerEndpoint& endpoint);
+std::int64_t request_memory_bytes(const broker::ConfigLayers& layers);
+admin::ServerOptions admin_options(const broker::ConfigLayers& layers);
+// node.id, else the older broker.id.
+std::int64_t node_id(const broker::ConfigLayers& layers);
+// barnabas.cluster.id; empty if it is not set.
+std::string wanted_cluster_id(const broker::ConfigLayers& layers);
+
+}  // namespace barnabas::node

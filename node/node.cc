@@ -1,0 +1,165 @@
+#include "node/node.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/broker.h"
+#include "broker/held_replicas.h"
+#include "node/controller_role.h"
+#include "node/open_directories.h"
+#include "node/quorum_search.h"
+#include "protocol/messages/describe_cluster_request.h"
+#include "protocol/messages/describe_cluster_response.h"
+
+namespace barnabas::node {
+
+Node::Node(const broker::NodeEnvironment& environment, broker::LiveConfigs& configs,
+           broker::NodeIdentity identity, broker::ListenerSettings listeners, NodeHooks hooks)
+    : hooks_(std::move(hooks)),
+      shared_(environment, configs, std::move(identity), std::move(listeners)),
+      own_authorization_(*configs.layers()),
+      token_logins_(*configs.layers(), environment.clock),
+      broker_(std::make_unique<broker::Broker>(shared_)),
+      survey_dispatcher_(survey_apis_, environment.clock, nullptr) {}
+
+Node::~Node() {
+  stop();
+}
+
+void Node::consult(const security::OtherAcls& acls,
+                   std::function<bool(const controller::ScramKey&)> has_user) {
+  shared_.authorization.consult(&acls);
+  own_authorization_.consult(&acls);
+  shared_.other_entries = {[&acls] { return broker::entries_of(acls); }, std::move(has_user)};
+}
+
+Result<void, std::string> Node::start() {
+  auto quorum = find_quorum(shared_, [this] { answer_surveys(); });
+  if (!quorum) return unexpected(std::move(quorum.error()));
+  const QuorumPlace& place = quorum->place;
+  broker_->use_quorum(std::move(quorum->remote));
+  if (auto opened = open_directories(shared_, place); !opened) return opened;
+  if (auto started = start_metadata(place); !started) return started;
+  if (auto started = broker_->start(); !started) return started;
+  if (!place.follows_leader) serve_controllers();
+  return {};
+}
+
+void Node::answer_surveys() {
+  survey_apis_.add<protocol::DescribeClusterRequest, protocol::DescribeClusterResponse>(
+      [](const auto&, auto&&, auto reply) {
+        protocol::DescribeClusterResponse response;
+        response.error_code = protocol::wire(broker::kWaitsForCluster);
+        response.error_message = "This controller has no cluster yet.";
+        reply.send(response);
+      });
+  shared_.add_connection_apis(survey_apis_, shared_.metadata);
+  if (hooks_.serve_survey) hooks_.serve_survey(survey_dispatcher_);
+}
+
+Result<void, std::string> Node::start_metadata(const QuorumPlace& place) {
+  controller_ = std::make_unique<ControllerRole>(
+      shared_, place.follows_leader ? own_metadata_ : shared_.metadata,
+      place.follows_leader ? own_authorization_ : shared_.authorization,
+      ControllerRole::Settings{place, hooks_.arbiter, hooks_.found_other_cluster});
+  // If this controller is a broker, too, the others are expected to be.
+  broker_->connect(
+      controller_->controller(),
+      place.controls ? std::max(place.static_voters.size(), place.bootstrap_nodes.size() + 1) : 1);
+  if (place.controls)
+    if (auto started = controller_->start(std::bind_front(&broker::Broker::publish, broker_.get())); !started)
+      return started;
+  if (!place.follows_leader) return {};
+  if (place.controls) {
+    // The other controllers need this one for their elections, before the broker can follow the leader.
+    serve_controllers();
+    // With a full disk, its own controller does not learn who leads.
+    controller_->controller().describe_quorum([this](const controller::QuorumDescription& quorum) {
+      for (const controller::Voter& voter : quorum.nodes)
+        if (!voter.endpoints.empty())
+          add_controller({voter.endpoints.front().host, voter.endpoints.front().port});
+    });
+  }
+  storage::FileSystem& files = shared_.environment.files;
+  // Without an id on a controller, because fetches of a voter confirm that its log is on disk.
+  return broker_->remote()->follow(
+      {place.controls ? -1 : node_id(), shared_.logs.metadata_directory_id(), cluster_id(),
+       [this, &files](const controller::MetadataImage& image) {
+         return broker::is_of_other_history(image, node_id(), files, shared_.logs.directories());
+       }},
+      controller::HistoryFile(files, shared_.logs.metadata_directory(), !place.controls),
+      [this](auto image, const auto& changes) {
+        shared_.authorization.published(*image, changes);
+        broker_->publish(std::move(image), changes);
+      });
+}
+
+void Node::serve_controllers() {
+  const api::Dispatcher& served = controller_->serve();
+  if (hooks_.serve_controllers) hooks_.serve_controllers(served);
+}
+
+void Node::leave() {
+  broker_->leave();
+}
+
+// As in Kafka, the metadata log is closed last, after the clean shutdown marker is written.
+void Node::stop() {
+  if (std::exchange(stopped_, true)) return;
+  broker_->stop();
+  if (controller_) controller_->stop();
+  shared_.logs.release_locks();
+}
+
+const api::Dispatcher& Node::dispatcher() const {
+  return broker_->dispatcher();
+}
+
+std::shared_ptr<client::Sender> Node::own_client() const {
+  return broker_->own_client();
+}
+
+const broker::PartitionManager& Node::partitions() const {
+  return broker_->partitions();
+}
+
+// A controller that is not the active one has its own copy of the metadata, also before the broker has
+// started.
+std::optional<controller::ScramCredential> Node::scram_credential(const controller::ScramKey& key) const {
+  for (const broker::MetadataCache* cache : {&shared_.metadata, &own_metadata_}) {
+    const auto image = cache->get();
+    const auto found = image->scram_credentials().find(key);
+    if (found != image->scram_credentials().end()) return found->second;
+  }
+  return std::nullopt;
+}
+
+std::optional<security::TokenKeys> Node::token_keys(security::ScramHash hash, const std::string& id) {
+  for (const broker::MetadataCache* cache : {&shared_.metadata, &own_metadata_})
+    if (auto found = token_logins_.find(*cache->get(), hash, id)) return found;
+  return std::nullopt;
+}
+
+bool Node::has_other_controllers() const {
+  return broker_->remote() != nullptr;
+}
+
+void Node::add_controller(client::Address address) {
+  if (has_other_controllers()) broker_->remote()->add_controller(std::move(address));
+}
+
+std::string Node::trouble() const {
+  if (const std::string_view own = controller_->controller().trouble(); !own.empty()) return std::string(own);
+  if (has_other_controllers() && broker_->remote()->refuses_leader())
+    return "The metadata log of the active controller has another history.";
+  const MutexLock lock(trouble_mutex_);
+  return trouble_;
+}
+
+bool Node::set_trouble(std::string reason) {
+  const MutexLock lock(trouble_mutex_);
+  trouble_.swap(reason);
+  return trouble_ != reason;
+}
+
+}  // namespace barnabas::node

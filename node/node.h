@@ -1,0 +1,110 @@
+// A node of the cluster, as broker, controller or both: everything between the network listeners and the file
+// system.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "api/dispatcher.h"
+#include "broker/shared_parts.h"
+#include "broker/token_logins.h"
+#include "client/metadata.h"
+#include "client/sender.h"
+#include "common/mutex.h"
+
+namespace barnabas::broker {
+class Broker;
+class PartitionManager;
+}  // namespace barnabas::broker
+
+namespace barnabas::node {
+
+class ControllerRole;
+struct QuorumPlace;
+
+// What a node asks of its server. Each may be empty.
+struct NodeHooks {
+  // Called once, from start(): the controller listeners must serve this dispatcher now. With several
+  // controllers, that is before the broker is ready.
+  std::function<void(const api::Dispatcher&)> serve_controllers = {};
+  // Called from start() if a new controller waits for a cluster: others that do the same need these APIs.
+  std::function<void(const api::Dispatcher&)> serve_survey = {};
+  // This node has founded a cluster, but is a voter of an older one. Any thread, and repeatedly.
+  std::function<void(const std::string& reason)> found_other_cluster = {};
+  controller::Arbiter* arbiter = nullptr;
+};
+
+// Composes a broker role and a controller role. Has no global state, so one process can run several nodes.
+// Construct, start and stop a node on one thread. The other methods can be called from any thread, but only
+// after start() has succeeded.
+class Node {
+ public:
+  // See SharedParts.
+  Node(const broker::NodeEnvironment& environment, broker::LiveConfigs& configs,
+       broker::NodeIdentity identity, broker::ListenerSettings listeners, NodeHooks hooks = {});
+  ~Node();
+  Node(const Node&) = delete;
+
+  // The ACLs and users of a stack's ZooKeeper; see AclAuthorizer::consult. Call before start().
+  void consult(const security::OtherAcls& acls, std::function<bool(const controller::ScramKey&)> has_user);
+  // Finds the cluster, opens the log directories and the metadata, and starts the roles. Requests can be
+  // served afterwards. The error is a message for the operator.
+  Result<void, std::string> start();
+  // As Broker::leave.
+  void leave();
+  // Stops the broker role, then the controller role. The listeners must have stopped reading. Idempotent.
+  void stop();
+
+  const broker::SharedParts& parts() const { return shared_; }
+  bool is_broker() const { return shared_.is_broker(); }
+  std::int32_t node_id() const { return shared_.identity.node_id; }
+  const std::string& cluster_id() const { return shared_.identity.cluster_id; }
+  const broker::MetadataCache& metadata() const { return shared_.metadata; }
+  // Null: every user may do everything.
+  const security::Authorizer* authorizer() const { return shared_.authorization.authorizer(); }
+
+  // These three as in Broker.
+  const api::Dispatcher& dispatcher() const;
+  std::shared_ptr<client::Sender> own_client() const;
+  const broker::PartitionManager& partitions() const;
+
+  // What is known of a user's password for SCRAM.
+  std::optional<controller::ScramCredential> scram_credential(const controller::ScramKey& key) const;
+  // The same of a delegation token.
+  std::optional<security::TokenKeys> token_keys(security::ScramHash hash, const std::string& id);
+
+  // Whether the controllers are, or include, other nodes.
+  bool has_other_controllers() const;
+  // Another address of the controllers, beside the configured ones. No effect without other controllers.
+  void add_controller(client::Address address);
+
+  // Why the node is not ready, although it has started, as a sentence; empty if nothing is known.
+  std::string trouble() const;
+  // Adds such a reason; an empty one removes it. Also before start(). Returns whether it has changed.
+  bool set_trouble(std::string reason);
+
+ private:
+  void answer_surveys();
+  Result<void, std::string> start_metadata(const QuorumPlace& place);
+  void serve_controllers();
+
+  const NodeHooks hooks_;
+  broker::SharedParts shared_;
+  // Of the controller of this node, if it is one of several and the broker role follows the leader.
+  broker::MetadataCache own_metadata_;
+  broker::Authorization own_authorization_;
+  broker::TokenLogins token_logins_;
+  std::unique_ptr<ControllerRole> controller_;  // null until the directories are open
+  const std::unique_ptr<broker::Broker> broker_;
+  api::ApiTable survey_apis_;
+  api::Dispatcher survey_dispatcher_;
+  mutable Mutex trouble_mutex_;
+  std::string trouble_ GUARDED_BY(trouble_mutex_);
+  bool stopped_ = false;
+};
+
+}  // namespace barnabas::node

@@ -1,0 +1,31 @@
+#include "node/open_files.h"
+
+#include <sys/resource.h>
+
+#include <algorithm>
+#include <limits>
+
+namespace barnabas::node {
+namespace {
+
+constexpr std::int64_t kLogsMost = 8000;
+constexpr std::int64_t kRestMost = 1000;
+
+}  // namespace
+
+void raise_open_files_limit() {
+  rlimit files{};
+  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return;
+  files.rlim_cur = files.rlim_max;
+  (void)::setrlimit(RLIMIT_NOFILE, &files);
+}
+
+OpenFilesShares share_open_files(std::int64_t limit) {
+  if (limit <= 0) limit = std::numeric_limits<std::int64_t>::max();
+  const std::int64_t logs = std::clamp<std::int64_t>(limit / 2, 1, kLogsMost);
+  const std::int64_t rest = std::min(limit / 8, kRestMost);
+  return {.logs = static_cast<std::size_t>(logs),
+          .connections = std::max<std::int64_t>(1, limit - logs - rest)};
+}
+
+}  // namespace barnabas::node

@@ -1,0 +1,126 @@
+#include "node/quorum_search.h"
+
+#include <thread>
+#include <utility>
+
+#include "broker/configs/cluster_settings.h"
+#include "broker/configs/component_settings.h"
+#include "common/logging.h"
+#include "controller/format.h"
+
+namespace barnabas::node {
+namespace {
+
+using Nodes = std::vector<broker::ControllerLocation::Node>;
+
+const Logger logger("kafka.server.BrokerServer");
+
+// Some stacks start the other nodes only when the first one is ready.
+constexpr std::chrono::seconds kTimeForOthers(10);
+constexpr std::chrono::milliseconds kBetweenSurveys(20);
+
+// For the first of the bootstrap servers. Returns the id of the others' cluster; nullopt: found one.
+std::optional<std::string> find_earlier_cluster(broker::RemoteCluster& others, std::size_t count) {
+  const auto deadline = std::chrono::steady_clock::now() + kTimeForOthers;
+  logger.info("Asking the other controllers whether they have a cluster");
+  do {
+    const broker::RemoteCluster::Survey survey = others.survey();
+    if (survey.cluster_id || survey.empty_nodes == count) return survey.cluster_id;
+    std::this_thread::sleep_for(kBetweenSurveys);
+  } while (std::chrono::steady_clock::now() < deadline);
+  logger.warn(
+      "Not all of controller.quorum.bootstrap.servers answer, so this node founds a cluster. If they "
+      "turn out to have one, it joins them while it holds no data");
+  return std::nullopt;
+}
+
+// The controller of this node knows where the others are.
+Result<Nodes, std::string> own_quorum_node(const broker::SharedParts& shared) {
+  if (shared.listeners.advertised_controller.empty())
+    return unexpected(std::string("barnabas.controllers.may.join needs a controller listener"));
+  const controller::Endpoint own = shared.registered(shared.listeners.advertised_controller.front());
+  return Nodes{{shared.identity.node_id, {own.host, own.port}}};
+}
+
+// Of several new controllers with the same bootstrap servers, the first one founds the quorum, and the others
+// join it. If it comes back with an empty disk, the others have the quorum, and it joins, too.
+Result<void, std::string> find_founder(broker::SharedParts& shared, const Nodes& quorum, QuorumPlace& place,
+                                       FunctionRef<void()> answer_surveys) {
+  bool is_first = false;
+  Nodes other_nodes;
+  for (const auto& node : quorum) {
+    if (broker::is_own_listener(node.address, shared.listeners, shared.identity.host_name)) {
+      is_first |= &node == &quorum.front();
+      continue;
+    }
+    controller::VoterEndpoint endpoint;
+    endpoint.host = node.address.host;
+    endpoint.port = node.address.port;
+    place.bootstrap_nodes.emplace_back().endpoints = {endpoint};
+    other_nodes.push_back(node);
+  }
+  place.joins = storage::exists(shared.environment.files, storage::join_path(shared.logs.metadata_directory(),
+                                                                             controller::kJoiningFile));
+  if (place.bootstrap_nodes.empty()) return {};
+  place.may_have_peers = true;
+  const auto formatted = controller::is_formatted(shared.environment.files, shared.logs.metadata_directory());
+  if (!formatted) return unexpected(formatted.error());
+  if (*formatted || place.joins) return {};
+  answer_surveys();
+  broker::RemoteCluster others(shared.environment.scheduler, shared.metadata, other_nodes,
+                               shared.identity.node_id, shared.environment.controller_security);
+  std::optional<std::string> id =
+      is_first ? find_earlier_cluster(others, other_nodes.size()) : others.survey().cluster_id;
+  if (!id && is_first) return {};
+  if (!id) {
+    auto found = others.find_cluster_id(broker::membership_settings(*shared.configs.layers()).join_timeout);
+    if (!found) return unexpected(std::move(found.error()));
+    id = std::move(*found);
+  }
+  if (!shared.identity.cluster_id.empty() && shared.identity.cluster_id != *id)
+    return unexpected(concat("The controllers in controller.quorum.bootstrap.servers belong to cluster ", *id,
+                             ", but this node was started for cluster ", shared.identity.cluster_id));
+  shared.identity.cluster_id = std::move(*id);
+  place.joins = true;
+  logger.info("Joining the controllers of cluster ", shared.identity.cluster_id);
+  return {};
+}
+
+}  // namespace
+
+// A broker joins the cluster of the quorum that it is configured with, unless its own controller is all of
+// it.
+Result<FoundQuorum, std::string> find_quorum(broker::SharedParts& shared,
+                                             FunctionRef<void()> answer_surveys) {
+  const auto layers = shared.configs.layers();
+  auto voters = broker::static_voters(*layers);
+  if (!voters) return unexpected(std::move(voters.error()));
+  FoundQuorum found;
+  QuorumPlace& place = found.place;
+  place.static_voters = std::move(*voters);
+  place.controls = broker::is_controller(*layers);
+  const bool is_dynamic = place.static_voters.empty();
+  const bool names_others = !is_dynamic || !layers->list("controller.quorum.bootstrap.servers").empty();
+  place.may_have_peers =
+      place.static_voters.size() > 1 || (is_dynamic && layers->flag("barnabas.controllers.may.join"));
+  if (place.controls && !names_others && !place.may_have_peers) return found;
+  auto quorum = names_others ? broker::quorum_nodes(*layers, place.static_voters) : own_quorum_node(shared);
+  if (!quorum) return unexpected(std::move(quorum.error()));
+  if (place.controls && is_dynamic)
+    if (auto known = find_founder(shared, *quorum, place, answer_surveys); !known)
+      return unexpected(std::move(known.error()));
+  if (place.controls && (!place.may_have_peers || !shared.is_broker())) return found;
+  if (place.controls && is_dynamic)
+    if (const auto own = own_quorum_node(shared)) quorum->push_back(own->front());  // it knows the others
+  place.follows_leader = true;
+  found.remote = std::make_unique<broker::RemoteCluster>(shared.environment.scheduler, shared.metadata,
+                                                         std::move(*quorum), shared.identity.node_id,
+                                                         shared.environment.controller_security);
+  if (place.controls || !shared.identity.cluster_id.empty()) return found;
+  auto id = found.remote->find_cluster_id(broker::membership_settings(*layers).join_timeout);
+  if (!id) return unexpected(std::move(id.error()));
+  shared.identity.cluster_id = std::move(*id);
+  return found;
+}
+
+}  // namespace barnabas::node

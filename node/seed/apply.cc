@@ -1,0 +1,169 @@
+#include "node/seed/apply.h"
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <optional>
+
+#include "admin/cluster/configs.h"
+#include "admin/cluster/coordinators.h"
+#include "admin/cluster/errors.h"
+#include "admin/cluster/groups.h"
+#include "admin/cluster/offsets.h"
+#include "admin/cluster/topics.h"
+#include "common/logging.h"
+#include "common/text.h"
+#include "node/seed/records.h"
+#include "protocol/messages/offset_commit_request.h"
+#include "protocol/messages/offset_commit_response.h"
+
+namespace barnabas::node {
+namespace {
+
+using admin::BackendError;
+using admin::cluster::is;
+using admin::cluster::Outcome;
+using admin::cluster::refuse;
+using admin::cluster::Requester;
+using protocol::ErrorCode;
+using Step = Outcome<admin::Done>;
+
+const Logger logger("apps.Seed");
+
+constexpr std::chrono::seconds kLongestWait{30};
+
+Step create_or_extend(Requester& requester, const admin::NewTopic& topic) {
+  const auto found = admin::cluster::find_topics(requester, {topic.name});
+  if (!found) return unexpected(found.error());
+  if (found->empty()) {
+    const auto created = create_topic(requester, topic);
+    return created ? Step() : unexpected(created.error());
+  }
+  if (topic.partitions_count.value_or(0) > std::ssize(found->front().partitions))
+    if (Step added = create_partitions(requester, topic.name, *topic.partitions_count); !added) return added;
+  // Unchanged settings need no controller.
+  const admin::ConfigResource resource{admin::ConfigResource::Type::kTopic, topic.name};
+  const auto configs = describe_configs(requester, {resource});
+  if (!configs) return unexpected(configs.error());
+  std::vector<admin::ConfigChange> changes;
+  for (const auto& [name, value] : topic.configs)
+    if (admin::ConfigChange change{name, value}; !admin::cluster::shows(configs->front(), change))
+      changes.push_back(std::move(change));
+  return changes.empty() ? Step() : alter_configs(requester, resource, changes, false);
+}
+
+// Adds the offsets of one topic, except where the group has some.
+Step add_offsets(Requester& requester, const std::vector<SeedOffset>& starts,
+                 const std::vector<admin::GroupOffset>& known,
+                 protocol::OffsetCommitRequest::OffsetCommitRequestTopic& topic) {
+  const auto found = admin::cluster::find_topics(requester, {topic.name});
+  if (!found) return unexpected(found.error());
+  if (found->empty()) return refuse(ErrorCode::kUnknownTopicOrPartition);
+  const auto last = static_cast<std::int32_t>(found->front().partitions.size()) - 1;
+  for (const SeedOffset& start : starts) {
+    if (start.partition > last) return refuse(ErrorCode::kUnknownTopicOrPartition);
+    for (std::int32_t number = start.partition.value_or(0); number <= start.partition.value_or(last);
+         ++number) {
+      const TopicPartition name{topic.name, number};
+      if (std::ranges::binary_search(known, name, {}, &admin::GroupOffset::partition)) continue;
+      const auto range = offset_range(requester, name);
+      if (!range) return unexpected(range.error());
+      auto& added = topic.partitions.emplace_back();
+      added.partition_index = number;
+      added.committed_offset = start.offset == SeedOffset::kEarliest ? range->earliest_offset
+                               : start.offset == SeedOffset::kLatest ? range->latest_offset
+                                                                     : start.offset;
+    }
+  }
+  return {};
+}
+
+Step commit_offsets(Requester& requester, const SeedGroup& group) {
+  const auto coordinator = find_coordinator(requester, group.id);
+  if (!coordinator) return unexpected(coordinator.error());
+  const auto known = committed(requester, group.id);
+  if (!known) return unexpected(known.error());
+  protocol::OffsetCommitRequest request;
+  request.group_id = group.id;
+  for (const auto& [name, starts] : group.topics) {
+    request.topics.emplace_back().name = name;
+    if (Step added = add_offsets(requester, starts, *known, request.topics.back()); !added) {
+      added.error().message = concat(name, ": ", added.error().message);
+      return added;
+    }
+    if (request.topics.back().partitions.empty()) request.topics.pop_back();
+  }
+  if (request.topics.empty()) return {};
+  constexpr std::int16_t kLastWithNames = 9;
+  const auto response =
+      requester.to_node<protocol::OffsetCommitResponse>(*coordinator, std::move(request), kLastWithNames)
+          .get();
+  if (!response) return unexpected(response.error());
+  for (const auto& topic : response->topics) {
+    for (const auto& partition : topic.partitions) {
+      const ErrorCode error = protocol::error_from_wire(partition.error_code);
+      if (error == ErrorCode::kUnknownMemberId) return {};  // the group has members; the offsets are theirs
+      // The coordinator has not learned of the topic yet.
+      if (error == ErrorCode::kUnknownTopicOrPartition) return refuse(ErrorCode::kCoordinatorLoadInProgress);
+      if (error != ErrorCode::kNone) return refuse(error);
+    }
+  }
+  return {};
+}
+
+// The first partition without a leader among those that records and offsets need.
+std::optional<TopicPartition> offline_partition(client::Sender& cluster, const Seed& seed) {
+  std::vector<std::string> names;
+  for (const SeedTopic& topic : seed.topics)
+    if (!topic.records.empty()) names.push_back(topic.topic.name);
+  for (const SeedGroup& group : seed.groups)
+    for (const auto& [name, starts] : group.topics) names.push_back(name);
+  if (!seed.groups.empty()) names.emplace_back(admin::cluster::kGroupsTopic);
+  Requester requester(cluster, kLongestWait);
+  const auto found = admin::cluster::find_topics(requester, names);
+  return found ? admin::cluster::first_offline(*found) : std::nullopt;
+}
+
+}  // namespace
+
+Result<void, std::string> apply_seed(const Seed& seed, client::Sender& cluster, bool expects_brokers) {
+  // Another node may have been faster, or may still be starting.
+  const auto may_pass = [expects_brokers](const BackendError& error) {
+    return error.kind == BackendError::Kind::kRetriable || is(error, ErrorCode::kTopicAlreadyExists) ||
+           is(error, ErrorCode::kInvalidPartitions) ||
+           (expects_brokers && is(error, ErrorCode::kInvalidReplicationFactor));
+  };
+  const auto repeat = [&](const std::function<Step(Requester&)>& attempt) {
+    for (std::optional<Requester> since_failure;;) {
+      Requester requester(cluster, kLongestWait);
+      Step done = attempt(requester);
+      if (done || !may_pass(done.error())) return done;
+      if (!since_failure) since_failure.emplace(cluster, kLongestWait);
+      if (!since_failure->pause()) return done;
+    }
+  };
+  for (const SeedTopic& topic : seed.topics)
+    if (const Step done = repeat([&](Requester& at) { return create_or_extend(at, topic.topic); }); !done)
+      return unexpected(concat("seed: topic ", topic.topic.name, ": ", done.error().message));
+  // New partitions have leaders. So this cluster is older, and the node must start to help it recover.
+  if (const auto offline = offline_partition(cluster, seed)) {
+    logger.warn("The seed's records and offsets are not applied at this start: partition ", *offline,
+                " has no leader");
+    return {};
+  }
+  std::size_t records = 0;
+  for (const SeedTopic& topic : seed.topics) {
+    if (topic.records.empty()) continue;
+    if (const Step done = repeat([&](Requester&) { return write_seed_records(cluster, topic); }); !done)
+      return unexpected(concat("seed: records of topic ", topic.topic.name, ": ", done.error().message));
+    records += topic.records.size();
+  }
+  for (const SeedGroup& group : seed.groups)
+    if (const Step done = repeat([&](Requester& at) { return commit_offsets(at, group); }); !done)
+      return unexpected(concat("seed: offsets of group ", group.id, ": ", done.error().message));
+  logger.info("Seed applied: ", seed.topics.size(), " topics, ", records, " records, ", seed.groups.size(),
+              " groups");
+  return {};
+}
+
+}  // namespace barnabas::node

@@ -1,0 +1,157 @@
+#include "node/seed/records.h"
+
+#include <algorithm>
+#include <deque>
+#include <map>
+
+#include "admin/cluster/errors.h"
+#include "admin/cluster/offsets.h"
+#include "admin/cluster/producer.h"
+#include "admin/cluster/topics.h"
+#include "common/clock.h"
+#include "common/crc32c.h"
+#include "protocol/messages/describe_producers_request.h"
+#include "protocol/messages/describe_producers_response.h"
+#include "records/key_partition.h"
+
+namespace barnabas::node {
+namespace {
+
+using admin::cluster::Leaders;
+using admin::cluster::OffsetSearch;
+using admin::cluster::Outcome;
+using admin::cluster::refuse;
+using admin::cluster::Requester;
+using protocol::ErrorCode;
+
+constexpr std::chrono::seconds kRequestTime(30);
+constexpr std::size_t kRecordsInFlight = 256;
+
+// A batch with one record.
+Buffer batch_of(const admin::NewRecord& record, std::int64_t timestamp_ms,
+                const records::BatchOptions& options = {}) {
+  records::BatchBuilder builder(options);
+  admin::cluster::outgoing(record).add_to(builder, timestamp_ms);
+  return builder.build();
+}
+
+// Far above the ids that a cluster gives out. It changes with the records and with their partitions.
+std::int64_t producer_id_of(const SeedTopic& topic, std::int32_t partitions) {
+  std::uint64_t hash = static_cast<std::uint64_t>(partitions);
+  for (const admin::NewRecord& record : topic.records) {
+    const Buffer batch = batch_of(record, record.timestamp_ms.value_or(0));
+    hash = (hash + crc32c(batch)) * 1'000'003 + static_cast<std::uint64_t>(record.partition.value_or(-1));
+  }
+  return static_cast<std::int64_t>(hash >> 3 | std::uint64_t{1} << 62);
+}
+
+// The producer's last sequence number in each partition that has one.
+Outcome<std::map<std::int32_t, std::int32_t>> last_sequences(Requester& requester, const Leaders& leaders,
+                                                             std::int64_t producer_id) {
+  std::map<std::int32_t, protocol::DescribeProducersRequest> requests;  // by broker
+  for (const auto& [partition, leader] : leaders) {
+    requests[leader].topics.resize(1);
+    requests[leader].topics.front().name = partition.topic;
+    requests[leader].topics.front().partition_indexes.push_back(partition.partition);
+  }
+  std::map<std::int32_t, std::int32_t> found;
+  for (auto& [leader, request] : requests) {
+    const auto response =
+        requester.to_node<protocol::DescribeProducersResponse>(leader, std::move(request)).get();
+    if (!response) return unexpected(response.error());
+    for (const auto& topic : response->topics) {
+      for (const auto& partition : topic.partitions) {
+        if (partition.error_code != 0) return refuse(partition.error_code, partition.error_message);
+        for (const auto& producer : partition.active_producers)
+          if (producer.producer_id == producer_id) found[partition.partition_index] = producer.last_sequence;
+      }
+    }
+  }
+  return found;
+}
+
+struct SeedPartition {
+  std::int32_t number = 0;
+  std::int32_t leader = -1;
+  std::vector<const admin::NewRecord*> records = {};
+};
+
+// The first record goes alone, because a partition accepts any number from a producer that it does not know.
+// A number out of order means that another node is ahead; for the last record, that cannot be.
+Outcome<admin::Done> write_from(client::Sender& cluster, const SeedPartition& partition,
+                                std::int64_t producer_id, std::size_t first) {
+  std::deque<admin::cluster::Pending<client::Appended>> sent;
+  records::BatchOptions options;
+  options.producer_id = producer_id;
+  options.producer_epoch = 0;
+  const std::size_t count = partition.records.size();
+  for (std::size_t next = first, answered = first; answered < count; ++answered) {
+    for (; next < count && sent.size() < (answered == first ? 1 : kRecordsInFlight); ++next) {
+      Requester requester(cluster, kRequestTime);
+      options.base_sequence = static_cast<std::int32_t>(next);
+      const admin::NewRecord& record = *partition.records[next];
+      Buffer batch = batch_of(record, record.timestamp_ms.value_or(SystemClock().wall_ms()), options);
+      sent.push_back(requester.begin<client::Appended>([&](const auto&, auto done) {
+        client::append(cluster, partition.leader,
+                       {{{record.topic, partition.number}, SharedBytes::own(std::move(batch))}},
+                       {.timeout = kRequestTime}, std::move(done));
+      }));
+    }
+    const auto response = sent.front().get();
+    sent.pop_front();
+    if (!response) return unexpected(response.error());
+    const auto& written = response->front();
+    if (written) continue;
+    if (written.error().code != ErrorCode::kOutOfOrderSequenceNumber)
+      return unexpected(admin::cluster::backend_error_of(written.error()));
+    if (answered + 1 == count) return refuse(ErrorCode::kNotLeaderOrFollower, written.error().message);
+  }
+  return admin::Done{};
+}
+
+}  // namespace
+
+Outcome<admin::Done> write_seed_records(client::Sender& cluster, const SeedTopic& topic) {
+  Requester requester(cluster, kRequestTime);
+  const auto found = admin::cluster::find_topics(requester, {topic.topic.name});
+  if (!found) return unexpected(found.error());
+  if (found->empty()) return refuse(ErrorCode::kUnknownTopicOrPartition);
+  if (admin::cluster::first_offline(*found)) return refuse(ErrorCode::kLeaderNotAvailable);
+  std::vector<SeedPartition> partitions;
+  for (const admin::PartitionInfo& one : found->front().partitions)
+    partitions.push_back({one.partition, one.leader});
+  const auto count = static_cast<std::int32_t>(partitions.size());
+  const std::int64_t producer_id = producer_id_of(topic, count);
+
+  // In this order: if another node has written the records that the offsets show, the producer is known.
+  const Leaders leaders = admin::cluster::leaders_of(*found);
+  const auto ends =
+      OffsetSearch(requester, leaders, OffsetSearch::kLatest, admin::cluster::Isolation::kUncommitted).get();
+  if (!ends) return unexpected(ends.error());
+  const auto last = last_sequences(requester, leaders, producer_id);
+  if (!last) return unexpected(last.error());
+  if (last->empty() && std::ranges::any_of(*ends, [](const auto& end) { return end.second > 0; }))
+    return admin::Done{};
+
+  std::int32_t keyless = 0;
+  for (const admin::NewRecord& record : topic.records) {
+    const std::int32_t number = record.partition ? *record.partition
+                                : record.key     ? records::partition_of_key(*record.key, count)
+                                                 : keyless++ % count;
+    if (number >= count) return refuse(ErrorCode::kUnknownTopicOrPartition);
+    partitions[static_cast<std::size_t>(number)].records.push_back(&record);
+  }
+  for (const SeedPartition& partition : partitions) {
+    const auto known = last->find(partition.number);
+    // The partition has forgotten the producer, or has records of clients.
+    if (known == last->end() && ends->at({topic.topic.name, partition.number}) > 0) continue;
+    // The response to a repeated last record comes when that is committed.
+    const bool is_written = known != last->end() && known->second + 1 == std::ssize(partition.records);
+    const auto done =
+        write_from(cluster, partition, producer_id, is_written ? partition.records.size() - 1 : 0);
+    if (!done) return done;
+  }
+  return admin::Done{};
+}
+
+}  // namespace barnabas::node

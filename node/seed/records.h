@@ -1,0 +1,16 @@
+// Writes the records of a seed exactly once, however many nodes do it.
+//
+// All nodes act as the same idempotent producer. Its id follows from the records, and a record's sequence
+// number from its place in the file. The leader of a partition appends each number once.
+#pragma once
+
+#include "admin/cluster/requester.h"
+#include "node/seed/seed.h"
+
+namespace barnabas::node {
+
+// Returns when all records are committed, or at once if the topic has had other records. Repeat the call
+// after a retriable error.
+admin::cluster::Outcome<admin::Done> write_seed_records(client::Sender& cluster, const SeedTopic& topic);
+
+}  // namespace barnabas::node

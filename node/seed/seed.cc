@@ -1,0 +1,278 @@
+#include "node/seed/seed.h"
+
+#include <yaml-cpp/yaml.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <functional>
+#include <nlohmann/json.hpp>
+
+#include "common/file_reader.h"
+#include "common/name_hint.h"
+#include "common/text.h"
+#include "common/text_encoding.h"
+
+namespace barnabas::node {
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr std::size_t kMostSeedBytes = std::size_t{64} << 20;
+constexpr int kMostValueLevels = 500;
+
+// Numbers keep their digits. What JSON cannot write in the same way, such as 007 or .inf, is text.
+std::string scalar_json(const YAML::Node& node) {
+  const std::string& text = node.Scalar();
+  if (!is_utf8(text)) throw YAML::Exception(node.Mark(), "the text is not UTF-8");
+  const bool is_text = node.Tag() == "!" || node.Tag().ends_with(":str") || text.empty();
+  if (!is_text) {
+    if (text == "true" || text == "True" || text == "TRUE") return "true";
+    if (text == "false" || text == "False" || text == "FALSE") return "false";
+    if (text.find_first_not_of("0123456789+-.eE") == std::string::npos && Json::accept(text)) return text;
+  }
+  return Json(text).dump();
+}
+
+// Aliases can make a short file endless, so size and depth have limits.
+void append_json(const YAML::Node& node, int level, std::string& out) {
+  if (level > kMostValueLevels || out.size() > kMostSeedBytes)
+    throw YAML::Exception(node.Mark(), concat("a value may have 64 MiB and ", kMostValueLevels, " levels"));
+  if (!node.IsSequence() && !node.IsMap()) {
+    out += node.IsScalar() ? scalar_json(node) : "null";
+    return;
+  }
+  out += node.IsMap() ? '{' : '[';
+  for (const auto& entry : node) {
+    if (node.IsMap()) {
+      if (!entry.first.IsScalar() || !is_utf8(entry.first.Scalar()))
+        throw YAML::Exception(entry.first.Mark(), "a name in a value must be text");
+      out += Json(entry.first.Scalar()).dump() + ':';
+    }
+    append_json(node.IsMap() ? entry.second : YAML::Node(entry), level + 1, out);
+    out += ',';
+  }
+  if (out.back() == ',') out.pop_back();
+  out += node.IsMap() ? '}' : ']';
+}
+
+// JSON escapes characters above U+FFFF as two halves, which yaml-cpp refuses. Writes them as characters.
+std::string without_surrogates(const std::string& text) {
+  if (!text.contains("\\u") || !Json::accept(text)) return text;
+  constexpr std::size_t kPairBytes = 12;
+  std::string out;
+  for (std::size_t at = 0; at < text.size();) {
+    const std::string_view rest = std::string_view(text).substr(at);
+    const bool is_pair = rest.starts_with("\\u") && (rest[2] == 'd' || rest[2] == 'D') && rest[3] >= '8';
+    const std::string_view taken = rest.substr(0, is_pair ? kPairBytes : rest.front() == '\\' ? 2 : 1);
+    if (is_pair)
+      out += Json::parse(concat('"', taken, '"')).get<std::string>();
+    else
+      out += taken;
+    at += taken.size();
+  }
+  return out;
+}
+
+// The bytes of a key or value. Lists and mappings become JSON; null has none.
+std::optional<Buffer> bytes_in(const YAML::Node& node) {
+  if (!node.IsDefined() || node.IsNull()) return std::nullopt;
+  std::string text = node.IsScalar() ? node.Scalar() : "";
+  if (!node.IsScalar()) append_json(node, 0, text);
+  return Buffer(text.begin(), text.end());
+}
+
+class SeedParser {
+ public:
+  explicit SeedParser(const std::string& file) : file_(file) {}
+
+  void parse(const YAML::Node& document) {
+    if (document.IsNull()) return;
+    read_map(document, "the file",
+             {{"topics", [this](const YAML::Node& node) { read_topics(node); }},
+              {"groups", [this](const YAML::Node& node) { read_groups(node); }}});
+  }
+
+  void fail(const YAML::Mark& mark, std::string_view text) {
+    errors += concat(errors.empty() ? "" : "\n", file_, ":", std::max(mark.line, 0) + 1, ": ", text);
+  }
+
+  Seed seed;
+  std::string errors;
+
+ private:
+  struct Key {
+    std::string_view name;
+    std::function<void(const YAML::Node&)> read;
+  };
+
+  void read_map(const YAML::Node& node, std::string_view what, const std::vector<Key>& keys) {
+    if (!node.IsMap()) return fail(node.Mark(), concat(what, " must be a mapping"));
+    for (const auto& entry : node) {
+      const std::string name = entry.first.IsScalar() ? entry.first.Scalar() : std::string();
+      const auto key = std::ranges::find(keys, name, &Key::name);
+      if (key != keys.end()) {
+        key->read(entry.second);
+        continue;
+      }
+      std::vector<std::string_view> known;
+      for (const Key& each : keys) known.push_back(each.name);
+      fail(entry.first.Mark(), concat("unknown key '", name, "'. ", name_hint(name, known, "keys")));
+    }
+  }
+
+  // Calls `read` for each name in a mapping.
+  void read_names(const YAML::Node& node, std::string_view what,
+                  const std::function<void(const std::string&, const YAML::Node&)>& read) {
+    if (node.IsNull()) return;
+    if (!node.IsMap()) return fail(node.Mark(), concat(what, " must be a mapping"));
+    for (const auto& entry : node) {
+      if (entry.first.IsScalar())
+        read(entry.first.Scalar(), entry.second);
+      else
+        fail(entry.first.Mark(), concat("a name in ", what, " must be text"));
+    }
+  }
+
+  template <class Number>
+  std::optional<Number> read_number(const YAML::Node& node, std::string_view what, Number least) {
+    const auto number = node.IsScalar() ? parse_number<Number>(node.Scalar()) : std::nullopt;
+    if (number && *number >= least) return number;
+    fail(node.Mark(), concat(what, " must be a number from ", least, " on"));
+    return std::nullopt;
+  }
+
+  void read_topics(const YAML::Node& node) {
+    read_names(node, "topics", [this](const std::string& name, const YAML::Node& topic) {
+      SeedTopic added{.topic = {.name = name}};
+      if (!topic.IsNull()) read_topic(topic, added);
+      seed.topics.push_back(std::move(added));
+    });
+  }
+
+  void read_topic(const YAML::Node& node, SeedTopic& topic) {
+    const auto read_configs = [&](const YAML::Node& configs) {
+      read_names(configs, "configs", [&](const std::string& key, const YAML::Node& value) {
+        if (!value.IsScalar()) return fail(value.Mark(), concat(key, " must be text or a number"));
+        topic.topic.configs.emplace_back(key, value.Scalar());
+      });
+    };
+    const auto read_records = [&](const YAML::Node& records) {
+      if (!records.IsSequence()) return fail(records.Mark(), "records must be a list");
+      for (const YAML::Node& record : records) read_record(record, topic);
+    };
+    read_map(node, topic.topic.name,
+             {{"partitions",
+               [&](const YAML::Node& count) {
+                 topic.topic.partitions_count = read_number<std::int32_t>(count, "partitions", 1);
+               }},
+              {"replicas",
+               [&](const YAML::Node& count) {
+                 topic.topic.replication_factor = read_number<std::int32_t>(count, "replicas", 1);
+               }},
+              {"configs", read_configs},
+              {"records", read_records}});
+  }
+
+  void read_record(const YAML::Node& node, SeedTopic& topic) {
+    admin::NewRecord record{.topic = topic.topic.name};
+    if (node.IsMap()) {
+      const auto read_headers = [&](const YAML::Node& headers) {
+        read_names(headers, "headers", [&](const std::string& key, const YAML::Node& value) {
+          record.headers.push_back({key, bytes_in(value)});
+        });
+      };
+      read_map(node, "a record",
+               {{"key", [&](const YAML::Node& key) { record.key = bytes_in(key); }},
+                {"value", [&](const YAML::Node& value) { record.value = bytes_in(value); }},
+                {"headers", read_headers},
+                {"partition",
+                 [&](const YAML::Node& number) {
+                   record.partition = read_number<std::int32_t>(number, "partition", 0);
+                 }},
+                {"timestamp", [&](const YAML::Node& time) {
+                   record.timestamp_ms = read_number<std::int64_t>(time, "timestamp", 0);
+                 }}});
+    } else {
+      record.value = bytes_in(node);
+    }
+    topic.records.push_back(std::move(record));
+  }
+
+  void read_groups(const YAML::Node& node) {
+    read_names(node, "groups", [this](const std::string& id, const YAML::Node& topics) {
+      SeedGroup group{.id = id};
+      read_names(topics, id, [&](const std::string& topic, const YAML::Node& offsets) {
+        auto& added = group.topics[topic];
+        if (!offsets.IsMap()) return added.push_back({.offset = read_offset(offsets)});
+        for (const auto& entry : offsets) {
+          const auto partition = read_number<std::int32_t>(entry.first, "a partition", 0);
+          added.push_back({partition, read_offset(entry.second)});
+        }
+      });
+      seed.groups.push_back(std::move(group));
+    });
+  }
+
+  std::int64_t read_offset(const YAML::Node& node) {
+    const std::string text = node.IsScalar() ? node.Scalar() : std::string();
+    if (text == "earliest") return SeedOffset::kEarliest;
+    if (text == "latest") return SeedOffset::kLatest;
+    if (const auto offset = parse_number<std::int64_t>(text); offset && *offset >= 0) return *offset;
+    fail(node.Mark(), "an offset must be earliest, latest or a number from 0 on");
+    return 0;
+  }
+
+  const std::string& file_;
+};
+
+Result<std::vector<std::string>, std::string> files_of(const std::string& path) {
+  std::error_code error;
+  if (!std::filesystem::is_directory(path, error)) return std::vector{path};
+  std::vector<std::string> files;
+  for (const auto& entry : std::filesystem::directory_iterator(path, error)) {
+    const std::string end = entry.path().extension();
+    if (end == ".yaml" || end == ".yml" || end == ".json") files.push_back(entry.path());
+  }
+  if (error) return unexpected(concat("cannot read ", path, ": ", error.message()));
+  std::ranges::sort(files);
+  return files;
+}
+
+}  // namespace
+
+Result<Seed, std::string> parse_seed(const std::string& text, const std::string& file) {
+  SeedParser parser(file);
+  try {
+    for (const YAML::Node& document : YAML::LoadAll(without_surrogates(text))) parser.parse(document);
+  } catch (const YAML::Exception& error) {
+    parser.fail(error.mark, error.msg);
+  }
+  if (!parser.errors.empty()) return unexpected(std::move(parser.errors));
+  return std::move(parser.seed);
+}
+
+Result<Seed, std::string> read_seed(const std::string& path) {
+  const auto files = files_of(path);
+  if (!files) return unexpected(files.error());
+  Seed all;
+  for (const std::string& file : *files) {
+    const auto text = read_file_text(file, FileKind::kAny, kMostSeedBytes);
+    if (!text) return unexpected(text.error());
+    auto seed = parse_seed(*text, file);
+    if (!seed) return seed;
+    std::ranges::move(seed->topics, std::back_inserter(all.topics));
+    std::ranges::move(seed->groups, std::back_inserter(all.groups));
+  }
+  return all;
+}
+
+Result<Seed, std::string> seed_of_environment() {
+  const char* const path = std::getenv("BARNABAS_SEED");
+  if (path == nullptr || *path == '\0') return Seed();
+  auto seed = read_seed(path);
+  if (!seed) return unexpected(concat("BARNABAS_SEED: ", seed.error()));
+  return seed;
+}
+
+}  // namespace barnabas::node

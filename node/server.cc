@@ -1,0 +1,312 @@
+#include "node/server.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "admin/api.h"
+#include "broker/cluster/peers.h"
+#include "broker/options/all_options.h"
+#include "common/config_providers.h"
+#include "common/logging.h"
+#include "common/process_metrics.h"
+#include "common/text.h"
+#include "node/backend.h"
+#include "node/listener_security.h"
+#include "node/network_settings.h"
+#include "node/starting_api.h"
+#include "storage/posix_file_system.h"
+
+namespace barnabas::node {
+namespace {
+
+const Logger logger("apps.Server");
+
+constexpr std::chrono::milliseconds kGraceForRequests{2000};
+// Clients that find a port open during the start wait this long at most.
+constexpr std::chrono::milliseconds kLongestHold{3000};
+
+[[noreturn]] void halt(const std::string& reason) {
+  logger.fatal(reason);
+  std::_Exit(EXIT_FAILURE);
+}
+
+std::string address_text(const broker::ListenerEndpoint& endpoint) {
+  return concat(endpoint.name, "://", endpoint.host, ":", endpoint.port);
+}
+
+// The index of the inter-broker listener, if it also takes the requests of other nodes to the controller.
+// Both listeners must admit the same clients.
+std::optional<std::size_t> find_shared_listener(const broker::ListenerSettings& all,
+                                                const broker::ConfigLayers& layers) {
+  const auto told = std::ranges::find(all.advertised, all.inter_broker_name, &broker::ListenerEndpoint::name);
+  if (told == all.advertised.end() || all.advertised_controller.empty()) return std::nullopt;
+  const broker::ListenerEndpoint& controller = all.advertised_controller.front();
+  const auto like = layers.fixed().find("barnabas.controller.security.listener");
+  if (controller.host != told->host || controller.port != told->port || like == layers.fixed().end() ||
+      like->second != told->name)
+    return std::nullopt;
+  return std::ranges::find(all.broker, told->name, &broker::ListenerEndpoint::name) - all.broker.begin();
+}
+
+std::string with_setting(std::string_view error, std::string_view key) {
+  return concat(error, ". The address is from ", key,
+                ": change it in the properties file or with --override ", key,
+                "=... A second broker on a machine needs listeners, admin.listeners and log.dirs of its own");
+}
+
+}  // namespace
+
+std::string machine_name() {
+  char name[256] = {};
+  if (::gethostname(name, sizeof name - 1) != 0 || name[0] == '\0') return "localhost";
+  return name;
+}
+
+Server::Server(broker::ConfigTexts fixed, OtherUsers other_users, const security::OtherAcls* other_acls)
+    : other_users_(std::move(other_users)),
+      other_acls_(other_acls),
+      random_(system_random()),
+      files_(storage::posix_file_system()),
+      options_(broker::all_options()),
+      metrics_(clock_),
+      configs_(options_, fixed, ConfigProviders(fixed, provider_sources())),
+      open_files_(share_open_files(read_process_use().open_files_max)) {}
+
+Server::~Server() {
+  stop();
+}
+
+Result<void, std::string> Server::start(const Prepare& prepare) {
+  const auto layers = configs_.layers();
+  auto endpoints = broker::parse_listeners(*layers);
+  if (!endpoints) return unexpected(std::move(endpoints.error()));
+  endpoints_ = std::move(*endpoints);
+
+  threads_ = std::make_unique<network::IoThreads>(io_thread_options(*layers));
+  resources_.threads = threads_.get();
+  resources_.clock = &clock_;
+  resources_.limits =
+      std::make_shared<network::ConnectionLimits>(connection_limits(*layers, open_files_.connections));
+  configs_.observe(
+      [this, limits = resources_.limits](const broker::ConfigLayers&, const broker::ConfigLayers& now) {
+        limits->set(connection_limits(now, open_files_.connections));
+        threads_->resize(io_thread_options(now).threads);
+      });
+  resources_.budget = std::make_shared<network::MemoryBudget>(request_memory_bytes(*layers));
+  // Binds the ports first, so that a second broker on the same port fails before it touches the data.
+  if (auto opened = open_listeners(); !opened) return opened;
+
+  shared_listener_ = find_shared_listener(endpoints_, *layers);
+  auto security = secure_connections(configs_, endpoints_);
+  if (!security) return unexpected(std::move(security.error()));
+  broker::NodeIdentity identity;
+  identity.node_id = static_cast<std::int32_t>(node_id(*layers));
+  identity.cluster_id = wanted_cluster_id(*layers);
+  identity.host_name = machine_name();
+  node_ = std::make_unique<Node>(
+      broker::NodeEnvironment{*files_, clock_, *random_, *threads_, metrics_, std::move(security->brokers),
+                              std::move(security->controllers), open_files_.logs, halt},
+      configs_, std::move(identity), endpoints_,
+      NodeHooks{std::bind_front(&Server::serve_controllers, this),
+                std::bind_front(&Server::serve_survey, this), found_other_cluster_, arbiter_});
+  if (other_acls_ != nullptr)
+    node_->consult(*other_acls_, [this](const controller::ScramKey& key) {
+      const auto hash = key.second == 1 ? security::ScramHash::kSha256 : security::ScramHash::kSha512;
+      return other_users_ && other_users_(hash, key.first);
+    });
+  resources_.limits->set_address_rates(node_->parts().client_quotas.address_rates());
+  backend_ = make_node_backend(*node_, metrics_, waiting_);
+  if (auto started = start_admin(); !started) return started;
+  if (auto started = node_->start(); !started) return started;
+  if (auto applied = apply_stored_logins(); !applied) return applied;
+  if (layers->text("admin.authentication") == "basic") {
+    std::vector<std::shared_ptr<const security::ListenerLogin>> logins;
+    for (const auto& endpoint : endpoints_.broker)
+      if (auto login = broker_frames_.login_of(endpoint.name)) logins.push_back(std::move(login));
+    http_users_ = std::make_unique<HttpUsers>(std::move(logins), *threads_, clock_, *random_);
+  }
+  if (admin_token_)
+    if (auto published = admin_token_->publish(node_->parts().logs.metadata_directory()); !published)
+      logger.warn("Changes over HTTP are not possible until the next start: ", published.error());
+  if (prepare)
+    if (auto prepared = prepare(*this); !prepared) return prepared;
+  broker_frames_.serve(node_->dispatcher());
+  listener_metrics_ = std::make_unique<ListenerMetrics>(metrics_, listeners_, *threads_, clock_);
+  accept(0, endpoints_.broker.size());
+  serves_ = true;
+  return {};
+}
+
+// The listeners of controllers follow those of the broker.
+void Server::serve_controllers(const api::Dispatcher& dispatcher) {
+  controller_frames_.serve(dispatcher);
+  controller_dispatcher_ = &dispatcher;
+  accept(endpoints_.broker.size(), listeners_.size());
+  if (!shared_listener_) return;
+  broker_frames_.divert(std::bind_front(&Server::divert, this));
+  accept(*shared_listener_, *shared_listener_ + 1);
+  threads_->after(kLongestHold, [this] { broker_frames_.stop_holding(); });
+}
+
+void Server::serve_brokers() {
+  const auto own =
+      std::ranges::find(endpoints_.broker, endpoints_.inter_broker_name, &broker::ListenerEndpoint::name);
+  if (own == endpoints_.broker.end()) return;
+  const auto index = static_cast<std::size_t>(own - endpoints_.broker.begin());
+  serves_brokers_ = true;
+  if (!accepting_.contains(index)) broker_frames_.divert(std::bind_front(&Server::divert, this));
+  accept(index, index + 1);
+}
+
+// Chooses the dispatcher for requests of other nodes; null for those of clients.
+const api::Dispatcher* Server::divert(api::ClientConnection& client, std::string_view client_id) const {
+  const std::string_view purpose = broker::Peers::purpose_in(client_id);
+  if (!shared_listener_ || !broker::Peers::is_for_controllers(purpose))
+    return !purpose.empty() && serves_brokers_ ? &node_->dispatcher() : nullptr;
+  const std::string& name = endpoints_.controller.front().name;
+  if (client.listener == endpoints_.inter_broker_name) client.listener = name;
+  return client.listener == name ? controller_dispatcher_.load() : nullptr;
+}
+
+void Server::serve_survey(const api::Dispatcher& dispatcher) {
+  controller_frames_.divert([this, &dispatcher](api::ClientConnection&, std::string_view id) {
+    return controller_dispatcher_ == nullptr && broker::Peers::purpose_in(id) == "start" ? &dispatcher
+                                                                                         : nullptr;
+  });
+  accept(endpoints_.broker.size(), listeners_.size());
+}
+
+void Server::accept(std::size_t first, std::size_t end) {
+  for (std::size_t i = first; i < end; ++i)
+    if (accepting_.insert(i).second) listeners_[i]->start();
+}
+
+Result<void, std::string> Server::open_listeners() {
+  for (auto& endpoint : endpoints_.broker) {
+    if (auto opened = open_listener(endpoint, endpoints_.advertised, broker_frames_); !opened) return opened;
+  }
+  for (auto& endpoint : endpoints_.controller) {
+    if (auto opened = open_listener(endpoint, endpoints_.advertised_controller, controller_frames_); !opened)
+      return opened;
+  }
+  return {};
+}
+
+Result<void, std::string> Server::open_listener(broker::ListenerEndpoint& endpoint,
+                                                std::vector<broker::ListenerEndpoint>& advertised,
+                                                api::KafkaFrames& frames) {
+  network::ListenerOptions options = listener_options(*configs_.layers(), endpoint);
+  auto login = secure_listener(configs_, endpoint, login_environment(), options);
+  if (!login) return unexpected(std::move(login.error()));
+  if (*login) frames.require_login(endpoint.name, std::move(*login), clock_, *threads_);
+  auto listener = network::Listener::open(std::move(options), resources_, frames);
+  if (!listener) return unexpected(with_setting(listener.error(), "listeners"));
+  for (auto& told : advertised) {
+    if (told.name == endpoint.name && told.port == 0 && endpoint.port == 0) told.port = (*listener)->port();
+  }
+  endpoint.port = (*listener)->port();
+  listeners_.push_back(std::move(*listener));
+  return {};
+}
+
+security::LoginEnvironment Server::login_environment() {
+  return {clock_, *threads_,
+          [this](security::ScramHash hash, const std::string& user) { return scram_keys(hash, user); },
+          [this](security::ScramHash hash, const std::string& id) { return node_->token_keys(hash, id); }};
+}
+
+// As in Kafka, settings of SASL that kafka-configs has stored apply from the next start on.
+Result<void, std::string> Server::apply_stored_logins() {
+  for (const auto& endpoint : endpoints_.broker) {
+    const auto old = broker_frames_.login_of(endpoint.name);
+    if (!old || !has_stored_login(*configs_.layers(), endpoint)) continue;
+    auto login = read_login(configs_, endpoint, login_environment(), old->request_bytes_max);
+    if (!login) return unexpected(concat("With the settings that kafka-configs has stored: ", login.error()));
+    broker_frames_.replace_login(endpoint.name, std::move(*login));
+  }
+  return {};
+}
+
+// Clients connect after the broker exists.
+std::optional<security::ScramKeys> Server::scram_keys(security::ScramHash hash,
+                                                      const std::string& user) const {
+  const std::int8_t mechanism = hash == security::ScramHash::kSha256 ? 1 : 2;
+  auto known = node_->scram_credential({user, mechanism});
+  if (!known) return other_users_ ? other_users_(hash, user) : std::nullopt;
+  return security::ScramKeys{std::move(known->salt), std::move(known->stored_key),
+                             std::move(known->server_key), known->iterations};
+}
+
+// Binds the HTTP port before the data is touched, too. Until the broker has started, requests that need it
+// get 503.
+Result<void, std::string> Server::start_admin() {
+  admin::ServerOptions options = admin_options(*configs_.layers());
+  if (options.listeners.empty()) return {};
+  if (std::ranges::any_of(options.listeners, [](const auto& one) { return one.starts_with("https://"); })) {
+    auto tls = secure_admin(configs_, *threads_);
+    if (!tls) return unexpected(std::move(tls.error()));
+    options.tls = [tls = std::move(*tls)] {
+      auto context = tls->current();
+      SSL_CTX* const native = context->native();
+      return std::shared_ptr<SSL_CTX>(std::move(context), native);
+    };
+  }
+  // HTTP must not show what a listener with TLS or SASL protects.
+  const auto is_secured = [](const broker::ListenerEndpoint& one) { return one.protocol != "PLAINTEXT"; };
+  if (std::ranges::any_of(is_broker() ? endpoints_.broker : endpoints_.controller, is_secured))
+    options.readers = admin::Readers::kNone;
+  if (options.token.empty()) options.token = admin_token_.emplace(*random_).text();
+  if (configs_.layers()->text("admin.authentication") == "basic") {
+    options.check_user = [this](std::string authorization, admin::UserAnswer answer) {
+      check_user(std::move(authorization), std::move(answer));
+    };
+  }
+  router_ = std::make_unique<admin::Router>(with_start(admin::make_api(*backend_), serves_));
+  auto started = admin::Server::start(std::move(options), *router_);
+  if (!started) return unexpected(with_setting(started.error(), "admin.listeners"));
+  admin_ = std::move(*started);
+  return {};
+}
+
+// The users are known when the broker has started.
+void Server::check_user(std::string authorization, admin::UserAnswer answer) {
+  if (!serves_) return answer(unexpected(broker_is_starting()));
+  http_users_->check(metadata(), std::move(authorization), std::move(answer));
+}
+
+std::string Server::admin_token() const {
+  return admin_token_ ? admin_token_->text() : admin_options(*configs_.layers()).token;
+}
+
+std::vector<std::string> Server::addresses() const {
+  std::vector<std::string> addresses;
+  for (const auto& endpoint : endpoints_.broker) addresses.push_back(address_text(endpoint));
+  for (const auto& endpoint : endpoints_.controller) addresses.push_back(address_text(endpoint));
+  if (admin_) {
+    const auto configured = configs_.layers()->list("admin.listeners");
+    for (std::size_t i = 0; i < admin_->ports().size(); ++i) {
+      const std::string& text = configured.at(i);
+      addresses.push_back(concat(text.substr(0, text.rfind(':') + 1), admin_->ports()[i]));
+    }
+  }
+  return addresses;
+}
+
+void Server::stop() {
+  if (std::exchange(stopped_, true)) return;
+  if (node_) node_->leave();
+  if (admin_) admin_->stop();
+  admin_token_.reset();
+  listener_metrics_.reset();
+  for (const auto& listener : listeners_) listener->stop_accepting();
+  for (const auto& listener : listeners_) listener->stop(kGraceForRequests);
+  if (node_) node_->stop();
+  waiting_.stop();
+  // No callback runs after the threads have stopped. Only then destroy what callbacks refer to.
+  if (threads_) threads_->stop();
+  listeners_.clear();
+}
+
+}  // namespace barnabas::node

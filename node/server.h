@@ -1,0 +1,135 @@
+// A running Barnabas server: owns threads, listeners, node and HTTP endpoint.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "admin/backend.h"
+#include "admin/router.h"
+#include "admin/server.h"
+#include "api/kafka_frames.h"
+#include "common/options.h"
+#include "common/result.h"
+#include "network/blocking_pool.h"
+#include "network/io_threads.h"
+#include "network/listener.h"
+#include "node/admin_token.h"
+#include "node/http_users.h"
+#include "node/listener_metrics.h"
+#include "node/node.h"
+#include "node/open_files.h"
+#include "security/sasl/scram.h"
+#include "security/settings.h"
+#include "storage/file_system.h"
+
+namespace barnabas::node {
+
+// The name of this machine or container, which stands for listeners without an advertised host.
+std::string machine_name();
+
+// Created, started and stopped by one thread.
+class Server {
+ public:
+  // Finds users that the cluster's metadata does not have. Any thread.
+  using OtherUsers =
+      std::function<std::optional<security::ScramKeys>(security::ScramHash, const std::string&)>;
+  // `fixed` is the validated static configuration: server.properties, overrides and the program's own
+  // defaults. `other_acls` must outlive the server.
+  explicit Server(broker::ConfigTexts fixed, OtherUsers other_users = {},
+                  const security::OtherAcls* other_acls = nullptr);
+  ~Server();
+  Server(const Server&) = delete;
+
+  // Call these two before start(). See NodeHooks.
+  void use_arbiter(controller::Arbiter& arbiter) { arbiter_ = &arbiter; }
+  void on_other_cluster(std::function<void(const std::string&)> found) {
+    found_other_cluster_ = std::move(found);
+  }
+  // As Node::trouble and Node::set_trouble.
+  std::string trouble() const { return node_->trouble(); }
+  bool set_trouble(std::string reason) { return node_->set_trouble(std::move(reason)); }
+
+  // Changes a broker that has started, before it accepts clients. The error ends the start.
+  using Prepare = std::function<Result<void, std::string>(Server&)>;
+  // Returns when the server accepts clients. The error is a sentence for the operator.
+  Result<void, std::string> start(const Prepare& prepare = {});
+  // For a `prepare` that needs replication: answers other brokers from now on, while clients still wait.
+  void serve_brokers();
+  // Shuts down cleanly. Idempotent.
+  void stop();
+
+  // The listener addresses with the actual ports: "PLAINTEXT://0.0.0.0:9092", "http://...".
+  std::vector<std::string> addresses() const;
+  // The token that changes over HTTP need.
+  std::string admin_token() const;
+  // For the program itself, once the broker has started: the operations of the HTTP endpoint, and the node.
+  admin::BrokerBackend& backend() { return *backend_; }
+  const Node& node() const { return *node_; }
+  const std::string& cluster_id() const { return node_->cluster_id(); }
+  bool is_broker() const { return node_->is_broker(); }
+  const broker::MetadataCache& metadata() const { return node_->metadata(); }
+  // The advertised port of the first controller listener; 0: there is none.
+  std::uint16_t controller_port() const {
+    return endpoints_.controller.empty() ? 0 : endpoints_.advertised_controller.front().port;
+  }
+  // As Node::add_controller.
+  void add_controller(client::Address address) { node_->add_controller(std::move(address)); }
+
+ private:
+  Result<void, std::string> open_listeners();
+  void serve_controllers(const api::Dispatcher& dispatcher);
+  const api::Dispatcher* divert(api::ClientConnection& client, std::string_view client_id) const;
+  void serve_survey(const api::Dispatcher& dispatcher);
+  // Has the listeners from `first` to before `end` accept connections, unless they do.
+  void accept(std::size_t first, std::size_t end);
+  Result<void, std::string> start_admin();
+  void check_user(std::string authorization, admin::UserAnswer answer);
+  Result<void, std::string> open_listener(broker::ListenerEndpoint& endpoint,
+                                          std::vector<broker::ListenerEndpoint>& advertised,
+                                          api::KafkaFrames& frames);
+
+  security::LoginEnvironment login_environment();
+  Result<void, std::string> apply_stored_logins();
+  std::optional<security::ScramKeys> scram_keys(security::ScramHash hash, const std::string& user) const;
+
+  const OtherUsers other_users_;
+  const security::OtherAcls* const other_acls_;
+  SystemClock clock_;
+  std::unique_ptr<Random> random_;
+  std::unique_ptr<storage::FileSystem> files_;
+  OptionRegistry options_;
+  MetricsRegistry metrics_;
+  broker::LiveConfigs configs_;
+  const OpenFilesShares open_files_;
+  std::unique_ptr<network::IoThreads> threads_;
+  network::NetworkResources resources_;
+  broker::ListenerSettings endpoints_;
+  api::KafkaFrames broker_frames_;
+  api::KafkaFrames controller_frames_;
+  std::vector<std::unique_ptr<network::Listener>> listeners_;
+  std::unique_ptr<ListenerMetrics> listener_metrics_;
+  std::unique_ptr<Node> node_;
+  network::BlockingPool waiting_{8, "admin"};  // HTTP requests wait here for the responses of brokers
+  std::unique_ptr<admin::BrokerBackend> backend_;
+  std::unique_ptr<admin::Router> router_;
+  std::optional<AdminToken> admin_token_;  // none if admin.token is set
+  std::unique_ptr<HttpUsers> http_users_;  // null without admin.authentication=basic
+  std::unique_ptr<admin::Server> admin_;
+  std::atomic<bool> serves_ = false;                                     // read by the HTTP endpoint
+  std::atomic<const api::Dispatcher*> controller_dispatcher_ = nullptr;  // null until it is served
+  std::atomic<bool> serves_brokers_ = false;
+  std::set<std::size_t> accepting_;
+  // The inter-broker listener, if the controller is advertised at its address.
+  std::optional<std::size_t> shared_listener_;
+  controller::Arbiter* arbiter_ = nullptr;
+  std::function<void(const std::string&)> found_other_cluster_;
+  bool stopped_ = false;
+};
+
+}  // namespace barnabas::node

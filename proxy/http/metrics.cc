@@ -1,0 +1,59 @@
+#include "common/metrics.h"
+#include "common/process_metrics.h"
+#include "protocol/api_list.h"
+#include "proxy/http/routes.h"
+
+namespace barnabas::proxy {
+namespace {
+
+void write_cluster(MetricsWriter& writer, const VirtualCluster& cluster) {
+  const MetricLabels labels{{"cluster", cluster.settings().name}};
+  const auto counter = [&](std::string_view name, std::string_view help, std::int64_t value) {
+    writer.counter(name, help, labels, static_cast<double>(value));
+  };
+  const network::ListenerCounters connections = cluster.counters();
+  const RelayMetrics& metrics = cluster.metrics();
+  writer.gauge("barnabas_proxy_connections", "Open connections of clients.", labels,
+               static_cast<double>(connections.connections));
+  counter("barnabas_proxy_connections_accepted_total", "Connections accepted.", connections.accepted);
+  counter("barnabas_proxy_connections_failed_total", "Connections closed because of an error.",
+          connections.closed_on_error);
+  counter("barnabas_proxy_connects_failed_total", "Connections closed because no broker could be reached.",
+          metrics.failed_connects.value());
+  counter("barnabas_proxy_received_bytes_total", "Bytes received from clients.",
+          metrics.bytes_from_clients.value());
+  counter("barnabas_proxy_sent_bytes_total", "Bytes sent to clients.", metrics.bytes_to_clients.value());
+  counter("barnabas_proxy_faults_total", "Faults injected.", cluster.faults().injected.value());
+  if (const compare::Comparison* comparison = cluster.comparison()) {
+    const compare::CompareCounters& counters = comparison->counters();
+    counter("barnabas_proxy_compared_total", "Requests whose responses of both clusters were compared.",
+            counters.compared.value());
+    counter("barnabas_proxy_compared_different_total", "Compared requests with different responses.",
+            counters.different.value());
+    counter("barnabas_proxy_compare_skipped_total", "Requests without a response of the second cluster.",
+            counters.skipped.value());
+  }
+  writer.gauge("barnabas_proxy_brokers", "Known brokers.", labels,
+               static_cast<double>(cluster.brokers().brokers().size()));
+  for (const protocol::ApiInfo& api : protocol::kApis) {
+    const auto& of_api = metrics.apis[static_cast<std::size_t>(api.key)];
+    if (of_api.requests.value() == 0) continue;
+    MetricLabels with_api = labels;
+    with_api.emplace_back("api", api.name);
+    writer.counter("barnabas_proxy_requests_total", "Requests forwarded.", with_api,
+                   static_cast<double>(of_api.requests.value()));
+    writer.histogram("barnabas_proxy_request_seconds",
+                     "Time from a request to the last byte of its response.", with_api, of_api.latency);
+  }
+}
+
+}  // namespace
+
+std::string proxy_metrics(const Proxy& proxy) {
+  MetricsWriter writer(proxy.clock().monotonic_ms());
+  write_process_metrics(writer);
+  for (const auto& cluster : proxy.clusters()) write_cluster(writer, *cluster);
+  return writer.text();
+}
+
+}  // namespace barnabas::proxy

@@ -1,0 +1,220 @@
+#include "proxy/http/resources.h"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "admin/api.h"
+#include "admin/cluster/backend.h"
+#include "common/mutex.h"
+#include "common/text.h"
+#include "network/io_threads.h"
+
+namespace barnabas::proxy {
+namespace {
+
+using admin::RequestPtr;
+using admin::Responder;
+using admin::cluster::ListClusters;
+
+// For the answers of all clusters: shorter than for one, because the slowest delays the others.
+constexpr std::chrono::milliseconds kIdentifyTimeout(3'000);
+// Requests that wait for a cluster that does not respond each occupy a thread.
+constexpr std::size_t kWaitingThreads = 8;
+
+void add_routes(admin::Router& router, admin::BrokerBackend& backend) {
+  admin::add_resource_routes(router, backend);
+  admin::add_readiness_route(router, backend);
+}
+
+// A virtual cluster with the routes of its resources. Any thread, except that of the client.
+class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
+ public:
+  ServedCluster(network::IoThreads& threads, std::shared_ptr<VirtualCluster> cluster, ListClusters clusters)
+      : cluster_(std::move(cluster)), client_(open_client(threads, cluster_->settings())) {
+    backend_ = admin::cluster::make_backend(
+        {.sender = client_,
+         .run_blocking = [&threads](Task task) { threads.run_blocking(std::move(task)); },
+         .address_of = [&addresses = cluster_->brokers()](
+                           std::int32_t id,
+                           const client::Address& own) { return addresses.advertise(id, own); },
+         .name = name(),
+         .clusters = std::move(clusters)});
+    add_routes(router_, *backend_);
+  }
+
+  const std::string& name() const { return cluster_->settings().name; }
+  const VirtualCluster* cluster() const { return cluster_.get(); }
+  client::Cluster* client() const { return client_.get(); }
+
+  // The id that the upstream had last time; empty: not known yet.
+  std::string id() const {
+    const MutexLock lock(mutex_);
+    return id_;
+  }
+  void set_id(const std::string& id) {
+    const MutexLock lock(mutex_);
+    id_ = id;
+  }
+
+  // Lives until the response is sent.
+  void handle(std::size_t route, RequestPtr request, Responder responder) {
+    Responder keeping([self = shared_from_this(), responder = std::move(responder)](
+                          admin::Response response) mutable { responder.send(std::move(response)); });
+    router_.routes()[route].handler(std::move(request), std::move(keeping));
+  }
+
+ private:
+  static std::shared_ptr<client::Cluster> open_client(network::IoThreads& threads,
+                                                      const ClusterSettings& settings) {
+    if (settings.sends_proxy_header != ProxyHeaderVersion::kNone) return nullptr;  // the client sends none
+    // The cluster itself has read the same file already.
+    auto security = read_upstream_security(settings);
+    return std::make_shared<client::Cluster>(
+        threads, threads.shared_loop(0),
+        client::ClusterOptions{.bootstrap_servers = settings.bootstrap_servers,
+                               .client_id = "barnabas-proxy-admin",
+                               .connect_timeout = std::chrono::milliseconds(2'000),
+                               .metadata_timeout = std::chrono::milliseconds(5'000),
+                               .security = security ? std::move(*security) : nullptr});
+  }
+
+  const std::shared_ptr<VirtualCluster> cluster_;
+  const std::shared_ptr<client::Cluster> client_;  // null: see BackendParts
+  std::unique_ptr<admin::BrokerBackend> backend_;
+  admin::Router router_;
+  mutable Mutex mutex_;
+  std::string id_ GUARDED_BY(mutex_);
+};
+
+using Clusters = std::vector<std::shared_ptr<ServedCluster>>;
+
+struct Identified {
+  std::vector<admin::ClusterInfo> clusters;
+  std::optional<admin::BackendError> error;  // of a cluster that does not respond
+};
+
+// Asks all clusters for their ids. Blocks.
+Identified identify(const Clusters& clusters) {
+  std::vector<std::pair<ServedCluster*, admin::cluster::Pending<protocol::MetadataResponse>>> asked;
+  for (const auto& cluster : clusters) {
+    if (cluster->client() == nullptr) continue;
+    admin::cluster::Requester requester(*cluster->client(), kIdentifyTimeout);
+    asked.emplace_back(cluster.get(), admin::cluster::ask_for_brokers(requester));
+  }
+  Identified all;
+  for (auto& [cluster, pending] : asked) {
+    const auto response = pending.get();
+    if (!response) {
+      all.error = response.error();
+      continue;
+    }
+    admin::ClusterInfo info = admin::cluster::cluster_of(*response);
+    cluster->set_id(info.cluster_id);
+    if (std::ranges::find(all.clusters, info.cluster_id, &admin::ClusterInfo::cluster_id) !=
+        all.clusters.end())
+      info.name = cluster->name();
+    all.clusters.push_back(std::move(info));
+  }
+  return all;
+}
+
+// Null if it is not known yet which cluster has the id.
+std::shared_ptr<ServedCluster> find(const Clusters& clusters, const std::string& id_or_name) {
+  if (clusters.size() == 1) return clusters.front();  // its routes check the id
+  const auto named = std::ranges::find(clusters, id_or_name, [](const auto& one) { return one->name(); });
+  if (named != clusters.end()) return *named;
+  const auto known = std::ranges::find(clusters, id_or_name, [](const auto& one) { return one->id(); });
+  return known == clusters.end() ? nullptr : *known;
+}
+
+// Passes each request to the cluster that it names. Belongs to the HTTP server's thread. Clients and threads
+// start with the first request.
+class ProxyResources {
+ public:
+  explicit ProxyResources(const Proxy& proxy) : proxy_(proxy) {}
+  ~ProxyResources() {
+    if (!threads_) return;
+    for (const auto& cluster : clusters_)
+      if (cluster->client() != nullptr) cluster->client()->stop();
+    threads_->stop();
+  }
+  ProxyResources(const ProxyResources&) = delete;
+
+  void handle(std::size_t route, RequestPtr request, Responder responder) {
+    update();
+    if (clusters_.empty()) return responder.send(admin::error_response(404, "The proxy serves no cluster."));
+    const auto in_path = request->parameters.find("cluster_id");
+    const auto wanted = in_path == request->parameters.end() ? request->query_value("cluster")
+                                                             : std::optional(in_path->second);
+    if (!wanted) return clusters_.front()->handle(route, std::move(request), std::move(responder));
+    if (const auto found = find(clusters_, *wanted))
+      return found->handle(route, std::move(request), std::move(responder));
+    threads_->run_blocking([clusters = clusters_, wanted = *wanted, route, request = std::move(request),
+                            responder = std::move(responder)]() mutable {
+      const Identified all = identify(clusters);
+      if (const auto found = find(clusters, wanted))
+        return found->handle(route, std::move(request), std::move(responder));
+      if (all.error) return responder.send(admin::error_response(503, 50003, all.error->message));
+      responder.send(admin::error_response(404, concat("Cluster ", wanted, " cannot be found.")));
+    });
+  }
+
+ private:
+  // Follows the proxy, whose clusters change when it reads its settings again.
+  void update() {
+    if (!threads_) {
+      threads_ = std::make_unique<network::IoThreads>(network::IoThreads::Options{
+          .threads = 1, .blocking_threads = kWaitingThreads, .name = "proxy-admin"});
+    }
+    Clusters latest;
+    for (const auto& cluster : proxy_.clusters()) {
+      const auto known =
+          std::ranges::find(clusters_, cluster.get(), [](const auto& one) { return one->cluster(); });
+      latest.push_back(known != clusters_.end()
+                           ? *known
+                           : std::make_shared<ServedCluster>(
+                                 *threads_, cluster, [this](auto answer) { list(std::move(answer)); }));
+    }
+    clusters_ = std::move(latest);
+  }
+
+  void list(admin::Answer<std::vector<admin::ClusterInfo>> answer) {
+    threads_->run_blocking([clusters = clusters_, answer = std::move(answer)]() mutable {
+      Identified all = identify(clusters);
+      if (all.clusters.empty() && all.error) return answer(unexpected(std::move(*all.error)));
+      answer(std::move(all.clusters));
+    });
+  }
+
+  const Proxy& proxy_;
+  std::unique_ptr<network::IoThreads> threads_;  // apart from those of the relay, which must not wait
+  Clusters clusters_;
+};
+
+}  // namespace
+
+void add_proxy_resources(admin::Router& router, const Proxy& proxy) {
+  const auto resources = std::make_shared<ProxyResources>(proxy);
+  admin::Router table;  // the same for all clusters; these handlers are not used
+  const auto unused = admin::cluster::make_backend({});
+  add_routes(table, *unused);
+  for (std::size_t index = 0; index < table.routes().size(); ++index) {
+    admin::Route route = table.routes()[index];
+    if (!route.path.starts_with("/v3/clusters") && !route.path.contains("{cluster_id}"))
+      route.query.push_back({"cluster", "string", "Id or name of the cluster; the first one by default."});
+    route.handler = [resources, index](RequestPtr request, Responder responder) {
+      // The proxy itself is ready whatever its clusters do.
+      if (request->path == "/readyz" && !request->query_value("topic") && !request->query_value("group"))
+        return responder.send({.status = 200, .body = R"({"ready":true,"reason":""})"});
+      resources->handle(index, std::move(request), std::move(responder));
+    };
+    router.add(std::move(route));
+  }
+}
+
+}  // namespace barnabas::proxy

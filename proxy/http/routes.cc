@@ -1,0 +1,245 @@
+#include "proxy/http/routes.h"
+
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "admin/openapi.h"
+#include "admin/time_text.h"
+#include "common/metrics.h"
+#include "common/text.h"
+#include "protocol/api_list.h"
+#include "proxy/compare/left_out.h"
+#include "proxy/http/resources.h"
+
+namespace barnabas::proxy {
+namespace {
+
+using Json = nlohmann::ordered_json;
+using admin::RequestPtr;
+using admin::Responder;
+
+constexpr std::string_view kDescription =
+    "State and changes of a proxy and of the clusters behind it. Paths under /v3 have the names and "
+    "resources "
+    "of the Confluent REST API; cluster_id is the id of a cluster or its name in the settings of the proxy. "
+    "Changes need a bearer token, the value of the setting admin_token. If it is set, other machines need "
+    "the "
+    "token for reading as well, except for health, metrics and this document.";
+
+admin::Response json_response(const Json& json) {
+  return {.status = 200, .body = json.dump(-1, ' ', false, Json::error_handler_t::replace)};
+}
+
+Json broker_json(const KnownBroker& broker) {
+  return {{"broker_id", broker.id}, {"upstream", broker.upstream.to_string()}, {"port", broker.port}};
+}
+
+Json cluster_json(const VirtualCluster& cluster) {
+  Json servers = Json::array(), brokers = Json::array();
+  for (const Address& server : cluster.settings().bootstrap_servers) servers.push_back(server.to_string());
+  for (const KnownBroker& broker : cluster.brokers().brokers()) brokers.push_back(broker_json(broker));
+  return {{"name", cluster.settings().name},         {"listen", cluster.settings().listen.to_string()},
+          {"bootstrap_servers", std::move(servers)}, {"connections", cluster.counters().connections},
+          {"faults", cluster.faults().rules()},      {"brokers", std::move(brokers)}};
+}
+
+Json latencies_json(const LiveConnection& connection) {
+  Json json = Json::object();
+  for (const LiveConnection::ApiLatency& latency : connection.latencies()) {
+    const protocol::ApiInfo* api = protocol::find_api(latency.api);
+    json[api != nullptr ? std::string(api->name) : std::to_string(latency.api)] = {
+        {"requests", latency.requests},
+        {"mean_ms", static_cast<double>(latency.total_us / latency.requests) / 1e3},
+        {"max_ms", latency.max_us / 1e3}};
+  }
+  return json;
+}
+
+Json connection_json(const VirtualCluster& cluster, const LiveConnection& connection) {
+  const LiveConnection::Names names = connection.names();
+  return {{"id", connection.identity.id},
+          {"cluster", cluster.settings().name},
+          {"client", names.client},
+          {"upstream", names.upstream},
+          {"opened_at", admin::format_time(connection.identity.opened_ms)},
+          {"principal", names.principal},
+          {"client_id", names.client_id},
+          {"software_name", names.software_name},
+          {"software_version", names.software_version},
+          {"requests", connection.requests.value()},
+          {"latency", latencies_json(connection)},
+          {"received_bytes", connection.bytes_from_client.value()},
+          {"sent_bytes", connection.bytes_to_client.value()}};
+}
+
+Json clusters_json(const Proxy& proxy) {
+  Json data = Json::array();
+  for (const auto& cluster : proxy.clusters()) data.push_back(cluster_json(*cluster));
+  return {{"data", std::move(data)}};
+}
+
+Json connections_json(const Proxy& proxy) {
+  Json data = Json::array();
+  for (const auto& cluster : proxy.clusters()) {
+    for (const auto& connection : cluster->connections().list())
+      data.push_back(connection_json(*cluster, *connection));
+  }
+  return {{"data", std::move(data)}};
+}
+
+// A route whose response is computed without waiting.
+void add(admin::Router& router, std::string_view path, std::string_view operation, std::string_view summary,
+         std::function<Json()> answer) {
+  router.add({.method = "GET",
+              .path = path,
+              .operation_id = operation,
+              .summary = summary,
+              .handler = [answer = std::move(answer)](
+                             RequestPtr, Responder responder) { responder.send(json_response(answer())); },
+              .ignores_unknown_query = true});
+}
+
+// The cluster that the query names; null if there is none.
+std::shared_ptr<VirtualCluster> find_cluster(const Proxy& proxy, const RequestPtr& request) {
+  const std::string name = request->query_value("cluster").value_or("default");
+  for (const auto& cluster : proxy.clusters()) {
+    if (cluster->settings().name == name) return cluster;
+  }
+  return nullptr;
+}
+
+// Replaces the fault rules of a cluster.
+void set_faults(const Proxy& proxy, const RequestPtr& request, Responder responder) {
+  std::vector<FaultRule> rules;
+  for (const std::string& text : request->query_values("rule")) {
+    auto rule = parse_fault(text);
+    if (!rule) return responder.send(admin::error_response(400, rule.error()));
+    rules.push_back(std::move(*rule));
+  }
+  const auto seed = parse_number<std::uint64_t>(request->query_value("seed").value_or("1"));
+  if (!seed) return responder.send(admin::error_response(400, "seed is not a number"));
+  const auto cluster = find_cluster(proxy, request);
+  if (!cluster) return responder.send(admin::error_response(404, "No such cluster"));
+  cluster->faults().set(std::move(rules), *seed);
+  responder.send(json_response({{"faults", cluster->faults().rules()}}));
+}
+
+void set_trace(const Proxy& proxy, const RequestPtr& request, Responder responder) {
+  const auto on = admin::parse_flag(request->query_value("on").value_or(""));
+  if (!on) return responder.send(admin::error_response(400, "on is neither true nor false"));
+  const auto cluster = find_cluster(proxy, request);
+  if (!cluster) return responder.send(admin::error_response(404, "No such cluster"));
+  cluster->trace(*on);
+  responder.send(json_response({{"trace", *on}}));
+}
+
+void set_compare(const Proxy& proxy, const RequestPtr& request, Responder responder) {
+  const auto on = admin::parse_flag(request->query_value("on").value_or(""));
+  if (!on) return responder.send(admin::error_response(400, "on is neither true nor false"));
+  const auto cluster = find_cluster(proxy, request);
+  if (!cluster) return responder.send(admin::error_response(404, "No such cluster"));
+  if (cluster->comparison() == nullptr)
+    return responder.send(admin::error_response(409, "The settings of this cluster have no compare_with"));
+  cluster->comparison()->turn(*on);
+  responder.send(json_response({{"compare", *on}}));
+}
+
+Json differences_json(const Proxy& proxy) {
+  Json data = Json::array();
+  for (const auto& cluster : proxy.clusters()) {
+    const compare::Comparison* comparison = cluster->comparison();
+    if (comparison == nullptr) continue;
+    const compare::CompareCounters& counters = comparison->counters();
+    Json differences = Json::array();
+    for (const compare::SeenDifference& seen : comparison->log().latest()) {
+      differences.push_back(to_json(seen));
+      differences.back()["last_at"] = admin::format_time(seen.last_ms);
+    }
+    data.push_back({{"cluster", cluster->settings().name},
+                    {"on", comparison->is_on()},
+                    {"compared", counters.compared.value()},
+                    {"different", counters.different.value()},
+                    {"skipped", counters.skipped.value()},
+                    {"differences", std::move(differences)}});
+  }
+  Json not_compared = Json::array();
+  for (const compare::LeftOut& row : compare::left_out())
+    not_compared.push_back({{"fields", row.fields}, {"reason", row.reason}});
+  return {{"data", std::move(data)}, {"not_compared", std::move(not_compared)}};
+}
+
+}  // namespace
+
+admin::Router make_proxy_api(const Proxy& proxy, Reload reload) {
+  admin::Router router;
+  add(router, "/", "getEntryPoint", "Links to the other paths.", [] {
+    return Json{{"kind", "BarnabasProxy"},
+                {"openapi", {{"related", "/openapi.json"}}},
+                {"resources", {{"related", "/v3/clusters"}}},
+                {"clusters", {{"related", "/barnabas/v1/proxy/clusters"}}},
+                {"connections", {{"related", "/barnabas/v1/proxy/connections"}}},
+                {"metrics", {{"related", "/metrics"}}},
+                {"readiness", {{"related", "/readyz"}}}};
+  });
+  add(router, "/livez", "getLiveness", "200 as long as the process responds.",
+      [] { return Json{{"alive", true}}; });
+  add(router, "/barnabas/v1/proxy/clusters", "listProxyClusters", "The virtual clusters and their brokers.",
+      [&proxy] { return clusters_json(proxy); });
+  add(router, "/barnabas/v1/proxy/connections", "listProxyConnections",
+      "The open connections, with the client's id and software.",
+      [&proxy] { return connections_json(proxy); });
+  add(router, "/barnabas/v1/proxy/differences", "listProxyDifferences",
+      "The last differences between a cluster and the one that it is compared with.",
+      [&proxy] { return differences_json(proxy); });
+  router.add({.method = "PUT",
+              .path = "/barnabas/v1/proxy/faults",
+              .operation_id = "setProxyFaults",
+              .summary = "Replaces the faults that a cluster's clients get; without a rule, there are none.",
+              .handler = [&proxy](const RequestPtr& request,
+                                  Responder responder) { set_faults(proxy, request, std::move(responder)); },
+              .query = {{"cluster", "string", "Name of the cluster; default: default."},
+                        {"rule", "string", "A rule, as in the settings.", false, true},
+                        {"seed", "integer", "The same seed gives the same decisions."}}});
+  router.add({.method = "PUT",
+              .path = "/barnabas/v1/proxy/trace",
+              .operation_id = "setProxyTrace",
+              .summary = "Begins or ends the trace of a cluster's requests in the log.",
+              .handler = [&proxy](const RequestPtr& request,
+                                  Responder responder) { set_trace(proxy, request, std::move(responder)); },
+              .query = {{"cluster", "string", "Name of the cluster; default: default."},
+                        {"on", "boolean", "Whether requests are logged.", true}}});
+  router.add({.method = "PUT",
+              .path = "/barnabas/v1/proxy/compare",
+              .operation_id = "setProxyCompare",
+              .summary = "Ends or resumes the comparison of a cluster with a second one.",
+              .handler = [&proxy](const RequestPtr& request,
+                                  Responder responder) { set_compare(proxy, request, std::move(responder)); },
+              .query = {{"cluster", "string", "Name of the cluster; default: default."},
+                        {"on", "boolean", "Whether the second cluster gets the requests.", true}}});
+  router.add({.method = "POST",
+              .path = "/barnabas/v1/proxy/reload",
+              .operation_id = "reloadProxy",
+              .summary = "Reads the settings again, like SIGHUP, and returns what has changed.",
+              .handler = [reload = std::move(reload)](RequestPtr, Responder responder) {
+                const auto report = reload();
+                if (!report) return responder.send(admin::error_response(400, report.error()));
+                responder.send(json_response({{"changes", *report}}));
+              }});
+  router.add({.method = "GET",
+              .path = "/metrics",
+              .operation_id = "getMetrics",
+              .summary = "All metrics in Prometheus' text format.",
+              .handler =
+                  [&proxy](RequestPtr, Responder responder) {
+                    responder.send({.status = 200,
+                                    .body = proxy_metrics(proxy),
+                                    .content_type = std::string(MetricsWriter::kContentType)});
+                  },
+              .content_type = MetricsWriter::kContentType,
+              .ignores_unknown_query = true});
+  add_proxy_resources(router, proxy);
+  admin::add_openapi_route(router, kDescription);
+  return router;
+}
+
+}  // namespace barnabas::proxy
