@@ -46,12 +46,12 @@ public final class Groups {
             return found;
         }
 
-        /** True if every member has partitions and every partition has exactly one owner. */
+        /** True if every partition has exactly one owner, and all members have equally many: a rebalance is over. */
         boolean isSpread() {
             Set<TopicPartition> all = new HashSet<>();
             int count = 0;
             for (GroupMember one : members) {
-                if (one.assignment().isEmpty()) return false;
+                if (one.assignment().size() != partitions / members.size()) return false;
                 all.addAll(one.assignment());
                 count += one.assignment().size();
             }
