@@ -24,7 +24,8 @@ ErrorCode describe(const PartitionManager& partitions, const std::string& topic,
                    DescribeProducersResponse::PartitionResponse& response) {
   const auto partition = partitions.find(topic, index);
   if (!partition) return partition.error();
-  if (!(*partition)->is_leader()) return ErrorCode::kNotLeaderOrFollower;
+  // Followers respond, too, so that tools can compare replicas (KIP-664).
+  if (const ErrorCode error = (*partition)->check_replica(-1); error != ErrorCode::kNone) return error;
   for (const storage::ActiveProducer& known : (*partition)->log().active_producers()) {
     auto& producer = response.active_producers.emplace_back();
     producer.producer_id = known.producer_id;

@@ -17,6 +17,8 @@ using protocol::ListOffsetsRequest;
 using protocol::ListOffsetsResponse;
 
 constexpr std::int8_t kReadCommitted = 1;
+// Followers respond to this replica id, too, and with the end of their logs.
+constexpr std::int32_t kDebuggingReplica = -2;
 constexpr std::int16_t kFirstVersionWithUnavailable = 5;
 
 // Special timestamps of ListOffsetsRequest, with the first version that supports each.
@@ -94,11 +96,14 @@ Found look_up(const Partition& partition, std::int64_t timestamp, Reader reader,
 
 PartitionManager::PartitionResult find_partition(const api::RequestContext& context,
                                                  const PartitionManager& partitions, const std::string& topic,
-                                                 const ListOffsetsRequest::ListOffsetsPartition& wanted) {
+                                                 const ListOffsetsRequest::ListOffsetsPartition& wanted,
+                                                 std::int32_t replica_id) {
   if (!is_served(wanted.timestamp, context.api_version)) return unexpected(ErrorCode::kUnsupportedVersion);
   auto partition = partitions.find(topic, wanted.partition_index);
   if (!partition) return partition;
-  const ErrorCode error = (*partition)->check_leader(wanted.current_leader_epoch);
+  const ErrorCode error = replica_id == kDebuggingReplica
+                              ? (*partition)->check_replica(wanted.current_leader_epoch)
+                              : (*partition)->check_leader(wanted.current_leader_epoch);
   if (error != ErrorCode::kNone) return unexpected(error);
   return partition;
 }
@@ -106,10 +111,11 @@ PartitionManager::PartitionResult find_partition(const api::RequestContext& cont
 Found look_up(const api::RequestContext& context, const PartitionManager& partitions,
               const ListOffsetsRequest& request, const std::string& topic,
               const ListOffsetsRequest::ListOffsetsPartition& wanted) {
-  const auto partition = find_partition(context, partitions, topic, wanted);
+  const auto partition = find_partition(context, partitions, topic, wanted, request.replica_id);
   if (!partition) return unexpected(partition.error());
   Reader reader = request.isolation_level == kReadCommitted ? Reader::kCommittedOnly : Reader::kConsumer;
-  if ((*partition)->watermark().has_follower(request.replica_id)) reader = Reader::kFollower;
+  if (request.replica_id == kDebuggingReplica || (*partition)->watermark().has_follower(request.replica_id))
+    reader = Reader::kFollower;
   return look_up(**partition, wanted.timestamp, reader, context.api_version);
 }
 
@@ -168,7 +174,7 @@ ListOffsetsResponse list_segment_offsets(const api::RequestContext& context,
       auto& answer = answered.partitions.emplace_back();
       answer.partition_index = wanted.partition_index;
       const auto partition =
-          may_describe ? find_partition(context, partitions, topic.name, wanted)
+          may_describe ? find_partition(context, partitions, topic.name, wanted, request.replica_id)
                        : PartitionManager::PartitionResult(unexpected(ErrorCode::kTopicAuthorizationFailed));
       auto offsets =
           partition ? segment_offsets((*partition)->log(), wanted.timestamp, wanted.max_num_offsets, now_ms)
