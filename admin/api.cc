@@ -16,6 +16,7 @@ void add_resource_routes(Router& router, Backend& backend) {
   add_streams_group_routes(router, backend);
   add_produce_routes(router, backend);
   add_record_routes(router, backend);
+  add_operation_routes(router, backend);
 }
 
 Router make_api(BrokerBackend& backend) {

@@ -12,6 +12,10 @@
 
 namespace barnabas::admin {
 
+namespace cluster {
+struct Access;
+}
+
 // Called once, from any thread, possibly before the method that takes it returns.
 template <class T>
 using Answer = std::move_only_function<void(Result<T, BackendError>)>;
@@ -31,9 +35,11 @@ class Backend {
   virtual ~Backend() = default;
 
   virtual void cluster(Answer<ClusterInfo> answer) = 0;
+  // The same with the active controller, which costs a proxy another request.
+  virtual void cluster_with_controller(Answer<ClusterInfo> answer) { cluster(std::move(answer)); }
   // All clusters of the endpoint, for their list.
   virtual void clusters(Answer<std::vector<ClusterInfo>> answer) {
-    cluster([answer = std::move(answer)](Result<ClusterInfo, BackendError> only) mutable {
+    cluster_with_controller([answer = std::move(answer)](Result<ClusterInfo, BackendError> only) mutable {
       if (!only) return answer(unexpected(std::move(only.error())));
       answer(std::vector{std::move(*only)});
     });
@@ -83,6 +89,12 @@ class Backend {
 
   virtual void read_records(RecordQuery query, Answer<RecordPage> answer) = 0;
   virtual void produce(NewRecord record, Answer<ProducedRecord> answer) = 0;
+
+  // Calls `work` on a thread that may block, with the means to send any request. No user's rights apply to
+  // them, so a backend from limited_to() refuses.
+  virtual void with_access(Answer<const cluster::Access*> work) {
+    work(unexpected(BackendError{BackendError::Kind::kUnsupported, "This backend sends no requests."}));
+  }
 
   // This backend with the rights of a user; null if every user may do everything. An answer may destroy it.
   virtual std::unique_ptr<Backend> limited_to(User) { return nullptr; }

@@ -36,6 +36,7 @@ struct SchemaField {
 };
 
 std::span<const SchemaRow> openapi_schemas();
+std::span<const SchemaRow> operation_schemas();       // the part of them that admin/operations has
 const SchemaRow* find_schema(std::string_view name);  // null: a simple type
 // Visits all fields of the row in order, without allocating memory.
 void for_each_field(const SchemaRow& row, FunctionRef<void(const SchemaField&)> visit);

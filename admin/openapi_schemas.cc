@@ -237,12 +237,18 @@ SchemaField field_of(std::string_view token) {
 }  // namespace
 
 std::span<const SchemaRow> openapi_schemas() {
-  return kSchemas;
+  static const std::vector<SchemaRow> kAll = [] {
+    std::vector<SchemaRow> all(std::begin(kSchemas), std::end(kSchemas));
+    std::ranges::copy(operation_schemas(), std::back_inserter(all));
+    return all;
+  }();
+  return kAll;
 }
 
 const SchemaRow* find_schema(std::string_view name) {
-  const auto found = std::ranges::find(kSchemas, name, &SchemaRow::name);
-  return found == std::end(kSchemas) ? nullptr : found;
+  const auto all = openapi_schemas();
+  const auto found = std::ranges::find(all, name, &SchemaRow::name);
+  return found == all.end() ? nullptr : &*found;
 }
 
 void for_each_field(const SchemaRow& row, FunctionRef<void(const SchemaField&)> visit) {

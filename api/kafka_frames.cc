@@ -67,7 +67,7 @@ void KafkaFrames::replace_login(const std::string& listener,
 
 void KafkaFrames::on_open(network::Connection& connection) {
   const network::ConnectionInfo& info = connection.info();
-  auto client = std::make_shared<ClientConnection>();
+  std::shared_ptr<ClientConnection> client = std::make_shared<ListedClient>();
   client->connection_id = concat(info.local_address, ":", info.local_port, "-", info.peer_address, ":",
                                  info.peer_port, "-", info.id);
   client->listener = info.listener;
@@ -80,12 +80,15 @@ void KafkaFrames::on_open(network::Connection& connection) {
     client->login = std::make_shared<Login>(login.rules.load(), login.clock, login.scheduler);
   }
   connection.session = std::move(client);
+  if (open_ != nullptr) open_->add(connection);
 }
 
 void KafkaFrames::on_frame(network::Connection& connection, SharedBytes frame, network::ResponseSlot slot) {
   auto client = std::static_pointer_cast<ClientConnection>(connection.session);
   if (client->login && client->login->take(connection, *client, frame, slot)) return;
-  const Dispatcher* dispatcher = choose_ ? choose_(*client, client_id_in(frame.view)) : nullptr;
+  const std::string_view client_id = client_id_in(frame.view);
+  static_cast<ListedClient&>(*client).has_sent(client_id);
+  const Dispatcher* dispatcher = choose_ ? choose_(*client, client_id) : nullptr;
   if (dispatcher == nullptr) {
     if (dispatcher_ == nullptr && hold(connection, frame, slot)) return;
     dispatcher = dispatcher_;
@@ -101,6 +104,7 @@ void KafkaFrames::on_sent(std::int16_t tag, std::int64_t elapsed_ns) {
 void KafkaFrames::on_close(network::Connection& connection, std::string_view /*reason*/) {
   const auto client = std::static_pointer_cast<ClientConnection>(connection.session);
   if (client) client->gone = true;
+  if (open_ != nullptr) open_->remove(connection);
   Held::node_type dropped;  // outside the lock
   if (dispatcher_ == nullptr) {
     const MutexLock lock(mutex_);

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "api/dispatcher.h"
+#include "api/open_connections.h"
 #include "common/mutex.h"
 #include "common/scheduler.h"
 #include "network/connection.h"
@@ -26,6 +27,8 @@ class KafkaFrames final : public network::FrameHandler {
   // `choose` returns another dispatcher for a request, or null. Call before the listeners accept connections.
   using Choose = std::function<const Dispatcher*(ClientConnection& client, std::string_view client_id)>;
   void divert(Choose choose) { choose_ = std::move(choose); }
+  // Keeps the connections in `open`, which outlives the listeners. Call before they accept connections.
+  void list_in(OpenConnections& open) { open_ = &open; }
   // Clients of this listener must authenticate. Call before it accepts connections; its initial limit of
   // frames should be that of the login. `clock` and `scheduler` outlive the listeners.
   void require_login(std::string listener, std::shared_ptr<const security::ListenerLogin> rules,
@@ -45,6 +48,7 @@ class KafkaFrames final : public network::FrameHandler {
 
   std::atomic<const Dispatcher*> dispatcher_ = nullptr;
   Choose choose_;
+  OpenConnections* open_ = nullptr;
   Mutex mutex_;
   using Held = std::map<network::Connection*, network::Request>;  // a connection delivers one at a time
   Held held_ GUARDED_BY(mutex_);

@@ -24,6 +24,7 @@ class Login {
   // an authenticated client, and one ApiVersions before that.
   bool take(network::Connection& connection, ClientConnection& client, const SharedBytes& frame,
             network::ResponseSlot& slot);
+  bool is_done() const { return state_ == State::kDone; }
 
  private:
   enum class State : std::uint8_t {

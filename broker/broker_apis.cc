@@ -89,6 +89,7 @@ void Broker::add_apis() {
   add_description_apis(apis_, admin);
   if (!remote_) add_change_apis(apis_, admin);
   api::ApiTable& own_apis = own_client_->apis() = apis_;
+  add_own_api_versions(own_apis, metadata_);
   if (remote_) {
     add_forwarded_apis(apis_, remote_->forwarding());
     add_own_change_apis(own_apis, remote_->forwarding());

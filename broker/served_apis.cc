@@ -207,6 +207,13 @@ void add_login_apis(api::ApiTable& apis) {
   serve<handle_sasl_authenticate>(apis);
 }
 
+void add_own_api_versions(api::ApiTable& apis, const MetadataCache& metadata) {
+  apis.add<protocol::ApiVersionsRequest, protocol::ApiVersionsResponse>(
+      [&](const auto& context, auto&& request, auto reply) {
+        handle_api_versions(context, apis, *metadata.get(), false, std::move(request), std::move(reply));
+      });
+}
+
 void add_api_versions(api::ApiTable& apis, const MetadataCache& metadata, const ClientMetrics& telemetry,
                       ClientSoftware& software, UnreachedAddresses& unreached) {
   apis.add<protocol::ApiVersionsRequest, protocol::ApiVersionsResponse>(

@@ -69,6 +69,8 @@ void add_share_state_apis(api::ApiTable& apis, share::Persister& coordinator);
 void add_transaction_apis(api::ApiTable& apis, const TransactionServices& services);
 // For every listener.
 void add_login_apis(api::ApiTable& apis);
+// For the node's own requests, which count as no client.
+void add_own_api_versions(api::ApiTable& apis, const MetadataCache& metadata);
 // ApiVersions describes the same table to which it is added.
 void add_api_versions(api::ApiTable& apis, const MetadataCache& metadata, const ClientMetrics& telemetry,
                       ClientSoftware& software, UnreachedAddresses& unreached);

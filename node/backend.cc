@@ -8,8 +8,10 @@ namespace {
 
 class OwnNode final : public admin::cluster::Node {
  public:
-  OwnNode(const node::Node& node, MetricsRegistry& metrics) : node_(node), metrics_(metrics) {}
+  OwnNode(const node::Node& node, MetricsRegistry& metrics, const api::OpenConnections& connections)
+      : node_(node), metrics_(metrics), connections_(connections) {}
 
+  std::int32_t id() const override { return node_.node_id(); }
   admin::ClusterInfo cluster() const override {
     const auto image = node_.metadata().get();
     admin::ClusterInfo info{node_.cluster_id()};
@@ -25,11 +27,13 @@ class OwnNode final : public admin::cluster::Node {
     return image->broker_active(id) || is_only_controller ? "" : concat("Broker ", id, " is fenced.");
   }
   std::string metrics() const override { return metrics_.text(); }
+  std::future<std::vector<OpenConnection>> connections() const override { return connections_.list(); }
   const security::Authorizer* authorizer() const override { return node_.authorizer(); }
 
  private:
   const node::Node& node_;
   MetricsRegistry& metrics_;
+  const api::OpenConnections& connections_;
 };
 
 // The address of the broker's first listener. The node's own requests see those of the inter-broker listener.
@@ -42,13 +46,14 @@ std::optional<client::Address> first_address(const controller::MetadataImage& im
 }  // namespace
 
 std::unique_ptr<admin::BrokerBackend> make_node_backend(const Node& node, MetricsRegistry& metrics,
+                                                        const api::OpenConnections& connections,
                                                         network::BlockingPool& waiting) {
   return admin::cluster::make_backend(
       {.sender = node.own_client(),
        .run_blocking = [&waiting](Task task) { waiting.run(std::move(task)); },
        .address_of = [&node](std::int32_t id,
                              const client::Address&) { return first_address(*node.metadata().get(), id); },
-       .node = std::make_unique<OwnNode>(node, metrics)});
+       .node = std::make_unique<OwnNode>(node, metrics, connections)});
 }
 
 }  // namespace barnabas::node

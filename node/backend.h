@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "admin/backend.h"
+#include "api/open_connections.h"
 #include "common/metrics.h"
 #include "network/blocking_pool.h"
 #include "node/node.h"
@@ -12,6 +13,7 @@ namespace barnabas::node {
 
 // Call its methods after the broker has started. The arguments outlive the result and its answers.
 std::unique_ptr<admin::BrokerBackend> make_node_backend(const Node& node, MetricsRegistry& metrics,
+                                                        const api::OpenConnections& connections,
                                                         network::BlockingPool& waiting);
 
 }  // namespace barnabas::node

@@ -72,7 +72,10 @@ Server::Server(broker::ConfigTexts fixed, OtherUsers other_users, const security
       options_(broker::all_options()),
       metrics_(clock_),
       configs_(options_, fixed, ConfigProviders(fixed, provider_sources())),
-      open_files_(share_open_files(read_process_use().open_files_max)) {}
+      open_files_(share_open_files(read_process_use().open_files_max)) {
+  broker_frames_.list_in(connections_);
+  controller_frames_.list_in(connections_);
+}
 
 Server::~Server() {
   stop();
@@ -117,7 +120,7 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
       return other_users_ && other_users_(hash, key.first);
     });
   resources_.limits->set_address_rates(node_->parts().client_quotas.address_rates());
-  backend_ = make_node_backend(*node_, metrics_, waiting_);
+  backend_ = make_node_backend(*node_, metrics_, connections_, waiting_);
   if (auto started = start_admin(); !started) return started;
   if (auto started = node_->start(); !started) return started;
   if (auto applied = apply_stored_logins(); !applied) return applied;

@@ -110,6 +110,7 @@ class Server {
   std::unique_ptr<network::IoThreads> threads_;
   network::NetworkResources resources_;
   broker::ListenerSettings endpoints_;
+  api::OpenConnections connections_{clock_};
   api::KafkaFrames broker_frames_;
   api::KafkaFrames controller_frames_;
   std::vector<std::unique_ptr<network::Listener>> listeners_;

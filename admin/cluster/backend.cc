@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "admin/cluster/access.h"
 #include "admin/cluster/acls.h"
 #include "admin/cluster/cluster.h"
 #include "admin/cluster/configs.h"
@@ -24,12 +25,6 @@ namespace {
 constexpr std::chrono::milliseconds kTimeout(10'000), kRecordsTimeout(30'000);
 constexpr std::chrono::milliseconds kUntilSettled(2'000);
 
-bool is_moving(const BackendError& error) {
-  using protocol::ErrorCode;
-  return is(error, ErrorCode::kNotLeaderOrFollower) || is(error, ErrorCode::kOffsetNotAvailable) ||
-         is(error, ErrorCode::kNotCoordinator) || is(error, ErrorCode::kCoordinatorLoadInProgress);
-}
-
 BackendError no_client() {
   return {BackendError::Kind::kUnsupported,
           "This cluster is behind another proxy, which expects PROXY headers. Use the HTTP endpoint of that "
@@ -48,10 +43,12 @@ class ClusterBackend final : public BrokerBackend {
     run(std::move(answer), [name = parts_.name](Requester& requester) -> Outcome<ClusterInfo> {
       const auto response = cluster::ask_for_brokers(requester).get();
       if (!response) return unexpected(response.error());
-      ClusterInfo info = cluster::cluster_of(*response);
-      info.name = name;
-      return info;
+      return ClusterInfo{.cluster_id = response->cluster_id.value_or(""), .name = name};
     });
+  }
+  void cluster_with_controller(Answer<ClusterInfo> answer) override {
+    if (parts_.node) return cluster(std::move(answer));
+    run(std::move(answer), [](Requester& requester) { return ClusterSearch(requester).get(); });
   }
   void clusters(Answer<std::vector<ClusterInfo>> answer) override {
     if (!parts_.clusters) return Backend::clusters(std::move(answer));
@@ -154,6 +151,16 @@ class ClusterBackend final : public BrokerBackend {
   void produce(NewRecord record, Answer<ProducedRecord> answer) override {
     if (!producer_) return answer(unexpected(no_client()));
     cluster::produce(*producer_, record, std::move(answer));
+  }
+
+  void with_access(Answer<const Access*> work) override {
+    if (!parts_.sender) return work(unexpected(no_client()));
+    parts_.run_blocking([kept = parts_.sender, requester = Requester(*parts_.sender, kTimeout),
+                         node = parts_.node, address_of = parts_.address_of,
+                         work = std::move(work)]() mutable {
+      const Access access{requester, node.get(), address_of};
+      work(&access);
+    });
   }
 
   std::unique_ptr<Backend> limited_to(User user) override {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <future>
 #include <memory>
 #include <string>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "admin/backend.h"
 #include "admin/cluster/cluster.h"
 #include "client/sender.h"
+#include "common/open_connection.h"
 #include "common/scheduler.h"
 #include "security/authorizer.h"
 
@@ -18,11 +20,13 @@ namespace barnabas::admin::cluster {
 class Node {
  public:
   virtual ~Node() = default;
+  virtual std::int32_t id() const = 0;
   // With the active controller; Metadata responses name any broker.
   virtual ClusterInfo cluster() const = 0;
   // Why the node is not ready, as a sentence; empty if it is.
   virtual std::string trouble() const = 0;
   virtual std::string metrics() const = 0;
+  virtual std::future<std::vector<OpenConnection>> connections() const = 0;
   // Null if every user may do everything.
   virtual const security::Authorizer* authorizer() const = 0;
 };
@@ -37,7 +41,7 @@ struct BackendParts {
   // Its tasks wait for responses, so the cluster's handlers must not need the same threads.
   RunBlocking run_blocking = {};
   AddressOf address_of = {};
-  std::unique_ptr<const Node> node = nullptr;  // null in a proxy
+  std::shared_ptr<const Node> node = nullptr;  // null in a proxy
   // Only in a proxy: the name of this virtual cluster, and the list of all.
   std::string name = {};
   ListClusters clusters = {};

@@ -6,6 +6,7 @@
 #include "common/text.h"
 #include "protocol/messages/describe_cluster_request.h"
 #include "protocol/messages/describe_cluster_response.h"
+#include "protocol/messages/describe_quorum_request.h"
 #include "protocol/messages/metadata_request.h"
 #include "security/authorizer.h"
 
@@ -17,10 +18,42 @@ Pending<protocol::MetadataResponse> ask_for_brokers(Requester& requester) {
   return requester.to_any<protocol::MetadataResponse>(std::move(request));
 }
 
-ClusterInfo cluster_of(const protocol::MetadataResponse& response) {
-  ClusterInfo info;
-  info.cluster_id = response.cluster_id.value_or("");
-  if (response.controller_id >= 0) info.controller_id = response.controller_id;
+Pending<protocol::DescribeQuorumResponse> ask_for_quorum(Requester& requester) {
+  protocol::DescribeQuorumRequest request;
+  auto& topic = request.topics.emplace_back();
+  topic.topic_name = "__cluster_metadata";
+  topic.partitions.emplace_back();
+  return requester.to_any<protocol::DescribeQuorumResponse>(std::move(request));
+}
+
+Outcome<protocol::DescribeQuorumResponse::PartitionData> quorum_of(
+    Outcome<protocol::DescribeQuorumResponse> response) {
+  if (!response) return unexpected(std::move(response.error()));
+  if (response->error_code != 0) return refuse(response->error_code, response->error_message);
+  if (response->topics.empty() || response->topics.front().partitions.empty())
+    return refuse(protocol::ErrorCode::kUnknownServerError);
+  auto& quorum = response->topics.front().partitions.front();
+  if (quorum.error_code != 0) return refuse(quorum.error_code, quorum.error_message);
+  if (quorum.leader_id < 0)
+    return refuse(protocol::ErrorCode::kLeaderNotAvailable, "There is no active controller.");
+  return std::move(quorum);
+}
+
+ClusterSearch::ClusterSearch(Requester& requester)
+    : brokers_(ask_for_brokers(requester)), quorum_([&] {
+        Requester brief = requester.within(std::chrono::seconds(2));  // without a quorum, no response comes
+        return ask_for_quorum(brief);
+      }()) {}
+
+Outcome<ClusterInfo> ClusterSearch::get() {
+  const auto listed = brokers_.get();
+  if (!listed) return unexpected(listed.error());
+  const auto quorum = quorum_of(quorum_.get());
+  const bool has_none = !quorum && quorum.error().kind == BackendError::Kind::kUnsupported;
+  const std::int32_t controller = quorum ? quorum->leader_id : has_none ? listed->controller_id : -1;
+  ClusterInfo info{listed->cluster_id.value_or("")};
+  for (const auto& broker : listed->brokers)
+    if (broker.node_id == controller) info.controller_id = controller;
   return info;
 }
 

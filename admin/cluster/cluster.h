@@ -7,6 +7,7 @@
 
 #include "admin/cluster/requester.h"
 #include "client/metadata.h"
+#include "protocol/messages/describe_quorum_response.h"
 #include "protocol/messages/metadata_response.h"
 
 namespace barnabas::admin::cluster {
@@ -14,7 +15,22 @@ namespace barnabas::admin::cluster {
 // Asks for the brokers, without topics.
 Pending<protocol::MetadataResponse> ask_for_brokers(Requester& requester);
 
-ClusterInfo cluster_of(const protocol::MetadataResponse& response);
+Pending<protocol::DescribeQuorumResponse> ask_for_quorum(Requester& requester);
+Outcome<protocol::DescribeQuorumResponse::PartitionData> quorum_of(
+    Outcome<protocol::DescribeQuorumResponse> response);
+
+// Finds the id of a cluster and its active controller, if that is a broker. Metadata responses name any
+// broker as the controller, except in clusters without a quorum.
+class ClusterSearch {
+ public:
+  explicit ClusterSearch(Requester& requester);  // sends the requests
+  Outcome<ClusterInfo> get();
+
+ private:
+  Pending<protocol::MetadataResponse> brokers_;
+  Pending<protocol::DescribeQuorumResponse> quorum_;
+};
+
 // The address at which clients reach a broker, from its id and its address in the metadata.
 using AddressOf = std::function<std::optional<client::Address>(std::int32_t, const client::Address&)>;
 // Brokers without such an address are left out. Sorted by id.

@@ -17,6 +17,7 @@ BackendError::Kind kind_of(ErrorCode code) {
     case ErrorCode::kTopicAuthorizationFailed:
     case ErrorCode::kGroupAuthorizationFailed:
     case ErrorCode::kClusterAuthorizationFailed:
+    case ErrorCode::kTransactionalIdAuthorizationFailed:
       return BackendError::Kind::kUnauthorized;
     case ErrorCode::kMessageTooLarge:
     case ErrorCode::kRecordListTooLarge:
@@ -35,6 +36,11 @@ BackendError::Kind kind_of(ErrorCode code) {
 BackendError backend_error(ErrorCode code, std::string message) {
   if (message.empty()) message = protocol::error_message(code);
   return {kind_of(code), std::move(message), protocol::wire(code)};
+}
+
+bool is_moving(const BackendError& error) {
+  return is(error, ErrorCode::kNotLeaderOrFollower) || is(error, ErrorCode::kOffsetNotAvailable) ||
+         is(error, ErrorCode::kNotCoordinator) || is(error, ErrorCode::kCoordinatorLoadInProgress);
 }
 
 }  // namespace barnabas::admin::cluster

@@ -23,6 +23,8 @@ inline std::unexpected<BackendError> refuse(std::int16_t code,
 inline bool is(const BackendError& error, protocol::ErrorCode code) {
   return error.kafka_code == protocol::wire(code);
 }
+// Whether a leader or coordinator has just moved, so that another attempt can succeed.
+bool is_moving(const BackendError& error);
 inline std::unexpected<BackendError> not_found(std::string message) {
   return std::unexpected(BackendError{BackendError::Kind::kNotFound, std::move(message)});
 }

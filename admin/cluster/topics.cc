@@ -147,6 +147,12 @@ Outcome<TopicInfo> topic(Requester& requester, const std::string& name) {
   return std::move(found->front());
 }
 
+Outcome<Topics> describe_topics(Requester& requester, const std::optional<std::vector<std::string>>& names,
+                                Reassignments reassignments) {
+  return reassignments == Reassignments::kIncluded ? with_reassignments(requester, names)
+                                                   : read(ask(requester, names));
+}
+
 Outcome<Topics> find_topics(Requester& requester, const std::vector<std::string>& names) {
   return read(ask(requester, names));
 }

@@ -18,6 +18,11 @@ std::optional<TopicPartition> first_offline(const std::vector<TopicInfo>& topics
 
 Outcome<std::vector<TopicInfo>> topics(Requester& requester);  // sorted by name
 Outcome<TopicInfo> topic(Requester& requester, const std::string& name);
+enum class Reassignments : std::uint8_t { kOmitted, kIncluded };
+// The topics of `names` that exist, or all. Sorted by name.
+Outcome<std::vector<TopicInfo>> describe_topics(Requester& requester,
+                                                const std::optional<std::vector<std::string>>& names,
+                                                Reassignments reassignments);
 // The topics of `names` that exist, without reassignments.
 Outcome<std::vector<TopicInfo>> find_topics(Requester& requester, const std::vector<std::string>& names);
 

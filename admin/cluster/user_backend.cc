@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "admin/cluster/errors.h"
+#include "admin/cluster/rights.h"
 #include "protocol/acl_names.h"
 
 namespace barnabas::admin::cluster {
@@ -12,36 +13,6 @@ namespace {
 using protocol::ErrorCode;
 using security::Audit;
 using security::Operation;
-using security::ResourceType;
-
-// Copied into answers, which may be the last that needs it.
-class Rights {
- public:
-  Rights(const security::Authorizer& authorizer, User user)
-      : authorizer_(authorizer), user_(std::make_shared<const User>(std::move(user))) {}
-
-  bool topic(Operation operation, std::string_view name, Audit audit = Audit::kAll) const {
-    return allows(operation, ResourceType::kTopic, name, audit);
-  }
-  bool group(Operation operation, std::string_view id, Audit audit = Audit::kAll) const {
-    return allows(operation, ResourceType::kGroup, id, audit);
-  }
-  bool cluster(Operation operation, Audit audit = Audit::kAll) const {
-    return allows(operation, ResourceType::kCluster, "kafka-cluster", audit);
-  }
-  // For what is only left out of an answer.
-  bool sees(const TopicPartition& partition) const { return sees_topic(partition.topic); }
-  bool sees_topic(std::string_view name) const { return topic(Operation::kDescribe, name, Audit::kAllowed); }
-  bool sees_group(std::string_view id) const { return group(Operation::kDescribe, id, Audit::kAllowed); }
-
- private:
-  bool allows(Operation operation, ResourceType type, std::string_view name, Audit audit) const {
-    return authorizer_.allows({user_->principal, user_->address, "Http"}, operation, type, name, audit);
-  }
-
-  const security::Authorizer& authorizer_;
-  std::shared_ptr<const User> user_;
-};
 
 void hide(const Rights& rights, std::vector<TopicPartition>& partitions) {
   std::erase_if(partitions, [&](const TopicPartition& one) { return !rights.sees(one); });

@@ -44,6 +44,15 @@ void list_clusters(Call call) {
   }));
 }
 
+void get_cluster(Call call) {
+  Backend& backend = call.backend;
+  backend.cluster_with_controller(
+      then<ClusterInfo>(std::move(call), [](Call asked, const ClusterInfo& found) {
+        asked.cluster.controller_id = found.controller_id;
+        asked.send(200, cluster_json(asked));
+      }));
+}
+
 void list_brokers(Call call) {
   Backend& backend = call.backend;
   backend.brokers(
@@ -83,7 +92,7 @@ void add_cluster_routes(Router& router, Backend& backend) {
               .path = "/v3/clusters/{cluster_id}",
               .operation_id = "getCluster",
               .summary = "The cluster and where its parts are.",
-              .handler = in_cluster(backend, [](Call call) { call.send(200, cluster_json(call)); }),
+              .handler = in_cluster(backend, get_cluster),
               .response_schema = "ClusterData"});
   router.add({.method = "GET",
               .path = "/v3/clusters/{cluster_id}/brokers",

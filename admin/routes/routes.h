@@ -17,6 +17,7 @@ void add_share_group_routes(Router& router, Backend& backend);    // share group
 void add_streams_group_routes(Router& router, Backend& backend);  // streams groups, members, tasks, lags
 void add_produce_routes(Router& router, Backend& backend);        // records in
 void add_record_routes(Router& router, Backend& backend);         // records out
+void add_operation_routes(Router& router, Backend& backend);      // see admin/operations
 void add_health_routes(Router& router, BrokerBackend& backend);   // livez, readyz, metrics
 
 }  // namespace barnabas::admin

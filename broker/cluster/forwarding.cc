@@ -9,6 +9,12 @@
 #include "api/facts.h"
 #include "broker/token_requests.h"
 #include "common/text.h"
+#include "protocol/messages/alter_client_quotas_request.h"
+#include "protocol/messages/alter_client_quotas_response.h"
+#include "protocol/messages/alter_partition_reassignments_request.h"
+#include "protocol/messages/alter_partition_reassignments_response.h"
+#include "protocol/messages/alter_user_scram_credentials_request.h"
+#include "protocol/messages/alter_user_scram_credentials_response.h"
 #include "protocol/messages/create_acls_request.h"
 #include "protocol/messages/create_acls_response.h"
 #include "protocol/messages/create_partitions_request.h"
@@ -20,8 +26,14 @@
 #include "protocol/messages/delete_acls_response.h"
 #include "protocol/messages/delete_topics_request.h"
 #include "protocol/messages/delete_topics_response.h"
+#include "protocol/messages/describe_quorum_request.h"
+#include "protocol/messages/describe_quorum_response.h"
+#include "protocol/messages/elect_leaders_request.h"
+#include "protocol/messages/elect_leaders_response.h"
 #include "protocol/messages/envelope_request.h"
 #include "protocol/messages/envelope_response.h"
+#include "protocol/messages/update_features_request.h"
+#include "protocol/messages/update_features_response.h"
 #include "protocol/wire/writer.h"
 
 namespace barnabas::broker {
@@ -98,6 +110,14 @@ void add_own_change_apis(api::ApiTable& apis, ControllerClient& client) {
   add_own_api<protocol::CreatePartitionsRequest, protocol::CreatePartitionsResponse>(apis, client);
   add_own_api<protocol::CreateAclsRequest, protocol::CreateAclsResponse>(apis, client);
   add_own_api<protocol::DeleteAclsRequest, protocol::DeleteAclsResponse>(apis, client);
+  add_own_api<protocol::ElectLeadersRequest, protocol::ElectLeadersResponse>(apis, client);
+  add_own_api<protocol::AlterPartitionReassignmentsRequest, protocol::AlterPartitionReassignmentsResponse>(
+      apis, client);
+  add_own_api<protocol::AlterClientQuotasRequest, protocol::AlterClientQuotasResponse>(apis, client);
+  add_own_api<protocol::AlterUserScramCredentialsRequest, protocol::AlterUserScramCredentialsResponse>(
+      apis, client);
+  add_own_api<protocol::DescribeQuorumRequest, protocol::DescribeQuorumResponse>(apis, client);
+  add_own_api<protocol::UpdateFeaturesRequest, protocol::UpdateFeaturesResponse>(apis, client);
 }
 
 void add_forwarded_apis(api::ApiTable& apis, ControllerClient& client) {

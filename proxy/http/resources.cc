@@ -100,11 +100,11 @@ struct Identified {
 
 // Asks all clusters for their ids. Blocks.
 Identified identify(const Clusters& clusters) {
-  std::vector<std::pair<ServedCluster*, admin::cluster::Pending<protocol::MetadataResponse>>> asked;
+  std::vector<std::pair<ServedCluster*, admin::cluster::ClusterSearch>> asked;
   for (const auto& cluster : clusters) {
     if (cluster->client() == nullptr) continue;
     admin::cluster::Requester requester(*cluster->client(), kIdentifyTimeout);
-    asked.emplace_back(cluster.get(), admin::cluster::ask_for_brokers(requester));
+    asked.emplace_back(cluster.get(), admin::cluster::ClusterSearch(requester));
   }
   Identified all;
   for (auto& [cluster, pending] : asked) {
@@ -113,7 +113,7 @@ Identified identify(const Clusters& clusters) {
       all.error = response.error();
       continue;
     }
-    admin::ClusterInfo info = admin::cluster::cluster_of(*response);
+    admin::ClusterInfo info = *response;
     cluster->set_id(info.cluster_id);
     if (std::ranges::find(all.clusters, info.cluster_id, &admin::ClusterInfo::cluster_id) !=
         all.clusters.end())

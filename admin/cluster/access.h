@@ -1,0 +1,18 @@
+// What code that sends requests of its own gets from the backend.
+#pragma once
+
+#include "admin/cluster/backend.h"
+#include "admin/cluster/requester.h"
+
+namespace barnabas::admin::cluster {
+
+// Valid until the answer of Backend::with_access returns.
+struct Access {
+  Requester& requester;  // has the rights of the node or the proxy
+  const Node* node;      // null in a proxy
+  const AddressOf& address_of;
+
+  const security::Authorizer* authorizer() const { return node == nullptr ? nullptr : node->authorizer(); }
+};
+
+}  // namespace barnabas::admin::cluster

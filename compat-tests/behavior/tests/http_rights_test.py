@@ -1,0 +1,125 @@
+"""With admin.authentication=basic, the routes of admin/operations need the ACLs of their Kafka requests."""
+import re
+
+import pytest
+from confluent_kafka import Producer
+
+from harness.rest import ask, call, cluster_url, own_url
+from harness.waiting import wait
+
+pytestmark = [pytest.mark.quick, pytest.mark.parametrize("layout", ["secured"], scope="module")]
+SETTINGS = {"admin.authentication": "basic", "offsets.topic.num.partitions": 3,
+            "transaction.state.log.num.partitions": 3}
+NAMES = {"CLUSTER": "kafka-cluster", "TOPIC": "t", "GROUP": "g", "TRANSACTIONAL_ID": "x"}
+TOPICS = {"topics": [{"topic_name": "t"}]}
+# Method, path, body, the rights that it needs, and its status with them.
+ROUTES = [
+    ("GET", "/brokers", None, [], 200),
+    ("GET", "/features", None, [], 200),
+    ("PUT", "/features/group.version", {"level": 1}, ["ALTER CLUSTER"], 200),
+    ("GET", "/quorum", None, ["DESCRIBE CLUSTER"], 200),
+    ("GET", "/log-dirs", None, ["DESCRIBE CLUSTER"], 200),
+    ("GET", "/connections", None, ["DESCRIBE CLUSTER"], 200),
+    ("GET", "/replicas?topic=t", None, ["DESCRIBE TOPIC"], 200),
+    ("DELETE", "/topics/t/records", None, ["DELETE TOPIC"], 200),
+    ("POST", "/leaders:elect", TOPICS, ["ALTER CLUSTER"], 200),
+    ("GET", "/reassignments", None, ["DESCRIBE CLUSTER"], 200),
+    ("POST", "/reassignments", {"partitions": [{"topic_name": "t", "partition_id": 0, "replicas": [1]}]},
+     ["ALTER CLUSTER"], 200),
+    ("POST", "/reassignments:cancel", {}, ["ALTER CLUSTER"], 200),
+    ("POST", "/groups/g/offsets:reset", {**TOPICS, "to": "latest"}, ["READ GROUP", "READ TOPIC"], 200),
+    ("POST", "/groups/g/offsets:reset", {"to": "latest", "dry_run": True}, ["READ GROUP", "READ TOPIC"], 200),
+    ("POST", "/groups/g/offsets:delete", {"dry_run": True}, ["DELETE GROUP", "READ TOPIC"], 200),
+    ("DELETE", "/groups/g", None, ["DELETE GROUP"], 204),
+    ("GET", "/groups/g/configs", None, ["DESCRIBE_CONFIGS GROUP"], 200),
+    ("PATCH", "/groups/g/configs", {"configs": {"share.auto.offset.reset": None}},
+     ["ALTER_CONFIGS GROUP"], 200),
+    ("GET", "/transactions", None, [], 200),
+    ("GET", "/transactions/x", None, ["DESCRIBE TRANSACTIONAL_ID"], 404),
+    ("POST", "/transactions:abort", {"transactional_id": "x"}, ["WRITE TRANSACTIONAL_ID"], 404),
+    ("POST", "/transactions:abort-hanging", {"topic_name": "t", "partition_id": 0, "producer_id": 7},
+     ["ALTER CLUSTER", "READ TOPIC"], 404),
+    ("GET", "/topics/t/producers", None, ["READ TOPIC"], 200),
+    ("GET", "/quotas", None, ["DESCRIBE_CONFIGS CLUSTER"], 200),
+    ("PATCH", "/quotas", {"entity": {"user": "u"}, "values": {"producer_byte_rate": 1}},
+     ["ALTER_CONFIGS CLUSTER"], 200),
+    ("GET", "/users", None, ["DESCRIBE CLUSTER"], 200),
+    ("PUT", "/users/u", {"password": "p"}, ["ALTER CLUSTER"], 200),
+    ("DELETE", "/users/nobody", None, ["ALTER CLUSTER"], 404),
+    ("GET", "/brokers/2/log-levels", None, ["DESCRIBE_CONFIGS CLUSTER"], 200),
+    ("PATCH", "/brokers/2/log-levels", {"levels": {"root": "INFO"}}, ["ALTER_CONFIGS CLUSTER"], 200),
+]
+
+
+@pytest.fixture(scope="module")
+def url(service):
+    """Topic t and group g exist."""
+    own = own_url(service.endpoints[0])
+    call("POST", f"{cluster_url(service.endpoints[0])}/topics", {"topic_name": "t", "replication_factor": 1})
+    call("POST", f"{own}/groups/g/offsets:reset", {**TOPICS, "to": "earliest"})
+    return own
+
+
+@pytest.fixture(scope="module")
+def bob(service, url):
+    """Takes his ACLs, as (right, permission), and returns his login."""
+    acls = f"{cluster_url(service.endpoints[0])}/acls"
+    call("PUT", f"{url}/users/bob", {"password": "secret"})
+
+    def with_acls(entries):
+        call("DELETE", f"{acls}?principal=User:bob&resource_type=ANY&pattern_type=ANY&operation=ANY"
+                       "&permission=ANY")
+        for right, permission in entries:
+            operation, kind = right.split()
+            call("POST", acls, {"resource_type": kind, "resource_name": NAMES[kind], "operation": operation,
+                                "pattern_type": "LITERAL", "principal": "User:bob", "host": "*",
+                                "permission": permission})
+        return "bob:secret"
+    return with_acls
+
+
+@pytest.mark.parametrize(("method", "path", "body", "rights", "status"), ROUTES,
+                         ids=[f"{method} {path}" for method, path, *_ in ROUTES])
+def test_rights_of_a_route(url, bob, method, path, body, rights, status):
+    everything = [(f"ALL {kind}", "ALLOW") for kind in NAMES]
+    for denied in rights:
+        answer = ask(method, url + path, body, bob([*everything, (denied, "DENY")]))
+        assert answer[0] == 403, (denied, answer)
+    answer = ask(method, url + path, body, bob([(right, "ALLOW") for right in rights]))
+    assert answer[0] == status, answer
+
+
+def test_every_route_has_its_rights_tested(service):
+    root = "/barnabas/v1/clusters/{cluster_id}"
+    for pattern, methods in call("GET", f"{service.endpoints[0]}/openapi.json")["paths"].items():
+        if pattern.startswith(root) and not re.search("/(share|streams)-groups/", pattern):
+            own = re.sub(r"{\w+}", "[^/]+", pattern.removeprefix(root)) + r"(\?.*)?"
+            assert set(methods) == {method.lower() for method, path, *_ in ROUTES if re.fullmatch(own, path)}
+
+
+def test_a_refused_request_changes_nothing(service, url, bob, name):
+    call("POST", f"{cluster_url(service.endpoints[0])}/topics", {"topic_name": name})
+    body = {"topics": [{"topic_name": "t"}, {"topic_name": name}], "to": "latest"}
+    before = ask("POST", f"{url}/groups/g/offsets:reset", {**body, "dry_run": True})
+    user = bob([("READ GROUP", "ALLOW"), ("READ TOPIC", "ALLOW")])
+    assert ask("POST", f"{url}/groups/g/offsets:reset", body, user)[0] == 403
+    assert ask("POST", f"{url}/groups/g/offsets:reset", {**body, "dry_run": True}) == before
+
+
+def test_lists_have_only_what_the_user_may_describe(service, url, bob, name):
+    def names(path, field, user):
+        return {row[field] for row in ask("GET", url + path, None, user)[1]["data"]}
+
+    call("POST", f"{cluster_url(service.endpoints[0])}/topics", {"topic_name": name})
+    other, producer = (Producer(service.of_librdkafka(transactional_id=one)) for one in (name, "x"))
+    other.init_transactions(30)
+    producer.init_transactions(30)
+    producer.begin_transaction()
+    producer.produce(name, "x")
+    assert producer.flush(30) == 0
+    wait("it is open", lambda: call("GET", f"{url}/transactions/x")["partitions"])
+    user = bob([("DESCRIBE TOPIC", "ALLOW"), ("DESCRIBE TRANSACTIONAL_ID", "ALLOW")])
+    assert names("/replicas", "topic_name", user) == {"t"}
+    assert names("/transactions", "transactional_id", user) == {"x"}
+    assert ask("GET", f"{url}/transactions/x", None, user)[1]["partitions"] == []
+    producer.abort_transaction(30)
