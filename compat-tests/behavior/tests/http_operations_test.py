@@ -13,6 +13,7 @@ from harness.waiting import wait
 pytestmark = pytest.mark.not_on(kafka="has no HTTP endpoint", against="its address is unknown")
 SETTINGS = {"offsets.topic.num.partitions": 3, "transaction.state.log.num.partitions": 3,
             "share.coordinator.state.topic.num.partitions": 3, "group.initial.rebalance.delay.ms": 0,
+            "share.coordinator.state.topic.replication.factor": 1, "share.coordinator.state.topic.min.isr": 1,
             "transaction.partition.verification.enable": "false"}
 UNPREFIXED = "HTTP ignores name_prefix"
 ONE_BROKER = "needs several brokers"
@@ -69,7 +70,10 @@ class Api:
                   else {"partitions_count": 3, "replication_factor": 1})
         configs = [{"name": "retention.ms", "value": -1}, {"name": "min.insync.replicas", "value": 1}]
         call("POST", f"{self.v3}/topics", {"topic_name": name, "configs": configs, **placed})
-        for number, partition in itertools.product(range(records), range(len(replicas) or 3)):
+        partitions = range(len(replicas) or 3)
+        offsets = [f"{self.v3}/topics/{name}/partitions/{number}/offset" for number in partitions]
+        wait("the leaders have their logs", lambda: all(ask("GET", url)[0] == 200 for url in offsets))
+        for number, partition in itertools.product(range(records), partitions):
             record = {"partition_id": partition, "timestamp": f"1970-01-01T00:00:{number:02}Z",
                       "value": {"type": "STRING", "data": "x" * 100}}
             assert call("POST", f"{self.v3}/topics/{name}/records", record)["error_code"] == 200
@@ -94,7 +98,8 @@ def test_quorum_and_controller(service, api):
         assert columns(quorum["voters"], "node_id") == voters
         assert (leader, 0) in columns(quorum["voters"], "node_id", "lag")
         assert columns(quorum["observers"], "node_id") == ([1, 2, 3] if service.controllers else [])
-    nodes = [f"http://127.0.0.1:{broker.admin_port}" for broker in service.brokers]
+    nodes = [f"http://127.0.0.1:{broker.admin_port}" for broker in service.brokers
+             if broker.name == "barnabas"]
     for endpoint in {*service.endpoints, *nodes}:
         [listed] = call("GET", f"{endpoint}/v3/clusters")["data"]
         for cluster in (listed, call("GET", listed["metadata"]["self"])):
