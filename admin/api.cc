@@ -17,6 +17,7 @@ void add_resource_routes(Router& router, Backend& backend) {
   add_produce_routes(router, backend);
   add_record_routes(router, backend);
   add_operation_routes(router, backend);
+  add_tail_route(router, backend);
 }
 
 Router make_api(BrokerBackend& backend) {

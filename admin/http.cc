@@ -43,6 +43,14 @@ std::vector<std::string> Request::query_values(std::string_view name) const {
   return values;
 }
 
+std::string Request::query_without(std::initializer_list<std::string_view> names) const {
+  std::string text;
+  for (const auto& [key, value] : query) {
+    if (std::ranges::count(names, key) == 0) text += '&' + percent_encode(key) + '=' + percent_encode(value);
+  }
+  return text;
+}
+
 Responder::~Responder() {
   if (sink_) send(error_response(500, "The request was dropped without an answer."));
 }

@@ -1,7 +1,10 @@
 // HTTP requests and responses, without sockets.
 #pragma once
 
+#include <chrono>
+#include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -25,18 +28,35 @@ struct Request {
   std::string user = {};                      // its principal; empty: the token's holder, or nobody has asked
   std::string address = {};                   // of the client
   std::shared_ptr<const JsonBody> json = {};  // of routes that declare a body; see check_request()
+  std::string last_event_id = {};             // the header
 
   const std::string& parameter(std::string_view name) const;            // must be in the route's pattern
   std::optional<std::string> query_value(std::string_view name) const;  // the first of that name
   std::vector<std::string> query_values(std::string_view name) const;
+  // The other parameters, for a link: "&a=1&b=2".
+  std::string query_without(std::initializer_list<std::string_view> names) const;
 };
 using RequestPtr = std::shared_ptr<const Request>;
+
+// A piece of a streamed body.
+struct BodyPart {
+  // kAbort closes the connection without the last chunk, so that the client sees an incomplete response.
+  enum class Then : std::uint8_t { kMore, kEnd, kAbort };
+  std::string bytes = {};  // may be empty
+  Then then = Then::kMore;
+  std::chrono::milliseconds pause{0};  // before the server asks for the next part
+};
+using PartSink = std::move_only_function<void(BodyPart)>;  // called once, from any thread
 
 struct Response {
   int status = 200;
   std::string body = {};
   std::string content_type = "application/json";
   std::vector<std::pair<std::string, std::string>> headers = {};
+  // If set, `body` is only the first part. Called on the server's thread each time the socket has taken the
+  // previous part; must not block. Destroyed when the body ends or the connection closes.
+  std::function<void(PartSink)> more = {};
+  bool is_endless = false;  // `more` continues until the client leaves; see ServerOptions::tails_max
 };
 
 // Sends the response to one request. Move-only, usable from any thread; only the first call of send() counts.

@@ -80,7 +80,8 @@ struct OffsetRange {
 struct ConfigResource {
   enum class Type : std::uint8_t { kTopic, kBroker, kBrokerDefaults };
   Type type = Type::kTopic;
-  std::string name = {};  // topic name, broker id, or empty for the defaults of all brokers
+  std::string name = {};        // topic name, broker id, or empty for the defaults of all brokers
+  bool may_be_deleted = false;  // a topic that does not exist has no configs, instead of being an error
   auto operator<=>(const ConfigResource&) const = default;
 };
 
@@ -244,12 +245,37 @@ struct FromTail {
   std::int64_t count = 0;  // number of records before the end
 };
 
+// Selects the records that contain a text.
+struct RecordFilter {
+  std::string text = {};  // any bytes; empty: all records
+  bool in_key = true;
+  bool in_value = true;
+  bool in_headers = true;    // names and values
+  bool ignore_case = false;  // of ASCII letters
+
+  bool matches(const Record& record) const;
+};
+
+// Reads one partition after the other, each from the query's time or its first record.
+struct RecordSearch {
+  RecordFilter filter = {};
+  std::optional<std::int64_t> end_time_ms = {};  // a partition ends before its first record that is not older
+  // The cursor: everything before this offset of this partition was searched.
+  std::int32_t partition = 0;
+  std::int64_t offset = 0;
+  std::int64_t scan_bytes = 0;  // the page ends when so much was read or decompressed
+};
+
 struct RecordQuery {
   std::string topic = {};
   std::optional<std::int32_t> partition = {};  // none: all partitions, merged by time
   std::variant<FromOffsets, FromTime, FromTail> start = FromOffsets{};
   std::int32_t limit = 0;
   std::int64_t max_bytes = 0;  // size of keys, values and headers; at least one record is returned
+  // With a search, the offsets of the page's partitions are the range that is searched, and the position in
+  // it.
+  std::optional<RecordSearch> search = {};
+  bool is_poll = false;  // repeated by a live tail; may wait behind other polls
 };
 
 struct PartitionOffsets {

@@ -211,6 +211,13 @@ constexpr SchemaRow kSchemas[] = {
      "kind:string! metadata:CollectionMetadata! topic_name:string! partition_id:integer!? "
      "earliest_offset:int64!? latest_offset:int64!? next_offset:int64!? partitions:RecordPartitionData[]! "
      "data:RecordData[]!"},
+    {"RecordSearchData", "Matches by partition, then offset. The cursor is null when all was searched.",
+     "kind:string! metadata:CollectionMetadata! topic_name:string! cursor:string!? searched_offsets:int64! "
+     "total_offsets:int64! data:RecordData[]!"},
+    {"RecordEventData",
+     "The data of a 'records' event. lag: offsets that are still to come; deleted_offsets: those that were "
+     "deleted before the tail could read them.",
+     "lag:int64! deleted_offsets:int64! data:RecordData[]!"},
     {"EntryPoint", "Links to the parts of the API.",
      "kind:string! metadata:ResourceMetadata! openapi:Relationship! metrics:Relationship! "
      "readiness:Relationship! clusters:Relationship!"},

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <boost/asio/write.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http.hpp>
+#include <charconv>
 #include <optional>
 
 #include "admin/request_check.h"
@@ -28,6 +30,8 @@ constexpr std::chrono::seconds kFarewell(1);
 constexpr std::size_t kFarewellBytes = 32 * 1024;  // per read
 // Smaller bodies and responses are not counted: the connection limit bounds their memory.
 constexpr std::size_t kSmallBytes = 64 * 1024;
+// Counted for a streamed list, which keeps its items until they are sent.
+constexpr std::size_t kStreamedListBytes = 4 * 1024 * 1024;
 
 std::string_view view(beast::string_view text) {
   return {text.data(), text.size()};
@@ -43,6 +47,13 @@ std::string address_text(const asio::ip::address& address) {
 bool takes_body(http::verb method) {
   return method != http::verb::get && method != http::verb::head && method != http::verb::options &&
          method != http::verb::delete_;
+}
+
+std::string chunk_of(std::string_view bytes) {
+  if (bytes.empty()) return {};  // an empty chunk would end the body
+  char digits[16];
+  const char* const end = std::to_chars(digits, digits + sizeof digits, bytes.size(), 16).ptr;
+  return concat(std::string_view(digits, end), "\r\n", bytes, "\r\n");
 }
 
 }  // namespace
@@ -66,9 +77,12 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     core_->release(held_bytes_);
   }
 
-  bool waits_for_broker() const override { return waiting_; }
+  bool waits_for_broker() const override { return waiting_ || is_tail_; }
+  bool is_tail() const override { return is_tail_; }
   void close() override {
     leave();
+    waiting_ = false;
+    answer_timer_.cancel();
     tcp_stream().close();
   }
 
@@ -130,6 +144,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   void check_head() {
     const auto& head = parser_->get();
     keep_alive_ = head.keep_alive();
+    takes_chunks_ = head.version() >= 11;
     is_head_ = head.method() == http::verb::head;
     changes_ = changes_something(view(head.method_string()));
     const std::string_view target = view(head.target());
@@ -241,6 +256,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     request->query = std::move(*query);
     request->parameters = std::move(match.parameters);
     request->accept = view(message[http::field::accept]);
+    request->last_event_id = view(message["Last-Event-ID"]);
     if (auto refusal = check_request(*match.route, *request)) return write(std::move(*refusal));
     ask(*match.route, std::move(request));
   }
@@ -260,6 +276,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     answer_timer_.expires_after(core_->options().answer_timeout);
     answer_timer_.async_wait([self = shared_from_this(), number](error_code error) {
       if (error || !self->stop_waiting(number)) return;
+      if (self->more_) return self->close();
       self->keep_alive_ = false;
       self->write(error_response(504, "The broker did not answer in time."));
     });
@@ -284,7 +301,14 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   void write(Response response) {
     waits_from_now();
     // A 503 invites the client to try again, which must not repeat a change that was made.
-    if (!hold(response.body.size()) && !changes_) response = overloaded();
+    if (!hold(response.body.size() + (response.more && !response.is_endless ? kStreamedListBytes : 0)) &&
+        !changes_)
+      response = overloaded();
+    if (response.is_endless && !core_->has_room_for_tail())
+      response = error_response(
+          503, 50003,
+          concat("All ", core_->options().tails_max, " live tails are in use. Close one and try again."));
+    if (response.is_endless || (response.more && !takes_chunks_)) keep_alive_ = false;
     response_.emplace();
     response_->version(11);
     response_->result(static_cast<unsigned>(response.status));
@@ -295,18 +319,69 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     response_->keep_alive(keep_alive_);
     if (response.status != 204) {
       response_->set(http::field::content_type, response.content_type);
-      response_->content_length(response.body.size());
+      if (response.more)
+        response_->chunked(takes_chunks_);
+      else
+        response_->content_length(response.body.size());
       if (!is_head_) response_->body() = std::move(response.body);
     }
+    if (!is_head_) more_ = std::move(response.more);
+    if (more_ && response.is_endless) begin_tail();
     serializer_.emplace(*response_);
-    serializer_->split(is_head_);
+    serializer_->split(is_head_ || more_);
     tcp_stream().expires_after(core_->options().answer_timeout);
-    const auto done = [self = shared_from_this()](error_code error, std::size_t) { self->written(error); };
-    if (is_head_) return http::async_write_header(stream_, *serializer_, done);
+    const auto done = [self = shared_from_this()](error_code error, std::size_t) {
+      if (error || !self->more_) return self->written(error);
+      self->write_part({std::move(self->response_->body())});
+    };
+    if (is_head_ || more_) return http::async_write_header(stream_, *serializer_, done);
     http::async_write(stream_, *serializer_, done);
   }
 
+  // The client sends nothing more, so this read ends when it leaves. That frees its place at once.
+  void begin_tail() {
+    is_tail_ = true;
+    buffer_.clear();
+    tcp_stream().expires_never();
+    stream_.async_read_some(buffer_.prepare(1),
+                            [self = shared_from_this()](error_code, std::size_t) { self->close(); });
+  }
+
+  // Asks for the next part only after the socket has taken this one.
+  void write_part(BodyPart part) {
+    waits_from_now();
+    if (is_tail_ && !hold(part.bytes.size())) return close();
+    part_ = takes_chunks_ ? chunk_of(part.bytes) : std::move(part.bytes);
+    if (takes_chunks_ && part.then == BodyPart::Then::kEnd) part_ += "0\r\n\r\n";
+    if (part.then == BodyPart::Then::kAbort) keep_alive_ = false;
+    if (part_.empty()) return continue_body(part.then, part.pause);
+    tcp_stream().expires_after(core_->options().answer_timeout);
+    asio::async_write(
+        stream_, asio::buffer(part_),
+        [self = shared_from_this(), then = part.then, pause = part.pause](error_code error, std::size_t) {
+          if (error) return self->close();
+          self->continue_body(then, pause);
+        });
+  }
+
+  void continue_body(BodyPart::Then then, std::chrono::milliseconds pause) {
+    std::string().swap(part_);
+    if (then != BodyPart::Then::kMore) return is_tail_ ? close() : written({});
+    if (is_tail_) hold(0);
+    if (pause.count() == 0) return ask_for_part();
+    answer_timer_.expires_after(pause);
+    answer_timer_.async_wait([self = shared_from_this()](error_code error) {
+      if (!error) self->ask_for_part();
+    });
+  }
+
+  void ask_for_part() {
+    if (!tcp_stream().socket().is_open()) return;
+    more_(wait_for<BodyPart>([](HttpSession& self, BodyPart part) { self.write_part(std::move(part)); }));
+  }
+
   void written(error_code error) {
+    more_ = nullptr;
     serializer_.reset();
     response_.reset();
     is_head_ = false;
@@ -337,11 +412,15 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   std::optional<http::request_parser<http::string_body>> parser_;
   std::optional<http::response<http::string_body>> response_;
   std::optional<http::response_serializer<http::string_body>> serializer_;
-  std::string address_;  // of the client
+  std::function<void(PartSink)> more_;  // set while a body is streamed
+  std::string part_;                    // that is being written
+  std::string address_;                 // of the client
   bool peer_is_local_ = false;
   std::string user_;  // of the current request
   bool keep_alive_ = false;
+  bool takes_chunks_ = true;  // false for HTTP/1.0, where a streamed body ends with the connection
   bool is_head_ = false;
+  bool is_tail_ = false;
   bool changes_ = false;  // the current request may change something
   bool waiting_ = false;
   std::uint64_t asked_ = 0;
@@ -360,6 +439,10 @@ bool SessionCore::make_room() {
   if (longest == sessions_.end()) return false;
   (*longest)->close();
   return true;
+}
+
+bool SessionCore::has_room_for_tail() const {
+  return static_cast<std::size_t>(std::ranges::count_if(sessions_, &Session::is_tail)) < options_.tails_max;
 }
 
 bool SessionCore::hold(std::size_t bytes) {

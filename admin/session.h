@@ -19,6 +19,7 @@ class Session {
  public:
   virtual ~Session() = default;
   virtual bool waits_for_broker() const = 0;
+  virtual bool is_tail() const = 0;  // sends an endless response
   virtual void close() = 0;
 };
 
@@ -47,6 +48,7 @@ class SessionCore {
   std::list<Session*>& sessions() { return sessions_; }
   // Closes the longest-idle connection; false if all of them are waiting for the broker.
   bool make_room();
+  bool has_room_for_tail() const;
 
   // Reserves memory for a body or response; false if the limit is reached.
   bool hold(std::size_t bytes);

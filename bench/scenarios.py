@@ -9,6 +9,7 @@ from typing import Any
 
 from brokers import Broker, Failure
 from counted import Counted
+from http_lists import measure_lists
 from proxies import MOST_CONNECTIONS, SILENT_CONNECTIONS, Proxy
 
 KIB = 1024
@@ -227,6 +228,14 @@ def partitions(count: int, topics: int) -> Sample:
     return sample
 
 
+def http_lists(topics: int) -> Sample:
+    def sample(load: Load, broker: Broker) -> Figures:
+        with broker:
+            load.run("topics", {"bootstrap": broker.address, "topics": int(topics * load.scale)})
+            return measure_lists(broker)
+    return sample
+
+
 def cleaner_offset(broker: Broker, topic: str) -> int | None:
     """The first dirty offset of partition 0 in the cleaner's checkpoint; None before the first cleaning."""
     path = broker.folder / "data/cleaner-offset-checkpoint"
@@ -373,6 +382,8 @@ SCENARIOS = [
     Scenario("recovery", "start after kill -9 with 5 GB in one partition", recovery(4_900_000), fresh=True,
              rounds=1),
     Scenario("partitions", "10,000 partitions in 20 topics", partitions(10_000, 20), fresh=True, rounds=0),
+    Scenario("http-lists", "the longest HTTP responses at 10,000 topics, and /livez meanwhile",
+             http_lists(10_000), fresh=True, rounds=0, alone=True),
     Scenario("count-produce-1mb", "under Valgrind: 1 KiB records in 1 MB batches", counted(MB, 200_000),
              fresh=True, rounds=0, family="count", counted=True),
     Scenario("count-produce-16k", "under Valgrind: 1 KiB records in 16 KiB batches", counted(16_384, 100_000),

@@ -15,6 +15,7 @@
 #include "admin/cluster/records.h"
 #include "admin/cluster/share_groups.h"
 #include "admin/cluster/streams_groups.h"
+#include "admin/cluster/thread_share.h"
 #include "admin/cluster/topics.h"
 #include "admin/cluster/user_backend.h"
 
@@ -24,6 +25,8 @@ namespace {
 // Both are shorter than the endpoint's own limit, so that clients get the reason.
 constexpr std::chrono::milliseconds kTimeout(10'000), kRecordsTimeout(30'000);
 constexpr std::chrono::milliseconds kUntilSettled(2'000);
+// A broker that does not respond blocks every poll of a live tail. The other threads stay free for requests.
+constexpr std::size_t kPollThreads = 2;
 
 BackendError no_client() {
   return {BackendError::Kind::kUnsupported,
@@ -143,6 +146,12 @@ class ClusterBackend final : public BrokerBackend {
   }
 
   void read_records(RecordQuery query, Answer<RecordPage> answer) override {
+    if (query.is_poll && parts_.sender)
+      return polls_->run(
+          [sender = parts_.sender, query = std::move(query), answer = std::move(answer)]() mutable {
+            Requester requester(*sender, kTimeout);
+            answer(cluster::read_records(requester, query));
+          });
     read(
         std::move(answer),
         [query = std::move(query)](Requester& requester) { return cluster::read_records(requester, query); },
@@ -213,6 +222,8 @@ class ClusterBackend final : public BrokerBackend {
   }
 
   const BackendParts parts_;
+  const std::shared_ptr<ThreadShare> polls_ =
+      std::make_shared<ThreadShare>(parts_.run_blocking, kPollThreads);
   std::shared_ptr<client::Producer> producer_;  // null without a client
 };
 

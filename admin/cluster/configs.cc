@@ -131,7 +131,12 @@ Outcome<std::vector<ResourceConfigs>> describe_configs(Requester& requester,
     auto response = pending.get();
     if (!response) return unexpected(std::move(response.error()));
     for (auto& result : response->results) {
-      if (result.error_code != 0) return unexpected(error_of(result.error_code, result.error_message));
+      if (result.error_code != 0) {
+        BackendError error = error_of(result.error_code, result.error_message);
+        const ConfigResource deleted{.name = result.resource_name, .may_be_deleted = true};
+        if (!is(error, ErrorCode::kUnknownTopicOrPartition) || std::ranges::count(resources, deleted) == 0)
+          return unexpected(std::move(error));
+      }
       auto& entries = found[{result.resource_type, result.resource_name}];
       for (auto& config : result.configs) entries.push_back(entry_of(std::move(config)));
     }

@@ -1,5 +1,6 @@
 #include "admin/cluster/records.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -52,6 +53,9 @@ Outcome<ReadableLog::Part> FetchedLog::read(std::int64_t offset, std::int64_t by
     return refuse(ErrorCode::kUnknownServerError);
   auto& partition = response->responses.front().partitions.front();
   if (partition.error_code != 0) return refuse(partition.error_code);
+  // A new leader may not know yet that the records are committed. Its empty response is no gap in the log.
+  if (partition.last_stable_offset >= 0 && partition.last_stable_offset <= offset)
+    return refuse(ErrorCode::kOffsetNotAvailable);
   Part part;
   if (partition.records) part.records = partition.records->to_buffer();
   if (partition.aborted_transactions) {
@@ -76,7 +80,9 @@ Outcome<Leaders> wanted_partitions(Requester& requester, const RecordQuery& quer
   const std::size_t count = topics->front().partitions.size();
   const std::int32_t first = query.partition.value_or(0);
   std::int32_t last = first;
-  if (!query.partition) {
+  if (!query.partition && query.search) {
+    last = static_cast<std::int32_t>(count) - 1;
+  } else if (!query.partition) {
     const auto merged = last_merged_partition(count);
     if (!merged) return unexpected(merged.error());
     last = *merged;
@@ -93,6 +99,17 @@ Outcome<Leaders> wanted_partitions(Requester& requester, const RecordQuery& quer
   return wanted;
 }
 
+// The first offsets whose records are not older; those of `latest` where there is none.
+Outcome<Offsets> offsets_at(Requester& requester, const Leaders& partitions, std::int64_t timestamp_ms,
+                            Offsets latest) {
+  const auto found =
+      OffsetSearch(requester, partitions, std::max<std::int64_t>(timestamp_ms, 0), Isolation::kCommitted)
+          .get();
+  if (!found) return unexpected(found.error());
+  for (const auto& [partition, offset] : *found) latest[partition] = std::min(latest[partition], offset);
+  return latest;
+}
+
 }  // namespace
 
 Outcome<RecordPage> read_records(Requester& requester, const RecordQuery& query) {
@@ -102,12 +119,19 @@ Outcome<RecordPage> read_records(Requester& requester, const RecordQuery& query)
   OffsetSearch last(requester, *partitions, OffsetSearch::kLatest, Isolation::kCommitted);
   auto earliest = first.get(), latest = last.get();
   if (!earliest || !latest) return unexpected(earliest ? latest.error() : earliest.error());
+  if (query.search) {
+    if (const auto* from = std::get_if<FromTime>(&query.start))
+      earliest = offsets_at(requester, *partitions, from->timestamp_ms, *latest);
+    if (query.search->end_time_ms)
+      latest = offsets_at(requester, *partitions, *query.search->end_time_ms, *latest);
+    if (!earliest || !latest) return unexpected(earliest ? latest.error() : earliest.error());
+  }
   std::vector<ReadablePartition> logs;
   for (const auto& [partition, leader] : *partitions) {
     const OffsetRange range{(*earliest)[partition], (*latest)[partition]};
     logs.push_back({partition.partition, std::make_unique<FetchedLog>(requester, partition, leader, range)});
   }
-  return read_page(logs, query);
+  return query.search ? search_page(logs, query) : read_page(logs, query);
 }
 
 }  // namespace barnabas::admin::cluster

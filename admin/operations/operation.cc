@@ -1,6 +1,6 @@
 #include "admin/operations/operation.h"
 
-#include "admin/routes/call.h"
+#include "admin/routes/list.h"
 #include "admin/routes/routes.h"
 #include "common/text.h"
 
@@ -10,6 +10,45 @@ namespace {
 
 // Long enough for the first request of a cluster to a coordinator, which creates the coordinator's topic.
 constexpr std::chrono::milliseconds kUntilCoordinated(4'000);
+
+// The fields that identify an item, by the schema of its list.
+constexpr std::pair<std::string_view, std::string_view> kListKeys[] = {
+    {"RegisteredBrokerList", "broker_id"},
+    {"BrokerLogDirsList", "broker_id"},
+    {"FeatureList", "name"},
+    {"ConnectionList", "id"},
+    {"ReplicaLagList", "topic_name partition_id broker_id"},
+    {"PlacementList", "topic_name partition_id"},
+    {"TransactionList", "transactional_id"},
+    {"ProducerList", "partition_id producer_id"},
+    {"QuotaList", "entity"},
+    {"UserList", "user_name"},
+    {"GroupConfigList", "name"},
+    {"LogLevelList", "name"}};
+
+// Empty unless the route reads a list.
+std::vector<std::string> key_fields(const Row& row) {
+  for (const auto& [schema, fields] : kListKeys)
+    if (row.method == "GET" && schema == row.response_schema) return split(fields, ' ');
+  return {};
+}
+
+void send_items(Call call, Json list, const std::vector<std::string>& fields) {
+  const auto key_of = [&fields](const Json& item) {
+    std::string key;
+    for (const std::string& field : fields) {
+      const Json& value = item.at(field);
+      key += value.is_number() ? list_key(value.get<std::int64_t>())
+                               : list_key(value.is_string() ? value.get<std::string>() : to_text(value));
+    }
+    return key;
+  };
+  ListBatch batch = list_batch(std::move(list["data"].get_ref<Json::array_t&>()), key_of,
+                               [](const Call&, const Json& item) { return item; });
+  list.erase("data");
+  list.erase("metadata");
+  send_batch(std::move(call), list, std::move(batch));
+}
 
 std::string_view resource_of(const Request& request, ResourceType type) {
   if (type == ResourceType::kTopic) return request.parameter("topic_name");
@@ -41,6 +80,8 @@ void answer(const Row& row, Call call, const cluster::Access& access) {
     json["data"] = std::move(*fields);
   else
     for (auto& [name, value] : fields->get_ref<Json::object_t&>()) json[name] = std::move(value);
+  if (const auto key = key_fields(row); !key.empty())
+    return send_items(std::move(call), std::move(json), key);
   call.send(200, json);
 }
 
@@ -51,15 +92,16 @@ void add_row(Router& router, Backend& backend, const Row& row) {
         std::move(call),
         [kept](Call asked, const cluster::Access* access) { answer(*kept, std::move(asked), *access); }));
   };
-  router.add({.method = row.method,
-              .path = row.path,
-              .operation_id = row.id,
-              .summary = row.summary,
-              .handler = in_cluster(backend, handler),
-              .query = row.query,
-              .request_schema = row.request_schema,
-              .response_schema = row.response_schema,
-              .success_status = row.response_schema.empty() ? 204 : 200});
+  const Route route{.method = row.method,
+                    .path = row.path,
+                    .operation_id = row.id,
+                    .summary = row.summary,
+                    .handler = in_cluster(backend, handler),
+                    .query = row.query,
+                    .request_schema = row.request_schema,
+                    .response_schema = row.response_schema,
+                    .success_status = row.response_schema.empty() ? 204 : 200};
+  router.add(key_fields(row).empty() ? route : paged(route));
 }
 
 }  // namespace

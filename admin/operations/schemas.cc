@@ -7,6 +7,7 @@ constexpr std::string_view kOfPartition = "topic_name:string! partition_id:integ
 constexpr std::string_view kOfTransaction =
     "transactional_id:string! state:string! coordinator_id:integer! producer_id:int64! "
     "producer_epoch:integer! timeout_ms:integer! started_at:datetime!? partitions:PartitionName[]!";
+constexpr std::string_view kOfList = "kind:string! metadata:CollectionMetadata! cluster_id:string!";
 constexpr std::string_view kOfQuota = "entity:map! values:map!";
 constexpr std::string_view kOfUser = "user_name:string! credentials:Credential[]!";
 
@@ -20,7 +21,7 @@ constexpr SchemaRow kOperationSchemas[] = {
      true},
     {"RegisteredBroker", "A broker. A fenced one is stopped, starts, or does not reach the controller.",
      "broker_id:integer! host:string!? port:integer!? rack:string!? is_fenced:boolean!"},
-    {"RegisteredBrokerList", "Brokers.", "data:RegisteredBroker[]!", true},
+    {"RegisteredBrokerList", "Brokers.", "data:RegisteredBroker[]!", false, kOfList},
     {"StoredReplica", "A replica in a directory. A future one is being copied from another directory.",
      kOfPartition, false, "size_bytes:int64! is_future:boolean!"},
     {"LogDir", "A log directory. The contents of one that is offline are null.",
@@ -28,10 +29,10 @@ constexpr SchemaRow kOperationSchemas[] = {
      "size_bytes:int64!? replicas:StoredReplica[]!?"},
     {"BrokerLogDirs", "The directories of a broker, or the reason why they are unknown.",
      "broker_id:integer! error:string!? log_dirs:LogDir[]!?"},
-    {"BrokerLogDirsList", "Brokers with their directories.", "data:BrokerLogDirs[]!", true},
+    {"BrokerLogDirsList", "Brokers with their directories.", "data:BrokerLogDirs[]!", false, kOfList},
     {"Feature", "The level of a feature, and the levels that all active brokers support.",
      "name:string! level:integer!? min_level:integer! max_level:integer!"},
-    {"FeatureList", "Features.", "data:Feature[]!", true},
+    {"FeatureList", "Features.", "data:Feature[]!", false, kOfList},
     {"UpdateFeatureRequest",
      "The new level. A lower one needs downgrade, and is refused if it loses metadata.",
      "level:integer! downgrade:boolean dry_run:boolean"},
@@ -39,19 +40,19 @@ constexpr SchemaRow kOperationSchemas[] = {
      "id:int64! listener:string! host:string! port:integer! opened_at:datetime! principal:string!? "
      "client_id:string!? software_name:string!? software_version:string!? "
      "received_bytes:int64! sent_bytes:int64!"},
-    {"ConnectionList", "The connections of one node.", "node_id:integer! data:Connection[]!", true},
+    {"ConnectionList", "The connections of one node.", "node_id:integer! data:Connection[]!", false, kOfList},
 
     {"TopicSelection", "A topic. Without partitions, all of them.",
      "topic_name:string! partitions:integer[]"},
     {"ReplicaLag", "A replica. Null: it does not respond or, for the lag, its leader does not.", kOfPartition,
      false, "broker_id:integer! is_leader:boolean! is_in_sync:boolean! log_end_offset:int64!? lag:int64!?"},
-    {"ReplicaLagList", "Replicas.", "data:ReplicaLag[]!", true},
+    {"ReplicaLagList", "Replicas.", "data:ReplicaLag[]!", false, kOfList},
     {"PartitionStart", "The first offset of a partition.", kOfPartition, false, "earliest_offset:int64!"},
     {"PartitionStartList", "Partitions with their first offsets.", "data:PartitionStart[]!", true},
     {"Placement", "The brokers of a partition.", kOfPartition, false,
      "leader_id:integer!? replicas:integer[]! in_sync_replicas:integer[]! adding_replicas:integer[]! "
      "removing_replicas:integer[]!"},
-    {"PlacementList", "Partitions with their brokers.", "data:Placement[]!", true},
+    {"PlacementList", "Partitions with their brokers.", "data:Placement[]!", false, kOfList},
     {"ElectLeadersRequest", "The type is PREFERRED (the default) or UNCLEAN. Without topics, all of them.",
      "type:string topics:TopicSelection[]"},
     {"NewPlacement", "The future replicas of a partition; the first is the preferred leader.", kOfPartition,
@@ -73,19 +74,19 @@ constexpr SchemaRow kOperationSchemas[] = {
     {"PartitionName", "A partition.", kOfPartition},
     {"ListedTransaction", "A transactional id with its last transaction.", kOfTransaction},
     {"Transaction", "A transactional id with its last transaction.", kOfTransaction, true},
-    {"TransactionList", "Transactional ids.", "data:ListedTransaction[]!", true},
+    {"TransactionList", "Transactional ids.", "data:ListedTransaction[]!", false, kOfList},
     {"AbortTransactionRequest", "The transaction to abort.", "transactional_id:string!"},
     {"Producer", "A producer of a partition. transaction_start_offset is null without an open transaction.",
      kOfPartition, false,
      "producer_id:int64! producer_epoch:integer! last_sequence:integer!? last_timestamp:datetime!? "
      "coordinator_epoch:integer!? transaction_start_offset:int64!?"},
-    {"ProducerList", "Producers.", "data:Producer[]!", true},
+    {"ProducerList", "Producers.", "data:Producer[]!", false, kOfList},
     {"AbortHangingRequest", "The partition and the producer of the transaction.", kOfPartition, false,
      "producer_id:int64!"},
 
     {"ListedQuota", "The entity has names by type (user, client-id, ip); null is the default.", kOfQuota},
     {"Quota", "The quotas of one entity.", kOfQuota, true},
-    {"QuotaList", "Quotas.", "data:ListedQuota[]!", true},
+    {"QuotaList", "Quotas.", "data:ListedQuota[]!", false, kOfList},
     {"AlterQuotaRequest",
      "The entity has names by type (user, client-id, ip); null is the default. A value of null removes that "
      "quota.",
@@ -93,14 +94,14 @@ constexpr SchemaRow kOperationSchemas[] = {
     {"Credential", "How a password is stored.", "mechanism:string! iterations:integer!"},
     {"ListedUser", "A user with SCRAM credentials.", kOfUser},
     {"User", "A user with SCRAM credentials.", kOfUser, true},
-    {"UserList", "Users.", "data:ListedUser[]!", true},
+    {"UserList", "Users.", "data:ListedUser[]!", false, kOfList},
     {"SetPasswordRequest", "Without a mechanism, the password is set for SCRAM-SHA-256 and SCRAM-SHA-512.",
      "password:string! mechanism:string iterations:integer"},
     {"GroupConfig", "A setting of a group.", "name:string! value:string!? is_default:boolean!"},
-    {"GroupConfigList", "The settings of a group.", "data:GroupConfig[]!", true},
+    {"GroupConfigList", "The settings of a group.", "data:GroupConfig[]!", false, kOfList},
     {"AlterGroupConfigsRequest", "Values by name; null restores the default.", "configs:map!"},
     {"LogLevel", "A logger.", "name:string! level:string!"},
-    {"LogLevelList", "The loggers of a broker.", "data:LogLevel[]!", true},
+    {"LogLevelList", "The loggers of a broker.", "data:LogLevel[]!", false, kOfList},
     {"AlterLogLevelsRequest", "Levels by logger; null restores that of the logger root.", "levels:map!"},
 };
 

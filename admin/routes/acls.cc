@@ -1,4 +1,4 @@
-#include "admin/routes/call.h"
+#include "admin/routes/list.h"
 #include "admin/routes/routes.h"
 #include "common/text.h"
 
@@ -71,14 +71,15 @@ AclFilter read_filter(const Request& request) {
           .permission = name("permission")};
 }
 
+std::string acl_key(const AclEntry& acl) {
+  return list_key(acl.resource_type, acl.resource_name, acl.pattern_type, acl.principal, acl.host,
+                  acl.operation, acl.permission);
+}
+
 void search_acls(Call call) {
   Backend& backend = call.backend;
   AclFilter filter = read_filter(*call.request);
-  backend.acls(
-      std::move(filter),
-      then<std::vector<AclEntry>>(std::move(call), [](Call asked, const std::vector<AclEntry>& acls) {
-        asked.send(200, asked.list("KafkaAclList", {"acls"}, acls_json(asked, acls)));
-      }));
+  backend.acls(std::move(filter), then_list<AclEntry>(std::move(call), "KafkaAclList", acl_key, acl_json));
 }
 
 AclEntry read_acl(const Call& call, JsonFields& fields) {
@@ -156,13 +157,13 @@ std::vector<QueryParameter> parameters(bool deletes) {
 
 void add_acl_routes(Router& router, Backend& backend) {
   constexpr std::string_view kAcls = "/v3/clusters/{cluster_id}/acls";
-  router.add({.method = "GET",
-              .path = kAcls,
-              .operation_id = "getKafkaAcls",
-              .summary = "The access control entries that match the parameters; all by default.",
-              .handler = in_cluster(backend, search_acls),
-              .query = parameters(false),
-              .response_schema = "AclDataList"});
+  router.add(paged({.method = "GET",
+                    .path = kAcls,
+                    .operation_id = "getKafkaAcls",
+                    .summary = "The access control entries that match the parameters; all by default.",
+                    .handler = in_cluster(backend, search_acls),
+                    .query = parameters(false),
+                    .response_schema = "AclDataList"}));
   router.add({.method = "POST",
               .path = kAcls,
               .operation_id = "createKafkaAcls",

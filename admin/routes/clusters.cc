@@ -1,4 +1,4 @@
-#include "admin/routes/call.h"
+#include "admin/routes/list.h"
 #include "admin/routes/routes.h"
 
 namespace barnabas::admin {
@@ -31,17 +31,13 @@ Json broker_json(const Call& call, const BrokerInfo& broker) {
 
 void list_clusters(Call call) {
   Backend& backend = call.backend;
-  backend.clusters(then<std::vector<ClusterInfo>>(std::move(call), [](Call asked,
-                                                                      std::vector<ClusterInfo> all) {
-    Json data = Json::array();
-    for (ClusterInfo& cluster : all) {
-      asked.cluster = std::move(cluster);
-      data.push_back(cluster_json(asked));
-    }
-    asked.send(200, {{"kind", "KafkaClusterList"},
-                     {"metadata", {{"self", asked.request->base_url + "/v3/clusters"}, {"next", nullptr}}},
-                     {"data", std::move(data)}});
-  }));
+  backend.clusters(then_list<ClusterInfo>(
+      std::move(call), "KafkaClusterList",
+      [](const ClusterInfo& cluster) { return list_key(cluster.cluster_id, cluster.name); },
+      [](Call& asked, const ClusterInfo& cluster) {
+        asked.cluster = cluster;
+        return cluster_json(asked);
+      }));
 }
 
 void get_cluster(Call call) {
@@ -56,11 +52,7 @@ void get_cluster(Call call) {
 void list_brokers(Call call) {
   Backend& backend = call.backend;
   backend.brokers(
-      then<std::vector<BrokerInfo>>(std::move(call), [](Call asked, std::vector<BrokerInfo> brokers) {
-        Json data = Json::array();
-        for (const BrokerInfo& broker : brokers) data.push_back(broker_json(asked, broker));
-        asked.send(200, asked.list("KafkaBrokerList", {"brokers"}, std::move(data)));
-      }));
+      then_list<BrokerInfo>(std::move(call), "KafkaBrokerList", &BrokerInfo::broker_id, broker_json));
 }
 
 void get_broker(Call call) {
@@ -79,27 +71,27 @@ void get_broker(Call call) {
 }  // namespace
 
 void add_cluster_routes(Router& router, Backend& backend) {
-  router.add({.method = "GET",
-              .path = "/v3/clusters",
-              .operation_id = "listClusters",
-              .summary = "All clusters. A broker has one, a proxy may have several.",
-              .handler =
-                  [&backend](RequestPtr request, Responder responder) {
-                    list_clusters(begin_call(backend, std::move(request), std::move(responder)));
-                  },
-              .response_schema = "ClusterDataList"});
+  router.add(paged({.method = "GET",
+                    .path = "/v3/clusters",
+                    .operation_id = "listClusters",
+                    .summary = "All clusters. A broker has one, a proxy may have several.",
+                    .handler =
+                        [&backend](RequestPtr request, Responder responder) {
+                          list_clusters(begin_call(backend, std::move(request), std::move(responder)));
+                        },
+                    .response_schema = "ClusterDataList"}));
   router.add({.method = "GET",
               .path = "/v3/clusters/{cluster_id}",
               .operation_id = "getCluster",
               .summary = "The cluster and where its parts are.",
               .handler = in_cluster(backend, get_cluster),
               .response_schema = "ClusterData"});
-  router.add({.method = "GET",
-              .path = "/v3/clusters/{cluster_id}/brokers",
-              .operation_id = "listBrokers",
-              .summary = "The brokers.",
-              .handler = in_cluster(backend, list_brokers),
-              .response_schema = "BrokerDataList"});
+  router.add(paged({.method = "GET",
+                    .path = "/v3/clusters/{cluster_id}/brokers",
+                    .operation_id = "listBrokers",
+                    .summary = "The brokers.",
+                    .handler = in_cluster(backend, list_brokers),
+                    .response_schema = "BrokerDataList"}));
   router.add({.method = "GET",
               .path = "/v3/clusters/{cluster_id}/brokers/{broker_id}",
               .operation_id = "getBroker",

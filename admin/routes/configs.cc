@@ -1,4 +1,4 @@
-#include "admin/routes/call.h"
+#include "admin/routes/list.h"
 #include "admin/routes/routes.h"
 #include "common/text.h"
 
@@ -6,6 +6,9 @@ namespace barnabas::admin {
 namespace {
 
 using Type = ConfigResource::Type;
+
+// A list reads the configs of so many resources at a time.
+constexpr std::size_t kResourcesPerBatch = 100;
 
 std::string_view source_name(ConfigSource source) {
   switch (source) {
@@ -76,30 +79,47 @@ std::string_view list_kind(Type type) {
   return "";
 }
 
-// The list's `self` link is the URL of the request.
-Json config_list(const Call& call, Type type, Json data) {
-  Json list = call.list(list_kind(type), {}, std::move(data));
-  list["metadata"]["self"] = call.request->base_url + call.request->path;
-  return list;
-}
-
 ConfigResource resource_of(const Call& call, Type type) {
   if (type == Type::kTopic) return {type, call.parameter("topic_name")};
   if (type == Type::kBroker) return {type, call.parameter("broker_id")};
   return {type, ""};
 }
 
+std::string resource_key(const ConfigResource& resource) {
+  if (resource.type != Type::kBroker) return list_key(resource.name);
+  return list_key(parse_number<std::int32_t>(resource.name).value_or(-1));
+}
+
+ListBatch config_batch(std::vector<ResourceConfigs> all) {
+  using Item = std::pair<ConfigResource, ConfigEntry>;
+  std::vector<Item> items;
+  for (ResourceConfigs& one : all)
+    for (ConfigEntry& entry : one.entries) items.emplace_back(one.resource, std::move(entry));
+  return list_batch(
+      std::move(items),
+      [](const Item& item) { return resource_key(item.first) + list_key(item.second.name); },
+      [](const Call& call, const Item& item) { return config_json(call, item.first, item.second); });
+}
+
+// `resources` are in the order of their keys.
 void send_configs(Call call, Type type, std::vector<ConfigResource> resources) {
-  Backend& backend = call.backend;
-  backend.configs(std::move(resources),
-                  then<std::vector<ResourceConfigs>>(
-                      std::move(call), [type](Call asked, const std::vector<ResourceConfigs>& all) {
-                        Json data = Json::array();
-                        for (const ResourceConfigs& one : all)
-                          for (const ConfigEntry& entry : one.entries)
-                            data.push_back(config_json(asked, one.resource, entry));
-                        asked.send(200, config_list(asked, type, std::move(data)));
-                      }));
+  send_batches(std::move(call), {{"kind", list_kind(type)}},
+               [resources = std::move(resources), at = std::size_t{0}](
+                   Backend& backend, const std::string& after, Answer<ListBatch> answer) mutable {
+                 std::vector<ConfigResource> wanted;
+                 for (; at < resources.size() && wanted.size() < kResourcesPerBatch; ++at) {
+                   const std::string key = resource_key(resources[at]);
+                   if (key > after || after.starts_with(key)) wanted.push_back(resources[at]);
+                 }
+                 backend.configs(std::move(wanted),
+                                 [is_last = at == resources.size(), answer = std::move(answer)](
+                                     Result<std::vector<ResourceConfigs>, BackendError> all) mutable {
+                                   if (!all) return answer(unexpected(std::move(all.error())));
+                                   ListBatch batch = config_batch(std::move(*all));
+                                   batch.is_last = is_last;
+                                   answer(std::move(batch));
+                                 });
+               });
 }
 
 void list_all_topic_configs(Call call) {
@@ -107,7 +127,8 @@ void list_all_topic_configs(Call call) {
   backend.topics(
       then<std::vector<TopicInfo>>(std::move(call), [](Call asked, const std::vector<TopicInfo>& topics) {
         std::vector<ConfigResource> resources;
-        for (const TopicInfo& topic : topics) resources.push_back({Type::kTopic, topic.name});
+        for (const TopicInfo& topic : topics)
+          resources.push_back({.type = Type::kTopic, .name = topic.name, .may_be_deleted = true});
         send_configs(std::move(asked), Type::kTopic, std::move(resources));
       }));
 }
@@ -201,16 +222,16 @@ struct Paths {
 
 void add_routes_of(Router& router, Backend& backend, const Paths& paths) {
   const Type type = paths.type;
-  router.add({.method = "GET",
-              .path = paths.list,
-              .operation_id = paths.list_id,
-              .summary = "All configs.",
-              .handler = in_cluster(backend,
-                                    [type](Call call) {
-                                      std::vector<ConfigResource> resources{resource_of(call, type)};
-                                      send_configs(std::move(call), type, std::move(resources));
-                                    }),
-              .response_schema = paths.list_schema});
+  router.add(paged({.method = "GET",
+                    .path = paths.list,
+                    .operation_id = paths.list_id,
+                    .summary = "All configs.",
+                    .handler = in_cluster(backend,
+                                          [type](Call call) {
+                                            std::vector<ConfigResource> resources{resource_of(call, type)};
+                                            send_configs(std::move(call), type, std::move(resources));
+                                          }),
+                    .response_schema = paths.list_schema}));
   router.add({.method = "GET",
               .path = paths.one,
               .operation_id = paths.get_id,
@@ -260,18 +281,18 @@ void add_config_routes(Router& router, Backend& backend) {
        "/v3/clusters/{cluster_id}/broker-configs/{name}", "/v3/clusters/{cluster_id}/broker-configs:alter",
        "ClusterConfigData", "ClusterConfigDataList", "listClusterConfigs", "getClusterConfig",
        "updateClusterConfig", "deleteClusterConfig", "alterClusterConfigs"});
-  router.add({.method = "GET",
-              .path = "/v3/clusters/{cluster_id}/topics/-/configs",
-              .operation_id = "listAllTopicConfigs",
-              .summary = "The configs of all topics.",
-              .handler = in_cluster(backend, list_all_topic_configs),
-              .response_schema = "TopicConfigDataList"});
-  router.add({.method = "GET",
-              .path = "/v3/clusters/{cluster_id}/brokers/-/configs",
-              .operation_id = "listAllBrokerConfigs",
-              .summary = "The configs of all brokers.",
-              .handler = in_cluster(backend, list_all_broker_configs),
-              .response_schema = "BrokerConfigDataList"});
+  router.add(paged({.method = "GET",
+                    .path = "/v3/clusters/{cluster_id}/topics/-/configs",
+                    .operation_id = "listAllTopicConfigs",
+                    .summary = "The configs of all topics.",
+                    .handler = in_cluster(backend, list_all_topic_configs),
+                    .response_schema = "TopicConfigDataList"}));
+  router.add(paged({.method = "GET",
+                    .path = "/v3/clusters/{cluster_id}/brokers/-/configs",
+                    .operation_id = "listAllBrokerConfigs",
+                    .summary = "The configs of all brokers.",
+                    .handler = in_cluster(backend, list_all_broker_configs),
+                    .response_schema = "BrokerConfigDataList"}));
 }
 
 }  // namespace barnabas::admin

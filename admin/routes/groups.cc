@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <map>
 
-#include "admin/routes/call.h"
+#include "admin/routes/list.h"
 #include "admin/routes/routes.h"
 #include "common/text.h"
 
@@ -75,10 +75,11 @@ Json lag_json(const Call& call, const std::string& group, const Lag& lag) {
   return json;
 }
 
-std::vector<Lag> join_lags(const GroupInfo& group, std::vector<GroupOffset> offsets) {
+std::vector<Lag> join_lags(GroupInfo group, std::vector<GroupOffset> offsets) {
   std::map<TopicPartition, const GroupMember*> readers;
-  for (const GroupMember& member : group.members)
-    for (const TopicPartition& partition : member.assignment) readers[partition] = &member;
+  // Without their assignments, which every lag would repeat.
+  for (GroupMember& member : group.members)
+    for (const TopicPartition& partition : std::exchange(member.assignment, {})) readers[partition] = &member;
   std::vector<Lag> lags;
   for (GroupOffset& offset : offsets) {
     const auto reader = readers.find(offset.partition);
@@ -121,30 +122,24 @@ void with_lags(Call call, Next next) {
 void list_groups(Call call) {
   Backend& backend = call.backend;
   backend.groups(
-      then<std::vector<GroupInfo>>(std::move(call), [](Call asked, const std::vector<GroupInfo>& groups) {
-        Json data = Json::array();
-        for (const GroupInfo& group : groups) data.push_back(group_json(asked, group));
-        asked.send(200, asked.list("KafkaConsumerGroupList", {kGroups}, std::move(data)));
-      }));
+      then_list<GroupInfo>(std::move(call), "KafkaConsumerGroupList", &GroupInfo::group_id, group_json));
 }
 
 void list_consumers(Call call) {
   with_group(std::move(call), [](Call asked, const GroupInfo& group) {
-    Json data = Json::array();
-    for (const GroupMember& member : group.members)
-      data.push_back(consumer_json(asked, group.group_id, member));
-    asked.send(200, asked.list("KafkaConsumerList", {kGroups, group.group_id, "consumers"}, std::move(data)));
+    send_list(std::move(asked), "KafkaConsumerList", group.members, &GroupMember::member_id,
+              [id = group.group_id](const Call& last, const GroupMember& member) {
+                return consumer_json(last, id, member);
+              });
   });
 }
 
 void list_assignments(Call call) {
   with_member(std::move(call), [](Call asked, const std::string& group, const GroupMember& member) {
-    Json data = Json::array();
-    for (const TopicPartition& partition : member.assignment)
-      data.push_back(assignment_json(asked, group, member.member_id, partition));
-    asked.send(200,
-               asked.list("KafkaConsumerAssignmentList",
-                          {kGroups, group, "consumers", member.member_id, "assignments"}, std::move(data)));
+    send_list(std::move(asked), "KafkaConsumerAssignmentList", member.assignment, std::identity(),
+              [group, id = member.member_id](const Call& last, const TopicPartition& partition) {
+                return assignment_json(last, group, id, partition);
+              });
   });
 }
 
@@ -160,10 +155,11 @@ void get_assignment(Call call) {
 }
 
 void list_lags(Call call) {
-  with_lags(std::move(call), [](Call asked, const std::string& group, const std::vector<Lag>& lags) {
-    Json data = Json::array();
-    for (const Lag& lag : lags) data.push_back(lag_json(asked, group, lag));
-    asked.send(200, asked.list("KafkaConsumerLagList", {kGroups, group, "lags"}, std::move(data)));
+  with_lags(std::move(call), [](Call asked, const std::string& group, std::vector<Lag> lags) {
+    send_list(
+        std::move(asked), "KafkaConsumerLagList", std::move(lags),
+        [](const Lag& lag) { return lag.offset.partition; },
+        [group](const Call& last, const Lag& lag) { return lag_json(last, group, lag); });
   });
 }
 
@@ -214,12 +210,12 @@ void get_lag_summary(Call call) {
 void add_group_routes(Router& router, Backend& backend) {
   const auto get = [&](std::string_view path, std::string_view id, std::string_view summary,
                        std::string_view schema, std::function<void(Call)> handler) {
-    router.add({.method = "GET",
-                .path = path,
-                .operation_id = id,
-                .summary = summary,
-                .handler = in_cluster(backend, std::move(handler)),
-                .response_schema = schema});
+    router.add(paged({.method = "GET",
+                      .path = path,
+                      .operation_id = id,
+                      .summary = summary,
+                      .handler = in_cluster(backend, std::move(handler)),
+                      .response_schema = schema}));
   };
   get("/v3/clusters/{cluster_id}/consumer-groups", "listConsumerGroups", "All consumer groups.",
       "ConsumerGroupDataList", list_groups);

@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "admin/routes/call.h"
+#include "admin/routes/list.h"
 #include "admin/routes/routes.h"
 #include "common/text.h"
 
@@ -11,18 +11,18 @@ bool holds(const std::vector<std::int32_t>& ids, std::int32_t id) {
   return std::find(ids.begin(), ids.end(), id) != ids.end();
 }
 
-Json partition_json(const Call& call, const TopicInfo& topic, const PartitionInfo& partition) {
+Json partition_json(const Call& call, const std::string& topic, const PartitionInfo& partition) {
   const std::string number = std::to_string(partition.partition);
-  Json json = call.item("KafkaPartition", {"topics", topic.name, "partitions", number},
-                        concat("/topic=", topic.name, "/partition=", number));
-  json["topic_name"] = topic.name;
+  Json json = call.item("KafkaPartition", {"topics", topic, "partitions", number},
+                        concat("/topic=", topic, "/partition=", number));
+  json["topic_name"] = topic;
   json["partition_id"] = partition.partition;
   if (partition.leader >= 0) {
-    json["leader"] = call.related(
-        {"topics", topic.name, "partitions", number, "replicas", std::to_string(partition.leader)});
+    json["leader"] =
+        call.related({"topics", topic, "partitions", number, "replicas", std::to_string(partition.leader)});
   }
-  json["replicas"] = call.related({"topics", topic.name, "partitions", number, "replicas"});
-  json["reassignment"] = call.related({"topics", topic.name, "partitions", number, "reassignment"});
+  json["replicas"] = call.related({"topics", topic, "partitions", number, "replicas"});
+  json["reassignment"] = call.related({"topics", topic, "partitions", number, "reassignment"});
   return json;
 }
 
@@ -70,21 +70,38 @@ void with_partition(Call call, Next next) {
                 }));
 }
 
-void list_partitions(Call call) {
+// Lists the partitions for which `wanted` holds: those of the path's topic, or of all if it names none.
+void send_partitions(Call call, std::string_view kind, std::function<bool(const PartitionInfo&)> wanted,
+                     std::function<Json(const Call&, const std::string& topic, const PartitionInfo&)> show) {
+  using Item = std::pair<std::string, PartitionInfo>;
+  const auto send = [kind, wanted = std::move(wanted), show = std::move(show)](
+                        Call asked, std::vector<TopicInfo> topics) {
+    std::vector<Item> items;
+    for (TopicInfo& topic : topics)
+      for (PartitionInfo& partition : topic.partitions)
+        if (wanted(partition)) items.emplace_back(topic.name, std::move(partition));
+    send_list(
+        std::move(asked), kind, std::move(items),
+        [](const Item& item) { return list_key(item.first, item.second.partition); },
+        [show](const Call& last, const Item& item) { return show(last, item.first, item.second); });
+  };
   Backend& backend = call.backend;
+  if (!call.request->parameters.contains("topic_name"))
+    return backend.topics(then<std::vector<TopicInfo>>(std::move(call), send));
   const std::string name = call.parameter("topic_name");
-  backend.topic(name, then<TopicInfo>(std::move(call), [](Call asked, const TopicInfo& topic) {
-                  Json data = Json::array();
-                  for (const PartitionInfo& partition : topic.partitions)
-                    data.push_back(partition_json(asked, topic, partition));
-                  asked.send(200, asked.list("KafkaPartitionList", {"topics", topic.name, "partitions"},
-                                             std::move(data)));
+  backend.topic(name, then<TopicInfo>(std::move(call), [send](Call asked, TopicInfo topic) {
+                  send(std::move(asked), {std::move(topic)});
                 }));
+}
+
+void list_partitions(Call call) {
+  send_partitions(
+      std::move(call), "KafkaPartitionList", [](const PartitionInfo&) { return true; }, partition_json);
 }
 
 void get_partition(Call call) {
   with_partition(std::move(call), [](Call asked, const TopicInfo& topic, const PartitionInfo& partition) {
-    asked.send(200, partition_json(asked, topic, partition));
+    asked.send(200, partition_json(asked, topic.name, partition));
   });
 }
 
@@ -108,13 +125,10 @@ void get_offsets(Call call) {
 
 void list_replicas(Call call) {
   with_partition(std::move(call), [](Call asked, const TopicInfo& topic, const PartitionInfo& partition) {
-    Json data = Json::array();
-    for (const std::int32_t broker : partition.replicas)
-      data.push_back(replica_json(asked, topic.name, partition, broker));
-    asked.send(
-        200, asked.list("KafkaReplicaList",
-                        {"topics", topic.name, "partitions", std::to_string(partition.partition), "replicas"},
-                        std::move(data)));
+    send_list(std::move(asked), "KafkaReplicaList", partition.replicas, std::identity(),
+              [name = topic.name, partition](const Call& last, std::int32_t broker) {
+                return replica_json(last, name, partition, broker);
+              });
   });
 }
 
@@ -137,46 +151,18 @@ void get_reassignment(Call call) {
 }
 
 void list_reassignments(Call call) {
-  Backend& backend = call.backend;
-  const std::string name = call.parameter("topic_name");
-  backend.topic(name, then<TopicInfo>(std::move(call), [](Call asked, const TopicInfo& topic) {
-                  Json data = Json::array();
-                  for (const PartitionInfo& partition : topic.partitions)
-                    if (moves(partition)) data.push_back(reassignment_json(asked, topic.name, partition));
-                  asked.send(200, asked.list("KafkaReassignmentList",
-                                             {"topics", topic.name, "partitions", "-", "reassignment"},
-                                             std::move(data)));
-                }));
-}
-
-void list_all_reassignments(Call call) {
-  Backend& backend = call.backend;
-  backend.topics(
-      then<std::vector<TopicInfo>>(std::move(call), [](Call asked, const std::vector<TopicInfo>& topics) {
-        Json data = Json::array();
-        for (const TopicInfo& topic : topics)
-          for (const PartitionInfo& partition : topic.partitions)
-            if (moves(partition)) data.push_back(reassignment_json(asked, topic.name, partition));
-        asked.send(200, asked.list("KafkaReassignmentList",
-                                   {"topics", "-", "partitions", "-", "reassignment"}, std::move(data)));
-      }));
+  send_partitions(std::move(call), "KafkaReassignmentList", moves, reassignment_json);
 }
 
 void list_replicas_of_broker(Call call) {
   const auto broker = call.number("broker_id");
   if (!broker) return;
-  Backend& backend = call.backend;
-  backend.topics(then<std::vector<TopicInfo>>(
-      std::move(call), [broker](Call asked, const std::vector<TopicInfo>& topics) {
-        Json data = Json::array();
-        for (const TopicInfo& topic : topics)
-          for (const PartitionInfo& partition : topic.partitions)
-            if (holds(partition.replicas, *broker))
-              data.push_back(replica_json(asked, topic.name, partition, *broker));
-        asked.send(200,
-                   asked.list("KafkaReplicaList", {"brokers", std::to_string(*broker), "partition-replicas"},
-                              std::move(data)));
-      }));
+  send_partitions(
+      std::move(call), "KafkaReplicaList",
+      [broker](const PartitionInfo& partition) { return holds(partition.replicas, *broker); },
+      [broker](const Call& asked, const std::string& topic, const PartitionInfo& partition) {
+        return replica_json(asked, topic, partition, *broker);
+      });
 }
 
 }  // namespace
@@ -184,12 +170,12 @@ void list_replicas_of_broker(Call call) {
 void add_partition_routes(Router& router, Backend& backend) {
   const auto get = [&](std::string_view path, std::string_view id, std::string_view summary,
                        std::string_view schema, std::function<void(Call)> handler) {
-    router.add({.method = "GET",
-                .path = path,
-                .operation_id = id,
-                .summary = summary,
-                .handler = in_cluster(backend, std::move(handler)),
-                .response_schema = schema});
+    router.add(paged({.method = "GET",
+                      .path = path,
+                      .operation_id = id,
+                      .summary = summary,
+                      .handler = in_cluster(backend, std::move(handler)),
+                      .response_schema = schema}));
   };
   get("/v3/clusters/{cluster_id}/topics/{topic_name}/partitions", "listPartitions",
       "The partitions of a topic.", "PartitionDataList", list_partitions);
@@ -207,7 +193,7 @@ void add_partition_routes(Router& router, Backend& backend) {
   get("/v3/clusters/{cluster_id}/topics/{topic_name}/partitions/-/reassignment", "listTopicReassignments",
       "The running reassignments of a topic.", "ReassignmentDataList", list_reassignments);
   get("/v3/clusters/{cluster_id}/topics/-/partitions/-/reassignment", "listReassignments",
-      "All running reassignments.", "ReassignmentDataList", list_all_reassignments);
+      "All running reassignments.", "ReassignmentDataList", list_reassignments);
   get("/v3/clusters/{cluster_id}/brokers/{broker_id}/partition-replicas", "listBrokerReplicas",
       "The replicas that a broker holds.", "ReplicaDataList", list_replicas_of_broker);
 }

@@ -1,7 +1,7 @@
 // Share groups (KIP-932): /v3/.../share-groups as the Confluent REST API has them, and their offsets.
 #include <algorithm>
 
-#include "admin/routes/call.h"
+#include "admin/routes/list.h"
 #include "admin/routes/routes.h"
 #include "common/text.h"
 
@@ -81,12 +81,8 @@ void with_member(Call call, Next next) {
 
 void list_groups(Call call) {
   Backend& backend = call.backend;
-  backend.share_groups(then<std::vector<ShareGroupInfo>>(
-      std::move(call), [](Call asked, const std::vector<ShareGroupInfo>& groups) {
-        Json data = Json::array();
-        for (const ShareGroupInfo& group : groups) data.push_back(group_json(asked, group));
-        asked.send(200, asked.list("KafkaShareGroupList", {kGroups}, std::move(data)));
-      }));
+  backend.share_groups(then_list<ShareGroupInfo>(std::move(call), "KafkaShareGroupList",
+                                                 &ShareGroupInfo::group_id, group_json));
 }
 
 // Not for groups of other types: with_group() sends 404 for them.
@@ -100,24 +96,19 @@ void delete_group(Call call) {
 
 void list_consumers(Call call) {
   with_group(std::move(call), [](Call asked, const ShareGroupInfo& group) {
-    Json data = Json::array();
-    for (const GroupMember& member : group.members) {
-      data.push_back(consumer_json(asked, group.group_id, member));
-    }
-    asked.send(200, asked.list("KafkaShareGroupConsumerList", {kGroups, group.group_id, "consumers"},
-                               std::move(data)));
+    send_list(std::move(asked), "KafkaShareGroupConsumerList", group.members, &GroupMember::member_id,
+              [id = group.group_id](const Call& last, const GroupMember& member) {
+                return consumer_json(last, id, member);
+              });
   });
 }
 
 void list_assignments(Call call) {
   with_member(std::move(call), [](Call asked, const std::string& group, const GroupMember& member) {
-    Json data = Json::array();
-    for (const TopicPartition& partition : member.assignment) {
-      data.push_back(assignment_json(asked, group, member.member_id, partition));
-    }
-    asked.send(200,
-               asked.list("KafkaShareGroupConsumerAssignmentList",
-                          {kGroups, group, "consumers", member.member_id, "assignments"}, std::move(data)));
+    send_list(std::move(asked), "KafkaShareGroupConsumerAssignmentList", member.assignment, std::identity(),
+              [group, id = member.member_id](const Call& last, const TopicPartition& partition) {
+                return assignment_json(last, group, id, partition);
+              });
   });
 }
 
@@ -133,17 +124,10 @@ Json offset_json(const Call& call, const std::string& group, const ShareOffset& 
 void list_offsets(Call call) {
   Backend& backend = call.backend;
   const std::string id = call.parameter("group_id");
-  backend.share_offsets(id, then<std::vector<ShareOffset>>(
-                                std::move(call), [id](Call asked, const std::vector<ShareOffset>& offsets) {
-                                  Json data = Json::array();
-                                  for (const ShareOffset& one : offsets) {
-                                    data.push_back(offset_json(asked, id, one));
-                                  }
-                                  Json json = asked.list("BarnabasShareGroupOffsetList", {kGroups, id},
-                                                         std::move(data));
-                                  json["metadata"]["self"] = asked.request->base_url + asked.request->path;
-                                  asked.send(200, json);
-                                }));
+  backend.share_offsets(
+      id, then_list<ShareOffset>(
+              std::move(call), "BarnabasShareGroupOffsetList", &ShareOffset::partition,
+              [id](const Call& asked, const ShareOffset& offset) { return offset_json(asked, id, offset); }));
 }
 
 }  // namespace
@@ -151,12 +135,12 @@ void list_offsets(Call call) {
 void add_share_group_routes(Router& router, Backend& backend) {
   const auto add = [&](std::string_view method, std::string_view path, std::string_view id,
                        std::string_view summary, std::string_view schema, std::function<void(Call)> handler) {
-    router.add({.method = method,
-                .path = path,
-                .operation_id = id,
-                .summary = summary,
-                .handler = in_cluster(backend, std::move(handler)),
-                .response_schema = schema});
+    router.add(paged({.method = method,
+                      .path = path,
+                      .operation_id = id,
+                      .summary = summary,
+                      .handler = in_cluster(backend, std::move(handler)),
+                      .response_schema = schema}));
   };
   add("GET", "/v3/clusters/{cluster_id}/share-groups", "listShareGroups", "All share groups.",
       "ShareGroupDataList", list_groups);

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "admin/routes/call.h"
+#include "admin/routes/list.h"
 #include "admin/routes/routes.h"
 #include "common/text.h"
 
@@ -129,33 +129,26 @@ void with_tasks(Call call, const Which& which, Next next) {
 
 void list_groups(Call call) {
   Backend& backend = call.backend;
-  backend.streams_groups(then<std::vector<StreamsGroupInfo>>(
-      std::move(call), [](Call asked, const std::vector<StreamsGroupInfo>& groups) {
-        Json data = Json::array();
-        for (const StreamsGroupInfo& group : groups) data.push_back(group_json(asked, group));
-        asked.send(200, asked.list("KafkaStreamsGroupList", {kGroups}, std::move(data)));
-      }));
+  backend.streams_groups(then_list<StreamsGroupInfo>(std::move(call), "KafkaStreamsGroupList",
+                                                     &StreamsGroupInfo::group_id, group_json));
 }
 
 void list_members(Call call) {
   with_group(std::move(call), [](Call asked, const StreamsGroupInfo& group) {
-    Json data = Json::array();
-    for (const StreamsMember& member : group.members) {
-      data.push_back(member_json(asked, group.group_id, member));
-    }
-    asked.send(200, asked.list("KafkaStreamsGroupMemberList", {kGroups, group.group_id, "members"},
-                               std::move(data)));
+    send_list(std::move(asked), "KafkaStreamsGroupMemberList", group.members, &StreamsMember::member_id,
+              [id = group.group_id](const Call& last, const StreamsMember& member) {
+                return member_json(last, id, member);
+              });
   });
 }
 
 void list_subtopologies(Call call) {
   with_group(std::move(call), [](Call asked, const StreamsGroupInfo& group) {
-    Json data = Json::array();
-    for (const StreamsSubtopology& one : group.subtopologies) {
-      data.push_back(subtopology_json(asked, group.group_id, one));
-    }
-    asked.send(200, asked.list("KafkaStreamsGroupSubtopologyList", {kGroups, group.group_id, "subtopologies"},
-                               std::move(data)));
+    send_list(std::move(asked), "KafkaStreamsGroupSubtopologyList", group.subtopologies,
+              &StreamsSubtopology::subtopology_id,
+              [id = group.group_id](const Call& last, const StreamsSubtopology& one) {
+                return subtopology_json(last, id, one);
+              });
   });
 }
 
@@ -173,13 +166,12 @@ void list_tasks(Call call, const Which& which) {
   with_tasks(std::move(call), which,
              [&which](Call asked, const std::string& group, const std::string& member,
                       const std::string& type, const StreamsTasks& tasks) {
-               Json data = Json::array();
-               for (const auto& task : tasks) {
-                 data.push_back(task_json(asked, group, member, which, type, task));
-               }
-               asked.send(200, asked.list("KafkaStreamsTaskList",
-                                          {kGroups, group, "members", member, which.segment, type},
-                                          std::move(data)));
+               using Item = StreamsTasks::value_type;
+               send_list(std::move(asked), "KafkaStreamsTaskList",
+                         std::vector<Item>(tasks.begin(), tasks.end()), &Item::first,
+                         [&which, group, member, type](const Call& last, const Item& task) {
+                           return task_json(last, group, member, which, type, task);
+                         });
              });
 }
 
@@ -214,16 +206,10 @@ void list_lags(Call call) {
   with_group(std::move(call), [](Call asked, const StreamsGroupInfo& group) {
     Backend& backend = asked.backend;
     const std::string id = group.group_id;
-    backend.group_offsets(id, then<std::vector<GroupOffset>>(
-                                  std::move(asked), [id](Call last, const std::vector<GroupOffset>& offsets) {
-                                    Json data = Json::array();
-                                    for (const GroupOffset& offset : offsets)
-                                      data.push_back(lag_json(last, id, offset));
-                                    Json json = last.list("BarnabasStreamsGroupLagList", {kGroups, id},
-                                                          std::move(data));
-                                    json["metadata"]["self"] = last.request->base_url + last.request->path;
-                                    last.send(200, json);
-                                  }));
+    backend.group_offsets(
+        id, then_list<GroupOffset>(
+                std::move(asked), "BarnabasStreamsGroupLagList", &GroupOffset::partition,
+                [id](const Call& last, const GroupOffset& offset) { return lag_json(last, id, offset); }));
   });
 }
 
@@ -232,12 +218,12 @@ void list_lags(Call call) {
 void add_streams_group_routes(Router& router, Backend& backend) {
   const auto get = [&](std::string_view path, std::string_view id, std::string_view summary,
                        std::string_view schema, std::function<void(Call)> handler) {
-    router.add({.method = "GET",
-                .path = path,
-                .operation_id = id,
-                .summary = summary,
-                .handler = in_cluster(backend, std::move(handler)),
-                .response_schema = schema});
+    router.add(paged({.method = "GET",
+                      .path = path,
+                      .operation_id = id,
+                      .summary = summary,
+                      .handler = in_cluster(backend, std::move(handler)),
+                      .response_schema = schema}));
   };
   get("/v3/clusters/{cluster_id}/streams-groups", "listStreamsGroups", "All streams groups.",
       "StreamsGroupDataList", list_groups);

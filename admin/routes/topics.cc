@@ -1,4 +1,4 @@
-#include "admin/routes/call.h"
+#include "admin/routes/list.h"
 #include "admin/routes/routes.h"
 #include "common/text.h"
 
@@ -31,12 +31,10 @@ Json topic_json(const Call& call, const TopicInfo& topic, Json operations = Json
 
 void list_topics(Call call) {
   Backend& backend = call.backend;
-  backend.topics(then<std::vector<TopicInfo>>(std::move(call), [](Call asked, std::vector<TopicInfo> topics) {
-    Json data = Json::array();
-    for (const TopicInfo& topic : topics)
-      data.push_back(topic_json(asked, topic, operations_asked_for(asked, topic.name)));
-    asked.send(200, asked.list("KafkaTopicList", {"topics"}, std::move(data)));
-  }));
+  backend.topics(then_list<TopicInfo>(
+      std::move(call), "KafkaTopicList", &TopicInfo::name, [](const Call& asked, const TopicInfo& topic) {
+        return topic_json(asked, topic, operations_asked_for(asked, topic.name));
+      }));
 }
 
 void get_topic(Call call) {
@@ -121,13 +119,13 @@ void update_topic(Call call) {
 void add_topic_routes(Router& router, Backend& backend) {
   constexpr std::string_view kTopics = "/v3/clusters/{cluster_id}/topics";
   constexpr std::string_view kTopic = "/v3/clusters/{cluster_id}/topics/{topic_name}";
-  router.add({.method = "GET",
-              .path = kTopics,
-              .operation_id = "listTopics",
-              .summary = "All topics.",
-              .handler = in_cluster(backend, list_topics),
-              .query = {kWithOperations},
-              .response_schema = "TopicDataList"});
+  router.add(paged({.method = "GET",
+                    .path = kTopics,
+                    .operation_id = "listTopics",
+                    .summary = "All topics.",
+                    .handler = in_cluster(backend, list_topics),
+                    .query = {kWithOperations},
+                    .response_schema = "TopicDataList"}));
   router.add({.method = "POST",
               .path = kTopics,
               .operation_id = "createTopic",

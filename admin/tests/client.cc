@@ -5,6 +5,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <utility>
+
 #include "common/text.h"
 
 namespace barnabas::admin {
@@ -46,6 +48,25 @@ bool HttpClient::closed() {
   return true;
 }
 
+std::string HttpClient::read_rest() {
+  closed();
+  return std::exchange(buffer_, {});
+}
+
+std::optional<std::string> HttpClient::read_chunk() {
+  while (!buffer_.contains("\r\n")) {
+    if (!fill()) return std::nullopt;
+  }
+  const std::size_t begin = buffer_.find("\r\n") + 2,
+                    length = std::stoul(buffer_.substr(0, begin), nullptr, 16);
+  while (buffer_.size() < begin + length + 2) {
+    if (!fill()) return std::nullopt;
+  }
+  std::string chunk = buffer_.substr(begin, length);
+  buffer_.erase(0, begin + length + 2);
+  return chunk;
+}
+
 Reply HttpClient::read(bool is_head) {
   Reply reply;
   std::size_t end;
@@ -63,6 +84,12 @@ Reply HttpClient::read(bool is_head) {
     for (char& letter : name) letter = static_cast<char>(std::tolower(letter));
     reply.headers[name] = trim(std::string_view(line).substr(colon + 1));
     at = line_end + 2;
+  }
+  while (!is_head && reply.headers.contains("transfer-encoding")) {
+    const auto chunk = read_chunk();
+    reply.is_cut = !chunk;
+    if (!chunk || chunk->empty()) return reply;
+    reply.body += *chunk;
   }
   if (is_head || !reply.headers.contains("content-length")) return reply;
   const auto length = parse_number<std::size_t>(reply.headers["content-length"]).value_or(0);

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +16,7 @@ struct Reply {
   int status = 0;                              // 0: the server closed the connection
   std::map<std::string, std::string> headers;  // by lower-case name
   std::string body;
+  bool is_cut = false;  // the last chunk is missing
   Json json() const { return Json::parse(body, nullptr, false); }
 };
 
@@ -27,6 +29,8 @@ class HttpClient {
 
   bool send(std::string_view bytes);  // false: the server did not read everything
   Reply read(bool is_head = false);
+  std::optional<std::string> read_chunk();  // empty: the last one; nullopt: the server closed the connection
+  std::string read_rest();                  // until the server closes
   Reply ask(std::string_view method, std::string_view path, std::string_view body = {},
             const std::vector<std::string>& headers = {});
   bool closed();  // waits for the server to close

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
+#include <functional>
 #include <optional>
 #include <string>
 #include <thread>
@@ -74,6 +76,7 @@ class FakeBackend : public BrokerBackend {
   }
   void offsets(const TopicPartition&, Answer<OffsetRange> answer) override { answer(OffsetRange{3, 42}); }
   void configs(std::vector<ConfigResource> resources, Answer<std::vector<ResourceConfigs>> answer) override {
+    described += resources.size();
     std::vector<ResourceConfigs> all;
     for (const ConfigResource& resource : resources) {
       if (resource.name == "absent") return answer(unknown_topic());
@@ -143,6 +146,7 @@ class FakeBackend : public BrokerBackend {
     answer(Done{});
   }
   void read_records(RecordQuery query, Answer<RecordPage> answer) override {
+    if (read) return answer(read(query));
     asked = query;
     if (query.topic == "absent") return answer(unknown_topic());
     RecordPage page;
@@ -227,6 +231,8 @@ class FakeBackend : public BrokerBackend {
   std::optional<ConfigResource> altered;
   std::vector<ConfigChange> altered_changes;
   bool altered_validate_only = false;
+  std::atomic<std::size_t> described = 0;  // resources whose configs were read
+  std::function<Result<RecordPage, BackendError>(const RecordQuery&)> read;  // replaces `records`
   std::optional<RecordQuery> asked;
   std::vector<NewRecord> produced;
   std::vector<std::thread> workers;

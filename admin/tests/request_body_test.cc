@@ -145,7 +145,7 @@ TEST_F(RequestBodies, EveryRouteRejectsUnknownQueryParameters) {
                "Unrecognized query parameter: partiton. Did you mean 'partition'? Known parameters: "
                "partition, offset, "
                "offsets, time, tail, limit, key, value.");
-  expect_error(get(concat(kTopicsPath, "/orders/partitions?limit=1")), 400, 400,
+  expect_error(get(concat(kTopicsPath, "/orders/partitions/0?limit=1")), 400, 400,
                "Unrecognized query parameter: limit. This path takes none.");
   expect_error(get("/barnabas/v1/topics/orders/records?partition=1&partition=2"), 400, 400,
                "The query parameter 'partition' is given more than once.");

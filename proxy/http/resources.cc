@@ -61,10 +61,16 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
     id_ = id;
   }
 
-  // Lives until the response is sent.
+  // Lives until the response is sent, with all its parts.
   void handle(std::size_t route, RequestPtr request, Responder responder) {
-    Responder keeping([self = shared_from_this(), responder = std::move(responder)](
-                          admin::Response response) mutable { responder.send(std::move(response)); });
+    Responder keeping(
+        [self = shared_from_this(), responder = std::move(responder)](admin::Response response) mutable {
+          if (response.more)
+            response.more = [self, more = std::move(response.more)](admin::PartSink sink) {
+              more(std::move(sink));
+            };
+          responder.send(std::move(response));
+        });
     router_.routes()[route].handler(std::move(request), std::move(keeping));
   }
 

@@ -17,6 +17,8 @@ using Failure = std::optional<BackendError>;
 constexpr std::int64_t kScanBytesMax = 64 << 20;  // for one page
 // Each partition is read at least once for a page, and its offset is part of the link to the next page.
 constexpr std::size_t kMergedPartitionsMax = 1000;
+// A search counts at least this much for a partition that it reads, which bounds the number of its requests.
+constexpr std::int64_t kSearchedPartitionBytes = 64 << 10;
 
 std::optional<Buffer> copy(const std::optional<ByteView>& bytes) {
   if (!bytes) return std::nullopt;
@@ -164,6 +166,36 @@ class PageReader {
 };
 
 }  // namespace
+
+Result<RecordPage, BackendError> search_page(std::span<const ReadablePartition> logs,
+                                             const RecordQuery& query) {
+  const RecordSearch& search = *query.search;
+  RecordPage page;
+  std::int64_t bytes_left = search.scan_bytes, room = query.max_bytes;
+  const auto is_full = [&] { return room <= 0 || std::ssize(page.records) >= query.limit; };
+  for (const ReadablePartition& one : logs) {
+    const std::int64_t end = one.log->last_stable_offset(), begin = std::min(one.log->start_offset(), end);
+    std::int64_t next = one.partition < search.partition ? end : begin;
+    if (one.partition == search.partition) next = std::clamp(search.offset, begin, end);
+    if (next < end && bytes_left > 0 && !is_full()) {
+      std::int64_t unread = bytes_left, undecoded = bytes_left;
+      const auto reached = walk_committed(*one.log, next, end, unread, [&](const CommittedRecord& seen) {
+        if (Record record = copy(seen); search.filter.matches(record)) {
+          record.partition = one.partition;
+          room -= content_bytes(record);
+          page.records.push_back(std::move(record));
+        }
+        undecoded -= static_cast<std::int64_t>(seen.content.size_in_bytes);
+        return undecoded <= 0 || is_full() ? WalkOn::kEndHere : WalkOn::kNext;
+      });
+      if (!reached) return unexpected(reached.error());
+      next = *reached;
+      bytes_left = std::min({unread, undecoded, bytes_left - kSearchedPartitionBytes});
+    }
+    page.partitions.push_back({one.partition, begin, end, next});
+  }
+  return page;
+}
 
 Result<std::int32_t, BackendError> last_merged_partition(std::size_t partitions) {
   if (partitions <= kMergedPartitionsMax) return static_cast<std::int32_t>(partitions) - 1;

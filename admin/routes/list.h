@@ -1,0 +1,72 @@
+// Sends lists: filtered, in pages or whole, and streamed if they are long. Include only in .cc files.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "admin/routes/call.h"
+
+namespace barnabas::admin {
+
+namespace detail {
+std::string key_part(std::string_view name);
+std::string key_part(std::int64_t number);
+std::string key_part(const TopicPartition& partition);
+}  // namespace detail
+
+// The names and numbers that identify an item in its list. Keys sort as their parts do, and the key of the
+// first parts is a prefix of the whole key. The filter searches in them, and a page token holds one.
+template <class... Parts>
+std::string list_key(const Parts&... parts) {
+  return (detail::key_part(parts) + ...);
+}
+
+// Consecutive items of a list. An item becomes JSON only when the client is ready for it.
+struct ListBatch {
+  std::vector<std::string> keys;
+  std::function<Json(Call&, std::size_t index)> json;
+  bool is_last = true;
+};
+
+// `key`: a member, or a function of the item, with a list_key() or one part of it. `show(call, item)` returns
+// the JSON; it is called later, so it must own what it captures.
+template <class Item, class Key, class Show>
+ListBatch list_batch(std::vector<Item> items, Key key, Show show) {
+  ListBatch batch;
+  for (const Item& item : items) batch.keys.push_back(list_key(std::invoke(key, item)));
+  batch.json = [items = std::move(items), show = std::move(show)](Call& call, std::size_t index) {
+    return show(call, items[index]);
+  };
+  return batch;
+}
+
+// Answers with the next batch, whose keys follow those of the previous ones. May leave out keys before
+// `after`.
+using ListSource = std::function<void(Backend&, const std::string& after, Answer<ListBatch>)>;
+
+// For a list that is too large to be read at once. `head`: the fields besides data and metadata; at least
+// kind.
+void send_batches(Call call, const Json& head, ListSource source);
+void send_batch(Call call, const Json& head, ListBatch batch);
+
+// The whole list keeps the order of `items`; pages are in the order of the keys.
+template <class Item, class Key, class Show>
+void send_list(Call call, std::string_view kind, std::vector<Item> items, Key key, Show show) {
+  send_batch(std::move(call), {{"kind", kind}},
+             list_batch(std::move(items), std::move(key), std::move(show)));
+}
+
+// The same as a callback for the backend. `kind` is a literal: "KafkaTopicList".
+template <class Item, class Key, class Show>
+Answer<std::vector<Item>> then_list(Call call, std::string_view kind, Key key, Show show) {
+  return then<std::vector<Item>>(std::move(call), [kind, key, show](Call asked, std::vector<Item> items) {
+    send_list(std::move(asked), kind, std::move(items), key, show);
+  });
+}
+
+// Declares the parameters that these functions read, if the route's response schema is a "...List".
+Route paged(Route route);
+
+}  // namespace barnabas::admin
