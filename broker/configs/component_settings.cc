@@ -217,6 +217,7 @@ FetchSessionCache::Limits fetch_session_limits(const ConfigLayers& layers) {
 ClientMetrics::Limits client_metrics_limits(const ConfigLayers& layers) {
   ClientMetrics::Limits limits;
   limits.max_push_bytes = integer32(layers, "telemetry.max.bytes");
+  limits.series = static_cast<std::size_t>(layers.integer("barnabas.telemetry.max.series"));
   return limits;
 }
 

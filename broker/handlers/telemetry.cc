@@ -40,7 +40,7 @@ void handle_push_telemetry(const api::RequestContext& context, ClientMetrics& me
   response.error_code = static_cast<std::int16_t>(
       metrics.accept_push(attributes_of(context, request.client_instance_id),
                           {request.client_instance_id, request.subscription_id, request.terminating,
-                           request.compression_type, request.metrics.size()}));
+                           request.compression_type, request.metrics}));
   reply.send(response);
 }
 

@@ -10,6 +10,8 @@ using enum OptionUpdate;
 using enum OptionUse;
 
 constexpr Option kOptions[] = {
+    {"barnabas.telemetry.max.series", kInt, "10000", at_least(0), kReadOnly, kActs,
+     "Maximum number of series that /metrics shows of all the metrics that clients push to this broker."},
     {"interval.ms", kInt, "300000", any_value(), kClusterWide, kActs,
      "Time between two pushes of metrics by a client.", kClientMetrics},
     {"kafka.metrics.polling.interval.secs", kInt, "10", at_least(1), kReadOnly, kAccepted,

@@ -5,6 +5,7 @@
 
 #include "common/crc32c.h"
 #include "common/text.h"
+#include "records/compression.h"
 
 namespace barnabas::broker {
 namespace {
@@ -12,6 +13,8 @@ namespace {
 using protocol::ErrorCode;
 
 constexpr std::int8_t kLastCompressionType = 4;  // none, gzip, snappy, lz4, zstd
+// The last push of a client stays long enough for a scrape.
+constexpr std::int64_t kShortestKeepMs = 60'000;
 
 std::int32_t subscription_id_of(const TelemetryPlan& plan) {
   std::uint32_t crc = crc32c(as_bytes(std::to_string(plan.push_interval_ms)));
@@ -78,26 +81,44 @@ TelemetryPlan ClientMetrics::plan_for(const ClientAttributes& attributes, Uuid c
   return known.plan;
 }
 
-ErrorCode ClientMetrics::accept_push(const ClientAttributes& attributes, const TelemetryPush& push) {
-  if (push.client_instance_id.is_zero()) return ErrorCode::kInvalidRequest;
+Result<TelemetryPlan, ErrorCode> ClientMetrics::admit(const ClientAttributes& attributes,
+                                                      const TelemetryPush& push) {
+  if (push.client_instance_id.is_zero()) return unexpected(ErrorCode::kInvalidRequest);
   const MutexLock lock(mutex_);
   Client& known = client(attributes, push.client_instance_id);
-  if (known.terminating) return ErrorCode::kInvalidRequest;
+  if (known.terminating) return unexpected(ErrorCode::kInvalidRequest);
   const std::int64_t now_ms = clock_.monotonic_ms();
   // A terminating client may push once before its interval has passed.
   const bool too_early = known.pushed_ms >= 0 && now_ms - known.pushed_ms < known.plan.push_interval_ms;
-  if (too_early && !push.terminating) return ErrorCode::kThrottlingQuotaExceeded;
+  if (too_early && !push.terminating) return unexpected(ErrorCode::kThrottlingQuotaExceeded);
   if (push.subscription_id != known.plan.subscription_id) {
     known.asked_ms = -1;
-    return ErrorCode::kUnknownSubscriptionId;
+    return unexpected(ErrorCode::kUnknownSubscriptionId);
   }
   if (push.compression_type < 0 || push.compression_type > kLastCompressionType) {
-    return ErrorCode::kUnsupportedCompressionType;
+    return unexpected(ErrorCode::kUnsupportedCompressionType);
   }
-  if (push.bytes > static_cast<std::size_t>(limits_.max_push_bytes)) return ErrorCode::kTelemetryTooLarge;
+  if (push.metrics.size() > static_cast<std::size_t>(limits_.max_push_bytes))
+    return unexpected(ErrorCode::kTelemetryTooLarge);
   known.pushed_ms = now_ms;
   known.terminating = push.terminating;
-  return ErrorCode::kNone;
+  return known.plan;
+}
+
+ErrorCode ClientMetrics::accept_push(const ClientAttributes& attributes, const TelemetryPush& push) {
+  const auto wanted = admit(attributes, push);
+  if (!wanted) return wanted.error();
+  if (wanted->metrics.empty() || push.metrics.empty()) return ErrorCode::kNone;
+  const auto plain = records::decompress(static_cast<records::Codec>(push.compression_type), push.metrics,
+                                         static_cast<std::size_t>(limits_.max_push_bytes));
+  if (!plain)
+    return plain.error() == records::DecompressError::kTooLarge ? ErrorCode::kTelemetryTooLarge
+                                                                : ErrorCode::kInvalidRecord;
+  const std::int64_t keep_ms =
+      std::max(kShortestKeepMs, push.terminating ? 0 : std::int64_t{3} * wanted->push_interval_ms);
+  const PushedMetrics::Source source{push.client_instance_id.to_string(), attributes.client_id,
+                                     wanted->metrics, keep_ms};
+  return pushed_.take(source, *plain) ? ErrorCode::kNone : ErrorCode::kInvalidRecord;
 }
 
 }  // namespace barnabas::broker

@@ -1,4 +1,4 @@
-// Selects the metrics that clients push to the broker (KIP-714).
+// Selects and accepts the metrics that clients push to the broker (KIP-714).
 #pragma once
 
 #include <atomic>
@@ -11,9 +11,11 @@
 
 #include "api/request_context.h"
 #include "broker/telemetry/client_subscription.h"
+#include "broker/telemetry/pushed_metrics.h"
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "common/random.h"
+#include "common/result.h"
 #include "common/uuid.h"
 #include "protocol/error_code.h"
 
@@ -33,7 +35,7 @@ struct TelemetryPush {
   std::int32_t subscription_id = 0;
   bool terminating = false;
   std::int8_t compression_type = 0;
-  std::size_t bytes = 0;
+  ByteView metrics;
 };
 
 // Keeps a plan and timestamps for each client. Thread-safe. The number of clients is limited: the least
@@ -43,10 +45,11 @@ class ClientMetrics {
   struct Limits {
     std::size_t clients = 16'384;
     std::int32_t max_push_bytes = 1'048'576;  // telemetry.max.bytes
+    std::size_t series = 10'000;              // barnabas.telemetry.max.series
   };
   // The clock must outlive the object.
   ClientMetrics(Limits limits, const Clock& clock, std::unique_ptr<Random> random)
-      : limits_(limits), clock_(clock), random_(std::move(random)) {}
+      : limits_(limits), clock_(clock), pushed_(limits.series, clock), random_(std::move(random)) {}
 
   // Replaces the subscriptions. Clients are notified by an error at their next push.
   void set_subscriptions(std::vector<ClientSubscription> subscriptions);
@@ -55,11 +58,13 @@ class ClientMetrics {
   // Returns the plan of a client. A zero id requests a new one. THROTTLING_QUOTA_EXCEEDED if the client
   // repeats the request before its interval has passed.
   TelemetryPlan plan_for(const ClientAttributes& client, Uuid client_instance_id);
-  // Validates a push. Errors: UNKNOWN_SUBSCRIPTION_ID if the plan has changed, THROTTLING_QUOTA_EXCEEDED
-  // before the interval has passed, TELEMETRY_TOO_LARGE, UNSUPPORTED_COMPRESSION_TYPE, INVALID_REQUEST after
-  // a terminating push. The metrics are discarded, so they are not decompressed.
+  // Passes a push on to pushed(). Errors: UNKNOWN_SUBSCRIPTION_ID if the plan has changed,
+  // THROTTLING_QUOTA_EXCEEDED before the interval has passed, TELEMETRY_TOO_LARGE,
+  // UNSUPPORTED_COMPRESSION_TYPE, INVALID_REQUEST after a terminating push, INVALID_RECORD for malformed
+  // metrics. Without a subscription, they are not read.
   protocol::ErrorCode accept_push(const ClientAttributes& client, const TelemetryPush& push);
 
+  PushedMetrics& pushed() { return pushed_; }
   std::int32_t max_push_bytes() const { return limits_.max_push_bytes; }
 
  private:
@@ -72,11 +77,14 @@ class ClientMetrics {
   };
   using Clients = std::list<Client>;  // least recently active first
 
+  Result<TelemetryPlan, protocol::ErrorCode> admit(const ClientAttributes& attributes,
+                                                   const TelemetryPush& push);
   Client& client(const ClientAttributes& attributes, const Uuid& id) REQUIRES(mutex_);
   void plan(Client& client, const ClientAttributes& attributes) REQUIRES(mutex_);
 
   const Limits limits_;
   const Clock& clock_;
+  PushedMetrics pushed_;
   Mutex mutex_;
   std::unique_ptr<Random> random_ GUARDED_BY(mutex_);
   std::vector<ClientSubscription> subscriptions_ GUARDED_BY(mutex_);

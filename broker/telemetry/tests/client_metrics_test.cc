@@ -1,5 +1,7 @@
 #include "broker/telemetry/client_metrics.h"
 
+#include "records/compression.h"
+
 namespace barnabas::broker {
 namespace {
 
@@ -13,7 +15,7 @@ class ClientMetricsTest : public ::testing::Test {
                                {"interval.ms", std::move(interval_ms)}});
   }
   static TelemetryPush push_of(const TelemetryPlan& plan) {
-    return {plan.client_instance_id, plan.subscription_id, false, 0, 100};
+    return {plan.client_instance_id, plan.subscription_id, false, 0, {}};
   }
 
   ManualClock clock;
@@ -65,7 +67,8 @@ TEST_F(ClientMetricsTest, TerminatingPushIsTheLast) {
 TEST_F(ClientMetricsTest, BadPushesAreRefused) {
   const auto plan = metrics.plan_for(java, {});
   TelemetryPush push = push_of(plan);
-  push.bytes = 1001;
+  const Buffer large(1001);
+  push.metrics = large;
   EXPECT_EQ(metrics.accept_push(java, push), ErrorCode::kTelemetryTooLarge);
   push = push_of(plan);
   push.compression_type = 5;
@@ -76,6 +79,20 @@ TEST_F(ClientMetricsTest, BadPushesAreRefused) {
   push = push_of(plan);
   ++push.subscription_id;
   EXPECT_EQ(metrics.accept_push(java, push), ErrorCode::kUnknownSubscriptionId);
+}
+
+TEST_F(ClientMetricsTest, LimitsTheDecompressedSizeAndRefusesMalformedMetrics) {
+  metrics.set_subscriptions({subscription("*", "", "60000")});
+  const auto send = [&](std::int8_t compression_type, const Buffer& bytes) {
+    TelemetryPush push = push_of(metrics.plan_for(java, {}));
+    push.compression_type = compression_type;
+    push.metrics = bytes;
+    return metrics.accept_push(java, push);
+  };
+  EXPECT_EQ(send(4, records::compress(records::Codec::kZstd, Buffer(1000))), ErrorCode::kNone);
+  EXPECT_EQ(send(4, records::compress(records::Codec::kZstd, Buffer(1002))), ErrorCode::kTelemetryTooLarge);
+  EXPECT_EQ(send(1, {1, 2, 3}), ErrorCode::kInvalidRecord);
+  EXPECT_EQ(send(0, {10, 100}), ErrorCode::kInvalidRecord);
 }
 
 TEST_F(ClientMetricsTest, NewSubscriptionsRejectTheNextPush) {

@@ -123,7 +123,7 @@ def test_compressed_metrics(at, note):
     answer = ask(at, "alice", "PushTelemetry", {
         "ClientInstanceId": given["ClientInstanceId"], "SubscriptionId": given["SubscriptionId"],
         "CompressionType": 1, "Metrics": gzip.compress(bytes(1 << 20)) * 900})
-    assert answer["ErrorCode"] == 0
+    assert answer["ErrorCode"] == 118  # TELEMETRY_TOO_LARGE
     stays_small(at, note)
 
 
