@@ -3,6 +3,7 @@
 #include <array>
 
 #include "broker/configs/config_validation.h"
+#include "broker/configs/java_classes.h"
 #include "broker/configs/static_checks.h"
 #include "common/text.h"
 
@@ -73,6 +74,7 @@ ConfigVerdict check_broker_keys(const OptionRegistry& registry, bool per_broker,
     if (option == nullptr) continue;
     const auto parsed = parse_option(*option, value);
     if (!parsed) return invalid_request(parsed.error());
+    if (auto classes = foreign_classes(key, value)) return invalid_request(std::move(*classes));
   }
   if (per_broker) return std::nullopt;
   return refuse_keys("Cannot update these configs at default cluster level, broker id must be specified",
@@ -192,6 +194,7 @@ std::vector<std::string> ineffective_settings(const ConfigLayers& layers) {
       if (option == nullptr) continue;
       const auto parsed = parse_option(*option, value);
       if (!parsed) sentences.push_back(parsed.error());
+      if (auto classes = foreign_classes(key, value)) sentences.push_back(std::move(*classes));
       if (parsed && lets_nobody_in(key, value))
         sentences.push_back(concat(key, "=", value, " prevents all connections"));
     }

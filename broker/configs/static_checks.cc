@@ -4,6 +4,7 @@
 #include <array>
 
 #include "broker/configs/acl_settings.h"
+#include "broker/configs/java_classes.h"
 #include "broker/configs/listeners.h"
 #include "broker/configs/removed_options.h"
 #include "common/text.h"
@@ -258,6 +259,9 @@ std::vector<std::string> warnings(const ConfigLayers& layers) {
     const Option* option = layers.registry().find(OptionScope::kBroker, plain);
     if (auto advice = removed_option_advice(key, value)) {
       sentences.push_back(std::move(*advice));
+    } else if (const auto classes = foreign_classes(key, value);
+               classes && (option != nullptr || plain.starts_with("config.providers."))) {
+      sentences.push_back(concat("Without effect: ", *classes));
     } else if (option == nullptr && !plain.starts_with("config.providers.")) {
       const auto closest = layers.registry().closest(OptionScope::kBroker, plain);
       sentences.push_back(
