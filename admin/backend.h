@@ -108,7 +108,7 @@ class BrokerBackend : public Backend {
   virtual void readiness(std::vector<std::string> topics, std::vector<std::string> groups,
                          Answer<Readiness> answer) = 0;
   // In Prometheus' text format.
-  virtual std::string metrics() = 0;
+  virtual void metrics(Answer<std::string> answer) = 0;
 };
 
 }  // namespace barnabas::admin

@@ -22,12 +22,17 @@
 
 namespace barnabas::api {
 
+// The key under which observers get the Fetch requests of other nodes. No API has it.
+inline constexpr auto kFollowerFetch = static_cast<protocol::ApiKey>(127);
+
 // Notified of every response, on the thread that gives it. Must return quickly.
 class ReplyObserver {
  public:
   virtual ~ReplyObserver() = default;
   // Called before a request's handler. handled() follows on the same thread.
   virtual void began(std::int64_t received_ns) = 0;
+  // Called during the handler, if the request counts as kFollowerFetch. handled() still gets its real key.
+  virtual void from_follower() = 0;
   virtual void replied(protocol::ApiKey key, std::int16_t version, std::int64_t received_ns,
                        std::size_t response_bytes) = 0;
   // Called for each error code of a response, 0 included, before its replied().
@@ -51,6 +56,7 @@ class RawReply {
       : slot_(std::move(slot)),
         observer_(observer),
         api_(&api),
+        key_(api.key),
         version_(version),
         correlation_id_(correlation_id),
         received_ns_(received_ns),
@@ -72,6 +78,12 @@ class RawReply {
   // Does not count the request against quotas, because another node of the cluster has sent it.
   void exempt() {
     if (const auto meter = std::exchange(meter_, nullptr)) meter->exempt();
+  }
+  // The same for a Fetch, which the metrics then count as a follower's. Call it during the handler.
+  void from_follower() {
+    exempt();
+    key_ = kFollowerFetch;
+    if (observer_ != nullptr) observer_->from_follower();
   }
   // The size above which a response always makes the client wait.
   std::int64_t largest_response() const {
@@ -99,18 +111,18 @@ class RawReply {
       pause_ = std::max(pause_, std::chrono::milliseconds(response.throttle_time_ms));
     }
     if (observer_ != nullptr) count_errors(response);
-    if (observer_ != nullptr) observer_->replied(api_->key, version_, received_ns_, bytes.size());
+    if (observer_ != nullptr) observer_->replied(key_, version_, received_ns_, bytes.size());
     if (trace_) trace_response(response, bytes.size());
-    slot().send(std::move(bytes), static_cast<std::int16_t>(api_->key), std::move(trace_), pause_);
+    slot().send(std::move(bytes), static_cast<std::int16_t>(key_), std::move(trace_), pause_);
   }
   // Sends a response that another server has made, with its header.
   void relay(Payload response) {
-    if (observer_ != nullptr) observer_->replied(api_->key, version_, received_ns_, response.size());
+    if (observer_ != nullptr) observer_->replied(key_, version_, received_ns_, response.size());
     if (trace_) trace_->replied(response.size());
-    slot().send(std::move(response), static_cast<std::int16_t>(api_->key), std::move(trace_));
+    slot().send(std::move(response), static_cast<std::int16_t>(key_), std::move(trace_));
   }
   void send_nothing() {
-    if (observer_ != nullptr) observer_->replied(api_->key, version_, received_ns_, 0);
+    if (observer_ != nullptr) observer_->replied(key_, version_, received_ns_, 0);
     charge(0);
     slot().send_nothing(pause_);
     if (trace_) trace_->replied(0);
@@ -135,7 +147,7 @@ class RawReply {
   }
   template <class Response>
   void count_errors(const Response& response) {
-    const auto count = [this](std::int16_t code) { observer_->answered(api_->key, code); };
+    const auto count = [this](std::int16_t code) { observer_->answered(key_, code); };
     if constexpr (requires { response.for_each_error(count); }) response.for_each_error(count);
   }
   template <class Response>
@@ -153,6 +165,7 @@ class RawReply {
   network::ResponseSlot slot_;
   ReplyObserver* observer_;
   const protocol::ApiInfo* api_;
+  protocol::ApiKey key_;  // for the observer
   std::int16_t version_;
   std::int32_t correlation_id_;
   std::int64_t received_ns_;
@@ -169,6 +182,7 @@ class Reply {
   explicit Reply(RawReply raw) : raw_(std::move(raw)) {}
   std::int16_t version() const { return raw_.version(); }
   void exempt() { raw_.exempt(); }
+  void from_follower() { raw_.from_follower(); }
   std::int64_t largest_response() const { return raw_.largest_response(); }
   std::chrono::milliseconds charge(std::size_t response_bytes) { return raw_.charge(response_bytes); }
   void send(const Response& response) { raw_.send(response); }

@@ -54,12 +54,15 @@ Result<void, std::string> Broker::start() {
   if (auto loaded = load_logs(); !loaded) return loaded;
   if (auto entered = enter_cluster(); !entered) return entered;
   add_apis();
+  const QuorumSources quorum{environment_.clock, *own_controller_, shared_.quorum_traffic,
+                             remote_ ? remote_->follower() : nullptr};
   state_metrics_ = std::make_unique<StateMetrics>(
       environment_.metrics,
-      StateMetrics::Sources{node_id_, metadata_, *own_controller_, logs_, partitions_, coordinators_.groups,
+      StateMetrics::Sources{node_id_, metadata_, quorum, logs_, partitions_, coordinators_.groups,
                             coordinators_.transactions, fetch_sessions_, share_sessions_,
                             coordinators_.share_partitions, coordinators_.share_states,
-                            shared_.client_software, cleaner_.get(), replication_->proposals()});
+                            coordinators_.persister, shared_.client_software, cleaner_.get(), *replication_,
+                            shared_.client_metrics, own_client_});
   maintenance_ = std::make_unique<storage::LogMaintenance>(logs_, environment_.scheduler,
                                                            maintenance_intervals(*configs_.layers()));
   if (cleaner_) cleaner_->start();

@@ -11,6 +11,7 @@
 #include "broker/advertised_addresses.h"
 #include "broker/authorization.h"
 #include "broker/client_quotas.h"
+#include "broker/cluster/counted_servers.h"
 #include "broker/configs/listeners.h"
 #include "broker/configs/live_configs.h"
 #include "broker/metadata_cache.h"
@@ -74,6 +75,7 @@ struct SharedParts {
   Authorization authorization;  // by `metadata`
   api::RequestLog request_log;
   RequestMetrics request_metrics;
+  QuorumTraffic quorum_traffic;
   ClientQuotas client_quotas;
   ClientMetrics client_metrics;
   ClientSoftware client_software;

@@ -281,7 +281,7 @@ MetricsRegistry::MetricsRegistry(const Clock& clock)
 MetricsRegistry::~MetricsRegistry() = default;
 
 void MetricsRegistry::set_aliases(std::span<const MetricAlias> aliases) {
-  const MutexLock lock(mutex_);
+  const MutexLock lock(scraping_);
   aliases_->set(aliases);
 }
 
@@ -340,19 +340,20 @@ MetricsRegistration MetricsRegistry::counter_of(std::string name, std::string he
 }
 
 MetricsRegistration MetricsRegistry::collect(std::function<void(MetricsWriter&)> collector) {
-  const MutexLock lock(mutex_);
+  const MutexLock lock(scraping_);
   collectors_.emplace_back(next_id_, std::move(collector));
   return MetricsRegistration(this, next_id_++);
 }
 
 void MetricsRegistry::remove_collector(std::uint64_t id) {
-  const MutexLock lock(mutex_);
+  const MutexLock lock(scraping_);
   collectors_.remove_if([id](const auto& entry) { return entry.first == id; });
 }
 
 std::string MetricsRegistry::text() {
-  const MutexLock lock(mutex_);
+  const MutexLock scrape(scraping_);
   MetricsWriter writer(clock_.monotonic_ms());
+  ReleasableLock lock(mutex_);
   for (const auto& [name, family] : families_) {
     for (const auto& [labels, metric] : family.metrics) {
       switch (family.type) {
@@ -372,6 +373,7 @@ std::string MetricsRegistry::text() {
       }
     }
   }
+  lock.unlock();
   for (const auto& [id, collector] : collectors_) collector(writer);
   aliases_->write(writer, clock_.monotonic_ns());
   return writer.text();

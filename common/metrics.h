@@ -191,7 +191,7 @@ class MetricsRegistry {
   [[nodiscard]] MetricsRegistration counter_of(std::string name, std::string help, MetricLabels labels,
                                                std::function<double()> read);
   // Registers a callback that writes many metrics with changing labels, such as one for each partition.
-  // Nothing is kept between scrapes.
+  // Nothing is kept between scrapes. Callbacks run one at a time; one that waits delays only other scrapes.
   [[nodiscard]] MetricsRegistration collect(std::function<void(MetricsWriter&)> collector);
 
   // Sets the aliases that text() adds, in this order, and replaces earlier ones. The strings in the rows must
@@ -214,9 +214,10 @@ class MetricsRegistry {
   const Clock& clock_;
   Mutex mutex_;
   std::map<std::string, Family, std::less<>> families_ GUARDED_BY(mutex_);
-  std::list<std::pair<std::uint64_t, std::function<void(MetricsWriter&)>>> collectors_ GUARDED_BY(mutex_);
-  std::uint64_t next_id_ GUARDED_BY(mutex_) = 1;
-  const std::unique_ptr<MetricAliases> aliases_ PT_GUARDED_BY(mutex_);
+  Mutex scraping_;  // taken before mutex_
+  std::list<std::pair<std::uint64_t, std::function<void(MetricsWriter&)>>> collectors_ GUARDED_BY(scraping_);
+  std::uint64_t next_id_ GUARDED_BY(scraping_) = 1;
+  const std::unique_ptr<MetricAliases> aliases_ PT_GUARDED_BY(scraping_);
 };
 
 }  // namespace barnabas

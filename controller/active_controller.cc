@@ -142,7 +142,7 @@ void ActiveController::written(std::size_t bytes) {
   if (std::exchange(is_full_, false))
     logger.info("Metadata log disk has free space again; accepting changes");
   core_->appended(log_->end().offset);
-  if (!std::exchange(uncommitted_, true)) uncommitted_since_ns_ = clock_.monotonic_ns();
+  uncommitted_ = true;
   uncommitted_bytes_ += static_cast<std::int64_t>(bytes);
   bytes_since_snapshot_ += static_cast<std::int64_t>(bytes);
   last_append_ms_ = clock_.monotonic_ms();
@@ -151,7 +151,7 @@ void ActiveController::written(std::size_t bytes) {
 
 void ActiveController::remember(std::int64_t end_offset) {
   ImageChanges changes = loader_->take_changes();
-  PendingState& state = pending_.emplace_back(end_offset, *loader_, last_batch_);
+  PendingState& state = pending_.emplace_back(end_offset, *loader_, last_batch_, clock_.monotonic_ns());
   state.state.replace_changes(std::move(changes));
   applied_end_ = end_offset;
 }
@@ -165,6 +165,8 @@ void ActiveController::show_committed(std::int64_t high_watermark) {
     committed_->replace_changes(std::move(changes));
     committed_end_ = pending_.front().end_offset;
     if (history_) history_->note(pending_.front().mark);
+    if (is_active_)
+      measurements_.commit_time.record((clock_.monotonic_ns() - pending_.front().since_ns) / 1000);
     pending_.pop_front();
   }
 }
@@ -204,6 +206,7 @@ ApiError ActiveController::append_batch(const MetadataRecords& records) {
   }
   if (ApiError error = write(batch); !error.ok()) return error;
   loader_->take(std::move(*next));
+  measurements_.appended_records.add(count);
   measurements_.unclean_elections.add(count_unclean_elections(records));
   has_new_settings_ |= std::ranges::any_of(records, concerns_unclean_elections);
   written(batch.size());
@@ -217,7 +220,6 @@ ApiError ActiveController::commit() {
   uncommitted_ = false;
   uncommitted_bytes_ = 0;
   if (auto done = perform(core_->flushed(log_->end().offset)); !done) return fail("Commit", done.error());
-  measurements_.commit_time.record((clock_.monotonic_ns() - uncommitted_since_ns_) / 1000);
   return {};
 }
 
@@ -238,6 +240,7 @@ Result<void, std::string> ActiveController::perform(QuorumActions actions) {
       loader_->set_controller_id(leader->leader_id);
       loader_->take_changes();
       committed_->set_controller_id(leader->leader_id);
+      measure_election(leader->leader_id >= 0);
       logger.info("Quorum epoch ", leader->epoch, ", leader ", leader->leader_id);
     } else if (const auto* ask = std::get_if<AskForVotes>(&action)) {
       send(*ask);

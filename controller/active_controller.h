@@ -141,6 +141,8 @@ class ActiveController {
   // The offset of the next record.
   std::int64_t next_offset() const { return log_->end().offset; }
   QuorumDescription describe_quorum() const;
+  // Copies the state of the quorum to measurements().
+  void measure_quorum();
   ControllerMeasurements& measurements() { return measurements_; }
   const ControllerMeasurements& measurements() const { return measurements_; }
 
@@ -161,6 +163,7 @@ class ActiveController {
     std::int64_t end_offset;
     MetadataLoader state;  // with the changes of this batch
     HistoryMark mark;
+    std::int64_t since_ns;  // monotonic
   };
   struct Arbitration {
     bool is_busy = false;                 // one update at a time
@@ -220,6 +223,7 @@ class ActiveController {
   void react(QuorumActions actions);
   Result<void, std::string> take_over();
   void step_down();
+  void measure_election(bool has_leader);
   void resign();
   bool is_only_voter() const { return core_->voters().is_only(own_key()); }
   void send(const AskForVotes& ask);
@@ -321,7 +325,9 @@ class ActiveController {
   bool has_new_settings_ = false;  // that may allow unclean elections
   bool uncommitted_ = false;
   std::int64_t uncommitted_bytes_ = 0;
-  std::int64_t uncommitted_since_ns_ = 0;  // monotonic
+  std::optional<std::int64_t> leaderless_since_ns_;  // monotonic
+  std::int64_t fetched_records_ = 0;
+  std::int64_t current_at_ms_ = clock_.monotonic_ms();  // see QuorumStatus
   std::int64_t bytes_since_snapshot_ = 0;
   std::int64_t last_snapshot_ms_ = 0;     // monotonic
   std::int64_t last_append_ms_ = 0;       // monotonic

@@ -65,7 +65,22 @@ void ActiveController::resign() {
     if (const auto* leaving = std::get_if<AnnounceResignation>(&action)) send(*leaving);
 }
 
+void ActiveController::measure_quorum() {
+  if (leads()) current_at_ms_ = clock_.monotonic_ms();
+  const MutexLock lock(measurements_.mutex);
+  measurements_.quorum = {core_->state_name(),     core_->leader_id(), core_->epoch(),   core_->voted_id(),
+                          core_->high_watermark(), log_->end().offset, fetched_records_, current_at_ms_};
+}
+
 // --- elections ---
+
+void ActiveController::measure_election(bool has_leader) {
+  const std::int64_t now_ns = clock_.monotonic_ns();
+  if (!has_leader)
+    leaderless_since_ns_ = leaderless_since_ns_.value_or(now_ns);
+  else if (const auto since_ns = std::exchange(leaderless_since_ns_, std::nullopt))
+    measurements_.election_time.record((now_ns - *since_ns) / 1000);
+}
 
 void ActiveController::send(const AskForVotes& ask) {
   for (const std::int32_t id : ask.voters) {
@@ -216,13 +231,17 @@ Result<void, std::string> ActiveController::copy(const FetchedMetadata& answer) 
   if (!answer.records.empty()) {
     const std::int64_t from = log_->end().offset;
     if (auto done = log_->copy(answer.records); !done) return unexpected(done.error().to_string());
+    fetched_records_ += log_->end().offset - from;
     // The flush comes last, because a full disk repeats only that.
     core_->log_changed(log_->end());
     if (auto done = learn_voters(answer.records, from); !done) return done;
     if (auto done = log_->flush(); !done) return done;
   }
   auto done = perform(core_->committed(answer.high_watermark));
-  has_caught_up_ |= answer.high_watermark > 0 && core_->high_watermark() >= answer.high_watermark;
+  if (answer.high_watermark > 0 && core_->high_watermark() >= answer.high_watermark) {
+    has_caught_up_ = true;
+    current_at_ms_ = clock_.monotonic_ms();
+  }
   return done;
 }
 

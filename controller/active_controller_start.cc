@@ -198,11 +198,9 @@ Result<void, std::string> ActiveController::join_quorum() {
   core_ =
       std::make_unique<QuorumCore>(own_key(), *voters, election, log_->end(), config_.quorum_times, &random_);
   if (config_.arbiter != nullptr) core_->use_arbiter();
-  const std::int64_t begun_ns = clock_.monotonic_ns();
+  measure_election(false);
   // Made durable together with the first records.
-  auto elected = perform(core_->start(clock_.monotonic_ms()));
-  measurements_.election_time.record((clock_.monotonic_ns() - begun_ns) / 1000);
-  return elected;
+  return perform(core_->start(clock_.monotonic_ms()));
 }
 
 Result<void, std::string> ActiveController::append_leader_change(const AppendLeaderChange& change) {
@@ -224,7 +222,6 @@ Result<void, std::string> ActiveController::append_leader_change(const AppendLea
   core_->appended(log_->end().offset);
   bytes_since_snapshot_ += static_cast<std::int64_t>(batch.size());
   uncommitted_ = true;
-  uncommitted_since_ns_ = clock_.monotonic_ns();
   return {};
 }
 

@@ -47,6 +47,7 @@ class Controller::Worker {
       accepting_ = true;
     }
     is_active_ = active_.leads();
+    active_.measure_quorum();
     thread_ = std::thread([this] { run(); });
     return {};
   }
@@ -203,6 +204,7 @@ class Controller::Worker {
       settle({});
       while (answer_fetches()) settle({});
       is_active_ = active_.leads();
+      active_.measure_quorum();
       for (const WaitingFetch& fetch : fetches_) {
         const std::int64_t left = std::max<std::int64_t>(fetch.until_ms() - clock_.monotonic_ms(), 1);
         wait_ms = std::min(wait_ms.value_or(left), left);

@@ -144,6 +144,7 @@ class Listener::Acceptor final : public Watcher, public std::enable_shared_from_
   }
 
   void accept_later(std::chrono::milliseconds delay) {
+    listener_.blocked_ms_.fetch_add(delay.count(), std::memory_order_relaxed);
     loop_->after(delay, [weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->accept_all();
     });
@@ -294,6 +295,7 @@ ListenerCounters& ListenerCounters::operator+=(const ListenerCounters& other) {
   accepted += other.accepted;
   closed += other.closed;
   refused += other.refused;
+  blocked_ms += other.blocked_ms;
   closed_idle += other.closed_idle;
   closed_on_error += other.closed_on_error;
   frames_in += other.frames_in;
@@ -306,6 +308,7 @@ ListenerCounters& ListenerCounters::operator+=(const ListenerCounters& other) {
 ListenerCounters Listener::counters() const {
   ListenerCounters sum;
   sum.refused = refused_.load(std::memory_order_relaxed);
+  sum.blocked_ms = blocked_ms_.load(std::memory_order_relaxed);
   for (const auto& group : groups()) {
     sum.connections += group->connections.get();
     sum.accepted += group->accepted.get();

@@ -55,6 +55,7 @@ struct ListenerCounters {
   std::int64_t accepted = 0;
   std::int64_t closed = 0;           // of those, for whatever reason
   std::int64_t refused = 0;          // beyond a limit
+  std::int64_t blocked_ms = 0;  // pauses of accepting, for max.connection.creation.rate or lack of descriptors
   std::int64_t closed_idle = 0;      // by the idle and frame time-outs
   std::int64_t closed_on_error = 0;  // malformed frames, failed reads and writes
   std::int64_t frames_in = 0;
@@ -118,6 +119,7 @@ class Listener {
   std::vector<std::shared_ptr<ConnectionGroup>> groups_ GUARDED_BY(groups_mutex_);
   std::atomic<std::size_t> next_group_{0};
   std::atomic<std::int64_t> refused_{0};
+  std::atomic<std::int64_t> blocked_ms_{0};
   // Refused connections that are still open.
   const std::shared_ptr<std::atomic<int>> held_ = std::make_shared<std::atomic<int>>(0);
   std::atomic<std::int64_t> unlogged_refusals_{0};

@@ -26,14 +26,18 @@ class OwnNode final : public admin::cluster::Node {
     const bool is_only_controller = image->controllers().contains(id) && image->broker(id) == nullptr;
     return image->broker_active(id) || is_only_controller ? "" : concat("Broker ", id, " is fenced.");
   }
-  std::string metrics() const override { return metrics_.text(); }
   std::future<std::vector<OpenConnection>> connections() const override { return connections_.list(); }
+  void metrics(admin::Answer<std::string> answer) const override {
+    scrapes_.run([this, answer = std::move(answer)]() mutable { answer(metrics_.text()); });
+  }
   const security::Authorizer* authorizer() const override { return node_.authorizer(); }
 
  private:
   const node::Node& node_;
   MetricsRegistry& metrics_;
   const api::OpenConnections& connections_;
+  // A scrape waits briefly for other brokers, and must not queue behind requests that wait for long.
+  mutable network::BlockingPool scrapes_{1, "metrics"};
 };
 
 // The address of the broker's first listener. The node's own requests see those of the inter-broker listener.

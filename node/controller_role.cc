@@ -59,7 +59,7 @@ Result<void, std::string> ControllerRole::start(Publish to_broker) {
   if (settings_.place.may_have_peers || !shared_.is_broker())
     controller_.connect(voter_link_.emplace(shared_.environment.scheduler, shared_.identity.node_id,
                                             shared_.identity.cluster_id,
-                                            shared_.environment.controller_security));
+                                            shared_.environment.controller_security, shared_.quorum_traffic));
   auto started = controller_.start([this, to_broker = std::move(to_broker)](auto image, const auto& changes) {
     if (controller_.has_caught_up()) authorization_.published(*image, changes);
     if (settings_.place.follows_leader)

@@ -50,9 +50,8 @@ void ListenerMetrics::write(MetricsWriter& writer) {
     counter("response", "Responses written.", counters.frames_out);
     counter("incoming_byte", "Bytes read.", counters.bytes_in);
     counter("outgoing_byte", "Bytes written.", counters.bytes_out);
-    writer.gauge("kafka_network_acceptor_acceptorblockedpercent",
-                 "Share of time that accepting connections waited for a thread: always 0.",
-                 {{"listener", listener->name()}}, 0);
+    writer.counter("kafka_network_acceptor_blocked_seconds_total", "Seconds that accepting connections has paused.",
+                 {{"listener", listener->name()}}, static_cast<double>(counters.blocked_ms) / 1000);
   }
 }
 

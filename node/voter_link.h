@@ -5,17 +5,17 @@
 #include <string>
 #include <vector>
 
-#include "client/servers.h"
+#include "broker/cluster/counted_servers.h"
 #include "controller/quorum/quorum_link.h"
 #include "network/io_threads.h"
 
 namespace barnabas::node {
 
-// Calls back on an I/O thread. The controller's thread may call; `threads` must outlive the object.
+// Calls back on an I/O thread. The controller's thread may call; the references must outlive the object.
 class VoterLink final : public controller::QuorumLink {
  public:
   VoterLink(network::IoThreads& threads, std::int32_t own_id, std::string cluster_id,
-            const std::shared_ptr<const security::ClientSecurity>& security);
+            const std::shared_ptr<const security::ClientSecurity>& security, broker::QuorumTraffic& traffic);
 
   void ask_for_vote(const controller::Voter& voter, const controller::VoteRequest& request,
                     Done<controller::VoteAnswer> done) override;
@@ -43,8 +43,8 @@ class VoterLink final : public controller::QuorumLink {
  private:
   const std::int32_t own_id_;
   const std::string cluster_id_;
-  client::Servers votes_;
-  client::Servers fetches_;  // which wait at the leader
+  broker::CountedServers votes_;
+  broker::CountedServers fetches_;  // which wait at the leader
 };
 
 }  // namespace barnabas::node

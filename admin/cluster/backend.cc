@@ -188,7 +188,10 @@ class ClusterBackend final : public BrokerBackend {
       return readiness_of(brief, topics, groups);
     });
   }
-  std::string metrics() override { return parts_.node ? parts_.node->metrics() : ""; }
+  void metrics(Answer<std::string> answer) override {
+    if (!parts_.node) return answer(std::string());
+    parts_.node->metrics(std::move(answer));
+  }
 
  private:
   const security::Authorizer* authorizer() const { return parts_.node ? parts_.node->authorizer() : nullptr; }

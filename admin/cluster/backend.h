@@ -25,8 +25,8 @@ class Node {
   virtual ClusterInfo cluster() const = 0;
   // Why the node is not ready, as a sentence; empty if it is.
   virtual std::string trouble() const = 0;
-  virtual std::string metrics() const = 0;
   virtual std::future<std::vector<OpenConnection>> connections() const = 0;
+  virtual void metrics(Answer<std::string> answer) const = 0;
   // Null if every user may do everything.
   virtual const security::Authorizer* authorizer() const = 0;
 };

@@ -17,6 +17,14 @@ void get_readiness(BrokerBackend& backend, RequestPtr request, Responder respond
                     }));
 }
 
+void get_metrics(BrokerBackend& backend, RequestPtr request, Responder responder) {
+  Call call{std::move(request), std::move(responder), backend};
+  backend.metrics(then<std::string>(std::move(call), [](Call asked, std::string text) {
+    asked.responder.send(
+        {.status = 200, .body = std::move(text), .content_type = std::string(MetricsWriter::kContentType)});
+  }));
+}
+
 }  // namespace
 
 void add_readiness_route(Router& router, BrokerBackend& backend) {
@@ -49,10 +57,8 @@ void add_health_routes(Router& router, BrokerBackend& backend) {
               .operation_id = "getMetrics",
               .summary = "All metrics in Prometheus' text format.",
               .handler =
-                  [&backend](RequestPtr, Responder responder) {
-                    responder.send({.status = 200,
-                                    .body = backend.metrics(),
-                                    .content_type = std::string(MetricsWriter::kContentType)});
+                  [&backend](RequestPtr request, Responder responder) {
+                    get_metrics(backend, std::move(request), std::move(responder));
                   },
               .content_type = MetricsWriter::kContentType,
               .ignores_unknown_query = true});

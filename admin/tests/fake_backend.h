@@ -176,7 +176,7 @@ class FakeBackend : public BrokerBackend {
       return answer(Readiness{false, "The topic absent does not exist."});
     answer(Readiness{true, concat(topics.size(), " topics, ", groups.size(), " groups")});
   }
-  std::string metrics() override { return "# TYPE up gauge\nup 1\n"; }
+  void metrics(Answer<std::string> answer) override { answer(std::string("# TYPE up gauge\nup 1\n")); }
 
   ~FakeBackend() override {
     for (std::thread& worker : workers) worker.join();

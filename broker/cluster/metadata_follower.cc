@@ -39,11 +39,11 @@ client::ClusterOptions follower_options(std::int32_t id, const ControllerLocatio
 }  // namespace
 
 MetadataFollower::MetadataFollower(network::IoThreads& threads, ControllerLocation& location, Node node,
-                                   controller::HistoryFile history)
+                                   controller::HistoryFile history, QuorumTraffic& traffic)
     : threads_(threads),
       location_(location),
       node_(std::move(node)),
-      servers_(threads, threads.shared_loop(0), follower_options(node_.id, location_)),
+      servers_(threads, follower_options(node_.id, location_), traffic),
       copy_(node_.cluster_id),
       history_(std::move(history)) {
   location_.start_over(history_.mark().epoch);
@@ -61,6 +61,15 @@ Result<void, std::string> MetadataFollower::start(controller::Controller::Publis
 bool MetadataFollower::await(std::int64_t offset, std::chrono::milliseconds timeout) {
   ReleasableLock lock(state_);
   return changed_.wait_for(lock, timeout, [this, offset] { return published_ >= offset; });
+}
+
+controller::QuorumStatus MetadataFollower::status() {
+  const ControllerLocation::Leader leader = location_.leader();
+  const MutexLock lock(state_);
+  status_.state = leader.address ? "observer" : "unattached";
+  status_.leader_id = leader.address ? leader.id : -1;
+  status_.epoch = leader.epoch;
+  return status_;
 }
 
 void MetadataFollower::stop() {
@@ -177,6 +186,7 @@ void MetadataFollower::take(const controller::FetchedMetadata& answer) {
   if (stopped_) return;
   if (answer.diverging) return copy_.truncate();
   high_watermark_ = std::max(high_watermark_, answer.high_watermark);
+  const std::int64_t end_before = copy_.end().offset;
   if (const auto taken = copy_.take(answer.records, high_watermark_); !taken) {
     logger.fatal("Cannot follow the metadata after offset ", copy_.applied_end() - 1, ": ", taken.error(),
                  ". This broker keeps the state that it has until the next start");
@@ -185,6 +195,10 @@ void MetadataFollower::take(const controller::FetchedMetadata& answer) {
   }
   {
     const MutexLock state(state_);
+    status_.high_watermark = copy_.applied_end();
+    status_.log_end_offset = copy_.end().offset;
+    status_.fetched_records += copy_.end().offset - end_before;
+    if (copy_.applied_end() >= high_watermark_) status_.current_at_ms = SystemClock().monotonic_ms();
     // A new leader's high watermark can be below what this node has seen. Its newer logs would be strays.
     if (start_offset_ < 0 && answer.high_watermark > std::max<std::int64_t>(history_.mark().offset, 0))
       start_offset_ = answer.high_watermark;

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "broker/cluster/controller_location.h"
-#include "client/servers.h"
+#include "broker/cluster/counted_servers.h"
 #include "common/mutex.h"
 #include "common/scheduler.h"
 #include "controller/controller.h"
@@ -33,7 +33,7 @@ class MetadataFollower {
     std::function<bool(const controller::MetadataImage&)> is_foreign;
   };
   MetadataFollower(network::IoThreads& threads, ControllerLocation& location, Node node,
-                   controller::HistoryFile history);
+                   controller::HistoryFile history, QuorumTraffic& traffic);
 
   // Blocks until the state of the cluster at this time is published. The error says why it cannot be read.
   Result<void, std::string> start(controller::Controller::Publisher publisher);
@@ -43,6 +43,8 @@ class MetadataFollower {
   std::int64_t published() const { return published_; }
   // Whether it waits because the controller's log has another history.
   bool refuses_leader() const { return refuses_leader_; }
+  // As an observer of the quorum. The time is that of SystemClock.
+  controller::QuorumStatus status();
   // Publishes nothing more after it has returned. Not from an I/O thread. Idempotent.
   void stop();
 
@@ -66,7 +68,7 @@ class MetadataFollower {
   network::IoThreads& threads_;
   ControllerLocation& location_;
   const Node node_;
-  client::Servers servers_;
+  CountedServers servers_;
   controller::Controller::Publisher publisher_;
 
   Mutex copying_;  // held while an answer is applied and published
@@ -82,7 +84,8 @@ class MetadataFollower {
   Mutex state_;
   Condition changed_;
   std::int64_t start_offset_ GUARDED_BY(state_) = -1;  // the high watermark of the first answer
-  std::string failure_ GUARDED_BY(state_);             // why the first state cannot be read
+  controller::QuorumStatus status_ GUARDED_BY(state_);
+  std::string failure_ GUARDED_BY(state_);  // why the first state cannot be read
 };
 
 }  // namespace barnabas::broker

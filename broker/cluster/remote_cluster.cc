@@ -87,9 +87,9 @@ RemoteCluster::Survey RemoteCluster::survey() {
   return found;
 }
 
-Result<void, std::string> RemoteCluster::follow(MetadataFollower::Node node, controller::HistoryFile history,
+Result<void, std::string> RemoteCluster::follow(MetadataFollower::Node node, controller::HistoryFile history, QuorumTraffic& traffic,
                                                 controller::Controller::Publisher publisher) {
-  follower_ = std::make_unique<MetadataFollower>(threads_, location_, std::move(node), std::move(history));
+  follower_ = std::make_unique<MetadataFollower>(threads_, location_, std::move(node), std::move(history), traffic);
   return follower_->start(std::move(publisher));
 }
 

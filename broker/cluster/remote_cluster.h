@@ -37,7 +37,7 @@ class RemoteCluster {
   };
   Survey survey();
   // Begins to follow the metadata; see MetadataFollower::start.
-  Result<void, std::string> follow(MetadataFollower::Node node, controller::HistoryFile history,
+  Result<void, std::string> follow(MetadataFollower::Node node, controller::HistoryFile history, QuorumTraffic& traffic,
                                    controller::Controller::Publisher publisher);
   // Call its join() after follow().
   std::unique_ptr<Membership> membership(RemoteMembership::Settings settings);
@@ -47,6 +47,8 @@ class RemoteCluster {
   void add_controller(client::Address address) { location_.add(std::move(address)); }
 
   bool refuses_leader() const { return follower_ && follower_->refuses_leader(); }
+  // Null before follow().
+  MetadataFollower* follower() { return follower_.get(); }
   RemoteController& controller() { return controller_; }
   // For the requests of clients.
   ControllerClient& forwarding() { return forwarding_; }

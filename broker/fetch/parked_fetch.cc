@@ -176,7 +176,10 @@ FetchResponse ParkedFetch::response(FetchPass&& pass) {
         service_.traffic.fetch_failed(topic);
       } else if (!fetched.read.records.empty()) {
         const auto bytes = static_cast<std::int64_t>(fetched.read.records.size());
-        service_.traffic.fetched(topic, bytes);
+        if (is_follower())
+          service_.traffic.replicated(topic, bytes);
+        else
+          service_.traffic.fetched(topic, bytes);
         if (is_follower() && service_.quota != nullptr && fetched.partition->is_throttled_leader())
           service_.quota->record(bytes);
         if (wants_.limits.old_magic) service_.traffic.fetch_converted(topic);

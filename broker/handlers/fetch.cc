@@ -51,7 +51,7 @@ void handle_fetch(const api::RequestContext& context, FetchService& service, pro
   const std::int16_t version = context.api_version;
   const Follower follower{replica_id(request, version), request.replica_state.replica_epoch};
   const bool is_follower = follower.broker >= 0;
-  if (is_follower) reply.exempt();
+  if (is_follower) reply.from_follower();
   auto plan = FetchPlan::make(request, version, service.sessions);
   if (!plan) return reply.send(failed(plan.error()));
   if (check_rights(Access(context), service, is_follower, *plan) && is_follower)

@@ -63,12 +63,10 @@ void write_topics(MetricsWriter& writer, const controller::MetadataImage& image,
   });
 }
 
-void write_controller(MetricsWriter& writer, const controller::MetadataImage& image, const Totals& totals,
-                      bool is_controller) {
+void write_controller(MetricsWriter& writer, const controller::MetadataImage& image, const Totals& totals) {
   const auto gauge = [&](std::string_view name, std::string_view help, double value) {
     writer.gauge(concat("kafka_controller_kafkacontroller_", name), help, {}, value);
   };
-  gauge("activecontrollercount", "1 on the node that is the active controller.", is_controller);
   gauge("activebrokercount", "Brokers that are not fenced.", totals.active_brokers);
   gauge("fencedbrokercount", "Brokers that are fenced.", totals.fenced_brokers);
   gauge("globaltopiccount", "Topics of the cluster.", static_cast<double>(image.topic_count()));
@@ -88,7 +86,7 @@ void write_cluster_metrics(MetricsWriter& writer, const controller::MetadataImag
     if (!broker->fenced) write_broker(writer, *broker);
   }
   write_topics(writer, image, totals);
-  write_controller(writer, image, totals, image.controller_id() == broker_id);
+  write_controller(writer, image, totals);
   writer.gauge("kafka_brokers", "Brokers that are not fenced.", {}, totals.active_brokers);
   writer.gauge("kafka_server_kafkaserver_brokerstate",
                "State of this broker: 1 starting, 3 running, 6 stopping.", {},

@@ -4,6 +4,7 @@
 #include <numeric>
 #include <string>
 
+#include "common/letter_case.h"
 #include "common/text.h"
 
 namespace barnabas::broker {
@@ -11,17 +12,35 @@ namespace {
 
 using groups::GroupState;
 
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return out;
-}
+constexpr std::chrono::milliseconds kPatience{500};
 
-struct Sums {
-  double offset = 0, lag = 0;
-};
+void write_offsets(MetricsWriter& writer, const std::string& group, const std::string& topic,
+                   const std::vector<GroupSurvey::Offset>& offsets, const LogEnds::Ends& ends) {
+  double offset_sum = 0, lag_sum = 0;
+  std::size_t known_offsets = 0, known_lags = 0;
+  for (const GroupSurvey::Offset& one : offsets) {
+    if (one.offset < 0) continue;
+    const MetricLabels labels{
+        {"consumergroup", group}, {"partition", std::to_string(one.partition)}, {"topic", topic}};
+    writer.gauge("kafka_consumergroup_current_offset", "Offset the group has committed.", labels,
+                 static_cast<double>(one.offset));
+    offset_sum += static_cast<double>(one.offset);
+    ++known_offsets;
+    const auto end = ends.find({topic, one.partition});
+    if (!one.done || end == ends.end()) continue;
+    const auto lag = static_cast<double>(std::max<std::int64_t>(end->second - one.offset - *one.done, 0));
+    writer.gauge("kafka_consumergroup_lag", "Records between the committed offset and the high watermark.",
+                 labels, lag);
+    lag_sum += lag;
+    ++known_lags;
+  }
+  const MetricLabels labels{{"consumergroup", group}, {"topic", topic}};
+  if (known_offsets == offsets.size())
+    writer.gauge("kafka_consumergroup_current_offset_sum", "Sum of the committed offsets of all partitions.",
+                 labels, offset_sum);
+  if (known_lags == offsets.size())
+    writer.gauge("kafka_consumergroup_lag_sum", "Sum of the lags of all partitions.", labels, lag_sum);
+}
 
 }  // namespace
 
@@ -29,8 +48,37 @@ void GroupMetrics::write(MetricsWriter& writer) {
   write_counts(writer);
   const auto survey = std::make_shared<GroupSurvey>();
   survey->ask(groups_, share_states_, metadata_);
-  if (survey->wait()) last_ = survey;
-  if (last_) write_offsets(writer, *last_);
+  const GroupSurvey::Groups all = survey->wait(kPatience);
+  const auto image = metadata_.get();
+  const LogEnds::Ends ends = find_ends(*image, all);
+  for (const auto& [id, group] : all) {
+    if (group.members)
+      writer.gauge("kafka_consumergroup_members", "Members of the group.", {{"consumergroup", id}},
+                   static_cast<double>(*group.members));
+    for (const auto& [topic, offsets] : group.topics)
+      if (!offsets.empty() && image->topic(topic)) write_offsets(writer, id, topic, offsets, ends);
+  }
+}
+
+// A follower's high watermark may be old, so only leaders count.
+LogEnds::Ends GroupMetrics::find_ends(const controller::MetadataImage& image,
+                                      const GroupSurvey::Groups& groups) const {
+  LogEnds::Ends ends;
+  LogEnds::ByLeader elsewhere;
+  for (const auto& [id, group] : groups) {
+    for (const auto& [name, offsets] : group.topics) {
+      const auto topic = image.topic(name);
+      for (const GroupSurvey::Offset& one : offsets) {
+        const auto* partition = topic ? topic->partition(one.partition) : nullptr;
+        if (const auto here = partitions_.find(name, one.partition); here && (*here)->is_leader())
+          ends[{name, one.partition}] = (*here)->log().high_watermark();
+        else if (partition != nullptr && partition->has_leader())
+          elsewhere[partition->leader].insert({name, one.partition});
+      }
+    }
+  }
+  ends.merge(log_ends_->ask(elsewhere, kPatience));
+  return ends;
 }
 
 void GroupMetrics::write_counts(MetricsWriter& writer) const {
@@ -41,8 +89,9 @@ void GroupMetrics::write_counts(MetricsWriter& writer) const {
   };
   gauge("numgroups", "Groups that this broker coordinates.", counts.groups);
   gauge("numoffsets", "Offsets that groups have committed.", counts.offsets);
+  gauge("numgroupsdead", "Dead groups in memory: always 0, since they are removed at once.", 0);
   for (std::size_t state = 0; state < counts.classic_by_state.size(); ++state) {
-    gauge(concat("numgroups", lower(group_state_name(static_cast<GroupState>(state)))),
+    gauge(concat("numgroups", lower_case(group_state_name(static_cast<GroupState>(state)))),
           "Classic groups in that state.", counts.classic_by_state[state]);
   }
   const auto count_of = [&](std::string_view protocol, const auto& by_state) {
@@ -59,7 +108,7 @@ void GroupMetrics::write_counts(MetricsWriter& writer) const {
   for (std::size_t state = 0; state < counts.consumer_by_state.size(); ++state) {
     const auto name = groups::consumer::group_state_name(static_cast<groups::consumer::GroupState>(state));
     writer.gauge("kafka_server_group_coordinator_metrics_consumer_group_count",
-                 "Groups of the consumer protocol in that state.", {{"state", lower(name)}},
+                 "Groups of the consumer protocol in that state.", {{"state", lower_case(name)}},
                  static_cast<double>(counts.consumer_by_state[state]));
   }
   writer.average_and_max("kafka_server_group_coordinator_metrics_partition_load_time",
@@ -75,7 +124,7 @@ void GroupMetrics::write_share_counts(MetricsWriter& writer, const groups::Group
     const auto name = groups::share::group_state_name(static_cast<groups::share::GroupState>(state));
     all += counts.share_by_state[state];
     writer.gauge("kafka_server_group_coordinator_metrics_share_group_count", "Share groups in that state.",
-                 {{"state", lower(name)}}, static_cast<double>(counts.share_by_state[state]));
+                 {{"state", lower_case(name)}}, static_cast<double>(counts.share_by_state[state]));
   }
   writer.gauge("kafka_server_group_coordinator_metrics_group_count", "Groups of that protocol.",
                {{"protocol", "share"}}, static_cast<double>(all));
@@ -91,7 +140,7 @@ void GroupMetrics::write_streams_counts(MetricsWriter& writer, const groups::Gro
     const auto name = groups::streams::group_state_name(static_cast<groups::streams::GroupState>(state));
     all += counts.streams_by_state[state];
     writer.gauge("kafka_server_group_coordinator_metrics_streams_group_count",
-                 "Streams groups in that state.", {{"state", lower(name)}},
+                 "Streams groups in that state.", {{"state", lower_case(name)}},
                  static_cast<double>(counts.streams_by_state[state]));
   }
   writer.gauge("kafka_server_group_coordinator_metrics_group_count", "Groups of that protocol.",
@@ -99,35 +148,6 @@ void GroupMetrics::write_streams_counts(MetricsWriter& writer, const groups::Gro
   writer.gauge("kafka_server_group_coordinator_metrics_streams_group_rebalance_count",
                "Rebalances of streams groups since this broker became their coordinator.", {},
                static_cast<double>(counts.streams_rebalances));
-}
-
-void GroupMetrics::write_offsets(MetricsWriter& writer, const GroupSurvey& survey) const {
-  for (const auto& [id, group] : survey.groups()) {
-    writer.gauge("kafka_consumergroup_members", "Members of the group.", {{"consumergroup", id}},
-                 static_cast<double>(group.members));
-    for (const auto& [topic, offsets] : group.topics) {
-      Sums sums;
-      for (const GroupSurvey::Offset& one : offsets) {
-        const auto partition = partitions_.find(topic, one.partition);
-        if (!partition) continue;
-        const MetricLabels labels{
-            {"consumergroup", id}, {"partition", std::to_string(one.partition)}, {"topic", topic}};
-        writer.gauge("kafka_consumergroup_current_offset", "Offset the group has committed.", labels,
-                     static_cast<double>(one.offset));
-        sums.offset += static_cast<double>(one.offset);
-        if (!one.done) continue;
-        const std::int64_t behind = (*partition)->log().high_watermark() - one.offset - *one.done;
-        const auto lag = static_cast<double>(std::max<std::int64_t>(behind, 0));
-        writer.gauge("kafka_consumergroup_lag",
-                     "Records between the committed offset and the high watermark.", labels, lag);
-        sums.lag += lag;
-      }
-      const MetricLabels labels{{"consumergroup", id}, {"topic", topic}};
-      writer.gauge("kafka_consumergroup_current_offset_sum",
-                   "Sum of the committed offsets of all partitions.", labels, sums.offset);
-      writer.gauge("kafka_consumergroup_lag_sum", "Sum of the lags of all partitions.", labels, sums.lag);
-    }
-  }
 }
 
 }  // namespace barnabas::broker

@@ -5,6 +5,7 @@
 
 #include "broker/metadata_cache.h"
 #include "broker/metrics/group_survey.h"
+#include "broker/metrics/log_ends.h"
 #include "broker/partition/partition_manager.h"
 #include "common/metrics.h"
 #include "coordinators/groups/group_coordinator.h"
@@ -17,24 +18,29 @@ namespace barnabas::broker {
 class GroupMetrics {
  public:
   GroupMetrics(groups::GroupCoordinator& groups, share::Persister& share_states,
-               const MetadataCache& metadata, const PartitionManager& partitions)
-      : groups_(groups), share_states_(share_states), metadata_(metadata), partitions_(partitions) {}
+               const MetadataCache& metadata, const PartitionManager& partitions,
+               std::shared_ptr<client::Sender> brokers)
+      : groups_(groups),
+        share_states_(share_states),
+        metadata_(metadata),
+        partitions_(partitions),
+        log_ends_(std::make_shared<LogEnds>(std::move(brokers))) {}
 
-  // Blocks for up to 500 ms if a coordinator waits for a write. Without a complete survey, writes the offsets
-  // and lags of the last complete one.
+  // Writes the groups that this broker coordinates. Waits up to 500 ms for the coordinators, and as long for
+  // the leaders of other partitions. Leaves out what is unknown then, also the sums that include it.
   void write(MetricsWriter& writer);
 
  private:
   void write_counts(MetricsWriter& writer) const;
   static void write_share_counts(MetricsWriter& writer, const groups::GroupCounts& counts);
   static void write_streams_counts(MetricsWriter& writer, const groups::GroupCounts& counts);
-  void write_offsets(MetricsWriter& writer, const GroupSurvey& survey) const;
+  LogEnds::Ends find_ends(const controller::MetadataImage& image, const GroupSurvey::Groups& groups) const;
 
   groups::GroupCoordinator& groups_;
   share::Persister& share_states_;
   const MetadataCache& metadata_;
   const PartitionManager& partitions_;
-  std::shared_ptr<GroupSurvey> last_;
+  const std::shared_ptr<LogEnds> log_ends_;
 };
 
 }  // namespace barnabas::broker

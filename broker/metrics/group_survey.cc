@@ -1,13 +1,11 @@
 #include "broker/metrics/group_survey.h"
 
-#include <chrono>
+#include <utility>
 
 #include "coordinators/runtime/gathering.h"
 
 namespace barnabas::broker {
 namespace {
-
-constexpr std::chrono::milliseconds kPatience{500};
 
 // A partition for which a share group has stored state.
 struct StatePartition {
@@ -33,7 +31,6 @@ void GroupSurvey::ask(groups::GroupCoordinator& coordinator, share::Persister& s
                       const MetadataCache& metadata) {
   const Sources sources{coordinator, share_states, metadata};
   coordinator.list({}, [self = shared_from_this(), sources](groups::ListReply&& reply) {
-    if (reply.error != groups::ErrorCode::kNone) return self->give_up();
     self->arrived(0, reply.groups.size() * 2, [&](Groups& out) {
       for (const groups::GroupListing& group : reply.groups) out[group.group_id];
     });
@@ -48,16 +45,18 @@ void GroupSurvey::ask(groups::GroupCoordinator& coordinator, share::Persister& s
   });
 }
 
-bool GroupSurvey::wait() {
+GroupSurvey::Groups GroupSurvey::wait(std::chrono::milliseconds patience) {
   ReleasableLock lock(mutex_);
-  return complete_.wait_for(lock, kPatience, [this]() REQUIRES(mutex_) {
-    return failed_ || (listed_ && missing_ == 0);
-  }) && !failed_;
+  complete_.wait_for(lock, patience, [this]() REQUIRES(mutex_) { return listed_ && missing_ == 0; });
+  return std::exchange(groups_, {});
 }
 
 void GroupSurvey::ask_members(const Sources& sources, const groups::GroupListing& group) {
   const auto count = [self = shared_from_this(), id = group.group_id](auto&& described) {
-    self->arrived(1, 0, [&](Groups& out) { out[id].members = described.front().members.size(); });
+    self->arrived(1, 0, [&](Groups& out) {
+      if (described.front().error == groups::ErrorCode::kNone)
+        out[id].members = described.front().members.size();
+    });
   };
   if (group.type == groups::consumer::kGroupType) {
     sources.coordinator.describe_consumers({group.group_id}, count);
@@ -95,10 +94,12 @@ void GroupSurvey::ask_share_offsets(const Sources& sources, const std::string& i
             Summaries(partitions.size()), partitions.size(), [self, id, partitions](Summaries&& all) {
               self->arrived(1, 0, [&](Groups& out) {
                 for (std::size_t i = 0; i < all.size(); ++i) {
-                  // The group has not read the partition yet, or the share coordinator is unavailable.
-                  if (all[i].result.error != groups::ErrorCode::kNone || all[i].start_offset < 0) continue;
-                  Offset offset{partitions[i].partition, all[i].start_offset, all[i].delivery_complete_count};
-                  if (all[i].delivery_complete_count < 0) offset.done = std::nullopt;
+                  const bool is_known = all[i].result.error == groups::ErrorCode::kNone;
+                  if (is_known && all[i].start_offset < 0)
+                    continue;  // the group has not read the partition yet
+                  Offset offset{partitions[i].partition, is_known ? all[i].start_offset : -1, std::nullopt};
+                  if (is_known && all[i].delivery_complete_count >= 0)
+                    offset.done = all[i].delivery_complete_count;
                   out[id].topics[partitions[i].topic].push_back(offset);
                 }
               });
@@ -111,12 +112,6 @@ void GroupSurvey::ask_share_offsets(const Sources& sources, const std::string& i
               });
         }
       });
-}
-
-void GroupSurvey::give_up() {
-  const MutexLock lock(mutex_);
-  failed_ = true;
-  complete_.notify_all();
 }
 
 template <class Put>

@@ -1,6 +1,7 @@
 // Collects the members and offsets of all groups of this broker from the group and share coordinators.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -20,24 +21,22 @@ class GroupSurvey : public std::enable_shared_from_this<GroupSurvey> {
  public:
   struct Offset {
     std::int32_t partition = 0;
-    std::int64_t offset = 0;  // committed offset, or the start offset of a share group
+    std::int64_t offset = 0;  // committed offset, or the start offset of a share group; -1: unknown
     // Records from `offset` on that a share group has finished. If nullopt, the lag is unknown.
     std::optional<std::int64_t> done = 0;
   };
   struct Group {
-    std::size_t members = 0;
+    std::optional<std::size_t> members;
     std::map<std::string, std::vector<Offset>> topics = {};
   };
 
   // Sends the requests. The arguments must outlive the last callback.
   void ask(groups::GroupCoordinator& coordinator, share::Persister& share_states,
            const MetadataCache& metadata);
-  // Blocks for up to 500 ms. Returns false without a complete result: a shard is loading or a write is slow.
-  bool wait();
   using Groups = std::map<std::string, Group>;
-  // Valid only after wait() has returned true. Not checked for locks, because nothing changes the groups
-  // then.
-  const Groups& groups() const NO_THREAD_SAFETY_ANALYSIS { return groups_; }
+  // Blocks until all answers have arrived, at most for `patience`, and returns what is known. No group is
+  // known while a shard is loading. Call once.
+  Groups wait(std::chrono::milliseconds patience);
 
  private:
   struct Sources {
@@ -48,7 +47,6 @@ class GroupSurvey : public std::enable_shared_from_this<GroupSurvey> {
   void ask_members(const Sources& sources, const groups::GroupListing& group);
   void ask_offsets(const Sources& sources, const std::string& id);
   void ask_share_offsets(const Sources& sources, const std::string& id);
-  void give_up();
   // `put` gets the groups, to add what has arrived.
   template <class Put>
   void arrived(std::size_t answers, std::size_t further, Put put);
@@ -56,7 +54,6 @@ class GroupSurvey : public std::enable_shared_from_this<GroupSurvey> {
   Mutex mutex_;
   Condition complete_;
   bool listed_ GUARDED_BY(mutex_) = false;
-  bool failed_ GUARDED_BY(mutex_) = false;
   std::size_t missing_ GUARDED_BY(mutex_) = 0;
   Groups groups_ GUARDED_BY(mutex_);
 };

@@ -94,4 +94,23 @@ void write_partition_metrics(MetricsWriter& writer, const PartitionManager& part
           proposals.expansions());
 }
 
+void write_follower_metrics(MetricsWriter& writer, const Replication::Progress& progress) {
+  std::int64_t most = 0;
+  for (const auto& [name, lag] : progress.lags) {
+    most = std::max(most, lag);
+    writer.gauge("kafka_server_fetcherlagmetrics_consumerlag",
+                 "Records by which this replica was behind its leader's high watermark at the last fetch.",
+                 {{"partition", std::to_string(name.partition)}, {"topic", name.topic}},
+                 static_cast<double>(lag));
+  }
+  const MetricLabels fetchers{{"clientid", "Replica"}};
+  writer.gauge("kafka_server_replicafetchermanager_maxlag",
+               "Largest lag of this broker's followers in records.", fetchers, static_cast<double>(most));
+  writer.gauge("kafka_server_replicafetchermanager_minfetchrate",
+               "Answered fetches per second of the slowest fetcher, averaged over a minute.", fetchers,
+               progress.least_fetch_rate);
+  writer.counter("kafka_server_brokertopicmetrics_replicationbytesin_total",
+                 "Bytes of batches copied from leaders.", {}, static_cast<double>(progress.copied_bytes));
+}
+
 }  // namespace barnabas::broker

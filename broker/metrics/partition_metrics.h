@@ -2,7 +2,7 @@
 #pragma once
 
 #include "broker/partition/partition_manager.h"
-#include "broker/replication/in_sync_proposals.h"
+#include "broker/replication/replication.h"
 #include "common/metrics.h"
 
 namespace barnabas::broker {
@@ -11,5 +11,7 @@ namespace barnabas::broker {
 // kafka_topic_partition_current_offset and kafka_topic_partition_oldest_offset.
 void write_partition_metrics(MetricsWriter& writer, const PartitionManager& partitions,
                              const InSyncProposals& proposals);
+// Of this broker as a follower: kafka_server_replicafetchermanager_*, lags and copied bytes.
+void write_follower_metrics(MetricsWriter& writer, const Replication::Progress& progress);
 
 }  // namespace barnabas::broker

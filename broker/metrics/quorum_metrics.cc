@@ -5,20 +5,42 @@
 namespace barnabas::broker {
 namespace {
 
-void write_raft(MetricsWriter& writer, const controller::MetadataImage& image,
-                const controller::ControllerMeasurements& measurements, std::int32_t node_id) {
-  const auto gauge = [&](std::string_view name, std::string_view help, double value) {
-    writer.gauge(concat("kafka_server_raft_metrics_", name), help, {}, value);
+controller::QuorumStatus quorum_status(const QuorumSources& sources) {
+  const controller::ControllerMeasurements& measurements = sources.controller.measurements();
+  const MutexLock lock(measurements.mutex);
+  const bool only_observes = measurements.quorum.state.empty() && sources.follower != nullptr;
+  return only_observes ? sources.follower->status() : measurements.quorum;
+}
+
+void write_raft_channel(MetricsWriter& writer, const QuorumTraffic& traffic) {
+  const auto counter = [&](std::string_view name, std::string_view help, const Counter& count) {
+    writer.counter(concat("kafka_server_raft_channel_metrics_", name, "_total"), help, {},
+                   static_cast<double>(count.value()));
   };
-  const auto end = static_cast<double>(image.offset() + 1);
-  gauge("current_leader", "Leader of the metadata quorum.", image.controller_id());
-  gauge("current_epoch", "Leader epoch of the newest metadata record.", image.epoch());
-  gauge("current_vote", "Voter that this node voted for: itself, the only voter.", node_id);
-  gauge("high_watermark", "Offset after the newest committed metadata record.", end);
-  gauge("log_end_offset", "Offset after the newest metadata record.", end);
+  counter("request", "Requests to the nodes of the quorum.", traffic.requests);
+  counter("response", "Responses from the nodes of the quorum.", traffic.responses);
+  counter("outgoing_byte", "Bytes of requests to the nodes of the quorum.", traffic.bytes_out);
+  counter("incoming_byte", "Bytes of responses from the nodes of the quorum.", traffic.bytes_in);
+}
+
+void write_raft(MetricsWriter& writer, const controller::QuorumStatus& status,
+                const controller::ControllerMeasurements& measurements) {
+  const auto gauge = [&](std::string_view name, std::string_view help, std::int64_t value) {
+    writer.gauge(concat("kafka_server_raft_metrics_", name), help, {}, static_cast<double>(value));
+  };
+  gauge("current_leader", "Leader of the metadata quorum, -1 if unknown.", status.leader_id);
+  gauge("current_epoch", "Epoch of the metadata quorum.", status.epoch);
+  gauge("current_vote", "Voter that this node voted for in this epoch, -1 for none.", status.voted_id);
+  gauge("high_watermark", "Offset after the newest committed metadata record, -1 if unknown.",
+        status.high_watermark);
+  gauge("log_end_offset", "Offset after the newest metadata record.", status.log_end_offset);
   writer.gauge("kafka_server_raft_metrics_current_state_info",
                "1 for the current state of this node in the quorum.",
-               {{"current_state", image.controller_id() == node_id ? "leader" : "unattached"}}, 1);
+               {{"current_state", std::string(status.state)}}, 1);
+  writer.counter("kafka_server_raft_metrics_append_records_total", "Metadata records appended as the leader.",
+                 {}, static_cast<double>(measurements.appended_records.value()));
+  writer.counter("kafka_server_raft_metrics_fetch_records_total", "Metadata records fetched from the leader.",
+                 {}, static_cast<double>(status.fetched_records));
   writer.average_and_max("kafka_server_raft_metrics_commit_latency",
                          "Milliseconds until metadata records were committed.", {}, measurements.commit_time);
   writer.average_and_max("kafka_server_raft_metrics_election_latency",
@@ -27,9 +49,14 @@ void write_raft(MetricsWriter& writer, const controller::MetadataImage& image,
 
 }  // namespace
 
-void write_quorum_metrics(MetricsWriter& writer, const controller::MetadataImage& image,
-                          const controller::ControllerMeasurements& measurements, std::int32_t node_id) {
-  write_raft(writer, image, measurements, node_id);
+void write_quorum_metrics(MetricsWriter& writer, const QuorumSources& sources) {
+  const controller::ControllerMeasurements& measurements = sources.controller.measurements();
+  const controller::QuorumStatus status = quorum_status(sources);
+  const bool is_active = sources.controller.is_active();
+  write_raft(writer, status, measurements);
+  write_raft_channel(writer, sources.traffic);
+  writer.gauge("kafka_controller_kafkacontroller_activecontrollercount",
+               "1 on the node that is the active controller.", {}, is_active);
   writer.summary("kafka_controller_controllereventmanager_eventqueuetimems",
                  "Milliseconds that commands waited for the controller's thread.", {},
                  measurements.queue_time);
@@ -43,7 +70,8 @@ void write_quorum_metrics(MetricsWriter& writer, const controller::MetadataImage
                "Failures to write or apply metadata since the start.", {},
                static_cast<double>(measurements.errors.value()));
   writer.gauge("kafka_controller_kafkacontroller_lastappliedrecordlagms",
-               "Milliseconds by which the applied metadata lags: always 0 on the active controller.", {}, 0);
+               "Milliseconds since this node last had all committed metadata; 0 on the active controller.",
+               {}, is_active ? 0 : static_cast<double>(sources.clock.monotonic_ms() - status.current_at_ms));
 }
 
 }  // namespace barnabas::broker

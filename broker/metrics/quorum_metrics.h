@@ -1,16 +1,22 @@
 // Metrics of the metadata quorum, the active controller and its thread.
 #pragma once
 
-#include <cstdint>
-
+#include "broker/cluster/metadata_follower.h"
+#include "common/clock.h"
 #include "common/metrics.h"
-#include "controller/image/metadata_image.h"
-#include "controller/measurements.h"
+#include "controller/controller.h"
 
 namespace barnabas::broker {
 
-// kafka_server_raft_metrics_*, kafka_controller_controllereventmanager_*, kafka_controller_controllerstats_*.
-void write_quorum_metrics(MetricsWriter& writer, const controller::MetadataImage& image,
-                          const controller::ControllerMeasurements& measurements, std::int32_t node_id);
+struct QuorumSources {
+  const Clock& clock;
+  const controller::Controller& controller;  // not started on a node that is only a broker
+  const QuorumTraffic& traffic;
+  MetadataFollower* follower;  // null unless a broker gets its metadata over the network
+};
+
+// kafka_server_raft_*, kafka_controller_controllereventmanager_*, kafka_controller_controllerstats_*, and
+// those of kafka_controller_kafkacontroller_* that are not in the metadata.
+void write_quorum_metrics(MetricsWriter& writer, const QuorumSources& sources);
 
 }  // namespace barnabas::broker

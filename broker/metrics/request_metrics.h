@@ -22,10 +22,11 @@ class RequestMetrics final : public api::ReplyObserver {
  public:
   RequestMetrics(MetricsRegistry& registry, const Clock& clock) : registry_(registry), clock_(clock) {}
 
-  // Creates the metrics of all APIs in `apis`, so that they are shown before they are used. Call once, before
-  // the first request.
+  // Creates the metrics of all APIs in `apis`, so that they are shown before they are used. Call before the
+  // first request of these APIs. Fetch is also shown in two parts, FetchConsumer and FetchFollower.
   void add(const api::ApiTable& apis);
   void began(std::int64_t received_ns) override;
+  void from_follower() override;
   void replied(protocol::ApiKey key, std::int16_t version, std::int64_t received_ns,
                std::size_t response_bytes) override;
   void answered(protocol::ApiKey key, std::int16_t error_code) override;
@@ -38,6 +39,7 @@ class RequestMetrics final : public api::ReplyObserver {
   static constexpr std::size_t kErrors = 160;  // codes -1 to 158
   struct Api {
     std::string name;
+    Api* whole = nullptr;  // also counts the requests of this part of an API, and has their errors
     std::array<std::shared_ptr<Counter>, kVersions> requests;
     std::shared_ptr<Summary> total_time;
     std::shared_ptr<Summary> local_time;
@@ -46,12 +48,15 @@ class RequestMetrics final : public api::ReplyObserver {
     std::array<std::atomic<Counter*>, kErrors> errors{};  // null until the error first occurs
   };
 
+  void add(std::unique_ptr<Api>& api, std::string_view name, const api::ServedApi& served,
+           Api* whole = nullptr);
+  Api* find(protocol::ApiKey key) const { return apis_.at(static_cast<std::size_t>(key)).get(); }
   Counter* first_of(const Api& api, std::int16_t error_code);
   void write_queues(MetricsWriter& writer) const;
 
   MetricsRegistry& registry_;
   const Clock& clock_;
-  std::array<std::unique_ptr<Api>, kKeys> apis_;
+  std::array<std::unique_ptr<Api>, kKeys + 1> apis_;  // by key; the last one is all of Fetch
   Mutex mutex_;
   std::vector<std::shared_ptr<Counter>> error_counters_ GUARDED_BY(mutex_);  // owns the targets of `errors`
   MetricsRegistration registration_;  // last: destroyed before the members it reads

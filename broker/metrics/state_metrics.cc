@@ -1,12 +1,10 @@
 #include "broker/metrics/state_metrics.h"
 
-#include "broker/metrics/absent_metrics.h"
 #include "broker/metrics/cleaner_metrics.h"
 #include "broker/metrics/cluster_metrics.h"
 #include "broker/metrics/directory_metrics.h"
 #include "broker/metrics/further_names.h"
 #include "broker/metrics/partition_metrics.h"
-#include "broker/metrics/quorum_metrics.h"
 #include "broker/metrics/share_metrics.h"
 #include "broker/metrics/share_state_metrics.h"
 #include "broker/metrics/transaction_metrics.h"
@@ -16,7 +14,7 @@ namespace barnabas::broker {
 
 StateMetrics::StateMetrics(MetricsRegistry& registry, const Sources& sources)
     : sources_(sources),
-      groups_(sources.groups, sources.share_states, sources.metadata, sources.partitions),
+      groups_(sources.groups, sources.persister, sources.metadata, sources.partitions, sources.brokers),
       registration_(registry.collect([this](MetricsWriter& writer) { write(writer); })) {
   registry.set_aliases(further_names());
 }
@@ -24,14 +22,16 @@ StateMetrics::StateMetrics(MetricsRegistry& registry, const Sources& sources)
 void StateMetrics::write(MetricsWriter& writer) {
   const auto image = sources_.metadata.get();
   write_cluster_metrics(writer, *image, sources_.broker_id);
-  write_quorum_metrics(writer, *image, sources_.controller.measurements(), sources_.broker_id);
-  write_partition_metrics(writer, sources_.partitions, sources_.proposals);
+  write_quorum_metrics(writer, sources_.quorum);
+  write_partition_metrics(writer, sources_.partitions, sources_.replication.proposals());
+  write_follower_metrics(writer, sources_.replication.progress());
   write_directory_metrics(writer, sources_.logs);
   groups_.write(writer);
   const auto transactions = sources_.transactions.counts();
   write_transaction_metrics(writer, transactions);
   write_transaction_times(writer, sources_.transactions, transactions);
   sources_.clients.write(writer);
+  sources_.telemetry.pushed().write(writer);
   writer.gauge("kafka_server_fetchsessioncache_numincrementalfetchsessions",
                "Open incremental fetch sessions.", {}, static_cast<double>(sources_.fetch_sessions.size()));
   writer.counter("kafka_server_fetchsessioncache_incrementalfetchsessionevictions_total",
@@ -40,7 +40,6 @@ void StateMetrics::write(MetricsWriter& writer) {
   write_share_metrics(writer, sources_.share_sessions, sources_.share_partitions);
   write_share_state_metrics(writer, sources_.share_states);
   if (sources_.cleaner != nullptr) write_cleaner_metrics(writer, sources_.cleaner->status());
-  write_absent_metrics(writer);
   write_process_metrics(writer);
 }
 

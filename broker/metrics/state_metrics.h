@@ -7,11 +7,12 @@
 #include "broker/metadata_cache.h"
 #include "broker/metrics/client_software.h"
 #include "broker/metrics/group_metrics.h"
+#include "broker/metrics/quorum_metrics.h"
 #include "broker/partition/partition_manager.h"
-#include "broker/replication/in_sync_proposals.h"
+#include "broker/replication/replication.h"
 #include "broker/share/share_partition_manager.h"
+#include "broker/telemetry/client_metrics.h"
 #include "common/metrics.h"
-#include "controller/controller.h"
 #include "coordinators/delivery/share_session.h"
 #include "coordinators/groups/group_coordinator.h"
 #include "coordinators/share/coordinator.h"
@@ -29,7 +30,7 @@ class StateMetrics {
   struct Sources {
     std::int32_t broker_id;
     const MetadataCache& metadata;
-    const controller::Controller& controller;
+    QuorumSources quorum;
     const storage::LogManager& logs;
     const PartitionManager& partitions;
     groups::GroupCoordinator& groups;
@@ -37,10 +38,13 @@ class StateMetrics {
     const FetchSessionCache& fetch_sessions;
     const share::ShareSessions& share_sessions;
     const share::SharePartitionManager& share_partitions;
-    share::ShareStateCoordinator& share_states;
+    const share::ShareStateCoordinator& share_states;
+    share::Persister& persister;  // also reaches the share coordinators of other brokers
     ClientSoftware& clients;
     const storage::LogCleaner* cleaner;  // null if log.cleaner.enable is false
-    const InSyncProposals& proposals;
+    Replication& replication;
+    ClientMetrics& telemetry;
+    std::shared_ptr<client::Sender> brokers;
   };
   StateMetrics(MetricsRegistry& registry, const Sources& sources);
 

@@ -13,7 +13,7 @@ struct Name {
 constexpr Name kNames[] = {
     {"messagesin", "Records appended."},
     {"bytesin", "Bytes of batches appended."},
-    {"bytesout", "Bytes of batches fetched."},
+    {"bytesout", "Bytes of batches that consumers fetched."},
     {"bytesrejected", "Bytes of rejected batches."},
     {"totalproducerequests", "Partitions named in Produce requests."},
     {"totalfetchrequests", "Partitions returned to fetches with data or an error."},
@@ -40,6 +40,13 @@ MetricLabels labels_of(const std::string& topic) {
 }
 
 }  // namespace
+
+TopicMetrics::TopicMetrics(MetricsRegistry& registry)
+    : registry_(registry),
+      all_(make("")),
+      all_shares_(make_shares("")),
+      replicated_bytes_(
+          registry.counter(full_name("replicationbytesout"), "Bytes of batches that followers fetched.")) {}
 
 std::shared_ptr<const TopicMetrics::Counters> TopicMetrics::make(const std::string& topic) {
   const auto counter = [&](std::size_t index) {
@@ -108,6 +115,12 @@ void TopicMetrics::fetched(std::string_view topic, std::int64_t bytes) {
     counters->bytes_out->add(bytes);
     counters->fetch_requests->add();
   }
+}
+
+void TopicMetrics::replicated(std::string_view topic, std::int64_t bytes) {
+  replicated_bytes_->add(bytes);
+  const auto own = of(topic);
+  for (const auto* counters : {all_.get(), own.get()}) counters->fetch_requests->add();
 }
 
 void TopicMetrics::fetch_failed(std::string_view topic) {

@@ -14,13 +14,13 @@ namespace barnabas::broker {
 // Thread-safe. A topic's counters are created at its first traffic and removed by forget().
 class TopicMetrics final : public TopicTraffic {
  public:
-  explicit TopicMetrics(MetricsRegistry& registry)
-      : registry_(registry), all_(make("")), all_shares_(make_shares("")) {}
+  explicit TopicMetrics(MetricsRegistry& registry);
 
   void produced(std::string_view topic, std::int64_t messages, std::int64_t bytes) override;
   void converted(std::string_view topic, std::int64_t messages) override;
   void produce_failed(std::string_view topic, std::int64_t bytes) override;
   void fetched(std::string_view topic, std::int64_t bytes) override;
+  void replicated(std::string_view topic, std::int64_t bytes) override;
   void fetch_failed(std::string_view topic) override;
   void fetch_converted(std::string_view topic) override;
   void share_fetched(std::string_view topic, bool failed) override;
@@ -46,6 +46,7 @@ class TopicMetrics final : public TopicTraffic {
   MetricsRegistry& registry_;
   const std::shared_ptr<const Counters> all_;
   const std::shared_ptr<const ShareCounters> all_shares_;
+  const std::shared_ptr<Counter> replicated_bytes_;
   SharedMutex mutex_;
   TextMap<std::shared_ptr<const Counters>> topics_ GUARDED_BY(mutex_);
   TextMap<std::shared_ptr<const ShareCounters>> shares_ GUARDED_BY(mutex_);

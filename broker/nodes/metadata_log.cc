@@ -72,7 +72,7 @@ protocol::FetchResponse response_of(controller::FetchedMetadata&& shown) {
 
 void handle_metadata_fetch(const api::RequestContext& context, const NodeService& service,
                            protocol::FetchRequest&& request, api::Reply<protocol::FetchResponse> reply) {
-  reply.exempt();
+  reply.from_follower();
   const auto refuse = [&reply](ErrorCode error) {
     protocol::FetchResponse response;
     response.error_code = wire(error);

@@ -16,6 +16,8 @@ class TopicTraffic {
   virtual void converted(std::string_view /*topic*/, std::int64_t /*messages*/) {}
   virtual void produce_failed(std::string_view topic, std::int64_t bytes) = 0;
   virtual void fetched(std::string_view topic, std::int64_t bytes) = 0;
+  // A follower has fetched records.
+  virtual void replicated(std::string_view /*topic*/, std::int64_t /*bytes*/) {}
   virtual void fetch_failed(std::string_view topic) = 0;
   // Fetched records were converted to the format of an old client.
   virtual void fetch_converted(std::string_view /*topic*/) {}

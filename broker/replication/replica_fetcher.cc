@@ -30,14 +30,16 @@ constexpr std::int64_t kEarliest = -2;
 
 }  // namespace
 
-void ReplicaFetcher::add(std::shared_ptr<Partition> partition, std::int32_t leader_epoch) {
+ReplicaFetcher::Lag ReplicaFetcher::add(std::shared_ptr<Partition> partition, std::int32_t leader_epoch) {
+  auto lag = std::make_shared<std::atomic<std::int64_t>>(-1);
   environment_.loop->post(
-      [self = shared_from_this(), partition = std::move(partition), leader_epoch]() mutable {
+      [self = shared_from_this(), partition = std::move(partition), leader_epoch, lag]() mutable {
         const ReplicaKey key = key_of(*partition);
-        self->sources_[key] = Source{std::move(partition), leader_epoch, {}};
+        self->sources_[key] = Source{std::move(partition), leader_epoch, std::move(lag)};
         self->hurry();
         self->fetch();
       });
+  return lag;
 }
 
 // Writes with acks=all to a new leader wait until its followers have asked for the partition. The protocol
@@ -141,6 +143,7 @@ void ReplicaFetcher::answered(Result<protocol::FetchResponse, client::Error> res
     logger.warn("Broker ", leader_, " refuses to be followed: ", protocol::error_name(error));
     return fetch_after(settings_.backoff);
   }
+  responses_.add();
   Work work;
   for (const auto& topic : response->responses)
     for (const auto& partition : topic.partitions)
@@ -221,7 +224,11 @@ void ReplicaFetcher::copy(Source& source, const protocol::FetchResponse::Partiti
     return;
   }
   source.failures = 0;
-  source.is_caught_up = partition->log().log_end_offset() >= copied.high_watermark;
+  const std::int64_t lag =
+      std::max<std::int64_t>(copied.high_watermark - partition->log().log_end_offset(), 0);
+  source.is_caught_up = lag == 0;
+  source.lag->store(lag, std::memory_order_relaxed);
+  copied_bytes_.add(std::ssize(copied.records));
   if (partition->is_throttled_follower())
     environment_.quota.record(static_cast<std::int64_t>(copied.records.size()));
   if (settings_.syncs && !copied.records.empty())

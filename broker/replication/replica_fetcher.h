@@ -1,6 +1,7 @@
 // Copies partitions from one leader.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -12,6 +13,7 @@
 #include "broker/partition/partition.h"
 #include "broker/replication/leader_session.h"
 #include "broker/replication_quota.h"
+#include "common/metrics.h"
 #include "common/scheduler.h"
 #include "network/event_loop.h"
 #include "protocol/messages/fetch_response.h"
@@ -44,18 +46,26 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   ReplicaFetcher(Environment environment, const FetcherSettings& settings, std::int32_t leader)
       : environment_(std::move(environment)), settings_(settings), leader_(leader) {}
 
+  // Records by which a replica was behind the leader's high watermark after the last response; -1 before one.
+  using Lag = std::shared_ptr<std::atomic<std::int64_t>>;
+
   // Any thread. A partition is copied from the log's end on, without waiting for a fetch that the leader
   // holds back for lack of records.
-  void add(std::shared_ptr<Partition> partition, std::int32_t leader_epoch);
+  Lag add(std::shared_ptr<Partition> partition, std::int32_t leader_epoch);
   void remove(std::shared_ptr<Partition> partition);
   // Begins no more fetches.
   void stop();
+
+  // Totals since the start. Any thread.
+  std::int64_t responses() const { return responses_.value(); }
+  std::int64_t copied_bytes() const { return copied_bytes_.value(); }
 
  private:
   using Time = std::chrono::steady_clock::time_point;
   struct Source {
     std::shared_ptr<Partition> partition;
     std::int32_t leader_epoch = -1;
+    Lag lag;
     Time not_before{};
     int failures = 0;  // in a row
     bool is_caught_up = false;
@@ -94,6 +104,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   bool stopped_ = false;
   bool is_reachable_ = true;
   TimerId timer_ = 0;
+  Counter responses_, copied_bytes_;
 };
 
 }  // namespace barnabas::broker

@@ -1,6 +1,8 @@
 #include "broker/replication/replication.h"
 
+#include <algorithm>
 #include <functional>
+#include <set>
 #include <utility>
 
 namespace barnabas::broker {
@@ -49,8 +51,29 @@ void Replication::role_changed(const std::shared_ptr<Partition>& partition) {
   }
   if (!from) return;
   const auto& fetcher = fetcher_for(*partition, from->leader);
-  copied_[partition.get()] = {*from, fetcher};
-  fetcher->add(partition, from->leader_epoch);
+  copied_[partition.get()] = {*from, fetcher, fetcher->add(partition, from->leader_epoch), partition->name()};
+}
+
+std::int64_t Replication::now_ns() {
+  return std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count();
+}
+
+Replication::Progress Replication::progress() {
+  Progress progress;
+  std::set<const ReplicaFetcher*> in_use;
+  const MutexLock lock(mutex_);
+  for (const auto& [partition, copying] : copied_) {
+    in_use.insert(copying.fetcher.get());
+    if (const std::int64_t lag = *copying.lag; lag >= 0) progress.lags.emplace(copying.name, lag);
+  }
+  std::vector<double> rates;
+  for (auto& [key, source] : sources_) {
+    progress.copied_bytes += source.fetcher->copied_bytes();
+    const double rate = source.fetch_rate.update(static_cast<double>(source.fetcher->responses()), now_ns());
+    if (in_use.contains(source.fetcher.get())) rates.push_back(rate);
+  }
+  if (!rates.empty()) progress.least_fetch_rate = std::ranges::min(rates);
+  return progress;
 }
 
 void Replication::check_later() {

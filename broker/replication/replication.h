@@ -13,6 +13,7 @@
 #include "broker/partition/partition_manager.h"
 #include "broker/replication/in_sync_proposals.h"
 #include "broker/replication/replica_fetcher.h"
+#include "common/metric_aliases.h"
 #include "common/mutex.h"
 #include "network/io_threads.h"
 
@@ -43,21 +44,32 @@ class Replication {
   void stop();
 
   const InSyncProposals& proposals() const { return *proposals_; }
+  // Of this broker as a follower.
+  struct Progress {
+    std::map<TopicPartition, std::int64_t> lags;  // see ReplicaFetcher::Lag; only those that are known
+    double least_fetch_rate = 0;  // per second, among the fetchers that have partitions; 0 without any
+    std::int64_t copied_bytes = 0;
+  };
+  Progress progress();
 
  private:
   // The connections to one leader.
   struct Source {
     std::unique_ptr<Peers> peers;
     std::shared_ptr<ReplicaFetcher> fetcher;
+    MovingRate fetch_rate{0, now_ns()};
   };
   struct Copying {
     Partition::Following from;
     std::shared_ptr<ReplicaFetcher> fetcher;
+    ReplicaFetcher::Lag lag;
+    TopicPartition name;
   };
 
   const std::shared_ptr<ReplicaFetcher>& fetcher_for(const Partition& partition, std::int32_t leader)
       REQUIRES(mutex_);
   void check_later();
+  static std::int64_t now_ns();
 
   const Environment environment_;
   const FetcherSettings settings_;

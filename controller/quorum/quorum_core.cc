@@ -379,6 +379,15 @@ void QuorumCore::check_majority(QuorumActions& actions) {
   actions.emplace_back(ChangeLeader{state_.epoch, -1});
 }
 
+std::string_view QuorumCore::state_name() const {
+  if (role_ == Role::kLeader) return "leader";
+  if (campaign_ == Campaign::kPreliminary) return state_.voted ? "prospective-voted" : "prospective";
+  if (role_ == Role::kFollower) return is_voter() ? "follower" : "observer";
+  if (role_ == Role::kCandidate) return "candidate";
+  if (role_ == Role::kResigned) return "resigned";
+  return state_.voted ? "unattached-voted" : "unattached";
+}
+
 void QuorumCore::announce(QuorumActions& actions) {
   if (role_ != Role::kLeader || now_ms_ < announce_ms_ || voters_.is_only(self_)) return;
   announce_ms_ = now_ms_ + times_.fetch_ms / 2;

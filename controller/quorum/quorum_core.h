@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -151,6 +152,9 @@ class QuorumCore {
   QuorumActions committed(std::int64_t offset);
 
   Role role() const { return role_; }
+  // The name of Kafka's state for the role and the campaign.
+  std::string_view state_name() const;
+  std::int32_t voted_id() const { return state_.voted ? state_.voted->id : -1; }
   bool is_leader() const { return role_ == Role::kLeader; }
   std::int32_t epoch() const { return state_.epoch; }
   // -1 if unknown, and on a leader that has resigned.

@@ -3,6 +3,8 @@
 #include "common/text.h"
 #include "protocol/messages/delete_topics_request.h"
 #include "protocol/messages/delete_topics_response.h"
+#include "protocol/messages/fetch_request.h"
+#include "protocol/messages/fetch_response.h"
 
 namespace barnabas::broker {
 namespace {
@@ -51,6 +53,24 @@ TEST_F(RequestMetricsTest, CountsEveryErrorCodeOfAResponse) {
   EXPECT_THAT(
       text,
       HasSubstr("kafka_network_requestmetrics_requests_total{request=\"DeleteTopics\",version=\"4\"} 1\n"));
+}
+
+TEST_F(RequestMetricsTest, FetchIsTheSumOfConsumersAndFollowers) {
+  apis.add<protocol::FetchRequest, protocol::FetchResponse>([](auto&&...) {});
+  metrics.add(apis);
+  for (const bool is_follower : {true, true, false}) {
+    api::RawReply reply(slot(), &metrics, *protocol::find_api(1), 12, 7, clock.monotonic_ns());
+    if (is_follower) reply.from_follower();
+    metrics.handled(ApiKey::kFetch, clock.monotonic_ns(), 1);
+    reply.send(protocol::FetchResponse());
+  }
+  const std::string text = registry.text();
+  for (const auto& [request, count] : {std::pair{"Fetch", 3}, {"FetchFollower", 2}, {"FetchConsumer", 1}}) {
+    EXPECT_THAT(text,
+                HasSubstr(concat("requests_total{request=\"", request, "\",version=\"12\"} ", count, "\n")));
+    EXPECT_THAT(text, HasSubstr(concat("localtimems_count{request=\"", request, "\"} ", count, "\n")));
+  }
+  EXPECT_THAT(text, HasSubstr("errors_total{request=\"Fetch\",error=\"NONE\"} 3\n"));
 }
 
 TEST_F(RequestMetricsTest, OmitsErrorsThatNeverOccurred) {

@@ -26,6 +26,12 @@ TEST_F(TopicCounters, CountTheTopicAndAllTopics) {
   EXPECT_TRUE(shows("kafka_server_brokertopicmetrics_fetchmessageconversions_total 1"));
 }
 
+TEST_F(TopicCounters, BytesForFollowersAreNoBytesOut) {
+  metrics.replicated("orders", 100);
+  EXPECT_TRUE(shows("kafka_server_brokertopicmetrics_bytesout_total 0"));
+  EXPECT_TRUE(shows("kafka_server_brokertopicmetrics_replicationbytesout_total 100"));
+}
+
 TEST_F(TopicCounters, StartAgainWithATopicOfTheSameName) {
   metrics.fetched("orders", 100);
   metrics.forget("orders");
