@@ -53,9 +53,10 @@ struct NetworkResources {
 struct ListenerCounters {
   std::int64_t connections = 0;
   std::int64_t accepted = 0;
-  std::int64_t closed = 0;           // of those, for whatever reason
-  std::int64_t refused = 0;          // beyond a limit
-  std::int64_t blocked_ms = 0;  // pauses of accepting, for max.connection.creation.rate or lack of descriptors
+  std::int64_t closed = 0;   // of those, for whatever reason
+  std::int64_t refused = 0;  // beyond a limit
+  std::int64_t blocked_ms =
+      0;  // pauses of accepting, for max.connection.creation.rate or lack of descriptors
   std::int64_t closed_idle = 0;      // by the idle and frame time-outs
   std::int64_t closed_on_error = 0;  // malformed frames, failed reads and writes
   std::int64_t frames_in = 0;

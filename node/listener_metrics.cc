@@ -4,12 +4,11 @@
 
 #include "common/text.h"
 #include "network/io_threads.h"
-#include "network/listener.h"
+#include "node/changing_listeners.h"
 
 namespace barnabas::node {
 
-ListenerMetrics::ListenerMetrics(MetricsRegistry& registry,
-                                 const std::vector<std::unique_ptr<network::Listener>>& listeners,
+ListenerMetrics::ListenerMetrics(MetricsRegistry& registry, const ChangingListeners& listeners,
                                  const network::IoThreads& threads, const Clock& clock)
     : listeners_(listeners),
       threads_(threads),
@@ -31,7 +30,7 @@ void ListenerMetrics::write(MetricsWriter& writer) {
                "Share of time that the I/O threads, which handle requests, were idle, 0 to 1.", {}, idle);
   writer.counter("kafka_server_kafkarequesthandlerpool_requesthandleravgidlepercent_total",
                  "Nanoseconds that the I/O threads were idle, on average.", {}, idle_.idle_ns());
-  for (const auto& listener : listeners_) {
+  for (const auto& listener : listeners_.all()) {
     for (std::size_t thread = 0; thread < threads; ++thread) {
       writer.gauge("kafka_server_socket_server_metrics_connection_count", "Open connections.",
                    {{"listener", listener->name()}, {"networkProcessor", std::to_string(thread)}},
@@ -50,8 +49,9 @@ void ListenerMetrics::write(MetricsWriter& writer) {
     counter("response", "Responses written.", counters.frames_out);
     counter("incoming_byte", "Bytes read.", counters.bytes_in);
     counter("outgoing_byte", "Bytes written.", counters.bytes_out);
-    writer.counter("kafka_network_acceptor_blocked_seconds_total", "Seconds that accepting connections has paused.",
-                 {{"listener", listener->name()}}, static_cast<double>(counters.blocked_ms) / 1000);
+    writer.counter("kafka_network_acceptor_blocked_seconds_total",
+                   "Seconds that accepting connections has paused.", {{"listener", listener->name()}},
+                   static_cast<double>(counters.blocked_ms) / 1000);
   }
 }
 

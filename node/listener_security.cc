@@ -47,10 +47,9 @@ Result<security::TlsSettings, std::string> tls_in(const broker::ConfigLayers& la
 }
 
 // The listener whose settings apply to this one.
-std::string model_of(const broker::LiveConfigs& configs, const std::string& listener) {
-  const auto layers = configs.layers();
-  const std::string model = layers->text("barnabas.controller.security.listener");
-  const auto controller = layers->find("controller.listener.names");
+std::string model_of(const broker::ConfigLayers& layers, const std::string& listener) {
+  const std::string model = layers.text("barnabas.controller.security.listener");
+  const auto controller = layers.find("controller.listener.names");
   return !model.empty() && controller && upper_case(option_text(*controller)) == listener ? model : listener;
 }
 
@@ -62,11 +61,11 @@ security::SettingLookup settings_of(const broker::LiveConfigs& configs, const st
 
 Result<std::shared_ptr<security::RenewedTls>, std::string> open_tls(broker::LiveConfigs& configs,
                                                                     const std::string& listener,
-                                                                    bool has_passwords,
-                                                                    Scheduler& scheduler) {
+                                                                    bool has_passwords, Scheduler& scheduler,
+                                                                    bool is_starting) {
   auto tls = security::RenewedTls::for_server(
       listener, [=, &configs] { return tls_in(*configs.layers(), listener, has_passwords); }, scheduler);
-  if (!tls) return tls;
+  if (!tls || !is_starting) return tls;
   configs.observe(
       [tls = *tls](const broker::ConfigLayers&, const broker::ConfigLayers&) { tls->look_soon(); });
   configs.add_check([tls = *tls, listener, has_passwords](const broker::ConfigLayers& wanted) {
@@ -104,17 +103,17 @@ std::unexpected<std::string> failure_of(const broker::ListenerEndpoint& endpoint
 
 Result<std::shared_ptr<const security::ListenerLogin>, std::string> secure_listener(
     broker::LiveConfigs& configs, const broker::ListenerEndpoint& endpoint,
-    const security::LoginEnvironment& environment, network::ListenerOptions& options) {
+    const security::LoginEnvironment& environment, network::ListenerOptions& options, bool is_starting) {
   const auto protocol =
       security::protocol_by_name(endpoint.protocol).value_or(security::Protocol::kPlaintext);
   if (protocol == security::Protocol::kPlaintext) return nullptr;
   if (security::uses_tls(protocol)) {
-    const auto tls = open_tls(configs, model_of(configs, endpoint.name), security::uses_sasl(protocol),
-                              environment.scheduler);
+    const auto tls = open_tls(configs, model_of(*configs.layers(), endpoint.name),
+                              security::uses_sasl(protocol), environment.scheduler, is_starting);
     if (!tls) return failure_of(endpoint, tls.error());
     options.make_transport = (*tls)->transports();
   }
-  auto login = read_login(configs, endpoint, environment, options.max_frame_bytes);
+  auto login = read_login(*configs.layers(), endpoint, environment, options.max_frame_bytes);
   if (!login) return login;
   options.login_timeout_ms = kLoginTimeoutMs;
   if (!(*login)->mechanisms.empty())
@@ -123,17 +122,34 @@ Result<std::shared_ptr<const security::ListenerLogin>, std::string> secure_liste
 }
 
 Result<std::shared_ptr<const security::ListenerLogin>, std::string> read_login(
-    const broker::LiveConfigs& configs, const broker::ListenerEndpoint& endpoint,
+    const broker::ConfigLayers& layers, const broker::ListenerEndpoint& endpoint,
     const security::LoginEnvironment& environment, std::int32_t request_bytes_max) {
   const auto contexts = security::jaas_contexts_of_environment();
   if (!contexts) return failure_of(endpoint, contexts.error());
-  const std::string model = model_of(configs, endpoint.name);
+  const std::string model = model_of(layers, endpoint.name);
+  const auto settings = [&](std::string_view name) { return setting_in(layers, model, name); };
   const auto login = security::read_listener_login(model, *security::protocol_by_name(endpoint.protocol),
-                                                   settings_of(configs, model), *contexts, environment);
+                                                   settings, *contexts, environment);
   if (!login) return failure_of(endpoint, login.error());
   security::ListenerLogin rules = **login;
   rules.request_bytes_max = request_bytes_max;
   return std::make_shared<const security::ListenerLogin>(std::move(rules));
+}
+
+std::string security_objection(const broker::ConfigLayers& layers, const broker::ListenerEndpoint& endpoint,
+                               security::LoginEnvironment environment, bool checks_tls) {
+  const auto protocol =
+      security::protocol_by_name(endpoint.protocol).value_or(security::Protocol::kPlaintext);
+  if (protocol == security::Protocol::kPlaintext) return {};
+  if (checks_tls && security::uses_tls(protocol)) {
+    const auto settings = tls_in(layers, endpoint.name, security::uses_sasl(protocol));
+    const auto tls = security::RenewedTls::for_server(
+        endpoint.name, [settings] { return settings; }, environment.scheduler);
+    if (!tls) return failure_of(endpoint, tls.error()).error();
+  }
+  environment.only_checks = true;
+  const auto login = read_login(layers, endpoint, environment, 0);
+  return login ? "" : login.error();
 }
 
 bool has_stored_login(const broker::ConfigLayers& layers, const broker::ListenerEndpoint& endpoint) {
@@ -147,7 +163,7 @@ bool has_stored_login(const broker::ConfigLayers& layers, const broker::Listener
 
 Result<std::shared_ptr<security::RenewedTls>, std::string> secure_admin(broker::LiveConfigs& configs,
                                                                         Scheduler& scheduler) {
-  auto tls = open_tls(configs, "admin", true, scheduler);
+  auto tls = open_tls(configs, "admin", true, scheduler, true);
   if (!tls) return unexpected(concat("admin.listeners: ", tls.error()));
   return tls;
 }
@@ -157,7 +173,7 @@ Result<NodeSecurity, std::string> secure_connections(const broker::LiveConfigs& 
   auto brokers = secure_client(configs, listeners.inter_broker_name, listeners.inter_broker_protocol,
                                "sasl.mechanism.inter.broker.protocol");
   if (!brokers) return unexpected(std::move(brokers.error()));
-  auto controllers = secure_client(configs, model_of(configs, listeners.controller_name),
+  auto controllers = secure_client(configs, model_of(*configs.layers(), listeners.controller_name),
                                    listeners.controller_protocol, "sasl.mechanism.controller.protocol");
   if (!controllers) return unexpected(std::move(controllers.error()));
   return NodeSecurity{std::move(*brokers), std::move(*controllers)};

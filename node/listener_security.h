@@ -14,15 +14,20 @@
 namespace barnabas::node {
 
 // Sets what `options` needs for the listener's protocol. The certificates follow changes of the settings.
-// Returns how clients log in; null for PLAINTEXT. The error is for the operator.
+// Returns how clients log in; null for PLAINTEXT. The error is for the operator. `is_starting`: observers and
+// checks can still be added to `configs`.
 Result<std::shared_ptr<const security::ListenerLogin>, std::string> secure_listener(
     broker::LiveConfigs& configs, const broker::ListenerEndpoint& endpoint,
-    const security::LoginEnvironment& environment, network::ListenerOptions& options);
+    const security::LoginEnvironment& environment, network::ListenerOptions& options,
+    bool is_starting = true);
 
 // Only the login of a listener with TLS or SASL.
 Result<std::shared_ptr<const security::ListenerLogin>, std::string> read_login(
-    const broker::LiveConfigs& configs, const broker::ListenerEndpoint& endpoint,
+    const broker::ConfigLayers& layers, const broker::ListenerEndpoint& endpoint,
     const security::LoginEnvironment& environment, std::int32_t request_bytes_max);
+// Why the listener could not open with these settings; empty if it could. Reads files, but no addresses.
+std::string security_objection(const broker::ConfigLayers& layers, const broker::ListenerEndpoint& endpoint,
+                               security::LoginEnvironment environment, bool checks_tls);
 // Whether the cluster's metadata has settings for that login.
 bool has_stored_login(const broker::ConfigLayers& layers, const broker::ListenerEndpoint& endpoint);
 

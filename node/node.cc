@@ -87,8 +87,8 @@ Result<void, std::string> Node::start_metadata(const QuorumPlace& place) {
        [this, &files](const controller::MetadataImage& image) {
          return broker::is_of_other_history(image, node_id(), files, shared_.logs.directories());
        }},
-      controller::HistoryFile(files, shared_.logs.metadata_directory(), !place.controls), shared_.quorum_traffic,
-      [this](auto image, const auto& changes) {
+      controller::HistoryFile(files, shared_.logs.metadata_directory(), !place.controls),
+      shared_.quorum_traffic, [this](auto image, const auto& changes) {
         shared_.authorization.published(*image, changes);
         broker_->publish(std::move(image), changes);
       });

@@ -101,6 +101,8 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
   // Binds the ports first, so that a second broker on the same port fails before it touches the data.
   if (auto opened = open_listeners(); !opened) return opened;
 
+  changing_ = std::make_unique<ChangingListeners>(configs_, endpoints_, listeners_, resources_,
+                                                  login_environment(), connections_);
   shared_listener_ = find_shared_listener(endpoints_, *layers);
   auto security = secure_connections(configs_, endpoints_);
   if (!security) return unexpected(std::move(security.error()));
@@ -136,8 +138,8 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
   if (prepare)
     if (auto prepared = prepare(*this); !prepared) return prepared;
   broker_frames_.serve(node_->dispatcher());
-  listener_metrics_ = std::make_unique<ListenerMetrics>(metrics_, listeners_, *threads_, clock_);
-  accept(0, endpoints_.broker.size());
+  listener_metrics_ = std::make_unique<ListenerMetrics>(metrics_, *changing_, *threads_, clock_);
+  changing_->start(node_->dispatcher(), [this] { accept(0, endpoints_.broker.size()); });
   serves_ = true;
   return {};
 }
@@ -225,7 +227,7 @@ Result<void, std::string> Server::apply_stored_logins() {
   for (const auto& endpoint : endpoints_.broker) {
     const auto old = broker_frames_.login_of(endpoint.name);
     if (!old || !has_stored_login(*configs_.layers(), endpoint)) continue;
-    auto login = read_login(configs_, endpoint, login_environment(), old->request_bytes_max);
+    auto login = read_login(*configs_.layers(), endpoint, login_environment(), old->request_bytes_max);
     if (!login) return unexpected(concat("With the settings that kafka-configs has stored: ", login.error()));
     broker_frames_.replace_login(endpoint.name, std::move(*login));
   }
@@ -303,12 +305,17 @@ void Server::stop() {
   if (admin_) admin_->stop();
   admin_token_.reset();
   listener_metrics_.reset();
+  if (changing_) {
+    changing_->stop();
+    listeners_ = changing_->all();
+  }
   for (const auto& listener : listeners_) listener->stop_accepting();
   for (const auto& listener : listeners_) listener->stop(kGraceForRequests);
   if (node_) node_->stop();
   waiting_.stop();
   // No callback runs after the threads have stopped. Only then destroy what callbacks refer to.
   if (threads_) threads_->stop();
+  changing_.reset();
   listeners_.clear();
 }
 

@@ -20,6 +20,7 @@
 #include "network/io_threads.h"
 #include "network/listener.h"
 #include "node/admin_token.h"
+#include "node/changing_listeners.h"
 #include "node/http_users.h"
 #include "node/listener_metrics.h"
 #include "node/node.h"
@@ -113,7 +114,8 @@ class Server {
   api::OpenConnections connections_{clock_};
   api::KafkaFrames broker_frames_;
   api::KafkaFrames controller_frames_;
-  std::vector<std::unique_ptr<network::Listener>> listeners_;
+  ChangingListeners::Listeners listeners_;  // of the static configuration
+  std::unique_ptr<ChangingListeners> changing_;
   std::unique_ptr<ListenerMetrics> listener_metrics_;
   std::unique_ptr<Node> node_;
   network::BlockingPool waiting_{8, "admin"};  // HTTP requests wait here for the responses of brokers

@@ -82,7 +82,8 @@ client::Callback<Response> error_to(controller::QuorumLink::Done<controller::Api
 }  // namespace
 
 VoterLink::VoterLink(network::IoThreads& threads, std::int32_t own_id, std::string cluster_id,
-                     const std::shared_ptr<const security::ClientSecurity>& security, broker::QuorumTraffic& traffic)
+                     const std::shared_ptr<const security::ClientSecurity>& security,
+                     broker::QuorumTraffic& traffic)
     : own_id_(own_id),
       cluster_id_(std::move(cluster_id)),
       votes_(threads, broker::Peers::options("votes", own_id, security), traffic),

@@ -121,6 +121,7 @@ Result<std::shared_ptr<KeySet>, std::string> follow_keys(const Source& source, c
   // A file that does not exist yet may come later; any other obstacle stays.
   if (file && path_exists(*file))
     if (const auto text = read_document(*request); !text) return unexpected(text.error());
+  if (source.environment.only_checks) return nullptr;
   const auto fetch = [request = *request,
                       is_file = file.has_value()]() -> Result<std::vector<PublicKey>, std::string> {
     const auto json = read_document(request);

@@ -36,6 +36,7 @@ struct LoginEnvironment {
   Scheduler& scheduler;
   std::function<std::optional<ScramKeys>(ScramHash hash, const std::string& user)> find_scram_keys;
   std::function<std::optional<TokenKeys>(ScramHash hash, const std::string& id)> find_token_keys = {};
+  bool only_checks = false;  // the login will not be used, so no keys are fetched for it
 };
 
 // The login of a listener with TLS or SASL. `settings` finds the values for this listener; with a mechanism

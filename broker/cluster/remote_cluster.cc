@@ -87,9 +87,11 @@ RemoteCluster::Survey RemoteCluster::survey() {
   return found;
 }
 
-Result<void, std::string> RemoteCluster::follow(MetadataFollower::Node node, controller::HistoryFile history, QuorumTraffic& traffic,
+Result<void, std::string> RemoteCluster::follow(MetadataFollower::Node node, controller::HistoryFile history,
+                                                QuorumTraffic& traffic,
                                                 controller::Controller::Publisher publisher) {
-  follower_ = std::make_unique<MetadataFollower>(threads_, location_, std::move(node), std::move(history), traffic);
+  follower_ =
+      std::make_unique<MetadataFollower>(threads_, location_, std::move(node), std::move(history), traffic);
   return follower_->start(std::move(publisher));
 }
 

@@ -37,8 +37,8 @@ class RemoteCluster {
   };
   Survey survey();
   // Begins to follow the metadata; see MetadataFollower::start.
-  Result<void, std::string> follow(MetadataFollower::Node node, controller::HistoryFile history, QuorumTraffic& traffic,
-                                   controller::Controller::Publisher publisher);
+  Result<void, std::string> follow(MetadataFollower::Node node, controller::HistoryFile history,
+                                   QuorumTraffic& traffic, controller::Controller::Publisher publisher);
   // Call its join() after follow().
   std::unique_ptr<Membership> membership(RemoteMembership::Settings settings);
   void stop();

@@ -29,9 +29,14 @@ std::string LiveConfigs::objection(const ConfigTexts& own) const {
   const std::shared_ptr<const ConfigLayers> now = layers_.load();
   ConfigLayers wanted(registry_, fixed_, std::make_shared<const ConfigTexts>(now->cluster()),
                       std::make_shared<const ConfigTexts>(own));
-  if (!providers_.empty()) wanted.set_dynamic_values(now->cluster_values(), resolved(own));
+  ResolvedConfigs values;
+  if (!providers_.empty()) {
+    values = providers_.resolve(own);
+    for (const auto& [key, sentence] : values.failures) values.texts.erase(key);
+    wanted.set_dynamic_values(now->cluster_values(), std::make_shared<const ConfigTexts>(values.texts));
+  }
   for (const Check& check : checks_)
-    if (std::string reason = check(wanted); !reason.empty()) return reason;
+    if (std::string reason = check(wanted); !reason.empty()) return values.hide(std::move(reason));
   return {};
 }
 

@@ -86,14 +86,36 @@ std::optional<ApiError> check_min_isr(const controller::MetadataImage& image, co
                   "Broker-level min.insync.replicas cannot be altered while ELR is enabled.");
 }
 
-// This broker must be able to use its new certificates.
-std::optional<ApiError> check_tls(const ConfigService& service, const AlterResource& wanted, bool replace) {
-  const auto is_tls = [](const ConfigChange& change) {
-    return without_listener_prefix(change.name).starts_with("ssl.");
-  };
+bool concerns_listeners(const ConfigChange& change) {
+  const std::string_view key = without_listener_prefix(change.name);
+  return key.starts_with("ssl.") || key.starts_with("sasl.") || key == "listeners" ||
+         key == "listener.security.protocol.map";
+}
+
+// Turns APPEND and SUBTRACT into SET: the controller does not know this broker's static value.
+void set_whole_list(const ConfigLayers& layers, ConfigChange& change) {
+  const bool appends = change.operation == ConfigOperation::kAppend;
+  if (!appends && change.operation != ConfigOperation::kSubtract) return;
+  const auto stored = layers.own().find(change.name);
+  OptionList items = stored != layers.own().end()
+                         ? split(stored->second, ',')
+                         : std::get<OptionList>(layers.find(change.name).value_or(OptionList()));
+  for (std::string& item : split(change.value.value_or(""), ',')) {
+    if (!appends) std::erase(items, item);
+    if (appends && std::ranges::count(items, item) == 0) items.push_back(std::move(item));
+  }
+  change.operation = ConfigOperation::kSet;
+  change.value = option_text(items);
+}
+
+// This broker must be able to use its new listeners, certificates and logins.
+std::optional<ApiError> check_own_listeners(const ConfigService& service, AlterResource& wanted,
+                                            bool replace) {
   if (parse_number<std::int32_t>(wanted.resource.name) != service.broker_id ||
-      std::ranges::none_of(wanted.changes, is_tls))
+      std::ranges::none_of(wanted.changes, concerns_listeners))
     return std::nullopt;
+  for (ConfigChange& change : wanted.changes)
+    if (concerns_listeners(change)) set_whole_list(*service.configs.layers(), change);
   ConfigTexts own = replace ? ConfigTexts() : service.configs.layers()->own();
   for (const ConfigChange& change : wanted.changes) {
     if (change.operation == ConfigOperation::kDelete) own.erase(change.name);
@@ -104,14 +126,13 @@ std::optional<ApiError> check_tls(const ConfigService& service, const AlterResou
   return invalid_request(std::move(reason));
 }
 
-std::optional<ApiError> check_broker(const ConfigService& service, const AlterResource& wanted,
-                                     bool replace) {
+std::optional<ApiError> check_broker(const ConfigService& service, AlterResource& wanted, bool replace) {
   if (!wanted.resource.name.empty()) {
     if (auto error = check_broker_name(service, wanted.resource.name)) return error;
   }
   if (auto error = check_broker_lists(service.configs.layers()->registry(), wanted)) return error;
   if (auto error = check_min_isr(*service.metadata.get(), wanted)) return error;
-  return check_tls(service, wanted, replace);
+  return check_own_listeners(service, wanted, replace);
 }
 
 // Log levels are changed on this broker, without the controller.
@@ -155,10 +176,10 @@ std::optional<ApiError> check_rights(const Access& access, const Alteration& alt
 }
 
 // Returns the result if this broker can determine it, or nullopt if the controller must decide.
-std::optional<ApiError> check_here(const ConfigService& service, const Alteration& alteration, bool replace,
+std::optional<ApiError> check_here(const ConfigService& service, Alteration& alteration, bool replace,
                                    bool validate_only) {
   if (alteration.has_unknown_operation) return ApiError(ErrorCode::kUnknownServerError, "");
-  const AlterResource& wanted = alteration.wanted;
+  AlterResource& wanted = alteration.wanted;
   if (auto error = check_changes(wanted.changes)) return error;
   switch (static_cast<ConfigResourceType>(alteration.type)) {
     case ConfigResourceType::kTopic:

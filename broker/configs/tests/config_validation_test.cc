@@ -179,9 +179,9 @@ TEST(CheckBrokerConfigs, AllowsCorrectionOfStoredInvalidValues) {
               ::testing::Contains("max.connections=0 prevents all connections").Times(2));
 }
 
-TEST(CheckBrokerConfigs, RefusesNewListeners) {
-  EXPECT_EQ(refusal(Type::kBroker, "1", {{"listeners", "PLAINTEXT://:1"}}),
-            concat(kInvalidRequest, "Cannot update these configs dynamically: [listeners]"));
+TEST(CheckBrokerConfigs, TakesListenersOnlyForOneBroker) {
+  EXPECT_EQ(refusal(Type::kBroker, "1", {{"listeners", "PLAINTEXT://:1"}}), "ok");
+  EXPECT_NE(refusal(Type::kBroker, "", {{"listeners", "PLAINTEXT://:1"}}), "ok");
   EXPECT_EQ(refusal(Type::kBroker, "1", {{"num.network.threads", "6"}}), "ok");
 }
 
