@@ -68,8 +68,10 @@ void ActiveController::resign() {
 void ActiveController::measure_quorum() {
   if (leads()) current_at_ms_ = clock_.monotonic_ms();
   const MutexLock lock(measurements_.mutex);
-  measurements_.quorum = {core_->state_name(),     core_->leader_id(), core_->epoch(),   core_->voted_id(),
-                          core_->high_watermark(), log_->end().offset, fetched_records_, current_at_ms_};
+  measurements_.quorum = {core_->state_name(),     core_->leader_id(),
+                          core_->epoch(),          core_->is_leader() ? config_.node_id : core_->voted_id(),
+                          core_->high_watermark(), log_->end().offset,
+                          fetched_records_,        current_at_ms_};
 }
 
 // --- elections ---

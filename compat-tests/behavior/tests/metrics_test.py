@@ -84,6 +84,7 @@ def test_metrics_show_the_roles_in_the_quorum(service):
     assert values([leader, *others], ACTIVE) == [1] + [0] * len(others)
     assert set(values(nodes, RAFT + "current_leader")) == {leader.settings["node.id"]}
     assert len(set(values(nodes, RAFT + "current_epoch"))) == 1
+    assert values([leader], RAFT + "current_vote") == [leader.settings["node.id"]]
     assert values([leader], RAFT + "append_records_total") > [0]
     for metric in (RAFT + "fetch_records_total", RAFT + "high_watermark",
                    "kafka_server_raft_channel_metrics_incoming_byte_total"):
