@@ -4,21 +4,14 @@
 
 #include <algorithm>
 
+#include "common/letter_case.h"
 #include "common/text.h"
 
 namespace barnabas::admin {
 namespace {
 
-std::string lower(std::string_view text) {
-  std::string lowered(text);
-  for (char& letter : lowered) {
-    if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
-  }
-  return lowered;
-}
-
 bool is_json(std::string_view content_type) {
-  const std::string type = lower(trim(content_type.substr(0, content_type.find(';'))));
+  const std::string type = lower_case(trim(content_type.substr(0, content_type.find(';'))));
   return type == "application/json" || (type.starts_with("application/") && type.ends_with("+json"));
 }
 
@@ -32,7 +25,7 @@ bool same_origin(std::string_view origin, std::string_view host) {
   } else {
     return false;  // for example "null"
   }
-  return lower(origin) == lower(host);
+  return lower_case(origin) == lower_case(host);
 }
 
 }  // namespace
@@ -87,10 +80,11 @@ Gate::Gate(std::string token, Readers readers, std::vector<std::string> allowed_
 bool Gate::host_allowed(std::string_view host) const {
   const std::string_view name = host_name_of(host);
   if (name.empty()) return false;
-  const std::string lowered = lower(name);
+  const std::string lowered = lower_case(name);
   if (lowered == "localhost" || is_ip_address(lowered)) return true;
-  return std::any_of(allowed_hosts_.begin(), allowed_hosts_.end(),
-                     [&](const std::string& allowed) { return allowed == "*" || lower(allowed) == lowered; });
+  return std::any_of(allowed_hosts_.begin(), allowed_hosts_.end(), [&](const std::string& allowed) {
+    return allowed == "*" || lower_case(allowed) == lowered;
+  });
 }
 
 std::optional<Response> Gate::check(const RequestHead& head) const {
@@ -125,7 +119,7 @@ bool Gate::needs_user(const RequestHead& head) const {
 
 bool Gate::has_token(const RequestHead& head) const {
   constexpr std::string_view kBearer = "bearer ";
-  return lower(head.authorization.substr(0, kBearer.size())) == kBearer && !token_.empty() &&
+  return lower_case(head.authorization.substr(0, kBearer.size())) == kBearer && !token_.empty() &&
          equal_in_constant_time(token_, trim(head.authorization.substr(kBearer.size())));
 }
 

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/assert.h"
+#include "common/letter_case.h"
 
 namespace barnabas::admin {
 namespace {
@@ -102,11 +103,8 @@ std::string percent_encode(std::string_view text) {
 }
 
 std::optional<bool> parse_flag(std::string_view text) {
-  const auto is = [text](std::string_view word) {
-    return std::ranges::equal(text, word, [](char left, char right) { return (left | 0x20) == right; });
-  };
-  if (is("true")) return true;
-  if (is("false")) return false;
+  const std::string word = lower_case(text);
+  if (word == "true" || word == "false") return word == "true";
   return std::nullopt;
 }
 

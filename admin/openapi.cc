@@ -6,6 +6,7 @@
 #include "admin/gate.h"
 #include "admin/json.h"
 #include "common/assert.h"
+#include "common/letter_case.h"
 #include "common/text.h"
 
 namespace barnabas::admin {
@@ -151,18 +152,12 @@ Json operation_json(const Route& route) {
   return operation;
 }
 
-std::string lower(std::string_view method) {
-  std::string text(method);
-  for (char& letter : text) letter = static_cast<char>(letter - 'A' + 'a');
-  return text;
-}
-
 }  // namespace
 
 std::string make_openapi(const Router& router, std::string_view description) {
   Json paths = Json::object();
   for (const Route& route : router.routes())
-    paths[std::string(route.path)][lower(route.method)] = operation_json(route);
+    paths[std::string(route.path)][lower_case(route.method)] = operation_json(route);
   Json schemas = Json::object();
   const auto strict = request_schemas(router);
   for (const SchemaRow& row : openapi_schemas())

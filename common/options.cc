@@ -7,6 +7,7 @@
 
 #include "common/assert.h"
 #include "common/edit_distance.h"
+#include "common/letter_case.h"
 #include "common/text.h"
 
 namespace barnabas {
@@ -15,14 +16,6 @@ namespace {
 
 std::unexpected<std::string> invalid(std::string_view name, std::string_view value, std::string_view reason) {
   return std::unexpected(concat("Invalid value ", value, " for configuration ", name, ": ", reason));
-}
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return out;
 }
 
 std::string_view upper_type_name(OptionType type) {
@@ -85,7 +78,7 @@ std::string number_text(double number) {
 
 bool is_one_of(std::string_view value, std::string_view allowed, bool ignore_case) {
   for (const std::string& item : split(allowed, ',')) {
-    if (ignore_case ? lower(item) == lower(value) : item == value) return true;
+    if (ignore_case ? lower_case(item) == lower_case(value) : item == value) return true;
   }
   return false;
 }
@@ -168,7 +161,7 @@ std::optional<std::string> parse_typed(const Option& option, std::string_view te
   };
   switch (option.type) {
     case OptionType::kBoolean: {
-      const std::string word = lower(trimmed);
+      const std::string word = lower_case(trimmed);
       if (word != "true" && word != "false") return wrong("Expected value to be either true or false");
       value = word == "true";
       return std::nullopt;
@@ -330,7 +323,7 @@ const std::vector<const Option*>& OptionRegistry::all(OptionScope scope) const {
 std::optional<std::string_view> OptionRegistry::closest(OptionScope scope, std::string_view name) const {
   constexpr std::size_t kLongestName = 256;  // edit_distance takes quadratic time
   if (name.size() > kLongestName) return std::nullopt;
-  const std::string wanted = lower(name);
+  const std::string wanted = lower_case(name);
   std::size_t best = std::max<std::size_t>(2, name.size() / 4) + 1;
   std::optional<std::string_view> closest;
   for (const Option* option : all(scope)) {

@@ -1,5 +1,6 @@
 #include "admin/routes/list.h"
 #include "admin/routes/routes.h"
+#include "common/letter_case.h"
 #include "common/text.h"
 
 namespace barnabas::admin {
@@ -47,16 +48,9 @@ Json acls_json(const Call& call, const std::vector<AclEntry>& acls) {
 }
 
 // Names are accepted in lower case, as in the Confluent REST API.
-std::string upper(std::string text) {
-  for (char& letter : text) {
-    if (letter >= 'a' && letter <= 'z') letter = static_cast<char>(letter - 'a' + 'A');
-  }
-  return text;
-}
-
 AclFilter read_filter(const Request& request) {
   const auto name = [&](std::string_view parameter) {
-    return upper(request.query_value(parameter).value_or("ANY"));
+    return upper_case(request.query_value(parameter).value_or("ANY"));
   };
   const auto text = [&](std::string_view parameter) {
     auto value = request.query_value(parameter);
@@ -84,13 +78,13 @@ void search_acls(Call call) {
 
 AclEntry read_acl(const Call& call, JsonFields& fields) {
   AclEntry acl;
-  acl.resource_type = upper(fields.required_text("resource_type"));
+  acl.resource_type = upper_case(fields.required_text("resource_type"));
   acl.resource_name = fields.required_text("resource_name");
-  acl.pattern_type = upper(fields.required_text("pattern_type"));
+  acl.pattern_type = upper_case(fields.required_text("pattern_type"));
   acl.principal = fields.required_text("principal");
   acl.host = fields.required_text("host");
-  acl.operation = upper(fields.required_text("operation"));
-  acl.permission = upper(fields.required_text("permission"));
+  acl.operation = upper_case(fields.required_text("operation"));
+  acl.permission = upper_case(fields.required_text("permission"));
   // An entry that was read from another cluster has that cluster's id.
   const std::string& cluster = call.cluster.cluster_id;
   if (fields.text("cluster_id").value_or(cluster) != cluster)

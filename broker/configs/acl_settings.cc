@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/letter_case.h"
 #include "common/text.h"
 
 namespace barnabas::broker {
@@ -22,8 +23,7 @@ std::string_view text_of(const ConfigTexts& fixed, std::string_view key) {
 
 // As Java reads a flag: everything else is false.
 bool is_java_true(std::string_view text) {
-  return std::ranges::equal(text, std::string_view("true"),
-                            [](char given, char letter) { return (given | 0x20) == letter; });
+  return lower_case(text) == "true";
 }
 
 }  // namespace

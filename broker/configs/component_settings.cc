@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/configs/static_checks.h"
+#include "common/letter_case.h"
 #include "common/text.h"
 #include "coordinators/groups/consumer/assignor.h"
 
@@ -128,8 +129,7 @@ groups::consumer::Settings consumer_group_settings(const ConfigLayers& layers) {
   settings.max_size = integer32(layers, "group.consumer.max.size");
   settings.max_classic_size = integer32(layers, "group.max.size");
   settings.regex_refresh_interval_ms = integer32(layers, "group.consumer.regex.refresh.interval.ms");
-  std::string policy = layers.text("group.consumer.migration.policy");
-  for (char& c : policy) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  const std::string policy = lower_case(layers.text("group.consumer.migration.policy"));
   settings.migration = policy == "disabled"    ? MigrationPolicy::kDisabled
                        : policy == "downgrade" ? MigrationPolicy::kDowngrade
                        : policy == "upgrade"   ? MigrationPolicy::kUpgrade

@@ -2,6 +2,7 @@
 
 #include <limits>
 
+#include "common/letter_case.h"
 #include "common/text.h"
 
 namespace barnabas::coordination {
@@ -80,11 +81,7 @@ std::string random_uuid_text(Random& random) {
 }
 
 std::string folded(std::string_view text) {
-  std::string out(trim(text));
-  for (char& letter : out) {
-    if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
-  }
-  return out;
+  return lower_case(trim(text));
 }
 
 }  // namespace barnabas::coordination

@@ -1,6 +1,7 @@
 // kafka-groups
 #include <algorithm>
 
+#include "common/letter_case.h"
 #include "common/logging.h"
 #include "tools/admin/groups.h"
 #include "tools/commands/commands.h"
@@ -19,11 +20,6 @@ Syntax all_groups_syntax() {
                      {"consumer", {}, "Only groups of consumers, of both protocols."},
                      {"share", {}, "Only share groups."},
                      {"streams", {}, "Only streams groups."}});
-}
-
-std::string lower_case(std::string text) {
-  for (char& letter : text) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
-  return text;
 }
 
 void check_all_groups(const Options& options) {

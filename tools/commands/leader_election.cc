@@ -1,4 +1,5 @@
 // kafka-leader-election
+#include "common/letter_case.h"
 #include "protocol/messages/elect_leaders_request.h"
 #include "protocol/messages/elect_leaders_response.h"
 #include "tools/admin/client.h"
@@ -48,9 +49,7 @@ void check_election(const Options& options) {
 }
 
 std::int8_t election_type(const std::string& text) {
-  std::string upper = text;
-  for (char& letter : upper) letter = static_cast<char>(std::toupper(static_cast<unsigned char>(letter)));
-  const auto* found = std::ranges::find(kElectionTypes, upper);
+  const auto* found = std::ranges::find(kElectionTypes, upper_case(text));
   if (found == std::end(kElectionTypes)) {
     throw option_failure("OptionArgumentConversionException",
                          concat("Cannot parse argument '", text, "' of option election-type"));

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "common/letter_case.h"
 #include "common/text.h"
 #include "common/uuid.h"
 #include "protocol/messages/add_raft_voter_request.h"
@@ -27,13 +28,6 @@ constexpr std::string_view kIsItValid = "Is this a valid controller configuratio
 
 [[noreturn]] void refuse_voter(std::string message) {
   throw Failure("org.apache.kafka.tools.TerseException", std::move(message));
-}
-
-std::string to_upper(std::string_view text) {
-  std::string upper(text);
-  std::ranges::transform(upper, upper.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  return upper;
 }
 
 std::optional<std::string> setting(const Properties& settings, std::string_view key) {
@@ -70,7 +64,7 @@ void read_listeners(const std::string& text, std::map<std::string, Listener>& by
     const auto colon = part.rfind(':');
     if (scheme == std::string::npos || colon <= scheme + 2) continue;
     Listener listener;
-    listener.name = to_upper(trim(std::string_view(part).substr(0, scheme)));
+    listener.name = upper_case(trim(std::string_view(part).substr(0, scheme)));
     listener.host = part.substr(scheme + 3, colon - scheme - 3);
     if (listener.host.starts_with('[') && listener.host.ends_with(']'))
       listener.host = listener.host.substr(1, listener.host.size() - 2);
@@ -88,7 +82,7 @@ std::vector<Listener> controller_listeners(const Properties& settings) {
   if (!names) refuse_voter(concat("controller.listener.names was not found. ", kIsItValid));
   std::vector<Listener> listeners;
   for (const std::string& part : split(*names, ',')) {
-    const std::string name = to_upper(trim(part));
+    const std::string name = upper_case(trim(part));
     const auto found = by_name.find(name);
     if (found == by_name.end())
       refuse_voter(concat("Cannot find information about controller listener name: ", name));

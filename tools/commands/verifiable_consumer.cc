@@ -1,6 +1,7 @@
 // kafka-verifiable-consumer
 #include <algorithm>
 
+#include "common/letter_case.h"
 #include "common/logging.h"
 #include "tools/clients/consumer_settings.h"
 #include "tools/commands/commands.h"
@@ -133,10 +134,8 @@ GroupSettings verifiable_group(const CommandLine& line, const AdminSettings& con
                                const Properties& properties) {
   GroupSettings group = group_settings(*line.value("--group-id"), connection, properties);
   if (line.has("--group-instance-id")) group.instance_id = line.value("--group-instance-id");
-  std::string protocol =
-      line.value("--group-protocol").value_or(group.servers_assign ? "consumer" : "classic");
-  std::ranges::transform(protocol, protocol.begin(),
-                         [](unsigned char letter) { return std::toupper(letter); });
+  const std::string protocol =
+      upper_case(line.value("--group-protocol").value_or(group.servers_assign ? "consumer" : "classic"));
   const auto timeout = line.number<std::int32_t>("--session-timeout");
   group.servers_assign = protocol == "CONSUMER";
   if (group.servers_assign) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "common/letter_case.h"
 #include "common/text.h"
 #include "tools/framework/text_file.h"
 
@@ -26,11 +27,7 @@ Properties property_options(const Options& options, Names files, Names pairs) {
 bool flag_property(const Properties& properties, std::string_view name, bool otherwise) {
   const std::string* text = find_property(properties, name);
   if (text == nullptr) return otherwise;
-  constexpr std::string_view kTrue = "true";
-  const auto same = [](char left, char right) {
-    return std::tolower(static_cast<unsigned char>(left)) == right;
-  };
-  return std::ranges::equal(trim(*text), kTrue, same);
+  return lower_case(trim(*text)) == "true";
 }
 
 std::string text_property(const Properties& properties, std::string_view name, std::string_view otherwise) {
