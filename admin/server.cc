@@ -7,6 +7,7 @@
 
 #include "admin/session.h"
 #include "common/assert.h"
+#include "common/host_port.h"
 #include "common/logging.h"
 #include "common/text.h"
 
@@ -30,7 +31,7 @@ constexpr std::chrono::minutes kPauseBetweenComplaints(1);
 struct Address {
   bool is_secure = false;
   std::string host;
-  std::string port;
+  std::uint16_t port = 0;
 };
 
 // "http://host:port", "https://[::1]:9080"; an empty host means all IPv4 addresses.
@@ -45,13 +46,9 @@ Result<Address, std::string> parse_listener(std::string_view text) {
   if (!is_secure && !rest.starts_with(kPlain)) return bad();
   rest.remove_prefix(is_secure ? kSecure.size() : kPlain.size());
   if (rest.ends_with('/')) rest.remove_suffix(1);
-  const auto colon = rest.rfind(':');
-  if (colon == std::string_view::npos) return bad();
-  std::string_view host = rest.substr(0, colon);
-  const std::string_view port = rest.substr(colon + 1);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  if (!parse_number<std::uint16_t>(port)) return bad();
-  return Address{is_secure, std::string(host), std::string(port)};
+  const auto address = parse_host_port(rest);
+  if (!address) return bad();
+  return Address{is_secure, address->host, address->port};
 }
 
 Result<Door, std::string> open_door(asio::io_context& context, const std::string& listener) {
@@ -63,10 +60,11 @@ Result<Door, std::string> open_door(asio::io_context& context, const std::string
   boost::system::error_code error;
   tcp::endpoint endpoint(tcp::v4(), 0);
   if (address->host.empty()) {
-    endpoint = tcp::endpoint(tcp::v4(), *parse_number<std::uint16_t>(address->port));
+    endpoint = tcp::endpoint(tcp::v4(), address->port);
   } else {
     tcp::resolver resolver(context);
-    const auto found = resolver.resolve(address->host, address->port, tcp::resolver::passive, error);
+    const auto found =
+        resolver.resolve(address->host, std::to_string(address->port), tcp::resolver::passive, error);
     if (error || found.empty()) return failed(error);
     endpoint = found.begin()->endpoint();
     // Prefers IPv4 for a name with addresses of both families, because every client can use it.

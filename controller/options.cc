@@ -1,5 +1,6 @@
 #include "controller/options.h"
 
+#include "common/host_port.h"
 #include "common/text.h"
 
 namespace barnabas::controller {
@@ -12,9 +13,8 @@ using enum OptionUpdate;
 using enum OptionUse;
 
 bool is_host_and_port(std::string_view text) {
-  const auto colon = text.rfind(':');
-  if (colon == std::string_view::npos || colon == 0) return false;
-  return parse_number<std::uint16_t>(text.substr(colon + 1)).has_value();
+  const auto address = parse_host_port(text);
+  return address && !address->host.empty();
 }
 
 std::optional<std::string> check_voters(std::string_view key, std::string_view value) {

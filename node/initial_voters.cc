@@ -6,6 +6,7 @@
 #include "broker/configs/listeners.h"
 #include "broker/configs/live_configs.h"
 #include "broker/options/all_options.h"
+#include "common/host_port.h"
 #include "common/text.h"
 #include "common/uuid.h"
 #include "node/server.h"
@@ -18,20 +19,17 @@ std::optional<controller::Voter> parse_voter(std::string_view text, const std::s
   const auto at = text.find('@');
   const auto last = text.rfind(':');
   if (at == std::string_view::npos || last == std::string_view::npos || last < at) return std::nullopt;
-  const auto before = text.rfind(':', last - 1);
-  if (before == std::string_view::npos || before < at) return std::nullopt;
-  std::string_view host = text.substr(at + 1, before - at - 1);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  const auto address = parse_host_port(text.substr(at + 1, last - at - 1));
   const auto id = parse_number<std::int32_t>(text.substr(0, at));
-  const auto port = parse_number<std::uint16_t>(text.substr(before + 1, last - before - 1));
   const auto directory = Uuid::parse(text.substr(last + 1));
-  if (!id || *id < 0 || !port || !directory || directory->is_zero() || host.empty()) return std::nullopt;
+  if (!id || *id < 0 || !address || !directory || directory->is_zero() || address->host.empty())
+    return std::nullopt;
   controller::Voter voter;
   voter.key = {*id, *directory};
   auto& endpoint = voter.endpoints.emplace_back();
   endpoint.listener = listener;
-  endpoint.host = host;
-  endpoint.port = *port;
+  endpoint.host = address->host;
+  endpoint.port = address->port;
   return voter;
 }
 

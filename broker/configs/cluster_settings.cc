@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/configs/component_settings.h"
+#include "common/host_port.h"
 #include "common/text.h"
 #include "network/socket_address.h"
 
@@ -27,17 +28,12 @@ Result<std::vector<ControllerLocation::Node>, std::string> quorum_nodes(
     nodes.push_back({voter.key.id, {voter.endpoints.front().host, voter.endpoints.front().port}});
   if (!nodes.empty()) return nodes;
   for (const std::string& server : layers.list("controller.quorum.bootstrap.servers")) {
-    const auto colon = server.rfind(':');
-    const auto port = colon == std::string::npos
-                          ? std::nullopt
-                          : parse_number<std::uint16_t>(std::string_view(server).substr(colon + 1));
-    if (!port)
+    const auto address = parse_host_port(server);
+    if (!address)
       return unexpected(concat("Invalid value ", server,
                                " for configuration controller.quorum.bootstrap.servers: the expected form is "
                                "host:port"));
-    std::string host = server.substr(0, colon);
-    if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-    nodes.push_back({-1, {std::move(host), *port}});
+    nodes.push_back({-1, {address->host, address->port}});
   }
   if (nodes.empty()) return unexpected(std::string("No node of the controller quorum is configured"));
   return nodes;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/configs/static_checks.h"
+#include "common/host_port.h"
 #include "common/letter_case.h"
 #include "common/text.h"
 #include "coordinators/groups/consumer/assignor.h"
@@ -43,17 +44,16 @@ OptionList log_directories(const ConfigLayers& layers) {
 
 std::optional<controller::Voter> parse_voter(std::string_view text, std::string_view listener) {
   const auto at = text.find('@');
-  const auto colon = text.rfind(':');
-  if (at == std::string_view::npos || colon == std::string_view::npos || colon < at) return std::nullopt;
+  if (at == std::string_view::npos) return std::nullopt;
   const auto id = parse_number<std::int32_t>(text.substr(0, at));
-  const auto port = parse_number<std::uint16_t>(text.substr(colon + 1));
-  if (!id || *id < 0 || !port) return std::nullopt;
+  const auto address = parse_host_port(text.substr(at + 1));
+  if (!id || *id < 0 || !address) return std::nullopt;
   controller::Voter voter;
   voter.key.id = *id;
   auto& endpoint = voter.endpoints.emplace_back();
   endpoint.listener = std::string(listener);
-  endpoint.host = std::string(text.substr(at + 1, colon - at - 1));
-  endpoint.port = *port;
+  endpoint.host = address->host;
+  endpoint.port = address->port;
   return voter;
 }
 

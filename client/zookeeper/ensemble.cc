@@ -1,5 +1,6 @@
 #include "client/zookeeper/ensemble.h"
 
+#include "common/host_port.h"
 #include "common/text.h"
 
 namespace barnabas::client::zookeeper {
@@ -28,15 +29,11 @@ Result<Ensemble, std::string> parse_ensemble(std::string_view text) {
   }
   for (const std::string& item : split(text, ',')) {
     if (item.empty()) continue;
-    const auto colon = item.rfind(':');
-    const bool has_port = colon != std::string::npos && !item.ends_with(']');
-    const auto port = has_port ? parse_number<std::uint16_t>(std::string_view(item).substr(colon + 1))
-                               : std::optional(kUsualPort);
-    std::string host = has_port ? item.substr(0, colon) : item;
-    if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-    if (!port || *port == 0 || host.empty() || host.contains(' '))
+    const bool has_port = item.contains(':') && !item.ends_with(']');
+    const auto server = parse_host_port(has_port ? item : concat(item, ':', kUsualPort));
+    if (!server || server->port == 0 || server->host.empty() || server->host.contains(' '))
       return unexpected(concat("'", item, "' is not of the form host:port"));
-    ensemble.servers.push_back({std::move(host), *port});
+    ensemble.servers.push_back({server->host, server->port});
   }
   if (ensemble.servers.empty()) return unexpected(std::string("It names no server"));
   if (ensemble.servers.size() > kMostServers) return unexpected(std::string("It names too many servers"));

@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 
+#include "common/host_port.h"
 #include "common/logging.h"
 #include "network/socket_address.h"
 #include "security/settings.h"
@@ -31,13 +32,9 @@ void read_milliseconds(const Properties& properties, std::string_view name, std:
 // "PLAINTEXT://kafka:9092", "kafka:9092" or "[::1]:9092".
 std::optional<client::Address> parse_address(std::string_view text) {
   if (const auto scheme = text.find("://"); scheme != std::string_view::npos) text.remove_prefix(scheme + 3);
-  const auto colon = text.rfind(':');
-  if (colon == std::string_view::npos || colon == 0) return std::nullopt;
-  const auto port = parse_number<std::uint16_t>(text.substr(colon + 1));
-  if (!port) return std::nullopt;
-  std::string_view host = text.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  return client::Address{std::string(host), *port};
+  const auto address = parse_host_port(text);
+  if (!address || address->host.empty()) return std::nullopt;
+  return client::Address{address->host, address->port};
 }
 
 [[noreturn]] void refuse_creation(std::string_view client, std::string_view reason) {

@@ -3,6 +3,7 @@
 #include <optional>
 #include <regex>
 
+#include "common/host_port.h"
 #include "tools/admin/offsets.h"
 #include "tools/admin/topics.h"
 #include "tools/commands/commands.h"
@@ -110,9 +111,7 @@ std::vector<TopicPartition> chosen_partitions(AdminClient& admin, const std::vec
 
 void check_servers(const Options& options, std::string_view servers) {
   for (const std::string& server : split(servers, ',')) {
-    const auto colon = server.rfind(':');
-    if (colon == std::string::npos ||
-        !parse_number<std::uint16_t>(std::string_view(server).substr(colon + 1)))
+    if (!parse_host_port(server))
       options.refuse("Please provide valid host:port like host1:9091,host2:9092\n");
   }
 }
