@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "common/text.h"
+#include "protocol/metadata_levels.h"
 
 namespace barnabas::controller {
 
@@ -19,11 +20,8 @@ constexpr KnownFeature kFeatures[] = {
     {"transaction.version", {0, 2}, 2},
 };
 
-constexpr std::string_view kVersionNames[] = {
-    "3.3-IV3", "3.4-IV0", "3.5-IV0", "3.5-IV1", "3.5-IV2", "3.6-IV0", "3.6-IV1", "3.6-IV2", "3.7-IV0",
-    "3.7-IV1", "3.7-IV2", "3.7-IV3", "3.7-IV4", "3.8-IV0", "3.9-IV0", "4.0-IV0", "4.0-IV1", "4.0-IV2",
-    "4.0-IV3", "4.1-IV0", "4.1-IV1", "4.2-IV0", "4.2-IV1", "4.3-IV0", "4.4-IV0", "4.4-IV1", "4.4-IV2",
-};
+static_assert(kMinMetadataVersion == protocol::kFirstMetadataLevel &&
+              kMaxMetadataVersion - kMinMetadataVersion + 1 == std::ssize(protocol::kMetadataLevelNames));
 
 protocol::FeatureLevelRecord level_record(std::string_view name, std::int16_t level) {
   protocol::FeatureLevelRecord record;
@@ -58,8 +56,8 @@ FeatureRanges supported_features(std::int16_t metadata_version) {
 
 std::string metadata_version_name(std::int16_t level) {
   const auto at = static_cast<std::size_t>(level - kMinMetadataVersion);
-  if (level < kMinMetadataVersion || at >= std::size(kVersionNames)) return concat(level);
-  return std::string(kVersionNames[at]);
+  if (level < kMinMetadataVersion || at >= std::size(protocol::kMetadataLevelNames)) return concat(level);
+  return std::string(protocol::kMetadataLevelNames[at]);
 }
 
 MetadataRecords format_features() {

@@ -1,21 +1,18 @@
 #include "tools/framework/feature_levels.h"
 
 #include <algorithm>
-#include <array>
+#include <span>
 
 #include "common/text.h"
+#include "protocol/metadata_levels.h"
 #include "tools/framework/failure.h"
 #include "tools/framework/print.h"
 
 namespace barnabas::tools {
 namespace {
 
-constexpr std::int16_t kFirstLevel = 7;
-// The releases with the levels from kFirstLevel on.
-constexpr std::array<std::string_view, 25> kReleases = {
-    "3.3-IV3", "3.4-IV0", "3.5-IV0", "3.5-IV1", "3.5-IV2", "3.6-IV0", "3.6-IV1", "3.6-IV2", "3.7-IV0",
-    "3.7-IV1", "3.7-IV2", "3.7-IV3", "3.7-IV4", "3.8-IV0", "3.9-IV0", "4.0-IV0", "4.0-IV1", "4.0-IV2",
-    "4.0-IV3", "4.1-IV0", "4.1-IV1", "4.2-IV0", "4.2-IV1", "4.3-IV0", "4.4-IV0"};
+// The tools of Kafka 4.3 know the levels up to 4.4-IV0, and ours print what they do.
+constexpr auto kReleases = std::span(protocol::kMetadataLevelNames).first<25>();
 
 struct FeatureSince {
   std::string_view name;
@@ -29,7 +26,7 @@ constexpr FeatureSince kFeatures[] = {{"kraft.version", 1, 21}, {"transaction.ve
 }  // namespace
 
 std::string release_of_level(std::int16_t level) {
-  const int index = level - kFirstLevel;
+  const int index = level - protocol::kFirstMetadataLevel;
   if (index < 0 || static_cast<std::size_t>(index) >= kReleases.size()) return concat("UNKNOWN ", level);
   return std::string(kReleases[static_cast<std::size_t>(index)]);
 }
@@ -41,7 +38,7 @@ std::int16_t level_of_release(std::string_view release) {
   for (std::size_t i = kReleases.size(); i-- > 0;) {
     const std::string_view name = kReleases[i];
     if (name == wanted || name.substr(0, name.find('-')) == wanted)
-      return static_cast<std::int16_t>(kFirstLevel + static_cast<int>(i));
+      return static_cast<std::int16_t>(protocol::kFirstMetadataLevel + static_cast<int>(i));
   }
   throw Failure(std::string(kIllegalArgument),
                 concat("Unknown metadata.version '", release,
