@@ -9,6 +9,7 @@
 
 #include "apps/stop_signals.h"
 #include "broker/options/all_options.h"
+#include "common/joined.h"
 #include "common/logging.h"
 #include "common/text.h"
 #include "node/discovery/stack.h"
@@ -27,18 +28,12 @@ const Logger logger("kafka.server.KafkaRaftServer");
 const Logger lifecycle_logger("kafka.server.BrokerLifecycleManager");
 const Logger server_logger("kafka.server.KafkaServer");
 
-std::string joined(const std::vector<std::string>& parts) {
-  std::string text;
-  for (const auto& part : parts) text += concat(text.empty() ? "" : ", ", part);
-  return text;
-}
-
 void log_start(const node::Server& server, const std::string& node_id, std::int64_t ms) {
   if (server.is_broker())
     lifecycle_logger.info("[BrokerLifecycleManager id=", node_id,
                           "] The broker has been unfenced. Transitioning from RECOVERY to RUNNING.");
   logger.info("Kafka Server started: cluster ", server.cluster_id(), ", ready on ",
-              joined(server.addresses()), " after ", ms, " ms");
+              joined(server.addresses(), ", "), " after ", ms, " ms");
   server_logger.info("[KafkaServer id=", node_id, "] started");
 }
 

@@ -8,6 +8,7 @@
 #include "broker/configs/component_settings.h"
 #include "broker/options/all_options.h"
 #include "common/config_providers.h"
+#include "common/joined.h"
 #include "common/text.h"
 
 namespace barnabas::node {
@@ -48,12 +49,6 @@ std::string shown(std::string text) {
   for (char& c : text) {
     if (static_cast<unsigned char>(c) < ' ') c = '?';
   }
-  return text;
-}
-
-std::string joined(const std::vector<std::string>& parts, std::string_view separator) {
-  std::string text;
-  for (const std::string& part : parts) text += concat(text.empty() ? "" : separator, part);
   return text;
 }
 

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "common/joined.h"
 #include "common/text.h"
 
 namespace barnabas::apps {
@@ -18,12 +19,6 @@ std::vector<std::string> items_of(std::string_view list) {
     if (!item.empty()) items.push_back(std::move(item));
   }
   return items;
-}
-
-std::string joined(const std::vector<std::string>& items) {
-  std::string list;
-  for (const std::string& item : items) list += concat(list.empty() ? "" : ",", item);
-  return list;
 }
 
 // `change` gets the position of the host and its length.

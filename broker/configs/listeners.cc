@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "common/joined.h"
 #include "common/letter_case.h"
 #include "common/text.h"
 
@@ -17,12 +18,6 @@ using ProtocolMap = std::map<std::string, std::string, std::less<>>;
 
 constexpr std::array<std::string_view, 4> kProtocols = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"};
 constexpr std::string_view kEmptyName = "The provided listener name is null or empty string";
-
-std::string joined(const std::vector<std::string>& items, std::string_view separator) {
-  std::string text;
-  for (const std::string& item : items) text += concat(text.empty() ? "" : separator, item);
-  return text;
-}
 
 bool contains(const std::vector<std::string>& names, std::string_view name) {
   return std::ranges::find(names, name) != names.end();

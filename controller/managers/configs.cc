@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "common/joined.h"
 #include "common/text.h"
 #include "controller/features.h"
 #include "controller/managers/cluster_view.h"
@@ -19,15 +20,6 @@ std::vector<std::string> list_items(const std::string& text) {
     if (!item.empty()) items.push_back(std::move(item));
   }
   return items;
-}
-
-std::string joined(const std::vector<std::string>& items) {
-  std::string text;
-  for (const std::string& item : items) {
-    if (!text.empty()) text += ',';
-    text += item;
-  }
-  return text;
 }
 
 std::string_view operation_name(ConfigOperation operation) {

@@ -12,6 +12,7 @@
 
 #include "broker/configs/acl_settings.h"
 #include "common/file_reader.h"
+#include "common/joined.h"
 #include "common/logging.h"
 #include "common/random.h"
 #include "common/text.h"
@@ -39,18 +40,14 @@ constexpr milliseconds kTimeForNodes{2'000};  // of users and ACLs
 constexpr milliseconds kBetweenUpdates{1'000};
 constexpr milliseconds kGraceForEnd{1'000};
 
-std::string joined(const std::vector<Founding::Member>& members) {
-  std::string text;
-  for (const Founding::Member& member : members) text += concat(text.empty() ? "" : ", ", member.node_id);
-  return text;
-}
-
 std::string orphans_text(const Founding::Outcome& outcome) {
+  std::vector<std::int32_t> ids;
+  for (const Founding::Member& member : outcome.members) ids.push_back(member.node_id);
   return concat(
       "Broker ", outcome.founder.node_id, " has founded cluster ", outcome.founder.cluster_id,
       " and kept its metadata, but its log directories are empty, while these brokers still have data "
       "of that cluster: ",
-      joined(outcome.members),
+      joined(ids, ", "),
       ". Restore its volume; or, for a new cluster, empty theirs, too, or delete /barnabas in ZooKeeper");
 }
 
