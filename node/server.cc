@@ -139,8 +139,9 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
     if (auto prepared = prepare(*this); !prepared) return prepared;
   broker_frames_.serve(node_->dispatcher());
   listener_metrics_ = std::make_unique<ListenerMetrics>(metrics_, *changing_, *threads_, clock_);
-  changing_->start(node_->dispatcher(), [this] { accept(0, endpoints_.broker.size()); });
+  // Before the first client, which may ask HTTP next. The open ports already hold new connections.
   serves_ = true;
+  changing_->start(node_->dispatcher(), [this] { accept(0, endpoints_.broker.size()); });
   return {};
 }
 

@@ -58,10 +58,7 @@ Outcome<ReadableLog::Part> FetchedLog::read(std::int64_t offset, std::int64_t by
     return refuse(ErrorCode::kOffsetNotAvailable);
   Part part;
   if (partition.records) part.records = partition.records->to_buffer();
-  if (partition.aborted_transactions) {
-    for (const auto& aborted : *partition.aborted_transactions)
-      part.aborted.push_back({aborted.producer_id, aborted.first_offset});
-  }
+  if (partition.aborted_transactions) part.aborted = std::move(*partition.aborted_transactions);
   return part;
 }
 

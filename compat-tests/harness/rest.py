@@ -6,7 +6,6 @@ import urllib.request
 from typing import Any
 
 from harness.layouts import TOKEN
-from harness.waiting import wait
 
 
 def ask(method: str, url: str, body: object = None, user: str = "") -> tuple[int, Any]:
@@ -30,8 +29,6 @@ def call(method: str, url: str, body: object = None) -> Any:
 
 
 def cluster_url(endpoint: str) -> str:
-    # A node answers Kafka's requests a moment before those of HTTP.
-    wait("the endpoint has started", lambda: ask("GET", f"{endpoint}/v3/clusters")[0] != 503)
     return str(call("GET", f"{endpoint}/v3/clusters")["data"][0]["metadata"]["self"])
 
 

@@ -25,8 +25,10 @@ class StorageLog final : public admin::cluster::ReadableLog {
   Result<Part, admin::BackendError> read(std::int64_t offset, std::int64_t bytes) const override {
     const auto found = log_.read(offset, bytes, true, storage::ReadBound::kLastStable).value();
     Part part{found.records.to_buffer(), {}};
-    for (const auto& aborted : found.aborted)
-      part.aborted.push_back({aborted.producer_id, aborted.first_offset});
+    for (const auto& aborted : found.aborted) {
+      part.aborted.emplace_back().producer_id = aborted.producer_id;
+      part.aborted.back().first_offset = aborted.first_offset;
+    }
     return part;
   }
   Result<std::optional<std::int64_t>, admin::BackendError> offset_at(

@@ -1,7 +1,6 @@
 #include "admin/cluster/paging/committed_records.h"
 
 #include <algorithm>
-#include <set>
 
 #include "admin/cluster/errors.h"
 #include "admin/cluster/paging/readable_log.h"
@@ -15,30 +14,6 @@ namespace {
 constexpr std::int64_t kFirstReadBytes = 1 << 14;
 constexpr std::int64_t kReadBytesMax = 1 << 18;
 
-// Tracks the aborted transactions of a read, as a consumer with read_committed does.
-class AbortedProducers {
- public:
-  explicit AbortedProducers(std::vector<AbortedTransaction> aborted) : waiting_(std::move(aborted)) {
-    std::ranges::sort(waiting_, std::greater(), &AbortedTransaction::first_offset);
-  }
-
-  // Whether to skip the records of the batch. Call it for each batch in order.
-  bool hides(const records::BatchView& batch) {
-    while (!waiting_.empty() && waiting_.back().first_offset <= batch.last_offset()) {
-      active_.insert(waiting_.back().producer_id);
-      waiting_.pop_back();
-    }
-    if (!batch.is_control()) return batch.is_transactional() && active_.contains(batch.producer_id());
-    // A marker ends its producer's transaction, whether committed or aborted.
-    active_.erase(batch.producer_id());
-    return true;
-  }
-
- private:
-  std::vector<AbortedTransaction> waiting_;  // the next one is last
-  std::set<std::int64_t> active_;
-};
-
 // The state of one walk_committed() call.
 class CommittedWalk {
  public:
@@ -50,14 +25,14 @@ class CommittedWalk {
   std::int64_t next_offset() const { return std::min(next_offset_, end_); }
   void skip_to(std::int64_t offset) { next_offset_ = std::max(next_offset_, offset); }
 
-  std::optional<BackendError> add_batches(ByteView bytes, AbortedProducers aborted) {
+  std::optional<BackendError> add_batches(ByteView bytes, client::HiddenBatches aborted) {
     records::BatchSplitter splitter(bytes);
     records::BatchView batch;
     for (auto outcome = splitter.next(batch); !is_done(); outcome = splitter.next(batch)) {
       if (outcome == records::SplitOutcome::kLegacy) continue;
       if (outcome != records::SplitOutcome::kBatch) break;
       if (batch.next_offset() <= next_offset_) continue;
-      if (!aborted.hides(batch)) {
+      if (!aborted.contains(batch)) {
         if (auto failure = add_records(batch)) return failure;
       }
       if (!done_) next_offset_ = batch.next_offset();
@@ -103,7 +78,7 @@ Result<std::int64_t, BackendError> walk_committed(const ReadableLog& log, std::i
     if (!part) return unexpected(std::move(part.error()));
     if (part->records.empty()) return end;  // compaction removed the rest
     bytes_left -= static_cast<std::int64_t>(part->records.size());
-    if (auto failure = walk.add_batches(part->records, AbortedProducers(std::move(part->aborted))))
+    if (auto failure = walk.add_batches(part->records, client::HiddenBatches(std::move(part->aborted))))
       return unexpected(std::move(*failure));
     read_bytes = std::min(read_bytes * 4, kReadBytesMax);
   }

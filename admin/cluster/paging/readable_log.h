@@ -3,25 +3,20 @@
 
 #include <cstdint>
 #include <optional>
-#include <vector>
 
 #include "admin/model.h"
+#include "client/consumer/fetched_records.h"
 #include "common/bytes.h"
 #include "common/result.h"
 
 namespace barnabas::admin::cluster {
-
-struct AbortedTransaction {
-  std::int64_t producer_id = -1;
-  std::int64_t first_offset = -1;
-};
 
 // Methods block.
 class ReadableLog {
  public:
   struct Part {
     Buffer records;  // batches; the first may begin below the requested offset, the last may be incomplete
-    std::vector<AbortedTransaction> aborted;
+    client::AbortedTransactions aborted;
   };
 
   virtual ~ReadableLog() = default;
