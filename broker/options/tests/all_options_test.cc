@@ -21,11 +21,11 @@ TEST(AllOptions, HoldsEveryOptionOfKafka) {
   EXPECT_EQ(count(options, OptionScope::kTopic), 34u);
   EXPECT_EQ(count(options, OptionScope::kGroup), 17u);
   EXPECT_EQ(count(options, OptionScope::kClientMetrics), 3u);
-  // Kafka has 102: there, listeners can also be changed, as long as their advertised addresses stay the same.
+  // Kafka has 102; here, advertised.listeners can be changed, too.
   EXPECT_EQ(
       std::ranges::count_if(options.all(OptionScope::kBroker),
                             [](const Option* option) { return option->update != OptionUpdate::kReadOnly; }),
-      101);
+      103);
 }
 
 TEST(AllOptions, HaveDefaultsThatPassTheirOwnChecks) {
