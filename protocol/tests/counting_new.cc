@@ -6,9 +6,13 @@
 namespace {
 thread_local std::size_t allocated = 0;
 
-void* allocate(std::size_t size) {
+void* try_to_allocate(std::size_t size) {
   allocated += size;
-  if (void* const memory = std::malloc(size == 0 ? 1 : size)) return memory;
+  return std::malloc(size == 0 ? 1 : size);
+}
+
+void* allocate(std::size_t size) {
+  if (void* const memory = try_to_allocate(size)) return memory;
   throw std::bad_alloc();
 }
 }  // namespace
@@ -18,6 +22,13 @@ void* operator new(std::size_t size) {
 }
 void* operator new[](std::size_t size) {
   return allocate(size);
+}
+// The sanitizer's own versions of these two would not match the deletes below.
+void* operator new(std::size_t size, const std::nothrow_t&) noexcept {
+  return try_to_allocate(size);
+}
+void* operator new[](std::size_t size, const std::nothrow_t&) noexcept {
+  return try_to_allocate(size);
 }
 void operator delete(void* memory) noexcept {
   std::free(memory);
