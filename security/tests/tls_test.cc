@@ -250,7 +250,8 @@ TEST_F(TlsTest, RefusesClientsWithoutATrustedCertificate) {
   const TestAuthority other("Other CA");
   const auto attempt = [&](const TlsSettings& client, std::string_view reason) {
     const LogCapture log;
-    const std::string answer = connect(client).ask("x");
+    // Only reads: a write can fail because the server has closed, before its alert is read.
+    const std::string answer = connect(client).read_frame();
     EXPECT_TRUE(log.wait_for(reason)) << answer;
     return answer;
   };
