@@ -101,7 +101,10 @@ struct JsonBuilder final : Json::json_sax_t {
     why.erase(0, why.find("syntax error"));
     if (const std::size_t read = why.find(kLastRead); read != std::string::npos)
       why.erase(read, kLastRead.size() + token.size() + 1);
-    if (why.empty()) why = "number too large";  // the only error that is not a syntax error
+    constexpr int kNumberOverflow = 406;
+    if (fault.id == kNumberOverflow) why = "number too large";
+    if (why.empty())  // versions from 3.11.3 on have other words for an empty text
+      why = "syntax error while parsing value - unexpected end of input; expected '[', '{', or a literal";
     const bool is_at_token =
         why.contains("unexpected string") || why.contains("unexpected number") || why.starts_with("number");
     return fail(std::min(start + position - (is_at_token ? token.size() : 1), utf8_prefix(text)), why);
