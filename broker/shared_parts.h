@@ -59,7 +59,7 @@ struct SharedParts {
 
   // False with process.roles=controller: the node keeps the metadata of other brokers and has no partitions.
   bool is_broker() const { return !listeners.broker.empty(); }
-  // An advertised listener as other nodes are told.
+  // The endpoint that this node registers for an advertised listener.
   controller::Endpoint registered(const ListenerEndpoint& endpoint) const;
   // Adds the APIs that every listener has: logins, and ApiVersions with the features of `features`.
   void add_connection_apis(api::ApiTable& apis, const MetadataCache& features);
