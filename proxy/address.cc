@@ -14,4 +14,15 @@ Result<Address, std::string> parse_address(std::string_view text) {
   return Address{host, port};
 }
 
+std::string read_servers(std::string_view text, std::vector<Address>& servers) {
+  servers.clear();
+  for (const std::string& part : split(text, ',')) {
+    auto address = parse_address(part);
+    if (!address) return std::move(address.error());
+    if (address->host.empty() || address->port == 0) return concat("'", part, "' needs a host and a port");
+    servers.push_back(std::move(*address));
+  }
+  return servers.empty() ? "at least one HOST:PORT is needed" : std::string();
+}
+
 }  // namespace barnabas::proxy

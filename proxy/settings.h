@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "network/dialing.h"
 #include "proxy/address.h"
 #include "proxy/broker_names.h"
 #include "proxy/filters/faults.h"
@@ -41,7 +42,8 @@ struct ClusterSettings {
   ProxyHeaderVersion sends_proxy_header = ProxyHeaderVersion::kNone;  // for another proxy behind this one
   std::string client_security = {};  // a file with settings of TLS for clients; empty: PLAINTEXT
   std::string upstream_security =
-      {};  // a file with a Kafka client's settings for the brokers; empty: PLAINTEXT
+      {};                         // a file with a Kafka client's settings for the brokers; empty: PLAINTEXT
+  network::Dialing dialing = {};  // the way to the brokers
   // Which files the proxy uses instead of upstream_security for which clients; empty: that one for all.
   std::vector<IdentityRule> upstream_identities = {};
   std::vector<FaultRule> faults = {};

@@ -7,6 +7,7 @@
 
 #include "common/name_hint.h"
 #include "common/text.h"
+#include "proxy/connection_settings.h"
 #include "proxy/settings_table.h"
 
 namespace barnabas::proxy {

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "common/text.h"
 #include "proxy/settings.h"
 
 namespace barnabas::proxy {
@@ -22,6 +23,16 @@ struct Setting {
   std::string (*set)(ProxySettings& proxy, ClusterSettings* cluster, std::string_view text) = nullptr;
 };
 
+// For Setting::set.
+template <class Number>
+std::string set_number(Number& target, std::string_view text, Number least, Number most) {
+  const auto number = parse_number<Number>(text);
+  if (!number || *number < least || *number > most)
+    return concat("'", text, "' is not a number from ", least, " to ", most);
+  target = *number;
+  return {};
+}
+
 std::span<const Setting> settings();
 const Setting* find_setting(std::string_view key, bool of_cluster);
 // "BARNABAS_PROXY_LISTEN" for the key "listen".
@@ -29,7 +40,5 @@ std::string variable_of(const Setting& setting);
 
 // What is missing or wrong in a whole cluster; empty if nothing is.
 std::string check(const ClusterSettings& cluster);
-// Whether a port of `right` belongs to `left` already; 0 if there is none.
-std::uint16_t shared_port(const ClusterSettings& left, const ClusterSettings& right);
 
 }  // namespace barnabas::proxy

@@ -76,7 +76,7 @@ TEST_F(ProxySettingsTest, ReadsAFileInTheEncodingOfWindows) {
 
 TEST_F(ProxySettingsTest, TheManualListsEverySetting) {
   std::ostringstream manual;
-  manual << std::ifstream("docs/proxy.md").rdbuf();
+  manual << std::ifstream("docs/proxy.md").rdbuf() << std::ifstream("docs/proxy-operations.md").rdbuf();
   for (const proxy::Setting& setting : proxy::settings()) {
     EXPECT_TRUE(manual.str().contains(concat("| `", setting.key, "` | `", setting.flag, "` |")))
         << setting.key;
