@@ -87,7 +87,7 @@ std::string set_upstream_security(ProxySettings&, ClusterSettings* cluster, std:
   return {};
 }
 
-constexpr std::array kSettings{
+constexpr std::array kConnectionSettings{
     Setting{"name", "--name", "NAME", "Name of the cluster in logs and metrics.", false, true, set_name},
     Setting{"bootstrap_servers", "--bootstrap-server", "HOST:PORT,...",
             "Brokers of the cluster behind the proxy; tried in turn.", true, true, set_bootstrap_servers},
@@ -128,7 +128,7 @@ std::array<std::pair<std::uint16_t, std::uint16_t>, 2> ranges(const ClusterSetti
 }  // namespace
 
 std::span<const Setting> connection_settings() {
-  return kSettings;
+  return kConnectionSettings;
 }
 
 std::string check_connections(const ClusterSettings& cluster) {
