@@ -57,6 +57,10 @@ void Connection::connect() {
   to.timeout = options_.connect_timeout;
   to.send_buffer_bytes = options_.send_buffer_bytes;
   to.receive_buffer_bytes = options_.receive_buffer_bytes;
+  if (options_.security) {
+    to.dialing = options_.security->dialing;
+    to.greeting = options_.security->greeting;
+  }
   network::connect_to(thread_.threads, thread_.loop, std::move(to),
                       [self = shared_from_this()](Result<network::UniqueSocket, std::string> socket) {
                         if (self->closed()) return;

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "common/result.h"
+#include "network/dialing.h"
 #include "network/event_loop.h"
 #include "network/io_threads.h"
 #include "network/socket_address.h"
@@ -22,8 +23,10 @@ struct OutgoingOptions {
   int send_buffer_bytes = -1;                 // -1: system default
   int receive_buffer_bytes = -1;              // -1: system default
   // Returns the reason not to connect to an address of `host`, or an empty string. Called on the loop's
-  // thread.
+  // thread, and not with a tunnel.
   std::function<std::string(const SocketAddress&)> check = {};
+  std::shared_ptr<const Dialing> dialing = {};  // null: connects to `host` and `port` directly
+  std::string greeting = {};                    // the first bytes for the server; up to 1 KiB
 };
 
 // Receives a connected, non-blocking socket, or the reason of the failure with the address.

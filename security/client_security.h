@@ -9,6 +9,10 @@
 #include "common/result.h"
 #include "network/transport.h"
 
+namespace barnabas::network {
+struct Dialing;
+}
+
 namespace barnabas::security {
 
 // The client's side of one SASL exchange. Single-threaded.
@@ -34,6 +38,9 @@ struct ClientSecurity {
   std::function<std::unique_ptr<network::Transport>(int socket, const std::string& host)> make_transport = {};
   std::string mechanism = {};  // of SASL; empty: none
   BeginLogin begin_login = {};
+  // As in network::OutgoingOptions. TLS and logins use the server's own name, whatever address is dialed.
+  std::shared_ptr<const network::Dialing> dialing = {};
+  std::string greeting = {};
 };
 
 }  // namespace barnabas::security
