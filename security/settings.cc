@@ -5,6 +5,7 @@
 
 #include "common/letter_case.h"
 #include "common/text.h"
+#include "security/aws/msk_login.h"
 #include "security/oauth/token_source.h"
 #include "security/sasl/gssapi_client.h"
 #include "security/sasl/oauthbearer.h"
@@ -40,6 +41,8 @@ BeginLogin at_once(std::function<std::unique_ptr<SaslClient>()> begin) {
 Result<BeginLogin, std::string> begin_with(const std::string& mechanism, const JaasEntry& entry,
                                            const SettingLookup& settings) {
   if (mechanism == "GSSAPI") return gssapi_logins(entry, setting_or(settings, "sasl.kerberos.service.name"));
+  if (aws::is_msk_login(mechanism, settings))
+    return aws::msk_logins(mechanism, entry, aws::real_surroundings());
   const std::string user = entry.option("username"), password = entry.option("password");
   const auto hash = mechanism == "SCRAM-SHA-256" ? ScramHash::kSha256 : ScramHash::kSha512;
   if (mechanism == "OAUTHBEARER") return oauthbearer_logins(settings, entry);
@@ -48,9 +51,9 @@ Result<BeginLogin, std::string> begin_with(const std::string& mechanism, const J
   const bool has_token = lower_case(entry.option("tokenauth")) == "true";
   if (mechanism == mechanism_of(hash))
     return at_once([=] { return scram_client(hash, user, password, has_token); });
-  return unexpected(
-      concat("the SASL mechanism ", mechanism,
-             " is not supported; known are GSSAPI, PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER"));
+  return unexpected(concat("the SASL mechanism ", mechanism,
+                           " is not supported; known are GSSAPI, PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, "
+                           "OAUTHBEARER and AWS_MSK_IAM"));
 }
 
 }  // namespace

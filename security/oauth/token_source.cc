@@ -3,41 +3,33 @@
 #include <chrono>
 #include <map>
 #include <memory>
-#include <thread>
 #include <utility>
-#include <vector>
 
 #include "common/base64.h"
 #include "common/logging.h"
-#include "common/mutex.h"
 #include "common/text.h"
 #include "http/urls.h"
 #include "security/oauth/document.h"
 #include "security/oauth/json.h"
 #include "security/oauth/token.h"
+#include "security/renewed.h"
 
 namespace barnabas::security {
 namespace {
 
 const Logger logger("security.TokenSource");
 
-using Moment = std::chrono::steady_clock::time_point;
-
 constexpr std::int64_t kDefaultSeconds = 300;  // if the provider does not say how long a token lasts
 
-struct IssuedToken {
-  std::string text;
-  Moment renew_at;
-  Moment ends_at;
-};
+using IssuedToken = Issued<std::string>;
 
 Result<IssuedToken, std::string> ask_for_token(const http::Request& request) {
   const auto document = read_document(request);
   if (!document) return unexpected(concat("cannot get a token: ", document.error()));
   const Json json = Json::parse(*document, nullptr, false);
   IssuedToken token;
-  if (json.is_object()) token.text = json_text(json, "access_token");
-  if (token.text.empty())
+  if (json.is_object()) token.secret = json_text(json, "access_token");
+  if (token.secret.empty())
     return unexpected(std::string("the identity provider's answer has no access_token"));
   const auto lasts = json.find("expires_in");
   const std::chrono::seconds seconds(lasts != json.end() && lasts->is_number_unsigned()
@@ -46,10 +38,6 @@ Result<IssuedToken, std::string> ask_for_token(const http::Request& request) {
   token.ends_at = std::chrono::steady_clock::now() + seconds;
   token.renew_at = token.ends_at - seconds / 5;
   return token;
-}
-
-NewLogin login_with(const std::string& token, const Extensions& extensions) {
-  return oauthbearer_client([token] { return token; }, extensions);
 }
 
 BeginLogin logins_with(GetToken get, Extensions extensions) {
@@ -65,48 +53,6 @@ std::map<std::string, std::string> options_with(const JaasEntry& entry, std::str
     if (name.starts_with(prefix)) found[name.substr(prefix.size())] = value;
   return found;
 }
-
-// Asks for tokens on a thread of its own. Logins wait for it only if the last token has ended. Any thread.
-class Provider : public std::enable_shared_from_this<Provider> {
- public:
-  Provider(http::Request request, Extensions extensions, IssuedToken first)
-      : request_(std::move(request)), extensions_(std::move(extensions)), token_(std::move(first)) {}
-
-  void begin(LoginBegun done) {
-    const Moment now = std::chrono::steady_clock::now();
-    std::string text;
-    {
-      const MutexLock lock(mutex_);
-      if (now >= token_.renew_at && !std::exchange(asking_, true))
-        std::thread([self = shared_from_this()] { self->renew(); }).detach();
-      if (now >= token_.ends_at) return waiting_.push_back(std::move(done));
-      text = token_.text;
-    }
-    done(login_with(text, extensions_));
-  }
-
- private:
-  void renew() {
-    const auto token = ask_for_token(request_);
-    if (!token) logger.warn(token.error());
-    std::vector<LoginBegun> waiting;
-    {
-      const MutexLock lock(mutex_);
-      asking_ = false;
-      if (token) token_ = *token;
-      waiting.swap(waiting_);
-    }
-    for (LoginBegun& done : waiting)
-      done(token ? login_with(token->text, extensions_) : NewLogin(unexpected(token.error())));
-  }
-
-  const http::Request request_;
-  const Extensions extensions_;
-  Mutex mutex_;
-  IssuedToken token_ GUARDED_BY(mutex_);
-  bool asking_ GUARDED_BY(mutex_) = false;
-  std::vector<LoginBegun> waiting_ GUARDED_BY(mutex_);
-};
 
 Result<BeginLogin, std::string> from_provider(http::Request request, Extensions extensions,
                                               const SettingLookup& settings, const JaasEntry& entry) {
@@ -126,9 +72,18 @@ Result<BeginLogin, std::string> from_provider(http::Request request, Extensions 
       "Authorization", concat("Basic ", base64_encode(as_bytes(concat(id, ":", secret)), Base64::kStandard)));
   auto first = ask_for_token(request);
   if (!first) return unexpected(std::move(first.error()));
-  const auto provider =
-      std::make_shared<Provider>(std::move(request), std::move(extensions), std::move(*first));
-  return BeginLogin([provider](const std::string&, LoginBegun done) { provider->begin(std::move(done)); });
+  const auto ask = [request = std::move(request)] {
+    auto token = ask_for_token(request);
+    if (!token) logger.warn(token.error());
+    return token;
+  };
+  const auto tokens = std::make_shared<Renewed<std::string>>(ask, std::move(*first));
+  return BeginLogin([tokens, extensions = std::move(extensions)](const std::string&, LoginBegun done) {
+    tokens->get([extensions, done = std::move(done)](const Result<std::string, std::string>& token) mutable {
+      if (!token) return done(unexpected(token.error()));
+      done(oauthbearer_client([token] { return token; }, extensions));
+    });
+  });
 }
 
 std::int64_t now_ms() {

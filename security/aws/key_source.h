@@ -1,0 +1,36 @@
+// Finds the keys of an AWS account where AWS's own libraries look for them.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "common/clock.h"
+#include "common/result.h"
+#include "http/client.h"
+#include "security/aws/signature.h"
+#include "security/renewed.h"
+#include "security/sasl/jaas.h"
+
+namespace barnabas::security::aws {
+
+// What a search for keys uses. Any thread.
+struct Surroundings {
+  std::function<std::string(const char* name)> variable;  // of the environment; empty if it is not set
+  std::function<Result<http::Response, std::string>(http::Request)> fetch;
+  std::shared_ptr<const Clock> clock;
+};
+
+// The process's own environment, the network and the system's clock.
+Surroundings real_surroundings();
+
+// AWS_REGION or AWS_DEFAULT_REGION; may be empty.
+std::string default_region(const Surroundings& around);
+
+// Takes the first of: the profile awsProfileName of `entry`; the variables AWS_ACCESS_KEY_ID and the like; a
+// web identity token; the default profile; the endpoint of a container; that of an EC2 instance. With
+// awsRoleArn, these keys only serve to assume that role. Keys without an end are valid for one login, so that
+// a changed file takes effect. Blocks. The error contains no secret.
+Result<Issued<Keys>, std::string> find_keys(const JaasEntry& entry, const Surroundings& around);
+
+}  // namespace barnabas::security::aws
