@@ -9,6 +9,7 @@
 
 #include "admin/server.h"
 #include "apps/command_line.h"
+#include "apps/proxy_check.h"
 #include "apps/proxy_settings.h"
 #include "apps/scram_user.h"
 #include "apps/stop_signals.h"
@@ -72,6 +73,10 @@ int run_proxy(std::span<const std::string> words) {
     return kBadUsage;
   }
   if (command->only_check) {
+    const std::vector<std::string> errors = check_proxy(command->settings);
+    for (const std::string& error : errors)
+      std::fprintf(stderr, "The proxy cannot start: %s\n", error.c_str());
+    if (!errors.empty()) return EXIT_FAILURE;
     std::printf("The settings are valid.\n");
     return EXIT_SUCCESS;
   }

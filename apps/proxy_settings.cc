@@ -93,7 +93,8 @@ std::string proxy_usage() {
       "       barnabas proxy --scram-user NAME\n"
       "\n"
       "Puts a cluster behind addresses of your choice. Each option is also a variable of the environment\n"
-      "(--listen: BARNABAS_PROXY_LISTEN) and a key of the file (listen). --check only reads the settings.\n"
+      "(--listen: BARNABAS_PROXY_LISTEN) and a key of the file (listen). --check says what would stop a "
+      "start.\n"
       "--scram-user reads a password and prints the user's keys for the file client_security.\n"
       "\n";
   for (const Setting& setting : proxy::settings()) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/digest.h"
+#include "common/file_reader.h"
 #include "common/logging.h"
 #include "common/text.h"
 #include "proxy/login/identities.h"
@@ -66,13 +68,29 @@ LoginContext::CredentialsOf credentials(const ClusterSettings& settings,
 
 Result<std::shared_ptr<const security::ClientSecurity>, std::string> read_upstream_security(
     const ClusterSettings& settings) {
-  if (settings.upstream_security.empty()) return nullptr;
+  if (settings.upstream_security.empty()) return for_own_requests({}, settings);
   const auto followed = follow_settings(settings.upstream_security);
   if (!followed) return unexpected(concat("upstream_security: ", followed.error()));
   auto security = security::read_client_security(*followed);
   if (!security)
     return unexpected(concat("upstream_security: ", settings.upstream_security, ": ", security.error()));
-  return security;
+  return for_own_requests(*security ? **security : security::ClientSecurity(), settings);
+}
+
+std::shared_ptr<const security::ClientSecurity> for_own_requests(security::ClientSecurity security,
+                                                                 const ClusterSettings& settings) {
+  security.dialing = std::make_shared<const network::Dialing>(settings.dialing);
+  security.greeting = make_local_header(settings.sends_proxy_header);
+  return std::make_shared<const security::ClientSecurity>(std::move(security));
+}
+
+Buffer digest_of_credentials(const ClusterSettings& settings) {
+  const auto text_of = [](const std::string& file) {
+    return read_file_bytes(file, FileKind::kRegular).value_or("");
+  };
+  std::string texts = text_of(settings.upstream_security);
+  for (const IdentityRule& rule : settings.upstream_identities) texts += concat('\0', text_of(rule.file));
+  return sha256(as_bytes(texts));
 }
 
 Result<ClusterSecurity, std::string> read_security(const ClusterSettings& settings, const Clock& clock,
@@ -106,8 +124,6 @@ Result<ClusterSecurity, std::string> read_security(const ClusterSettings& settin
   // Otherwise nothing depends on a client's certificate, or on the server that it names in TLS.
   const bool uses_names = (has_principals && !settings.client_security.empty()) || settings.advertised;
   if (!login.ends_sasl && !uses_names) return security;
-  if (login.ends_sasl && settings.sends_proxy_header != ProxyHeaderVersion::kNone)
-    return unexpected(std::string("client_security with SASL cannot be combined with send_proxy_header"));
   auto rules = open_rules(settings, identities, clock, scheduler);
   if (!rules) return unexpected(concat("client_security: ", rules.error()));
   login.rules = std::move(*rules);

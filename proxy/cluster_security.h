@@ -16,7 +16,7 @@ namespace barnabas::proxy {
 
 struct ClusterSecurity {
   network::TransportFactory clients = {};  // empty: no TLS
-  // Of the connections to the brokers; null: PLAINTEXT. If clients log in to the brokers themselves, its
+  // Of the connections to the brokers. If clients log in to the brokers themselves, its
   // login is only for the proxy's own requests.
   std::shared_ptr<const security::ClientSecurity> upstream = {};
   // Without ask_versions. Its `rules` are null if the proxy does not identify clients.
@@ -27,8 +27,13 @@ struct ClusterSecurity {
 // and `scheduler` outlive the connections.
 Result<ClusterSecurity, std::string> read_security(const ClusterSettings& settings, const Clock& clock,
                                                    Scheduler& scheduler);
-// Only the part for the brokers.
+// Only the part for the brokers, as the proxy's own client needs it.
 Result<std::shared_ptr<const security::ClientSecurity>, std::string> read_upstream_security(
     const ClusterSettings& settings);
+// Adds the way to the brokers, and a PROXY header if they expect one.
+std::shared_ptr<const security::ClientSecurity> for_own_requests(security::ClientSecurity security,
+                                                                 const ClusterSettings& settings);
+// Differs after a change of the files of upstream_security and upstream_identities.
+Buffer digest_of_credentials(const ClusterSettings& settings);
 
 }  // namespace barnabas::proxy

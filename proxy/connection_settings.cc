@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
+#include <optional>
 #include <utility>
 
 #include "common/text.h"
@@ -28,12 +30,17 @@ std::string set_listen(ProxySettings&, ClusterSettings* cluster, std::string_vie
   return {};
 }
 
-// "19093-19099", or "19100+id" for the port 19100 + broker id.
+// "19093-19099", "19100+id" for the port 19100 + broker id, or "19100+id%16" for the id's remainder.
 std::string set_broker_ports(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
-  if (text.ends_with(kById)) {
-    const auto first = parse_number<std::uint16_t>(trim(text.substr(0, text.size() - kById.size())));
-    if (!first || *first == 0) return concat("'", text, "' is not PORT+id");
-    cluster->broker_ports = {*first, UINT16_MAX, true};
+  if (const auto at = text.find(kById); at != std::string_view::npos) {
+    const auto first = parse_number<std::uint16_t>(trim(text.substr(0, at))).value_or(0);
+    const std::string_view rest = trim(text.substr(at + kById.size()));
+    const int count =
+        rest.starts_with('%') ? parse_number<std::uint16_t>(trim(rest.substr(1))).value_or(0) : 0;
+    if (first == 0 || (!rest.empty() && (count == 0 || first + count > UINT16_MAX)))
+      return concat("'", text, "' is not PORT+id or PORT+id%COUNT, with ports below 65535");
+    cluster->broker_ports = {first, static_cast<std::uint16_t>(rest.empty() ? UINT16_MAX : first + count - 1),
+                             true};
     return {};
   }
   const auto dash = text.find('-');
@@ -87,13 +94,83 @@ std::string set_upstream_security(ProxySettings&, ClusterSettings* cluster, std:
   return {};
 }
 
+// Replaces each %XX; nullopt if one is incomplete.
+std::optional<std::string> without_escapes(std::string_view text) {
+  std::string plain;
+  for (auto at = text.find('%'); at != std::string_view::npos; at = text.find('%')) {
+    const std::string_view digits = text.substr(at + 1, 2);
+    std::uint8_t byte = 0;
+    const char* end = std::from_chars(digits.data(), digits.data() + digits.size(), byte, 16).ptr;
+    if (end - digits.data() != 2) return std::nullopt;
+    plain += concat(text.substr(0, at), static_cast<char>(byte));
+    text.remove_prefix(at + 3);
+  }
+  return concat(plain, text);
+}
+
+// "socks5://USER:PASSWORD@HOST:PORT". The errors do not quote it, because of the password.
+std::string set_upstream_proxy(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
+  constexpr std::size_t kMostLoginBytes = 255;
+  network::Tunnel& tunnel = cluster->dialing.tunnel;
+  tunnel = {};
+  if (text.empty()) return {};
+  const std::string_view scheme = text.substr(0, text.find("://"));
+  if (scheme == text || (scheme != "socks5" && scheme != "socks5h" && scheme != "http"))
+    return "the address must begin with socks5:// or http://";
+  tunnel.kind = scheme == "http" ? network::Tunnel::Kind::kHttpConnect : network::Tunnel::Kind::kSocks5;
+  text.remove_prefix(scheme.size() + 3);
+  if (text.ends_with('/')) text.remove_suffix(1);
+  if (const auto at = text.rfind('@'); at != std::string_view::npos) {
+    const auto colon = std::min(text.find(':'), at);
+    const auto user = without_escapes(text.substr(0, colon));
+    const auto password = without_escapes(colon == at ? "" : text.substr(colon + 1, at - colon - 1));
+    if (!user || !password) return "write % in the user and the password as %25";
+    if (user->empty() || user->size() > kMostLoginBytes || password->size() > kMostLoginBytes)
+      return concat("the user needs 1 to ", kMostLoginBytes, " bytes, and the password may have as many");
+    tunnel.user = *user;
+    tunnel.password = *password;
+    text.remove_prefix(at + 1);
+  }
+  const auto address = parse_address(text);
+  if (!address || address->host.empty() || address->port == 0) return "the address must end with HOST:PORT";
+  tunnel.host = address->host;
+  tunnel.port = address->port;
+  return {};
+}
+
+// "HOST:PORT", or "HOST" with the port 0.
+std::optional<Address> host_or_address(std::string_view text) {
+  const bool has_port = text.contains(':') && !text.ends_with(']');
+  const auto address = parse_address(has_port ? std::string(text) : concat(text, ":0"));
+  if (!address || address->host.empty() || address->host.find_first_of("*= /") != std::string::npos ||
+      (has_port && address->port == 0))
+    return std::nullopt;
+  return *address;
+}
+
+std::string set_upstream_addresses(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
+  constexpr std::size_t kMostItems = 1000;
+  std::vector<network::Redirect>& redirects = cluster->dialing.redirects;
+  redirects.clear();
+  for (const std::string& part : split(text, ',')) {
+    const auto equals = part.find('=');
+    const auto from = host_or_address(trim(std::string_view(part).substr(0, equals)));
+    const auto to = host_or_address(trim(std::string_view(part).substr(equals + 1)));
+    if (equals == std::string::npos || !from || !to)
+      return concat("'", part, "' is neither HOST:PORT=HOST:PORT nor HOST=HOST");
+    if (redirects.size() == kMostItems) return concat("there may be up to ", kMostItems, " items");
+    redirects.push_back({from->host, from->port, to->host, to->port});
+  }
+  return {};
+}
+
 constexpr std::array kConnectionSettings{
     Setting{"name", "--name", "NAME", "Name of the cluster in logs and metrics.", false, true, set_name},
     Setting{"bootstrap_servers", "--bootstrap-server", "HOST:PORT,...",
             "Brokers of the cluster behind the proxy; tried in turn.", true, true, set_bootstrap_servers},
     Setting{"listen", "--listen", "HOST:PORT",
             "Address for clients to bootstrap from. No host: all addresses.", false, true, set_listen},
-    Setting{"broker_ports", "--broker-ports", "FIRST-LAST | PORT+id",
+    Setting{"broker_ports", "--broker-ports", "FIRST-LAST | PORT+id[%COUNT]",
             "Ports for the brokers. Default: 100 ports from that of `listen` on.", false, true,
             set_broker_ports},
     Setting{"advertised_host", "--advertised-host", "HOST",
@@ -117,12 +194,19 @@ constexpr std::array kConnectionSettings{
         "upstream_security", "--upstream-security", "FILE",
         "TLS and login to the brokers: a file with a client's settings, as for Kafka's tools. Default: none.",
         false, true, set_upstream_security},
+    Setting{"upstream_proxy", "--upstream-proxy", "URL",
+            "Reaches the brokers through socks5://HOST:PORT or http://HOST:PORT. Default: directly.", false,
+            true, set_upstream_proxy},
+    Setting{"upstream_addresses", "--upstream-addresses", "ADVERTISED=DIALED,...",
+            "Addresses to dial instead of those of the brokers, such as localhost:9092=kafka:9092.", true,
+            true, set_upstream_addresses},
 };
 
-// The ports that the listeners of a cluster may use, as ranges.
+// The ports that the listeners of a cluster may use, as ranges. Those of PORT+id depend on the brokers.
 std::array<std::pair<std::uint16_t, std::uint16_t>, 2> ranges(const ClusterSettings& cluster) {
-  return {
-      {{cluster.listen.port, cluster.listen.port}, {cluster.broker_ports.first, cluster.broker_ports.last}}};
+  const BrokerPorts& ports = cluster.broker_ports;
+  const bool is_open = ports.by_id && ports.last == UINT16_MAX;
+  return {{{cluster.listen.port, cluster.listen.port}, {ports.first, is_open ? ports.first : ports.last}}};
 }
 
 }  // namespace
@@ -138,11 +222,11 @@ std::string check_connections(const ClusterSettings& cluster) {
     return "advertised cannot be combined with broker_ports or advertised_host";
   if (cluster.advertised && cluster.client_security.empty())
     return "advertised needs TLS for clients; see client_security";
-  if (cluster.accepts_proxy_header && !cluster.client_security.empty())
-    return "accept_proxy_header cannot be combined with client_security";
-  if (cluster.sends_proxy_header != ProxyHeaderVersion::kNone &&
-      (!cluster.upstream_security.empty() || !cluster.upstream_identities.empty()))
-    return "send_proxy_header cannot be combined with upstream_security or upstream_identities";
+  const std::uint16_t lowest =
+      cluster.broker_ports.first != 0 ? cluster.broker_ports.first : cluster.listen.port;
+  if (const int port = lowest + cluster.advertised_port_offset;
+      lowest != 0 && (port < 1 || port > UINT16_MAX))
+    return concat("advertised_port_offset turns the port ", lowest, " into ", port);
   return {};
 }
 

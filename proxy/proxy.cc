@@ -41,6 +41,31 @@ Result<Proxy::ClusterPtr, std::string> Proxy::open(const ClusterSettings& settin
   return ClusterPtr(std::move(*opened));
 }
 
+// Opens the cluster on a port that the system chooses, and closes it. Returns an error or an empty string.
+std::string Proxy::try_open(ClusterSettings settings) {
+  const std::string any_port = concat("://", settings.listen.host, ":0:");
+  const std::string own_port = concat("://", settings.listen.host, ":", settings.listen.port, ":");
+  settings.listen.port = 0;
+  const auto cluster = open(settings);
+  std::string error = cluster ? "" : cluster.error();
+  if (const auto at = error.find(any_port); at != std::string::npos)
+    error.replace(at, any_port.size(), own_port);
+  return error;
+}
+
+std::vector<std::string> Proxy::check() {
+  const MutexLock changing(changing_);
+  std::vector<std::string> errors;
+  if (!state_file_.empty()) {
+    if (const auto state = read_state(state_file_); !state) errors.push_back(state.error());
+  }
+  for (const ClusterSettings& settings : settings_.clusters) {
+    if (const std::string error = try_open(settings); !error.empty())
+      errors.push_back(concat("cluster ", settings.name, ": ", error));
+  }
+  return errors;
+}
+
 Result<void, std::string> Proxy::start() {
   const MutexLock changing(changing_);
   BrokersByCluster state;
@@ -51,11 +76,12 @@ Result<void, std::string> Proxy::start() {
   }
   std::vector<ClusterPtr> clusters;
   for (const ClusterSettings& settings : settings_.clusters) {
+    credentials_[settings.name] = digest_of_credentials(settings);
     auto cluster = open(settings);
     if (!cluster) return unexpected(std::move(cluster.error()));
-    for (const KnownBroker& broker : state[settings.name]) (*cluster)->brokers().restore(broker);
     clusters.push_back(std::move(*cluster));
   }
+  for (const ClusterPtr& cluster : clusters) cluster->brokers().restore(state[cluster->settings().name]);
   {
     const MutexLock lock(mutex_);
     clusters_ = clusters;
@@ -78,9 +104,11 @@ std::vector<std::string> Proxy::reload(const ProxySettings& settings) {
   }
   for (const ClusterSettings& wanted : settings.clusters) {
     const auto known = std::ranges::find(settings_.clusters, wanted.name, &ClusterSettings::name);
-    if (known != settings_.clusters.end() && *known == wanted) continue;
     const bool is_new = known == settings_.clusters.end();
+    const Buffer credentials = digest_of_credentials(wanted);
+    if (!is_new && *known == wanted && credentials_[wanted.name] == credentials) continue;
     const std::string error = replace(static_cast<std::size_t>(known - settings_.clusters.begin()), wanted);
+    if (error.empty()) credentials_[wanted.name] = credentials;
     report.push_back(concat("cluster ", wanted.name, ": ",
                             !error.empty() ? error
                             : is_new       ? "added"
@@ -95,20 +123,26 @@ std::vector<std::string> Proxy::reload(const ProxySettings& settings) {
 // Opens a cluster in the place of the one at `index`, or at the end. Returns an error or an empty string.
 std::string Proxy::replace(std::size_t index, const ClusterSettings& settings) {
   std::optional<ClusterSettings> before;
+  RememberedBrokers brokers;
   if (index < settings_.clusters.size()) {
+    // The old settings may name the same files, and could then not be opened again either.
+    if (const std::string error = try_open(settings); !error.empty()) return concat("not changed: ", error);
     before = settings_.clusters[index];
+    brokers = clusters()[index]->brokers().remember();
     retire(index);  // frees the ports
   }
   auto cluster = open(settings);
   const std::string error = cluster ? "" : cluster.error();
   if (!cluster && before) cluster = open(*before);
   if (!cluster) return error;
+  (*cluster)->brokers().restore(brokers);
   settings_.clusters.push_back(error.empty() ? settings : *before);
   {
     const MutexLock lock(mutex_);
     clusters_.push_back(*cluster);
   }
   (*cluster)->start();
+  save_state();
   return error.empty() ? "" : concat("not changed: ", error);
 }
 
@@ -146,10 +180,11 @@ void Proxy::stop(std::chrono::milliseconds grace) {
 void Proxy::save_state() {
   if (!keeps_state_ || saves_.exchange(true)) return;
   threads_.run_blocking([this] {
+    const MutexLock saving(saving_);
     saves_ = false;
     BrokersByCluster state;
     for (const ClusterPtr& cluster : clusters())
-      state[cluster->settings().name] = cluster->brokers().brokers();
+      state[cluster->settings().name] = cluster->brokers().remember();
     if (const std::string error = write_state(state_file_, state); !error.empty())
       logger.error("The ports of the brokers will change with the next start: ", error);
   });

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -27,9 +28,11 @@ class Proxy {
   // Returns when clients can connect. Does not wait for the upstreams. The error is a sentence for the
   // operator.
   Result<void, std::string> start();
-  // Applies the clusters of `settings`. Connections of clusters that stay the same are not touched; those of
-  // others finish their outstanding requests. Returns a line for each difference, and for each other setting
-  // that needs a restart.
+  // The reasons why start() would fail, except for ports that are in use. Accepts no client.
+  std::vector<std::string> check();
+  // Applies the clusters of `settings`, and the files with their credentials for the brokers. Connections of
+  // clusters that stay the same are not touched; those of others finish their outstanding requests. Returns a
+  // line for each difference, and for each other setting that needs a restart.
   std::vector<std::string> reload(const ProxySettings& settings);
   // Lets outstanding requests finish for up to `grace`.
   void stop(std::chrono::milliseconds grace);
@@ -41,6 +44,7 @@ class Proxy {
   using ClusterPtr = std::shared_ptr<VirtualCluster>;
 
   Result<ClusterPtr, std::string> open(const ClusterSettings& settings);
+  std::string try_open(ClusterSettings settings);
   std::string replace(std::size_t index, const ClusterSettings& settings) REQUIRES(changing_);
   void retire(std::size_t index) REQUIRES(changing_);
   void save_state();
@@ -48,7 +52,9 @@ class Proxy {
   SystemClock clock_;
   Mutex changing_ ACQUIRED_BEFORE(mutex_);        // held by start(), reload() and stop()
   ProxySettings settings_ GUARDED_BY(changing_);  // `clusters` as in clusters_, but without derived values
+  std::map<std::string, Buffer> credentials_ GUARDED_BY(changing_);  // their digests, by cluster
   const std::string state_file_;
+  Mutex saving_ ACQUIRED_BEFORE(mutex_);
   network::IoThreads threads_;
   network::NetworkResources resources_;
   network::ListenerOptions options_;

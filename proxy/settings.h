@@ -21,7 +21,8 @@ namespace barnabas::proxy {
 struct BrokerPorts {
   std::uint16_t first = 0;
   std::uint16_t last = 0;
-  // False: brokers get the ports from `first` on, in the order of their ids. True: broker N gets first + N.
+  // False: brokers get the ports from `first` on, in the order of their ids. True: broker N gets first + N,
+  // which begins at `first` again after a `last` below 65535.
   bool by_id = false;
   bool operator==(const BrokerPorts&) const = default;
 };

@@ -2,9 +2,12 @@
 
 #include <yaml-cpp/yaml.h>
 
+#include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 
+#include "common/letter_case.h"
 #include "common/name_hint.h"
 #include "common/text.h"
 #include "proxy/connection_settings.h"
@@ -14,6 +17,48 @@ namespace barnabas::proxy {
 namespace {
 
 constexpr std::string_view kClusters = "clusters";
+constexpr std::string_view kMerge = "<<";
+constexpr std::size_t kMostClusters = 1000;
+constexpr int kMostMerges = 32;  // into one mapping; also ends a mapping that merges itself
+
+// The other ways in which YAML writes true and false.
+std::string as_flag(const std::string& text) {
+  const std::string word = lower_case(text);
+  if (word == "true" || word == "yes" || word == "on") return "true";
+  return word == "false" || word == "no" || word == "off" ? "false" : text;
+}
+
+// Editors and web pages leave blanks that look right. Returns an error for the first one, or an empty string.
+std::string find_wrong_blank(std::string_view text, std::string_view file) {
+  for (int number = 1; !text.empty(); ++number) {
+    const std::string_view line = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(text.size(), line.size() + 1));
+    const std::string_view code = line.substr(0, line.find('#'));
+    if (code.contains("\xc2\xa0"))
+      return concat(file, ":", number, ": the line has a no-break space (U+00A0); YAML needs plain spaces");
+    if (!trim(code).empty() && code.substr(0, code.find_first_not_of(" \t")).contains('\t'))
+      return concat(file, ":", number, ": the line is indented with a tab; YAML needs spaces");
+  }
+  return {};
+}
+
+// The line of the second document, which YAML::Load ignores; 0 if there is none.
+int second_document(std::string_view text) {
+  int number = 0;
+  bool has_content = false, has_ended = false;
+  for (const std::string& line : split(text, '\n')) {
+    ++number;
+    if (line.empty() || line.starts_with('#') || line.starts_with('%')) continue;
+    if (line == "---" || line == "..." || line.starts_with("--- ")) {
+      has_ended = has_content;
+    } else if (has_ended) {
+      return number;
+    } else {
+      has_content = true;
+    }
+  }
+  return 0;
+}
 
 class Parser {
  public:
@@ -22,9 +67,11 @@ class Parser {
   void parse(const YAML::Node& document) {
     if (!document.IsMap()) return fail(document, "the file must be a mapping with the key 'clusters'");
     read_keys(document, nullptr);
-    const YAML::Node clusters = document[std::string(kClusters)];
+    const YAML::Node clusters = clusters_.empty() ? document[std::string(kClusters)] : clusters_.front();
     if (!clusters || !clusters.IsSequence() || clusters.size() == 0)
       return fail(clusters ? clusters : document, "'clusters' must be a list with at least one cluster");
+    if (clusters.size() > kMostClusters)
+      return fail(clusters, concat("there may be up to ", kMostClusters, " clusters"));
     for (const YAML::Node& cluster : clusters) add_cluster(cluster);
   }
   void fail(const YAML::Mark& mark, std::string_view text) {
@@ -44,7 +91,8 @@ class Parser {
     read_keys(node, &cluster);
     if (const std::string missing = check(cluster); !missing.empty()) return fail(node, missing);
     complete(cluster);
-    for (std::size_t i = 0; i < settings.clusters.size(); ++i) {
+    const std::size_t errors_before = errors.size();
+    for (std::size_t i = 0; i < settings.clusters.size() && errors.size() == errors_before; ++i) {
       const ClusterSettings& other = settings.clusters[i];
       if (other.name == cluster.name)
         fail(node, concat("the cluster in line ", lines_[i], " is named '", cluster.name, "', too"));
@@ -56,16 +104,38 @@ class Parser {
     lines_.push_back(node.Mark().line + 1);
   }
 
-  // Reads the keys of the document, or of a cluster.
+  // Reads the keys of the document, or of a cluster, and then those that it merges with "<<".
   void read_keys(const YAML::Node& node, ClusterSettings* cluster) {
+    std::set<std::string> taken;
+    int merges = 0;
+    read_mapping(node, cluster, taken, merges);
+  }
+
+  void read_mapping(const YAML::Node& node, ClusterSettings* cluster, std::set<std::string>& taken,
+                    int& merges) {
     std::set<std::string> seen;
+    std::vector<YAML::Node> merged;
     for (const auto& entry : node) {
       const std::string key = entry.first.IsScalar() ? entry.first.Scalar() : std::string();
       if (!seen.insert(key).second) {
         fail(entry.first, concat("'", key, "' is there twice"));
-      } else if (cluster != nullptr || key != kClusters) {
+      } else if (key == kMerge && entry.second.IsSequence()) {
+        for (const YAML::Node& item : entry.second) merged.push_back(item);
+      } else if (key == kMerge) {
+        merged.push_back(entry.second);
+      } else if (!taken.insert(key).second || (cluster == nullptr && key.starts_with("x-"))) {
+        continue;  // overridden, or only a place for anchors
+      } else if (cluster == nullptr && key == kClusters) {
+        clusters_.push_back(entry.second);
+      } else {
         read_value(entry.first, key, entry.second, cluster);
       }
+    }
+    for (const YAML::Node& other : merged) {
+      if (++merges == kMostMerges + 1) fail(node, concat("'<<' may merge up to ", kMostMerges, " mappings"));
+      if (merges > kMostMerges) return;
+      if (!other.IsMap()) return fail(node, "'<<' needs a mapping, such as *NAME, or a list of them");
+      read_mapping(other, cluster, taken, merges);
     }
   }
 
@@ -75,8 +145,8 @@ class Parser {
     if (setting == nullptr) return fail(key_node, unknown(key, cluster != nullptr));
     std::string text;
     if (value.IsScalar()) {
-      text = value.Scalar();
-    } else if (value.IsSequence() && setting->is_list) {
+      text = setting->argument == "true | false" ? as_flag(value.Scalar()) : value.Scalar();
+    } else if ((value.IsSequence() || value.IsNull()) && setting->is_list) {
       for (const YAML::Node& item : value) {
         if (!item.IsScalar()) return fail(item, concat(key, ": an item must be text"));
         text += concat(text.empty() ? "" : ",", item.Scalar());
@@ -86,7 +156,7 @@ class Parser {
                   concat(key, ": expected ", setting->is_list ? "a list or text" : "text or a number"));
     }
     if (const std::string error = setting->set(settings, cluster, text); !error.empty())
-      fail(value, concat(key, ": ", error));
+      fail(value.IsNull() ? key_node : value, concat(key, ": ", error));
   }
 
   static std::string unknown(const std::string& key, bool of_cluster) {
@@ -103,7 +173,8 @@ class Parser {
   }
 
   const std::string_view file_;
-  std::vector<int> lines_;  // of the clusters
+  std::vector<YAML::Node> clusters_;  // the value of this key, if there is one
+  std::vector<int> lines_;            // of the clusters
 };
 
 }  // namespace
@@ -112,11 +183,15 @@ Result<ProxySettings, std::vector<std::string>> parse_settings(std::string_view 
   Parser parser(file);
   try {
     parser.parse(YAML::Load(std::string(text)));
+    if (const int line = second_document(text); line > 0)
+      parser.errors.push_back(concat(file, ":", line, ": a second document; put all clusters into one list"));
   } catch (const YAML::Exception& error) {
     parser.fail(error.mark, error.msg);
   }
-  if (!parser.errors.empty()) return unexpected(std::move(parser.errors));
-  return std::move(parser.settings);
+  if (parser.errors.empty()) return std::move(parser.settings);
+  if (std::string blank = find_wrong_blank(text, file); !blank.empty())
+    parser.errors.insert(parser.errors.begin(), std::move(blank));
+  return unexpected(std::move(parser.errors));
 }
 
 }  // namespace barnabas::proxy

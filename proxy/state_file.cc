@@ -15,9 +15,13 @@ namespace {
 
 using Json = nlohmann::json;
 
+Address address_in(const Json& json) {
+  return {json.at("host").get<std::string>(), json.at("port").get<std::uint16_t>()};
+}
+
 KnownBroker parse_broker(const Json& json) {
   return {.id = json.at("id").get<std::int32_t>(),
-          .upstream = {json.at("host").get<std::string>(), json.at("port").get<std::uint16_t>()},
+          .upstream = address_in(json),
           .port = json.at("proxy_port").get<std::uint16_t>()};
 }
 
@@ -32,7 +36,11 @@ Result<BrokersByCluster, std::string> read_state(const std::string& path) {
     BrokersByCluster state;
     const Json document = Json::parse(*text);
     for (const auto& [name, brokers] : document.at("clusters").items()) {
-      for (const Json& broker : brokers) state[name].push_back(parse_broker(broker));
+      for (const Json& broker : brokers) state[name].brokers.push_back(parse_broker(broker));
+    }
+    const Json all_servers = document.value("bootstrap_servers", Json::object());  // earlier files have none
+    for (const auto& [name, servers] : all_servers.items()) {
+      for (const Json& server : servers) state[name].bootstrap_servers.push_back(address_in(server));
     }
     return state;
   } catch (const Json::exception& error) {
@@ -41,10 +49,12 @@ Result<BrokersByCluster, std::string> read_state(const std::string& path) {
 }
 
 std::string write_state(const std::string& path, const BrokersByCluster& state) {
-  Json clusters = Json::object();
-  for (const auto& [name, brokers] : state) {
+  Json clusters = Json::object(), servers = Json::object();
+  for (const auto& [name, remembered] : state) {
+    for (const Address& server : remembered.bootstrap_servers)
+      servers[name].push_back({{"host", server.host}, {"port", server.port}});
     Json& list = clusters[name] = Json::array();
-    for (const KnownBroker& broker : brokers) {
+    for (const KnownBroker& broker : remembered.brokers) {
       list.push_back({{"id", broker.id},
                       {"host", broker.upstream.host},
                       {"port", broker.upstream.port},
@@ -53,7 +63,8 @@ std::string write_state(const std::string& path, const BrokersByCluster& state) 
   }
   const std::string draft = path + ".new";
   std::ofstream file(draft, std::ios::binary);
-  file << Json{{"clusters", std::move(clusters)}}.dump(2, ' ', false, Json::error_handler_t::replace) << '\n';
+  const Json document{{"clusters", std::move(clusters)}, {"bootstrap_servers", std::move(servers)}};
+  file << document.dump(2, ' ', false, Json::error_handler_t::replace) << '\n';
   file.close();
   if (!file || std::rename(draft.c_str(), path.c_str()) != 0)
     return concat("cannot write ", path, ": ", std::string_view(std::strerror(errno)));

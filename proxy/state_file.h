@@ -12,7 +12,7 @@
 namespace barnabas::proxy {
 
 // By name of the virtual cluster.
-using BrokersByCluster = std::map<std::string, std::vector<KnownBroker>, std::less<>>;
+using BrokersByCluster = std::map<std::string, RememberedBrokers, std::less<>>;
 
 // Reads a JSON file written by write_state(). A missing file is an empty state. The error names the file.
 Result<BrokersByCluster, std::string> read_state(const std::string& path);

@@ -24,8 +24,9 @@ VirtualCluster::VirtualCluster(ClusterSettings settings, ClusterSecurity securit
       filters_(settings_.names, settings_.policies),
       traces_(settings_.trace),
       brokers_(
-          settings_, [this](std::int32_t id, std::uint16_t port) { return open_broker(id, port); },
+          settings_, *resources.clock, [this](std::uint16_t port) { return open_broker(port); },
           std::move(changed)),
+      upstreams_(settings_, brokers_, *resources.threads),
       comparison_(make_comparison()),
       context_{
           .cluster = settings_.name,
@@ -41,7 +42,6 @@ VirtualCluster::VirtualCluster(ClusterSettings settings, ClusterSecurity securit
           .filters = filters_,
           .traces = traces_,
           .comparison = comparison_.get(),
-          .addresses_of = [this](std::int32_t broker) { return addresses_of(broker); },
           .broker_of = settings_.advertised ? [this](std::string_view name) { return broker_of(name); }
                                             : std::function<std::int32_t(std::string_view)>(),
           .login = login_.rules ? &login_ : nullptr,
@@ -65,10 +65,7 @@ LoginContext VirtualCluster::login_context() {
 std::unique_ptr<compare::Comparison> VirtualCluster::make_comparison() const {
   if (settings_.compare_with.empty()) return nullptr;
   const auto broker_at = [this](std::string_view address) {
-    for (const KnownBroker& broker : brokers_.brokers()) {
-      if (broker.upstream.to_string() == address) return broker.id;
-    }
-    return -1;
+    return brokers_.broker_at(parse_address(address).value_or(Address()));
   };
   return std::make_unique<compare::Comparison>(
       compare::ComparisonOptions{settings_.name, settings_.compare_with, broker_at}, *resources_.clock);
@@ -85,7 +82,7 @@ Result<std::unique_ptr<VirtualCluster>, std::string> VirtualCluster::open(
   if (!security) return unexpected(std::move(security.error()));
   std::unique_ptr<VirtualCluster> cluster(
       new VirtualCluster(std::move(settings), std::move(*security), resources, options, std::move(changed)));
-  auto door = cluster->open_door(cluster->settings_.name, cluster->settings_.listen.port, -1);
+  auto door = cluster->open_door(cluster->settings_.listen.port);
   if (!door) return unexpected(std::move(door.error()));
   cluster->bootstrap_ = std::move(*door);
   cluster->settings_.listen.port = cluster->bootstrap_->listener->port();
@@ -93,12 +90,10 @@ Result<std::unique_ptr<VirtualCluster>, std::string> VirtualCluster::open(
   return cluster;
 }
 
-Result<std::unique_ptr<VirtualCluster::Door>, std::string> VirtualCluster::open_door(std::string name,
-                                                                                     std::uint16_t port,
-                                                                                     std::int32_t broker) {
-  std::unique_ptr<Door> door(new Door{{context_, broker}, nullptr});
+Result<std::unique_ptr<VirtualCluster::Door>, std::string> VirtualCluster::open_door(std::uint16_t port) {
+  std::unique_ptr<Door> door(new Door{{context_, upstreams_}, nullptr});
   network::ListenerOptions options = options_;
-  options.name = std::move(name);
+  options.name = settings_.name;
   options.host = settings_.listen.host;
   options.port = port;
   options.make_transport = security_.clients;
@@ -111,14 +106,8 @@ Result<std::unique_ptr<VirtualCluster::Door>, std::string> VirtualCluster::open_
       });
   if (!listener) return unexpected(std::move(listener.error()));
   door->listener = std::move(*listener);
+  door->route.port = door->listener->port();
   return door;
-}
-
-// The upstream's addresses in the order in which to try them.
-std::vector<Address> VirtualCluster::addresses_of(std::int32_t broker) const {
-  if (broker < 0) return brokers_.bootstrap_addresses();
-  const auto upstream = brokers_.upstream_of(broker);
-  return upstream ? std::vector{*upstream} : std::vector<Address>();
 }
 
 // Clients may name a broker that is new to the proxy: any other one tells them where to go.
@@ -127,26 +116,26 @@ std::int32_t VirtualCluster::broker_of(std::string_view server_name) const {
   return broker && brokers_.upstream_of(*broker) ? *broker : -1;
 }
 
-std::string VirtualCluster::open_broker(std::int32_t id, std::uint16_t port) {
+std::string VirtualCluster::open_broker(std::uint16_t port) {
   {
     const MutexLock lock(mutex_);
     if (stopped_) return "the proxy is stopping";
   }
-  auto door = open_door(concat(settings_.name, "-", id), port, id);
+  auto door = open_door(port);
   if (!door) return std::move(door.error());
   const MutexLock lock(mutex_);
   // A listener cannot be closed on an I/O thread, so one that comes too late is kept without being started.
   if (started_ && !stopped_) (*door)->listener->start();
-  doors_[id] = std::move(*door);
+  doors_.push_back(std::move(*door));
   return {};
 }
 
 void VirtualCluster::start() {
-  if (settings_.sends_proxy_header == ProxyHeaderVersion::kNone) follow_brokers();  // the client sends none
+  follow_brokers();
   const MutexLock lock(mutex_);
   started_ = true;
   bootstrap_->listener->start();
-  for (const auto& [id, door] : doors_) door->listener->start();
+  for (const auto& door : doors_) door->listener->start();
 }
 
 // Opens the brokers' ports before the first client asks for them, since clients may know them from earlier.
@@ -157,6 +146,9 @@ void VirtualCluster::follow_brokers() {
                              .client_id = "barnabas-proxy",
                              .security = security_.upstream,
                              .on_nodes_changed = [this](const client::ClusterNodes& cluster) {
+                               std::vector<std::int32_t> ids;
+                               for (const client::Node& node : cluster.nodes) ids.push_back(node.id);
+                               brokers_.list(ids);
                                for (const client::Node& node : cluster.nodes)
                                  brokers_.advertise(node.id, node.address);
                              }});
@@ -187,7 +179,7 @@ std::vector<network::Listener*> VirtualCluster::listeners() const {
   const MutexLock lock(mutex_);
   std::vector<network::Listener*> all;
   if (bootstrap_) all.push_back(bootstrap_->listener.get());
-  for (const auto& [id, door] : doors_) all.push_back(door->listener.get());
+  for (const auto& door : doors_) all.push_back(door->listener.get());
   return all;
 }
 

@@ -5,7 +5,6 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -20,6 +19,7 @@
 #include "proxy/compare/comparison.h"
 #include "proxy/relay/relayed_connection.h"
 #include "proxy/settings.h"
+#include "proxy/upstreams.h"
 
 namespace barnabas::proxy {
 
@@ -65,15 +65,12 @@ class VirtualCluster {
   VirtualCluster(ClusterSettings settings, ClusterSecurity security,
                  const network::NetworkResources& resources, const network::ListenerOptions& options,
                  BrokerDirectory::Changed changed);
-  // With the broker -1, connections may go to any.
-  Result<std::unique_ptr<Door>, std::string> open_door(std::string name, std::uint16_t port,
-                                                       std::int32_t broker);
-  std::vector<Address> addresses_of(std::int32_t broker) const;
+  Result<std::unique_ptr<Door>, std::string> open_door(std::uint16_t port);
   std::int32_t broker_of(std::string_view server_name) const;
   LoginContext login_context();
   std::unique_ptr<compare::Comparison> make_comparison() const;
   void follow_brokers();
-  std::string open_broker(std::int32_t id, std::uint16_t port);
+  std::string open_broker(std::uint16_t port);
   std::vector<network::Listener*> listeners() const;
 
   ClusterSettings settings_;
@@ -87,12 +84,13 @@ class VirtualCluster {
   RequestFilters filters_;
   std::atomic<bool> traces_;
   BrokerDirectory brokers_;
+  Upstreams upstreams_;
   const std::unique_ptr<compare::Comparison> comparison_;
   const RelayContext context_;
   std::unique_ptr<Door> bootstrap_;
   std::unique_ptr<client::Cluster> upstream_;  // constant after start()
   mutable Mutex mutex_;
-  std::map<std::int32_t, std::unique_ptr<Door>> doors_ GUARDED_BY(mutex_);  // by broker
+  std::vector<std::unique_ptr<Door>> doors_ GUARDED_BY(mutex_);  // of the brokers
   bool started_ GUARDED_BY(mutex_) = false;
   bool stopped_ GUARDED_BY(mutex_) = false;
 };

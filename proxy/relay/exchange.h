@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -46,6 +47,7 @@ struct Exchange {
   std::unique_ptr<LoginGate> gate;     // null: clients log in to the brokers, or need not
   std::chrono::milliseconds delay{0};  // for which to_server holds requests back, and the client is not read
   std::unique_ptr<compare::Tap> tap;   // while the requests also go to a second cluster
+  std::function<bool()> stands_in;  // whether the client takes the upstream for another broker; may be empty
   std::shared_ptr<LiveConnection> live;  // set when the connection opens
 };
 

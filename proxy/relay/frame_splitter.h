@@ -62,6 +62,12 @@ class FrameSplitter {
   }
   // Memory in use for a frame that has arrived in part, and for a pause.
   std::size_t held_bytes() const { return held_.capacity() + later_.capacity(); }
+  // The bytes of the current frame that are needed together: all of them while it is collected.
+  std::size_t wanted_bytes() const { return wanted_; }
+  // Allocates them at once.
+  void reserve() { held_.reserve(wanted_); }
+  // Those that have arrived.
+  ByteView held() const { return held_; }
 
   // Enough for the length, API key, version and correlation id of a request.
   static constexpr std::size_t kHeadBytes = 12;

@@ -106,4 +106,13 @@ Buffer make_proxy_header(ProxyHeaderVersion version, const ConnectionEnds& ends)
   return header;
 }
 
+std::string make_local_header(ProxyHeaderVersion version) {
+  if (version == ProxyHeaderVersion::kNone) return {};
+  if (version == ProxyHeaderVersion::kText) return concat(kTextStart, "UNKNOWN\r\n");
+  std::string header(kBinaryStart, '\0');
+  std::ranges::copy(kSignature, header.begin());
+  header[12] = static_cast<char>(kLocal);
+  return header;
+}
+
 }  // namespace barnabas::proxy

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "common/bytes.h"
 #include "proxy/address.h"
@@ -32,6 +33,8 @@ struct ProxyHeader {
 ProxyHeader parse_proxy_header(ByteView start);
 // `version` is not kNone.
 Buffer make_proxy_header(ProxyHeaderVersion version, const ConnectionEnds& ends);
+// For a connection that is not made for a client. Empty for kNone.
+std::string make_local_header(ProxyHeaderVersion version);
 
 constexpr std::size_t kProxyHeaderMax = 4096;
 

@@ -55,8 +55,6 @@ struct RelayContext {
   RequestFilters& filters;
   const std::atomic<bool>& traces;                  // whether each request is logged
   const compare::Comparison* comparison = nullptr;  // null without a second cluster
-  // Of a broker, or of any with -1, in the order in which to try them. Any thread.
-  std::function<std::vector<Address>(std::int32_t broker)> addresses_of = {};
   // The broker that a client names in TLS, or -1. Empty: each broker has a port. Needs `login`. Any thread.
   std::function<std::int32_t(std::string_view server_name)> broker_of = {};
   const LoginContext* login = nullptr;  // null: the proxy does not identify clients

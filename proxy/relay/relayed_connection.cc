@@ -3,13 +3,13 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
 #include <utility>
 
 #include "common/logging.h"
 #include "common/text.h"
-#include "network/outgoing.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -22,7 +22,6 @@ constexpr std::size_t kReadBytes = 256 * 1024;
 constexpr int kReadsPerTurn = 8;
 // With more outstanding requests than this, no further ones are read.
 constexpr std::size_t kPendingMax = 1000;
-constexpr std::chrono::milliseconds kConnectTimeout(10'000);
 
 }  // namespace
 
@@ -34,6 +33,7 @@ void RelayedConnection::Side::attach(network::EventLoop& loop, int socket,
 
 void RelayedConnection::Side::on_readable() {
   read_armed = false;
+  if (connection.awaits_header_) return connection.read_header();
   if (!connection.server_.watch && !connection.exchange_.gate) return connection.begin_upstream();
   if (std::exchange(flush_wants_read, false)) connection.go_on_after_flush(*this);
   connection.read_from(*this);
@@ -65,8 +65,9 @@ RelayedConnection::RelayedConnection(std::shared_ptr<network::ConnectionGroup> g
       requests_(route.context, exchange_),
       responses_(route.context, exchange_),
       client_(*this, exchange_.to_client, requests_, route.context.frame_bytes_max),
-      server_(*this, exchange_.to_server, responses_, route.context.frame_bytes_max),
-      held_(group_->budget(), 0) {
+      server_(*this, exchange_.to_server, responses_, INT32_MAX),
+      held_(group_->budget(), 0),
+      response_(group_->budget(), 0) {
   const int client = socket.release();
   const network::TransportFactory& secure = group_->options().make_transport;
   client_.attach(group_->loop(), client, secure ? secure(client) : nullptr);
@@ -83,18 +84,29 @@ void RelayedConnection::open() {
   arm_read(client_);
 }
 
-// Connects when the client sends its first bytes: a health check that only opens the port costs the upstream
-// nothing.
-void RelayedConnection::begin_upstream() {
+// Takes only the header's bytes from the socket, since a TLS handshake may follow in the same packet.
+void RelayedConnection::read_header() {
   if (!open_) return;
-  char first = 0;
-  const ssize_t got = ::recv(client_.watch->fd(), &first, 1, MSG_PEEK | MSG_DONTWAIT);
+  std::array<std::uint8_t, kProxyHeaderMax> bytes{};
+  const std::size_t before = header_.size();
+  const int socket = client_.watch->fd();
+  const ssize_t got = ::recv(socket, bytes.data(), bytes.size() - before, MSG_PEEK | MSG_DONTWAIT);
   if (got == 0) return end("the client closed the connection", false);
   if (got < 0 && errno != EAGAIN && errno != EINTR) return end(std::strerror(errno), false);
   if (got < 0) return arm_read(client_);
-  upstreams_ = route_.context.addresses_of(route_.broker);
-  std::ranges::reverse(upstreams_);
-  connect_next("no address is known");
+  header_.insert(header_.end(), bytes.begin(), bytes.begin() + got);
+  const ProxyHeader header = parse_proxy_header(header_);
+  if (header.status == ProxyHeader::Status::kInvalid)
+    return end("the connection does not begin with a PROXY header", true);
+  awaits_header_ = header.status == ProxyHeader::Status::kNeedMore;
+  const std::size_t taken = (awaits_header_ ? header_.size() : header.bytes) - before;
+  if (::recv(socket, bytes.data(), taken, MSG_DONTWAIT) != static_cast<ssize_t>(taken))
+    return end("the client closed the connection", false);
+  if (awaits_header_) return arm_read(client_);
+  header_ = Buffer();
+  if (header.ends) ends_ = *header.ends;
+  note_client();
+  client_.on_readable();
 }
 
 void RelayedConnection::note_client() {
@@ -102,72 +114,33 @@ void RelayedConnection::note_client() {
   exchange_.live->set_client(ends_.client.to_string());
 }
 
-void RelayedConnection::connect_next(std::string_view last_error) {
-  if (upstreams_.empty() && std::exchange(leads_here_, false)) {
-    upstreams_.assign(route_.context.bootstrap_servers.rbegin(), route_.context.bootstrap_servers.rend());
-  }
-  if (upstreams_.empty()) {
-    route_.context.metrics.failed_connects.add();
-    return end(concat("cannot connect to the upstream: ", last_error), true);
-  }
-  const Address address = std::move(upstreams_.back());
-  upstreams_.pop_back();
-  upstream_ = address.to_string();
-  network::OutgoingOptions options{.host = address.host, .port = address.port, .timeout = kConnectTimeout};
-  options.check = [self = shared_from_this()](const network::SocketAddress& to) {
-    return self->check_upstream(to);
-  };
-  network::connect_to(
-      group_->threads(), group_->shared_loop(), std::move(options),
-      [self = shared_from_this(), host = address.host](Result<network::UniqueSocket, std::string> socket) {
-        if (!self->open_) return;
-        if (!socket) return self->connect_next(socket.error());
-        self->connected(socket->release(), host);
-      });
-}
-
-// A broker that was behind another proxy may advertise this one's address: connecting there would never end.
-// Its connections go to the bootstrap servers, which is right while there is one broker.
-std::string RelayedConnection::check_upstream(const network::SocketAddress& address) {
-  if (!route_.context.rules.addresses.is_own_port(address.port()) || !network::is_of_this_machine(address))
-    return {};
-  leads_here_ = true;
-  if (route_.context.metrics.redirected.value() == 0) {
-    logger.warn(
-        "A broker of ", route_.context.cluster, " advertises ", upstream_,
-        ", an address of this proxy. Connections for it go to the bootstrap servers; with several brokers, "
-        "change advertised.listeners of the brokers to their own addresses");
-  }
-  route_.context.metrics.redirected.add();
-  return "the address belongs to this proxy";
-}
-
-void RelayedConnection::connected(int socket, const std::string& host) {
-  const security::ClientSecurity* security =
-      credentials_ ? credentials_->security.get() : route_.context.upstream_security.get();
-  const bool is_secure = security != nullptr && security->make_transport;
-  server_.attach(group_->loop(), socket, is_secure ? security->make_transport(socket, host) : nullptr);
-  exchange_.live->set_upstream(upstream_);
-  if (draining_) return end("the proxy is stopping", false);
-  if (!awaits_header_) greet_upstream();
-  arm_read(server_);
-  if (exchange_.gate) return log_in(host);
-  read_from(client_);
-}
-
-// Sends the PROXY header, if the upstream expects one.
-void RelayedConnection::greet_upstream() {
-  const ProxyHeaderVersion version = route_.context.sends_proxy_header;
-  if (version != ProxyHeaderVersion::kNone) server_.outlet.add_copy(make_proxy_header(version, ends_));
-}
-
 bool RelayedConnection::may_read(const Side& side) {
   if (!open_ || side.read_armed || side.ended || !side.watch) return false;
   // A client that logs in at the proxy needs no upstream yet.
   if (!other(side).watch && !exchange_.gate) return false;
   if (other(side).outlet.is_blocked()) return false;
-  return &side == &server_ ||
-         (!side.splitter.stopped() && !side.splitter.paused() && exchange_.pending.size() < kPendingMax);
+  if (&side == &server_) return side.splitter.wanted_bytes() <= kReadBytes || has_memory_for_response();
+  return !side.splitter.stopped() && !side.splitter.paused() && exchange_.pending.size() < kPendingMax;
+}
+
+// A long response that must be collected stays with the broker while memory is exhausted. It is charged as a
+// whole, so that one that was begun can always be completed.
+bool RelayedConnection::has_memory_for_response() {
+  if (response_.bytes() > 0) return true;
+  if (waits_for_memory_) return false;
+  waits_for_memory_ = group_->budget()->wait([weak = weak_from_this(), loop = group_->shared_loop()] {
+    loop->post([weak] {
+      const auto self = weak.lock();
+      if (!self) return;
+      self->waits_for_memory_ = false;
+      self->active_at_ns_ = self->group_->now_ns();
+      self->read_from(self->server_);
+    });
+  });
+  if (waits_for_memory_) return false;
+  response_.resize(static_cast<std::int64_t>(server_.splitter.wanted_bytes()));
+  server_.splitter.reserve();
+  return true;
 }
 
 void RelayedConnection::read_from(Side& side) {
@@ -179,6 +152,7 @@ void RelayedConnection::read_from(Side& side) {
     if (got.status == network::IoResult::Status::kWantRead ||
         got.status == network::IoResult::Status::kWantWrite)
       return arm_read(side);
+    if (&side == &server_ && got.status != network::IoResult::Status::kOk) explain_end_of_upstream();
     if (got.status == network::IoResult::Status::kEnd) return finish_side(side);
     if (got.status == network::IoResult::Status::kFailed)
       return end(side.transport->explain(got.error), got.error == EPROTO);
@@ -187,6 +161,8 @@ void RelayedConnection::read_from(Side& side) {
       group_->bytes_in.add(static_cast<std::int64_t>(got.bytes));
       route_.context.metrics.bytes_from_clients.add(static_cast<std::int64_t>(got.bytes));
       exchange_.live->bytes_from_client.add(static_cast<std::int64_t>(got.bytes));
+    } else if (patience_ != 0) {
+      stop_expecting();
     }
     if (!relay(side, {room.data(), got.bytes})) return;
     if (got.bytes < into.iov_len) break;
@@ -196,10 +172,8 @@ void RelayedConnection::read_from(Side& side) {
 
 // Relays what has arrived. False if the connection has ended.
 bool RelayedConnection::relay(Side& side, ByteView bytes) {
-  std::string error = take(side, bytes);
-  const auto held = static_cast<std::int64_t>(client_.splitter.held_bytes() + server_.splitter.held_bytes());
-  if (held != held_.bytes()) held_.resize(held);
-  if (error.empty() && held > 0 && group_->budget()->exhausted_for_begun_frames()) error = "memory exhausted";
+  std::string error = side.splitter.feed(bytes);
+  if (error.empty()) error = count_memory(side);
   if (exchange_.delay.count() > 0) hold_requests(std::exchange(exchange_.delay, {}));
   // Also sends answers of the proxy itself, and what came before an error.
   if (!flush(other(side)) || !flush(side)) return false;
@@ -217,22 +191,16 @@ bool RelayedConnection::relay(Side& side, ByteView bytes) {
 }
 
 // Returns an error that ends the connection, or an empty string.
-std::string RelayedConnection::take(Side& side, ByteView bytes) {
-  if (&side == &server_ || !awaits_header_) return side.splitter.feed(bytes);
-  const std::size_t before = header_.size();
-  header_.insert(
-      header_.end(), bytes.begin(),
-      bytes.begin() + static_cast<std::ptrdiff_t>(std::min(bytes.size(), kProxyHeaderMax - before)));
-  const ProxyHeader header = parse_proxy_header(header_);
-  if (header.status == ProxyHeader::Status::kInvalid)
-    return "the connection does not begin with a PROXY header";
-  if (header.status == ProxyHeader::Status::kNeedMore) return {};
-  awaits_header_ = false;
-  header_ = Buffer();
-  if (header.ends) ends_ = *header.ends;
-  note_client();
-  if (server_.watch) greet_upstream();
-  return side.splitter.feed(bytes.subspan(header.bytes - before));
+std::string RelayedConnection::count_memory(const Side& side) {
+  const std::size_t wanted = server_.splitter.wanted_bytes();
+  if (response_.bytes() > 0 && response_.bytes() != static_cast<std::int64_t>(wanted)) response_.resize(0);
+  const std::size_t of_client = client_.splitter.held_bytes();
+  const auto held =
+      static_cast<std::int64_t>(of_client + (wanted > kReadBytes ? 0 : server_.splitter.held_bytes()));
+  if (held != held_.bytes()) held_.resize(held);
+  if (&side == &client_ && of_client > kReadBytes && group_->budget()->exhausted_for_begun_frames())
+    return "memory exhausted";
+  return {};
 }
 
 // False if the connection has ended.
@@ -291,30 +259,40 @@ bool RelayedConnection::close_if_done() {
   if (!open_ || client_.outlet.has_backlog() || server_.outlet.has_backlog()) return !open_;
   if (server_.ended) {
     if (exchange_.gate && exchange_.gate->is_logging_in()) fail_login("the broker closed the connection");
+    const ByteView rest = server_.splitter.held();
+    const bool is_tls_alert = rest.size() == 7 && rest[0] == 0x15 && rest[1] == 3;
+    if (is_tls_alert) end("the upstream expects TLS; see upstream_security", true);
     end("the upstream closed the connection", false);
   } else if (!farewell_.empty() && exchange_.pending.empty()) {
     end(farewell_, true);
   } else if (client_.ended && exchange_.pending.empty() && !client_.splitter.paused()) {
     end("the client closed the connection", false);
-  } else if (draining_ && client_.splitter.stopped() && exchange_.pending.empty()) {
-    end("the proxy is stopping", false);
+  } else if (!leaving_.empty() && client_.splitter.stopped() && exchange_.pending.empty()) {
+    end(leaving_, false);
   }
   return !open_;
 }
 
 void RelayedConnection::drain() {
-  if (!open_ || draining_) return;
-  draining_ = true;
+  leave("the proxy is stopping");
+}
+
+// `reason` is a literal.
+void RelayedConnection::leave(std::string_view reason) {
+  if (!open_ || !leaving_.empty()) return;
+  leaving_ = reason;
   client_.splitter.stop_at_boundary();
   if (server_.watch) {
     close_if_done();
   } else if (client_.read_armed) {
-    end("the proxy is stopping", false);
+    end(reason, false);
   }
 }
 
 void RelayedConnection::check_timeouts(std::int64_t now_ns, bool memory_short) {
   if (!open_ || (!server_.watch && !client_.read_armed)) return;  // connecting has a timeout of its own
+  if (stands_in() && route_.upstreams.can_reach(broker())) leave("its port leads to another broker now");
+  if (!open_ || waits_for_memory_) return;
   const network::ListenerOptions& options = group_->options();
   const std::int64_t quiet_ms = (now_ns - active_at_ns_) / 1'000'000;
   const bool blocked = client_.outlet.is_blocked() || server_.outlet.is_blocked();
@@ -354,13 +332,14 @@ void RelayedConnection::end(std::string_view reason, bool is_error) {
   open_ = false;
   const auto self = shared_from_this();  // the watches and the group may hold the last other references
   const std::string text = concat("Closed ", ends_.client, " on ", info_.listener,
-                                  upstream_.empty() ? "" : " to ", upstream_, ": ", reason);
+                                  upstream_.host.empty() ? "" : concat(" to ", upstream_), ": ", reason);
   if (is_error) {
     group_->closed_on_error.add(1);
     logger.info(text);
   } else {
     logger.debug(text);
   }
+  stop_expecting();
   route_.context.connections.remove(info_.id);
   for (Side* side : {&client_, &server_}) {
     side->transport.reset();  // before its socket is closed: TLS says goodbye

@@ -21,17 +21,19 @@
 #include "proxy/relay/relay_context.h"
 #include "proxy/relay/request_relay.h"
 #include "proxy/relay/response_relay.h"
+#include "proxy/upstreams.h"
 
 namespace barnabas::proxy {
 
 // Where the connections of one listener go. Constant while the listener accepts.
 struct Route {
   const RelayContext& context;
-  std::int32_t broker = -1;  // -1: any broker
+  Upstreams& upstreams;
+  std::uint16_t port = 0;  // of the listener
 };
 
 // Relays bytes in both directions on its group's thread. Reads one socket only while the other one accepts
-// bytes, so that a slow peer holds at most one buffer of memory.
+// bytes, so that a slow peer holds at most one buffer of memory, or one response that had to be collected.
 class RelayedConnection final : public network::GroupMember,
                                 public std::enable_shared_from_this<RelayedConnection> {
  public:
@@ -65,31 +67,42 @@ class RelayedConnection final : public network::GroupMember,
   };
 
   void note_client();
-  std::int32_t broker() const;
-  void begin_upstream();
-  void connect_next(std::string_view last_error);
-  std::string check_upstream(const network::SocketAddress& address);
-  void connected(int socket, const std::string& host);
-  void greet_upstream();
+  void read_header();
   Side& other(const Side& side) { return &side == &client_ ? server_ : client_; }
   bool may_read(const Side& side);
+  bool has_memory_for_response();
   void read_from(Side& side);
   bool relay(Side& side, ByteView bytes);
-  std::string take(Side& side, ByteView bytes);
+  std::string count_memory(const Side& side);
   bool flush(Side& side);
   void hold_requests(std::chrono::milliseconds delay);
   void go_on_after_flush(Side& side);
   void finish_side(Side& side);
   void pass_end_on();
   bool close_if_done();
+  void leave(std::string_view reason);
   void arm_read(Side& side);
   void arm_write(Side& side);
   void end(std::string_view reason, bool is_error);
 
+  // In relayed_upstream.cc: which server the connection goes to.
+  std::int32_t broker() const;
+  const security::ClientSecurity* upstream_security() const;
+  void begin_upstream();
+  void connect();
+  void connect_next(std::string_view last_error);
+  std::string check_upstream(const network::SocketAddress& address);
+  void connected(int socket);
+  bool avoid(const Address& server);
+  void expect_answer(const Address& server);
+  void stop_expecting();
+  bool stands_in() const;
+  void explain_end_of_upstream();
+
   // In relayed_login.cc: what happens if the proxy identifies the client.
   void open_gate();
   void answer_login(network::ResponseOutcome outcome, bool is_late);
-  void ask_versions();
+  void ask_versions(bool may_ask_again);
   void take_versions(Result<protocol::ApiVersionsResponse, client::Error> versions);
   void prepare_upstream();
   void log_in(const std::string& host);
@@ -109,16 +122,21 @@ class RelayedConnection final : public network::GroupMember,
   ResponseRelay responses_;
   Side client_;
   Side server_;
-  std::vector<Address> upstreams_;                          // not tried yet, the next one last
-  std::string upstream_;                                    // the address in use, for logs
+  std::vector<Address> upstreams_;     // not tried yet, the next one last
+  Address upstream_;                   // the address in use
+  std::int32_t upstream_broker_ = -1;  // the broker that had it when it was connected, if known
+  TimerId patience_ = 0;               // gives the upstream up, unless it answers
   std::shared_ptr<const UpstreamCredentials> credentials_;  // null: not chosen, or not by the client
-  bool prepares_ = false;       // the next request waits for the upstream or for the proxy's login there
-  std::string farewell_;        // why the connection closes after the last answer
-  bool leads_here_ = false;     // the upstream advertises an address of this proxy
-  network::BudgetCharge held_;  // for frames that are collected
-  int holds_ = 0;               // delays that have not ended
+  bool prepares_ = false;           // the next request waits for the upstream or for the proxy's login there
+  std::string farewell_;            // why the connection closes after the last answer
+  bool leads_here_ = false;         // the upstream advertises an address of this proxy
+  bool was_led_here_ = false;       // so the bootstrap servers were tried instead
+  network::BudgetCharge held_;      // for frames that are collected
+  network::BudgetCharge response_;  // instead, for the whole of a response that needs several reads
+  bool waits_for_memory_ = false;
+  int holds_ = 0;  // delays that have not ended
   bool open_ = false;
-  bool draining_ = false;
+  std::string_view leaving_;       // why the connection takes no further requests; empty: it does
   std::int64_t active_at_ns_ = 0;  // when bytes last moved
 };
 

@@ -13,6 +13,8 @@ namespace {
 
 const Logger logger("proxy.Login");
 
+using Versions = Result<protocol::ApiVersionsResponse, client::Error>;
+
 constexpr std::chrono::seconds kClientTimeout(60);  // as on a broker
 constexpr std::chrono::seconds kBrokerTimeout(10);
 constexpr std::int64_t kBetweenLinesNs = 60'000'000'000;
@@ -38,12 +40,6 @@ void RelayedConnection::open_gate() {
   });
 }
 
-// Call when a frame of the client has arrived: then its TLS handshake is complete.
-std::int32_t RelayedConnection::broker() const {
-  const auto& broker_of = route_.context.broker_of;
-  return broker_of ? broker_of(client_.transport->server_name()) : route_.broker;
-}
-
 void RelayedConnection::answer_login(network::ResponseOutcome outcome, bool is_late) {
   if (!open_) return;
   if (outcome.kind == network::ResponseOutcome::Kind::kSend) {
@@ -58,21 +54,30 @@ void RelayedConnection::answer_login(network::ResponseOutcome outcome, bool is_l
 }
 
 // The answer passes the relay as if the upstream had sent it.
-void RelayedConnection::ask_versions() {
+void RelayedConnection::ask_versions(bool may_ask_again) {
   exchange_.gate->versions_asked();
-  route_.context.login->ask_versions(broker(),
-                                     [weak = weak_from_this(), loop = group_->shared_loop()](
-                                         Result<protocol::ApiVersionsResponse, client::Error> versions) {
-                                       loop->post([weak, versions = std::move(versions)]() mutable {
-                                         if (const auto self = weak.lock())
-                                           self->take_versions(std::move(versions));
-                                       });
-                                     });
+  const BrokerDirectory& brokers = route_.upstreams.brokers();
+  const std::vector<Address> servers = route_.upstreams.addresses_for(broker(), route_.port);
+  const auto known =
+      std::ranges::find_if(servers, [&](const Address& one) { return brokers.broker_at(one) >= 0; });
+  const Address server = known == servers.end() ? servers.front() : *known;
+  expect_answer(server);
+  auto take = [weak = weak_from_this(), server, may_ask_again](Versions versions) {
+    const auto self = weak.lock();
+    if (!self || !self->open_) return;
+    const bool is_away = !versions && versions.error().kind != client::Error::Kind::kNotAuthenticated;
+    if (is_away && may_ask_again && self->avoid(server)) return self->ask_versions(false);
+    self->take_versions(std::move(versions));
+  };
+  route_.context.login->ask_versions(
+      brokers.broker_at(server), [take = std::move(take), loop = group_->shared_loop()](Versions versions) {
+        loop->post([take, versions = std::move(versions)]() mutable { take(std::move(versions)); });
+      });
 }
 
 // Clients connect again if their connection is closed without an answer.
 void RelayedConnection::take_versions(Result<protocol::ApiVersionsResponse, client::Error> versions) {
-  if (!open_) return;
+  stop_expecting();
   if (!versions) return end(concat("the API versions are not known: ", versions.error().message), false);
   const PendingRequest& request = exchange_.pending.front();
   protocol::ResponseHeader header;
@@ -84,7 +89,7 @@ void RelayedConnection::take_versions(Result<protocol::ApiVersionsResponse, clie
 
 // Connects to the upstream, or renews the login there, if the next request waits for that.
 void RelayedConnection::prepare_upstream() {
-  if (exchange_.gate->asks_versions()) ask_versions();
+  if (exchange_.gate->asks_versions()) ask_versions(true);
   if (!open_ || !client_.splitter.paused()) return;
   if (exchange_.gate->is_open()) return resume_client();
   if (std::exchange(prepares_, true)) return;
@@ -96,9 +101,7 @@ void RelayedConnection::prepare_upstream() {
     credentials_ = login.credentials_of(principal);
     if (!credentials_) return end(concat("upstream_identities has no credentials for ", principal), true);
   }
-  upstreams_ = route_.context.addresses_of(broker());
-  std::ranges::reverse(upstreams_);
-  connect_next("no address is known");
+  connect();
 }
 
 // `host` is empty for a renewal.

@@ -78,6 +78,8 @@ FrameAction RequestRelay::on_head(ByteView head, std::size_t size) {
     return {FrameAction::Kind::kFail, 0,
             concat("the proxy does not forward ", name, " requests of version ", version)};
   }
+  if (exchange_.stands_in && is_about_its_broker(key) && exchange_.stands_in())
+    return {FrameAction::Kind::kFail, 0, "the broker that the client asks cannot be reached"};
   if (context_.comparison)
     context_.comparison->attend(exchange_.tap, *exchange_.live, exchange_.pending.empty());
   if (context_.faults.active() && !fault_) {

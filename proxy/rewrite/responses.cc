@@ -37,6 +37,13 @@ bool replace(Node& node, std::int32_t id, AddressMap& addresses) {
   return true;
 }
 
+std::vector<std::int32_t> ids_in(const protocol::MetadataResponse& response) {
+  std::vector<std::int32_t> ids;
+  ids.reserve(response.brokers.size());
+  for (const auto& broker : response.brokers) ids.push_back(broker.node_id);
+  return ids;
+}
+
 template <class Response>
 bool replace_endpoints(Response& response, AddressMap& addresses) {
   if (response.node_endpoints.empty()) return false;
@@ -89,6 +96,7 @@ Rewritten rewrite_response(ApiKey key, std::int16_t version, ByteView frame, con
       return recode<protocol::MetadataResponse>(version, frame, [&](protocol::MetadataResponse& response) {
         // New brokers get their ports in this order, so the same cluster always gets the same ports.
         std::ranges::sort(response.brokers, {}, &protocol::MetadataResponse::MetadataResponseBroker::node_id);
+        addresses.list(ids_in(response));
         std::erase_if(response.brokers,
                       [&](auto& broker) { return !replace(broker, broker.node_id, addresses); });
         return true;

@@ -50,4 +50,11 @@ void hide_logins(protocol::ApiVersionsResponse& response) {
   });
 }
 
+bool is_about_its_broker(std::int16_t key) {
+  using enum protocol::ApiKey;
+  const auto api = static_cast<protocol::ApiKey>(key);
+  return api == kListGroups || api == kListTransactions || api == kDescribeLogDirs ||
+         api == kAlterReplicaLogDirs;
+}
+
 }  // namespace barnabas::proxy

@@ -24,5 +24,7 @@ void offer_versions(protocol::ApiVersionsResponse& response, NewerRequests newer
 bool is_for_logins(std::int16_t key);
 // Removes these requests, and the versions of a login that the proxy does not know.
 void hide_logins(protocol::ApiVersionsResponse& response);
+// Whether any other broker would answer this API without an error, but about itself.
+bool is_about_its_broker(std::int16_t key);
 
 }  // namespace barnabas::proxy

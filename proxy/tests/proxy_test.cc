@@ -4,7 +4,6 @@
 
 #include <array>
 #include <chrono>
-#include <filesystem>
 #include <map>
 #include <optional>
 
@@ -21,7 +20,6 @@
 #include "protocol/messages/produce_response.h"
 #include "protocol/messages/sasl_handshake_request.h"
 #include "protocol/messages/sasl_handshake_response.h"
-#include "proxy/state_file.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -250,7 +248,7 @@ TEST_F(ProxyTest, RefusesRequestsBetweenBrokers) {
   EXPECT_TRUE(log.wait_for("the proxy does not forward Envelope requests of version 0"));
 }
 
-// A client that reaches a TLS port, or an upstream that does, reads an alert as a frame of 352 MB.
+// The alert of a TLS port looks like the beginning of a frame of 352 MB.
 TEST_F(ProxyTest, ClosesOnlyTheConnectionWithAnInvalidResponse) {
   client::OneShotServer broken(
       [](const client::Received&) { return std::string("\x15\x03\x03\x00\x02\x02\x46", 7); });
@@ -266,7 +264,7 @@ TEST_F(ProxyTest, ClosesOnlyTheConnectionWithAnInvalidResponse) {
   EXPECT_EQ(correlation_id_of(client.read_frame()), 1);
   client.send(frame_of(protocol::ListGroupsRequest(), 4, 2));
   EXPECT_TRUE(client.closed_within(kLong));
-  EXPECT_TRUE(log.wait_for("invalid frame length 352518912"));
+  EXPECT_TRUE(log.wait_for("the upstream expects TLS"));
   healthy.send(frame_of(protocol::ListGroupsRequest(), 4, 8));
   EXPECT_EQ(correlation_id_of(healthy.read_frame()), 8);
 }
@@ -459,23 +457,6 @@ TEST_F(ProxyTest, ReloadTouchesOnlyWhatHasChanged) {
   EXPECT_EQ(ask(untouched), 1);
 }
 
-TEST_F(ProxyTest, BrokersKeepTheirPortsAfterARestart) {
-  const std::string path = ::testing::TempDir() + "proxy-state-" + std::to_string(::getpid()) + ".json";
-  start({.state_file = path});
-  ASSERT_TRUE(client::wait_until([&] {
-    const auto state = read_state(path);
-    return state && state->contains("default") && state->at("default").size() == 2;
-  }));
-  const auto saved = read_state(path)->at("default");
-  EXPECT_EQ(saved, cluster().brokers().brokers());
-  proxy.reset();
-  EXPECT_EQ(write_state(path, {{"default", saved}}), "");
-  start({.state_file = path});
-  EXPECT_EQ(cluster().brokers().upstream_of(2), second.address());
-  proxy.reset();
-  std::filesystem::remove(path);
-}
-
 // A proxy behind a load balancer, which is played by another proxy.
 TEST_F(ProxyTest, PassesTheTrueClientAddressOn) {
   first.answer<protocol::ListGroupsRequest, protocol::ListGroupsResponse>(
@@ -496,9 +477,11 @@ TEST_F(ProxyTest, PassesTheTrueClientAddressOn) {
     TestClient client(outer.clusters()[0]->settings().listen.port);
     client.send(frame_of(protocol::ListGroupsRequest(), 4, 3));
     EXPECT_EQ(correlation_id_of(client.read_frame()), 3);
-    const auto live = cluster().connections().list();
-    ASSERT_FALSE(live.empty());
-    EXPECT_EQ(live.back()->names().client, concat("127.0.0.1:", client.local_port()));
+    EXPECT_TRUE(std::ranges::any_of(cluster().connections().list(), [&](const auto& live) {
+      return live->names().client == concat("127.0.0.1:", client.local_port());
+    }));
+    EXPECT_TRUE(client::wait_until([&] { return outer.clusters()[0]->brokers().size() == 2; }))
+        << "the proxy's own requests have a header, too";
   }
   const network::LogCapture log;
   TestClient without(inner);

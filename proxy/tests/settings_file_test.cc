@@ -151,6 +151,66 @@ TEST(SettingsFile, ReportsWhatIsNotYaml) {
             std::vector<std::string>{"proxy.yaml:2: 'name' is there twice"});
 }
 
+TEST(SettingsFile, ReadsMergesFlagsAndEmptyLists) {
+  const auto settings = parse_settings(R"(---
+x-common: &common {bootstrap_servers: [a:1], trace: True, name: common}
+clusters:
+  - &red
+    <<: *common
+    name: red
+    listen: 127.0.0.1:19092
+    broker_ports: 19100+id
+    accept_proxy_header: no
+    access:
+  - {name: blue, listen: 127.0.0.1:29092, broker_ports: 29100+id%16, <<: [{trace: OFF}, *red]}
+...
+)",
+                                       "proxy.yaml");
+  ASSERT_TRUE(settings) << settings.error().front();
+  EXPECT_TRUE(settings->clusters.at(0).trace);
+  const ClusterSettings& blue = settings->clusters.at(1);
+  EXPECT_EQ(blue.name, "blue");
+  EXPECT_FALSE(blue.trace);
+  EXPECT_EQ(blue.bootstrap_servers, (std::vector<Address>{{"a", 1}}));
+  EXPECT_EQ(blue.broker_ports, (BrokerPorts{29100, 29115, true}));
+}
+
+TEST(SettingsFile, NamesTheCauseOfWhatLooksRight) {
+  const std::string one = "clusters:\n- {bootstrap_servers: a:1, listen: b:2}\n";
+  EXPECT_EQ(errors_of("clusters:\n\t- name: a\n").front(),
+            "proxy.yaml:2: the line is indented with a tab; YAML needs spaces");
+  EXPECT_EQ(errors_of(one + "threads:\xc2\xa0" + "2\n").front(),
+            "proxy.yaml:3: the line has a no-break space (U+00A0); YAML needs plain spaces");
+  EXPECT_EQ(errors_of(one + "---\n" + one).front(),
+            "proxy.yaml:4: a second document; put all clusters into one list");
+  EXPECT_EQ(errors_of("clusters:\n- &a {<<: [*a, *a]}").front(),
+            "proxy.yaml:2: '<<' may merge up to 32 mappings");
+  EXPECT_EQ(errors_of(one + "<<: a").front(),
+            "proxy.yaml:1: '<<' needs a mapping, such as *NAME, or a list of them");
+}
+
+TEST(SettingsFile, ReadsTheWayToTheBrokers) {
+  const std::string start = "clusters:\n- bootstrap_servers: a:1\n  listen: b:2\n  ";
+  const auto settings = parse_settings(
+      start +
+          "upstream_proxy: socks5://me:p%40ss:w@[::1]:1080/\n  upstream_addresses: [a:1=b:2, 'c = [::1]']",
+      "");
+  ASSERT_TRUE(settings) << settings.error().front();
+  EXPECT_EQ(settings->clusters[0].dialing,
+            (network::Dialing{{{"a", 1, "b", 2}, {"c", 0, "::1", 0}},
+                              {network::Tunnel::Kind::kSocks5, "::1", 1080, "me", "p@ss:w"}}));
+  for (const std::string line :
+       {"upstream_proxy: https://me:secret@a:1", "upstream_proxy: http://me:secret@a", "upstream_proxy: http",
+        "upstream_proxy: http://me:secret%4@a:1", "upstream_proxy: http://:secret@a:1",
+        "upstream_addresses: a:1", "upstream_addresses: a:0=b", "upstream_addresses: '*=b'",
+        "upstream_addresses: a=", "broker_ports: 5+id%0", "broker_ports: 65530+id%9", "broker_ports: 5+idx",
+        "advertised_port_offset: -2"}) {
+    const std::string error = errors_of(start + line).front();
+    EXPECT_TRUE(error.contains(line.substr(0, line.find(':')))) << line << ": " << error;
+    EXPECT_FALSE(error.contains("secret")) << error;
+  }
+}
+
 TEST(SettingsTable, EverySettingHasItsOwnNames) {
   std::set<std::string> names;
   for (const Setting& setting : settings()) {
