@@ -169,6 +169,11 @@ void handle_offset_fetch(const api::RequestContext& context, groups::GroupCoordi
     Question question = question_of(*image, access, only_group(std::move(request)), require_stable, version);
     groups::FetchOffsetsCommand asked = question.command;
     if (!may_describe || version == 0) {  // version 0 read the offsets from ZooKeeper
+      for (groups::FetchedTopic& topic : question.refused) {
+        auto& again = asked.topics->emplace_back();
+        again.name = std::move(topic.name);
+        for (const auto& partition : topic.partitions) again.partitions.push_back(partition.index);
+      }
       groups::FetchOffsetsReply refused;
       refused.error = may_describe ? ErrorCode::kUnsupportedVersion : ErrorCode::kGroupAuthorizationFailed;
       return reply.send(response_of_one(std::move(refused), asked, version));
