@@ -9,10 +9,12 @@
 namespace barnabas::admin::cluster {
 
 std::shared_ptr<client::Producer> make_producer(client::Sender& sender, std::chrono::milliseconds timeout) {
+  constexpr std::int64_t kRetries = 30;  // 100 ms apart
   return std::make_shared<client::Producer>(sender, client::ProducerOptions{.delivery_timeout = timeout,
                                                                             .request_timeout = timeout,
                                                                             .metadata_max_age = {},
                                                                             .batch_bytes = 256 << 10,
+                                                                            .retries = kRetries,
                                                                             .idempotent = false,
                                                                             .round_robin = true,
                                                                             .relays = true});

@@ -209,7 +209,10 @@ void Producer::take_outcome(const Due& sent, const Result<Written, Error>& outco
     return sent.topic->batches.split(queue);
   }
   sent.topic->has_old_leaders |= outcome.error().may_pass();
-  if (options_.relays || !outcome.error().may_pass() || batch.attempts > options_.retries)
+  // The broker that the metadata names may not know yet that it leads a new topic.
+  const bool is_early = code == ErrorCode::kNotLeaderOrFollower || code == ErrorCode::kUnknownTopicId ||
+                        code == ErrorCode::kUnknownTopicOrPartition;
+  if ((options_.relays && !is_early) || !outcome.error().may_pass() || batch.attempts > options_.retries)
     return finish(queue, outcome);
   batch.next_attempt = steady_clock::now() + options_.retry_backoff;
 }

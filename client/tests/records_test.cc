@@ -32,6 +32,7 @@ class MemoryCluster final : public Sender {
  public:
   struct Log {
     std::int32_t leader = 0;
+    int writes_until_led = 0;  // that the leader refuses, because it does not know the topic yet
     Values values;
     std::map<std::int64_t, std::pair<std::int32_t, std::int32_t>> last_batches;  // sequence and count
   };
@@ -128,7 +129,8 @@ class MemoryCluster final : public Sender {
         result.index = data.index;
         Log& log = logs.at(static_cast<std::size_t>(data.index));
         const Buffer bytes = data.records->to_buffer();
-        result.error_code = wire(log.leader == node ? write(log, bytes) : ErrorCode::kNotLeaderOrFollower);
+        const bool leads = log.leader == node && log.writes_until_led-- <= 0;
+        result.error_code = wire(leads ? write(log, bytes) : ErrorCode::kNotLeaderOrFollower);
         result.base_offset = std::ssize(log.values) - records::BatchView(bytes).count();
       }
     }
@@ -278,6 +280,17 @@ TEST_F(RecordsTest, ARelayFailsOnlyTheRecordsThatCannotBeWrittenAndAtOnce) {
   send({.key = {}, .value = "new partition", .partition = 3});
   flush();
   EXPECT_TRUE(outcomes.at("new partition"));
+}
+
+TEST_F(RecordsTest, ARelayWaitsForTheLeaderOfANewTopic) {
+  cluster->logs[0].writes_until_led = 2;
+  cluster->logs[1].writes_until_led = 4;
+  start({.retry_backoff = 1ms, .batch_bytes = 1, .retries = 3, .idempotent = false, .relays = true});
+  for (const char* value : {"a", "b"}) send({.key = {}, .value = value, .partition = 0});
+  send({.key = {}, .value = "too late", .partition = 1});
+  flush();
+  EXPECT_EQ(cluster->logs[0].values, (Values{"a", "b"}));
+  EXPECT_EQ(outcomes.at("too late").error().code, ErrorCode::kNotLeaderOrFollower);
 }
 
 TEST_F(RecordsTest, RecordsExpireWithoutTopicOrLeader) {
