@@ -1,6 +1,7 @@
 #include "admin/routes/list.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "common/base64.h"
 #include "common/letter_case.h"
@@ -147,13 +148,15 @@ void send_batch(Call call, const Json& head, ListBatch batch) {
                });
 }
 
+std::vector<QueryParameter> list_parameters() {
+  return {{"filter", "string", "Only items with a name or id that contains this text, in any letter case."},
+          {"page_size", "integer", "At most so many items, with a 'next' link to the rest; all by default."},
+          {"page_token", "string", "Where the page begins; used by the 'next' link."}};
+}
+
 Route paged(Route route) {
-  if (!route.response_schema.ends_with("List")) return route;
-  route.query.insert(
-      route.query.end(),
-      {{"filter", "string", "Only items with a name or id that contains this text, in any letter case."},
-       {"page_size", "integer", "At most so many items, with a 'next' link to the rest; all by default."},
-       {"page_token", "string", "Where the page begins; used by the 'next' link."}});
+  if (route.response_schema.ends_with("List"))
+    std::ranges::copy(list_parameters(), std::back_inserter(route.query));
   return route;
 }
 

@@ -66,7 +66,9 @@ Answer<std::vector<Item>> then_list(Call call, std::string_view kind, Key key, S
   });
 }
 
-// Declares the parameters that these functions read, if the route's response schema is a "...List".
+// The parameters that these functions read.
+std::vector<QueryParameter> list_parameters();
+// Declares them if the route's response schema is a "...List".
 Route paged(Route route);
 
 }  // namespace barnabas::admin
