@@ -116,8 +116,7 @@ Result<ClusterSecurity, std::string> read_security(const ClusterSettings& settin
   }
   LoginContext& login = security.login;
   login.ends_sasl = has_sasl || identities;
-  const bool has_principals = std::ranges::any_of(
-      settings.names.access, [](const AccessRule& rule) { return rule.principal.has_value(); });
+  const bool has_principals = settings.filters.uses_principals();
   if (settings.advertised && !security.clients)
     return unexpected(concat("advertised needs TLS for clients, but ", settings.client_security,
                              " has no ssl.keystore.location"));

@@ -9,8 +9,7 @@
 #include "proxy/address.h"
 #include "proxy/broker_names.h"
 #include "proxy/filters/faults.h"
-#include "proxy/filters/name_rules.h"
-#include "proxy/filters/policies.h"
+#include "proxy/filters/filter_settings.h"
 #include "proxy/login/identity_rule.h"
 #include "proxy/relay/proxy_header.h"
 #include "proxy/rewrite/versions.h"
@@ -48,9 +47,8 @@ struct ClusterSettings {
   // Which files the proxy uses instead of upstream_security for which clients; empty: that one for all.
   std::vector<IdentityRule> upstream_identities = {};
   std::vector<FaultRule> faults = {};
-  NameRules names = {};    // what clients see of the cluster, and what they may do with it
-  Policies policies = {};  // for what clients create and produce
-  bool trace = false;      // logs each request
+  FilterSettings filters = {};  // what clients see of the cluster, and what they may do with it
+  bool trace = false;           // logs each request
   std::vector<Address> compare_with =
       {};  // bootstrap servers of a second cluster that gets the same requests
   bool operator==(const ClusterSettings&) const = default;

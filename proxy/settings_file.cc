@@ -96,6 +96,8 @@ class Parser {
       const ClusterSettings& other = settings.clusters[i];
       if (other.name == cluster.name)
         fail(node, concat("the cluster in line ", lines_[i], " is named '", cluster.name, "', too"));
+      if (const std::string overlap = check_tenants(other, cluster); !overlap.empty())
+        fail(node, concat(overlap, "; see the cluster '", other.name, "' in line ", lines_[i]));
       if (const auto port = shared_port(other, cluster); port != 0)
         fail(node, concat("port ", port, " belongs to cluster '", other.name, "' in line ", lines_[i],
                           ", too; see listen and broker_ports"));

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <utility>
 
+#include "common/name_hint.h"
 #include "common/text.h"
 #include "proxy/connection_settings.h"
 
@@ -24,51 +24,73 @@ std::string set_newer_requests(ProxySettings&, ClusterSettings* cluster, std::st
   return {};
 }
 
-std::string set_upstream_identities(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
-  cluster->upstream_identities.clear();
+// Reads a list whose items `parse` turns into rules.
+template <class Rule>
+std::string set_rules(std::vector<Rule>& rules, std::string_view text,
+                      Result<Rule, std::string> (*parse)(std::string_view)) {
+  constexpr std::size_t kRulesMax = 10'000;
+  rules.clear();
   for (const std::string& part : split(text, ',')) {
-    auto rule = parse_identity_rule(part);
+    auto rule = parse(part);
     if (!rule) return std::move(rule.error());
-    cluster->upstream_identities.push_back(std::move(*rule));
+    if (rules.size() == kRulesMax) return concat("more than ", kRulesMax, " items");
+    rules.push_back(std::move(*rule));
   }
   return {};
+}
+
+std::string set_upstream_identities(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
+  return set_rules(cluster->upstream_identities, text, parse_identity_rule);
 }
 
 std::string set_faults(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
-  cluster->faults.clear();
-  for (const std::string& part : split(text, ',')) {
-    auto rule = parse_fault(part);
-    if (!rule) return std::move(rule.error());
-    cluster->faults.push_back(std::move(*rule));
-  }
-  return {};
+  return set_rules(cluster->faults, text, parse_fault);
 }
 
 std::string set_prefix(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
-  constexpr std::size_t kPrefixMax = 100;
-  const auto is_allowed = [](unsigned char letter) {
-    return std::isalnum(letter) != 0 || letter == '.' || letter == '_' || letter == '-';
-  };
-  if (text.size() > kPrefixMax || !std::ranges::all_of(text, is_allowed))
-    return concat("'", text, "' may have up to ", kPrefixMax, " letters, digits, '.', '_' and '-'");
-  cluster->names.prefix = text;
-  return {};
+  cluster->filters.prefix = text;
+  return check_prefix(text);
+}
+
+std::string set_tenants(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
+  return set_rules(cluster->filters.tenants, text, parse_tenant_rule);
 }
 
 std::string set_access(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
-  cluster->names.access.clear();
-  for (const std::string& part : split(text, ',')) {
-    auto rule = parse_access_rule(part);
-    if (!rule) return std::move(rule.error());
-    cluster->names.access.push_back(std::move(*rule));
-  }
+  return set_rules(cluster->filters.access, text, parse_access_rule);
+}
+
+std::string set_limits(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
+  return set_rules(cluster->filters.limits, text, parse_limit_rule);
+}
+
+std::string set_topic_configs(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
+  return set_rules(cluster->filters.policies.configs, text, parse_config_range);
+}
+
+std::string set_report_only(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
+  const std::vector<std::string_view> known{"topic_names",   "topic_partitions", "topic_replicas",
+                                            "topic_configs", "producer_acks",    "producer_compression"};
+  cluster->filters.policies.report_only = split(text, ',');
+  for (const std::string& key : cluster->filters.policies.report_only)
+    if (std::ranges::find(known, key) == known.end())
+      return concat("'", key, "' is not a policy. ", name_hint(key, known, "policies"));
+  return {};
+}
+
+std::string set_audit(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
+  if (text != "none" && text != "refusals" && text != "all")
+    return concat("'", text, "' is not none, refusals or all");
+  cluster->filters.audit = text == "none"  ? AuditLevel::kNone
+                           : text == "all" ? AuditLevel::kAll
+                                           : AuditLevel::kRefusals;
   return {};
 }
 
 std::string set_topic_names(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
   const RE2 pattern(std::string(text), RE2::Quiet);
   if (!pattern.ok()) return concat("'", text, "' is not a regular expression: ", pattern.error());
-  cluster->policies.topic_names = text;
+  cluster->filters.policies.topic_names = text;
   return {};
 }
 
@@ -85,25 +107,25 @@ std::string set_range(CountRange& range, std::string_view text) {
 }
 
 std::string set_topic_partitions(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
-  return set_range(cluster->policies.partitions, text);
+  return set_range(cluster->filters.policies.partitions, text);
 }
 
 std::string set_topic_replicas(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
-  return set_range(cluster->policies.replicas, text);
+  return set_range(cluster->filters.policies.replicas, text);
 }
 
 std::string set_producer_acks(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
   if (text != "any" && text != "all") return concat("'", text, "' is neither any nor all");
-  cluster->policies.needs_all_acks = text == "all";
+  cluster->filters.policies.needs_all_acks = text == "all";
   return {};
 }
 
 std::string set_producer_compression(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
-  cluster->policies.codecs.clear();
+  cluster->filters.policies.codecs.clear();
   for (const std::string& part : split(text, ',')) {
     const auto codec = records::codec_by_name(part);
     if (!codec) return concat("'", part, "' is not none, gzip, snappy, lz4 or zstd");
-    cluster->policies.codecs.push_back(*codec);
+    cluster->filters.policies.codecs.push_back(*codec);
   }
   return {};
 }
@@ -154,6 +176,9 @@ constexpr std::array kSettings{
     Setting{"name_prefix", "--name-prefix", "TEXT",
             "Before all names of topics, groups and transactions in the cluster; clients do not see it.",
             false, true, set_prefix},
+    Setting{"tenants", "--tenants", "PRINCIPAL=PREFIX,...",
+            "Prefixes by login, instead of --name-prefix, such as User:alice=red. or *=users.{user}.", true,
+            true, set_tenants},
     Setting{"access", "--access", "RULE,...",
             "What clients may do, such as 'deny client=guest* topic=payroll'.", true, true, set_access},
     Setting{"topic_names", "--topic-names", "REGEX", "Allowed names of new topics. Default: any.", false,
@@ -162,11 +187,23 @@ constexpr std::array kSettings{
             "Allowed numbers of partitions of a topic. Default: any.", false, true, set_topic_partitions},
     Setting{"topic_replicas", "--topic-replicas", "N | FIRST-LAST",
             "Allowed replication factors of new topics. Default: any.", false, true, set_topic_replicas},
+    Setting{"topic_configs", "--topic-configs", "KEY=LEAST-MOST,...",
+            "Allowed values of topic settings, such as retention.ms=3600000-604800000. Default: any.", true,
+            true, set_topic_configs},
     Setting{"producer_acks", "--producer-acks", "any | all", "Acknowledgements that producers must ask for.",
             false, true, set_producer_acks},
     Setting{"producer_compression", "--producer-compression", "TYPE,...",
             "Allowed compression of records, with none for uncompressed ones. Default: any.", true, true,
             set_producer_compression},
+    Setting{"report_only", "--report-only", "KEY,...",
+            "Policies that only write to the audit log, such as topic_names. Default: none.", true, true,
+            set_report_only},
+    Setting{"limits", "--limits", "RULE,...",
+            "Bytes and new connections in a second, such as 'per=principal bytes_in=10MiB'.", true, true,
+            set_limits},
+    Setting{"audit", "--audit", "none | refusals | all",
+            "What the audit log has; all adds logins and administrative changes. Default: refusals.", false,
+            true, set_audit},
     Setting{"trace", "--trace", "true | false", "Logs a line of JSON for each request. Default: false.",
             false, true, set_trace},
     Setting{"compare_with", "--compare-with", "HOST:PORT,...",
@@ -187,6 +224,20 @@ constexpr std::array kSettings{
             "Limit of memory for data that waits for slow peers or conversion; 0: none. Default: 1 GiB.",
             false, false, set_memory},
 };
+
+// A rule that restricts only clients with a login; empty if there is none.
+std::string rule_for_logins(const FilterSettings& filters) {
+  const auto needs_login = [](std::string_view principal) {
+    return !matches(principal, kAnonymous) && !matches(principal, kHttpPrincipal);
+  };
+  for (const AccessRule& rule : filters.access)
+    if (!rule.allows && needs_login(rule.principal.value_or("*"))) return rule.text;
+  for (const LimitRule& rule : filters.limits)
+    if (needs_login(rule.principal)) return rule.text;
+  for (const TenantRule& rule : filters.tenants)
+    if (needs_login(rule.principal)) return concat(rule.principal, "=", rule.prefix);
+  return {};
+}
 
 }  // namespace
 
@@ -215,16 +266,25 @@ std::string variable_of(const Setting& setting) {
 
 std::string check(const ClusterSettings& cluster) {
   if (std::string error = check_connections(cluster); !error.empty()) return error;
-  if (cluster.newer_requests == NewerRequests::kTransparent &&
-      (cluster.names.active() || cluster.policies != Policies()))
+  const FilterSettings& filters = cluster.filters;
+  if (cluster.newer_requests == NewerRequests::kTransparent && filters.reads_requests())
     return "newer_requests: transparent would pass on requests that name_prefix, access and policies cannot "
-           "check";
+           "check, nor tenants and audit: all";
+  if (std::string error = check_apart(filters.prefixes(), filters.prefixes()); !error.empty()) return error;
+  if (const std::string rule = rule_for_logins(filters); !rule.empty() && cluster.client_security.empty())
+    return concat("'", rule, "' never applies: without client_security, all clients are ", kAnonymous);
   for (const Address& server : cluster.compare_with) {
     if (std::ranges::find(cluster.bootstrap_servers, server) != cluster.bootstrap_servers.end())
       return concat("compare_with and bootstrap_servers both name ", server,
                     "; it would get each request twice");
   }
   return {};
+}
+
+std::string check_tenants(const ClusterSettings& left, const ClusterSettings& right) {
+  const auto common = std::ranges::find_first_of(left.bootstrap_servers, right.bootstrap_servers);
+  if (common == left.bootstrap_servers.end()) return {};
+  return check_apart(left.filters.prefixes(), right.filters.prefixes());
 }
 
 }  // namespace barnabas::proxy

@@ -40,5 +40,7 @@ std::string variable_of(const Setting& setting);
 
 // What is missing or wrong in a whole cluster; empty if nothing is.
 std::string check(const ClusterSettings& cluster);
+// The same for the prefixes of two clusters, if they have a bootstrap server in common.
+std::string check_tenants(const ClusterSettings& left, const ClusterSettings& right);
 
 }  // namespace barnabas::proxy

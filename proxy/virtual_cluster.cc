@@ -21,8 +21,9 @@ VirtualCluster::VirtualCluster(ClusterSettings settings, ClusterSecurity securit
       login_(login_context()),
       resources_(resources),
       options_(options),
-      filters_(settings_.names, settings_.policies),
       traces_(settings_.trace),
+      filters_(settings_.name, settings_.filters, faults_, traces_, *resources.clock,
+               [this] { return upstream_.get(); }),
       brokers_(
           settings_, *resources.clock, [this](std::uint16_t port) { return open_broker(port); },
           std::move(changed)),
@@ -38,9 +39,7 @@ VirtualCluster::VirtualCluster(ClusterSettings settings, ClusterSecurity securit
           .clock = *resources.clock,
           .metrics = metrics_,
           .connections = connections_,
-          .faults = faults_,
           .filters = filters_,
-          .traces = traces_,
           .comparison = comparison_.get(),
           .broker_of = settings_.advertised ? [this](std::string_view name) { return broker_of(name); }
                                             : std::function<std::int32_t(std::string_view)>(),

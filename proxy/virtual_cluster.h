@@ -48,6 +48,8 @@ class VirtualCluster {
   const LiveConnections& connections() const { return connections_; }
   Faults& faults() { return faults_; }
   const Faults& faults() const { return faults_; }
+  FilterChain& filters() { return filters_; }
+  const FilterChain& filters() const { return filters_; }
   // Begins or ends the trace.
   void trace(bool on) { traces_ = on; }
   // Null without compare_with.
@@ -81,8 +83,8 @@ class VirtualCluster {
   RelayMetrics metrics_;
   LiveConnections connections_;
   Faults faults_;
-  RequestFilters filters_;
   std::atomic<bool> traces_;
+  FilterChain filters_;
   BrokerDirectory brokers_;
   Upstreams upstreams_;
   const std::unique_ptr<compare::Comparison> comparison_;

@@ -29,9 +29,7 @@ constexpr std::chrono::milliseconds kUntilSettled(2'000);
 constexpr std::size_t kPollThreads = 2;
 
 BackendError no_client() {
-  return {BackendError::Kind::kUnsupported,
-          "This cluster is behind another proxy, which expects PROXY headers. Use the HTTP endpoint of that "
-          "proxy."};
+  return {BackendError::Kind::kUnsupported, "This backend has no cluster."};
 }
 
 // Runs the functions of each subject on threads that may block.
@@ -164,12 +162,12 @@ class ClusterBackend final : public BrokerBackend {
 
   void with_access(Answer<const Access*> work) override {
     if (!parts_.sender) return work(unexpected(no_client()));
-    parts_.run_blocking([kept = parts_.sender, requester = Requester(*parts_.sender, kTimeout),
-                         node = parts_.node, address_of = parts_.address_of,
-                         work = std::move(work)]() mutable {
-      const Access access{requester, node.get(), address_of};
-      work(&access);
-    });
+    parts_.run_blocking(
+        [kept = parts_.sender, requester = Requester(*parts_.sender, kTimeout, parts_.unfiltered),
+         node = parts_.node, address_of = parts_.address_of, work = std::move(work)]() mutable {
+          const Access access{requester, node.get(), address_of};
+          work(&access);
+        });
   }
 
   std::unique_ptr<Backend> limited_to(User user) override {
@@ -199,9 +197,9 @@ class ClusterBackend final : public BrokerBackend {
   template <class T, class Work>
   void run(Answer<T> answer, Work work, std::chrono::milliseconds timeout = kTimeout) {
     if (!parts_.sender) return answer(unexpected(no_client()));
-    parts_.run_blocking([kept = parts_.sender, requester = Requester(*parts_.sender, timeout),
-                         answer = std::move(answer),
-                         work = std::move(work)]() mutable { answer(work(requester)); });
+    parts_.run_blocking(
+        [kept = parts_.sender, requester = Requester(*parts_.sender, timeout, parts_.unfiltered),
+         answer = std::move(answer), work = std::move(work)]() mutable { answer(work(requester)); });
   }
   // Repeats work that changes nothing while a leader or coordinator moves.
   template <class T, class Work>

@@ -36,8 +36,10 @@ using RunBlocking = std::function<void(Task)>;
 using ListClusters = std::function<void(Answer<std::vector<ClusterInfo>>)>;
 
 struct BackendParts {
-  // Null if a proxy cannot send requests of its own to the cluster; then all calls fail.
+  // Null for routes that ask no cluster; then all calls fail.
   std::shared_ptr<client::Sender> sender = nullptr;
+  // In a proxy: the same without its filters. `sender` keeps it alive.
+  client::Sender* unfiltered = nullptr;
   // Its tasks wait for responses, so the cluster's handlers must not need the same threads.
   RunBlocking run_blocking = {};
   AddressOf address_of = {};

@@ -19,11 +19,16 @@ std::string type_of(std::string_view type) {
   return type.empty() ? "classic" : lower_case(type);
 }
 
+auto find_storage(const Requester& requester) {
+  Requester unfiltered = requester.unfiltered();
+  return find_topics(unfiltered, {std::string(kGroupsTopic)});
+}
+
 }  // namespace
 
 Outcome<GroupsByType> list_groups(Requester& requester) {
   // No broker lists the groups of a partition without a leader. A proxy's user may not see the topic.
-  const auto storage = find_topics(requester, {std::string(kGroupsTopic)});
+  const auto storage = find_storage(requester);
   if (!storage && storage.error().kind != BackendError::Kind::kUnauthorized)
     return unexpected(storage.error());
   if (const auto offline = storage ? first_offline(*storage) : std::nullopt)
@@ -45,7 +50,7 @@ Outcome<GroupsByType> list_groups(Requester& requester) {
 }
 
 Outcome<std::int32_t> coordinator_of(Requester& requester, const std::string& group_id) {
-  const auto storage = find_topics(requester, {std::string(kGroupsTopic)});
+  const auto storage = find_storage(requester);
   if (storage && storage->empty()) return no_such_group(group_id);
   return find_coordinator(requester, group_id);
 }

@@ -38,6 +38,12 @@ Requester Requester::within(std::chrono::milliseconds time) const {
   return copy;
 }
 
+Requester Requester::unfiltered() const {
+  Requester copy = *this;
+  if (unfiltered_ != nullptr) copy.sender_ = unfiltered_;
+  return copy;
+}
+
 Requester Requester::at(std::int32_t broker) const {
   Requester copy = *this;
   copy.any_ = {client::Target::Kind::kNode, broker};

@@ -51,13 +51,18 @@ class Requester {
  public:
   static constexpr std::int16_t kNewest = std::numeric_limits<std::int16_t>::max();
 
-  // `sender` outlives the requester. The time counts from now.
-  Requester(client::Sender& sender, std::chrono::milliseconds time)
-      : sender_(sender), timeout_(std::chrono::steady_clock::now() + time), deadline_(timeout_) {}
+  // The senders outlive the requester. The time counts from now.
+  Requester(client::Sender& sender, std::chrono::milliseconds time, client::Sender* unfiltered = nullptr)
+      : sender_(&sender),
+        unfiltered_(unfiltered),
+        timeout_(std::chrono::steady_clock::now() + time),
+        deadline_(timeout_) {}
 
   // A copy that waits at most for `time`. Its requests keep their timeout, because that closes the
   // connection, which other tasks share.
   Requester within(std::chrono::milliseconds time) const;
+  // A copy that passes no filters of a proxy, which would hide the topics that store groups and transactions.
+  Requester unfiltered() const;
   // A copy whose to_any() asks this broker.
   Requester at(std::int32_t broker) const;
 
@@ -79,7 +84,7 @@ class Requester {
   Pending<T> begin(Start start) {
     std::promise<Result<T, client::Error>> promise;
     Pending<T> pending(promise.get_future(), deadline_);
-    start(client::Admin(sender_, {.total = time_left(), .attempt = time_left()}, any_),
+    start(client::Admin(*sender_, {.total = time_left(), .attempt = time_left()}, any_),
           client::Callback<T>([promise = std::move(promise)](Result<T, client::Error> outcome) mutable {
             promise.set_value(std::move(outcome));
           }));
@@ -95,13 +100,14 @@ class Requester {
   template <class Response, class Request>
   Pending<Response> send(client::Target target, Request request, std::int16_t max_version) {
     return begin<Response>([&](const client::Admin&, client::Callback<Response> done) {
-      sender_.send(target, client::make_call<Response>(std::move(request),
-                                                       {.timeout = time_left(), .max_version = max_version},
-                                                       std::move(done)));
+      sender_->send(target, client::make_call<Response>(std::move(request),
+                                                        {.timeout = time_left(), .max_version = max_version},
+                                                        std::move(done)));
     });
   }
 
-  client::Sender& sender_;
+  client::Sender* sender_;
+  client::Sender* unfiltered_;  // null: the same
   const Time timeout_;
   Time deadline_;
   client::Target any_;

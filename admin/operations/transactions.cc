@@ -51,7 +51,8 @@ Json transaction_json(const Job& job, const Transaction& transaction) {
 // Empty until the first transactional producer starts. Nullopt if a proxy's user may not see the topic.
 std::optional<std::vector<TopicInfo>> transaction_storage(Job& job) {
   if (job.failed()) return std::nullopt;
-  auto found = cluster::find_topics(job.requester, {"__transaction_state"});
+  cluster::Requester unfiltered = job.requester.unfiltered();
+  auto found = cluster::find_topics(unfiltered, {"__transaction_state"});
   if (!found && found.error().kind == BackendError::Kind::kUnauthorized) return std::nullopt;
   return job.take(std::move(found));
 }

@@ -40,7 +40,7 @@ class ProxyFilters : public ::testing::Test {
   static RdKafka::ErrorCode error_of_produce(const BrokerProcess& through, const std::string& topic,
                                              const Settings& settings = {}) {
     TestProducer producer(through, settings);
-    producer.send(topic, 0, "x");
+    producer.send(topic, 0, std::string(1000, 'x'));
     EXPECT_TRUE(producer.flush());
     return producer.deliveries().all().at(0).error;
   }
@@ -120,6 +120,7 @@ TEST_F(ProxyFilters, PoliciesLimitWhatClientsCreateAndProduce) {
   EXPECT_EQ(admin.create_partitions("shop.carts", 5), RD_KAFKA_RESP_ERR_POLICY_VIOLATION);
   EXPECT_EQ(admin.create_partitions("shop.carts", 4), RD_KAFKA_RESP_ERR_NO_ERROR);
   produce(*proxy, "shop.carts", std::string(1000, 'a'), {{"compression.type", "zstd"}});
+  produce(*proxy, "shop.carts", "too short to be compressed", {{"compression.type", "zstd"}});
   EXPECT_EQ(error_of_produce(*proxy, "shop.carts", {{"compression.type", "zstd"}, {"acks", "1"}}),
             RdKafka::ERR_POLICY_VIOLATION);
   EXPECT_EQ(error_of_produce(*proxy, "shop.carts"), RdKafka::ERR_POLICY_VIOLATION) << "not compressed";

@@ -80,6 +80,7 @@ PARTS = {
     "kerberos": Part("security/tests/kerberos*_test.py", "barnabas kafka librdkafka kerberos",
                      "tickets of a KDC"),
     "proxy-logins": Part("security/tests/proxy*_test.py", "barnabas", "logins to and from the proxy"),
+    "guards": Part("guards/tests", "barnabas kafka", "rules, tenants, limits and audit of the proxy"),
     "half-open": Part("security/tests/half_open*_test.py", "barnabas", "10,000 unfinished logins"),
     "kernel-tls": Part("security/tests/kernel_tls*_test.py", "barnabas compat cluster emulator",
                        "TLS in the kernel of an emulated machine", quick=()),

@@ -2,26 +2,34 @@
 
 #include <algorithm>
 
+#include "api/facts.h"
 #include "common/bytes.h"
 #include "common/letter_case.h"
 #include "common/name_hint.h"
 #include "common/text.h"
 #include "protocol/api_list.h"
-#include "proxy/filters/text_pattern.h"
 
 namespace barnabas::proxy {
 namespace {
 
 using api::Operation;
 using api::Resource;
+using protocol::ApiKey;
 
-constexpr Operation kOperations[] = {
-    Operation::kRead,  Operation::kWrite,    Operation::kCreate,          Operation::kDelete,
-    Operation::kAlter, Operation::kDescribe, Operation::kDescribeConfigs, Operation::kAlterConfigs};
+constexpr Operation kOperations[] = {Operation::kRead,
+                                     Operation::kWrite,
+                                     Operation::kCreate,
+                                     Operation::kDelete,
+                                     Operation::kAlter,
+                                     Operation::kDescribe,
+                                     Operation::kDescribeConfigs,
+                                     Operation::kAlterConfigs,
+                                     Operation::kClusterAction,
+                                     Operation::kIdempotentWrite};
 
 std::string unknown_word(std::string_view word) {
-  std::vector<std::string_view> known{"topic",  "group",   "transactional_id", "cluster",
-                                      "client", "address", "principal",        "api"};
+  std::vector<std::string_view> known{
+      "topic", "group", "transactional_id", "cluster", "client", "address", "principal", "api", "report"};
   for (const Operation operation : kOperations) known.push_back(api::operation_name(operation));
   const std::string hint = name_hint(word.substr(0, word.find('=')), known, "words");
   return concat("unknown word '", word, "'. ", hint);
@@ -30,18 +38,23 @@ std::string unknown_word(std::string_view word) {
 std::string set_resource(AccessRule& rule, Resource resource, std::string_view name) {
   if (rule.resource) return "a rule can have one resource";
   if (resource != Resource::kCluster && name.empty()) return "a name is missing after =";
+  if (resource == Resource::kTopic &&
+      !std::ranges::all_of(name, [](char letter) { return letter == '*' || is_topic_letter(letter); }))
+    return concat("no topic can have the name '", name, "'; only * stands for other text");
   rule.resource = resource;
   rule.name = name;
   return {};
 }
 
 // Reads one word after "allow" or "deny". Returns an error or an empty string.
-std::string read_word(AccessRule& rule, std::string_view word) {
-  const auto equals = word.find('=');
-  const std::string_view key = word.substr(0, equals);
-  const std::string_view value = equals == std::string_view::npos ? "" : word.substr(equals + 1);
+std::string read_word(AccessRule& rule, const RuleWord& next) {
+  const std::string_view word = next.text, key = next.key(), value = next.value();
   if (word == "cluster") return set_resource(rule, Resource::kCluster, "");
-  if (equals == std::string_view::npos) {
+  if (word == "report") {
+    rule.reports_only = true;
+    return rule.allows ? "only a rule with deny can report" : "";
+  }
+  if (!word.contains('=')) {
     const std::string name = lower_case(word);
     const auto found = std::ranges::find(
         kOperations, name, [](Operation each) { return lower_case(api::operation_name(each)); });
@@ -61,9 +74,8 @@ std::string read_word(AccessRule& rule, std::string_view word) {
   } else if (key == "client") {
     rule.client_id = value;
   } else if (key == "principal") {
-    if (value != "*" && !value.starts_with("User:"))
-      return concat("'", value, "' is not a principal such as User:alice");
     rule.principal = value;
+    return check_principal(value);
   } else if (key == "address" || key == "host") {
     rule.address = parse_address_range(value);
     if (!rule.address) return concat("'", value, "' is not an address such as 10.0.0.7 or 10.0.0.0/8");
@@ -92,36 +104,77 @@ bool includes(const AccessRule& rule, Operation wanted) {
 
 bool applies(const AccessRule& rule, const Requester& who, const Access& access) {
   if (rule.api && *rule.api != access.api) return false;
-  if (rule.resource && (*rule.resource != access.resource || !matches(rule.name, access.name))) return false;
+  if (rule.resource && *rule.resource != access.resource) return false;
+  if (!rule.name.empty() && !matches(rule.name, access.name)) return false;
   if (rule.principal && !matches(*rule.principal, who.principal)) return false;
   if (rule.client_id && !matches(*rule.client_id, who.client_id)) return false;
   if (rule.address) {
-    const auto address = parse_address_range(who.address);
+    const auto address = parse_address_range(std::string_view(who.address).substr(0, who.address.find('%')));
     if (!address || !rule.address->contains(address->bytes)) return false;
   }
   return includes(rule, access.operation);
 }
 
+// Whether a request can need the operation on the resource. Besides those of the API's facts, these are the
+// checks of the filters: what responses show, topics that brokers create, and requests in a broker's name.
+bool is_checked(ApiKey api, Operation operation, Resource resource) {
+  const auto required = api::required_operation(api, resource);
+  if (required == operation ||
+      (required && operation == Operation::kDescribe && api == ApiKey::kDeleteTopics))
+    return true;
+  if (resource == Resource::kTopic && operation == Operation::kCreate)
+    return api == ApiKey::kMetadata || api == ApiKey::kStreamsGroupHeartbeat;
+  if (resource == Resource::kCluster && operation == Operation::kClusterAction)
+    return api == ApiKey::kFetch || api == ApiKey::kFindCoordinator || api == ApiKey::kAddPartitionsToTxn;
+  if (api == ApiKey::kCreateTopics)
+    return resource == Resource::kTopic && operation == Operation::kDescribeConfigs;
+  return api == ApiKey::kInitProducerId &&
+         operation == (resource == Resource::kCluster ? Operation::kIdempotentWrite : Operation::kWrite) &&
+         resource != Resource::kGroup;
+}
+
+bool can_apply(const AccessRule& rule) {
+  for (const protocol::ApiInfo& api : protocol::kApis) {
+    for (const Resource resource :
+         {Resource::kTopic, Resource::kGroup, Resource::kTransactionalId, Resource::kCluster}) {
+      if (rule.api.value_or(api.key) != api.key || rule.resource.value_or(resource) != resource) continue;
+      if (std::ranges::any_of(kOperations, [&](Operation operation) {
+            return includes(rule, operation) && is_checked(api.key, operation, resource);
+          }))
+        return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 Result<AccessRule, std::string> parse_access_rule(std::string_view text) {
-  AccessRule rule{.text = std::string(text)};
-  bool first = true;
-  for (const std::string& word : split(text, ' ')) {
-    if (word.empty()) continue;
-    std::string error;
-    if (!first) {
-      error = read_word(rule, word);
-    } else if (word == "allow" || word == "deny") {
-      rule.allows = word == "allow";
-    } else {
-      error = "a rule begins with allow or deny";
-    }
-    first = false;
-    if (!error.empty()) return unexpected(concat("'", text, "': ", error));
+  const auto wrong = [text](std::string_view why) { return unexpected(concat("'", text, "': ", why)); };
+  const auto words = rule_words(text);
+  if (!words) return wrong(words.error());
+  if (words->empty()) return unexpected(std::string("an empty rule"));
+  AccessRule rule{.text = std::string(text), .allows = words->front().text == "allow"};
+  if (!rule.allows && words->front().text != "deny") return wrong("a rule begins with allow or deny");
+  for (std::size_t index = 1; index < words->size(); ++index)
+    if (const std::string error = read_word(rule, (*words)[index]); !error.empty()) return wrong(error);
+  if (!rule.allows && !can_apply(rule)) {
+    return wrong(rule.resource == Resource::kCluster
+                     ? "no request needs this on the cluster; to forbid it for all topics, write topic=*"
+                     : "no request needs this permission, so the rule would forbid nothing");
   }
-  if (first) return unexpected(std::string("an empty rule"));
   return rule;
+}
+
+std::string_view resource_word(Resource resource) {
+  if (resource == Resource::kTopic) return "topic";
+  if (resource == Resource::kGroup) return "group";
+  return resource == Resource::kTransactionalId ? "transactional_id" : "cluster";
+}
+
+bool needs_permission(ApiKey api) {
+  const api::ApiFacts& facts = api::facts_of(api);
+  return facts.cluster || facts.topic || facts.group || facts.transactional_id;
 }
 
 Resource resource_of(protocol::Entity entity) {
@@ -137,9 +190,30 @@ Resource resource_of(protocol::Entity entity) {
   }
 }
 
+const AccessRule* deciding_rule(const std::vector<AccessRule>& rules, const Requester& who,
+                                const Access& access) {
+  const AccessRule* reports = nullptr;
+  for (const AccessRule& rule : rules) {
+    if (!applies(rule, who, access)) continue;
+    if (!rule.reports_only) return rule.allows && reports != nullptr ? reports : &rule;
+    if (reports == nullptr) reports = &rule;
+  }
+  return reports;
+}
+
 bool is_allowed(const std::vector<AccessRule>& rules, const Requester& who, const Access& access) {
-  const auto rule = std::ranges::find_if(rules, [&](const auto& each) { return applies(each, who, access); });
-  return rule == rules.end() || rule->allows;
+  const AccessRule* rule = deciding_rule(rules, who, access);
+  return rule == nullptr || rule->allows || rule->reports_only;
+}
+
+// A pattern stands for its names here: a rule that denies all of them also matches the pattern as a text.
+bool may_write_any_topic(const std::vector<AccessRule>& rules, const Requester& who, ApiKey api) {
+  const auto may_write = [&](ApiKey with, std::string_view name) {
+    return is_allowed(rules, who, {with, Operation::kWrite, Resource::kTopic, name});
+  };
+  return may_write(api, "*") || std::ranges::any_of(rules, [&](const AccessRule& rule) {
+           return rule.allows && may_write(ApiKey::kProduce, rule.name.empty() ? "*" : rule.name);
+         });
 }
 
 }  // namespace barnabas::proxy

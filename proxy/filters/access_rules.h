@@ -11,11 +11,9 @@
 #include "common/address_range.h"
 #include "common/result.h"
 #include "protocol/fields.h"
+#include "proxy/filters/rule_text.h"
 
 namespace barnabas::proxy {
-
-// The principal of clients that the proxy does not know.
-constexpr std::string_view kAnonymous = "User:ANONYMOUS";
 
 // Who sends a request.
 struct Requester {
@@ -27,32 +25,42 @@ struct Requester {
 struct AccessRule {
   std::string text;  // as given
   bool allows = false;
+  bool reports_only = false;                    // what it would deny is logged, and later rules decide
   std::vector<api::Operation> operations = {};  // empty: all
   std::optional<protocol::ApiKey> api = {};     // none: all
   std::optional<api::Resource> resource = {};   // none: all
-  std::string name = {};                        // "*" at the end stands for any text
+  std::string name = {};                        // "*" stands for any text
   std::optional<std::string> client_id = {};    // the same; none: every client
   std::optional<AddressRange> address = {};     // none: every address
-  std::optional<std::string> principal = {};    // "User:alice"; "*" at the end as above; none: every client
+  std::optional<std::string> principal = {};    // "User:alice"; "*" as above; none: every client
   bool operator==(const AccessRule&) const = default;
 };
 
 // Reads "allow|deny [OPERATION...] [topic=NAME | group=NAME | transactional_id=NAME | cluster] [api=API]
-// [client=ID] [address=RANGE] [principal=User:NAME]". Also knows the terms of kafka-acls: All, host and
-// transactional-id, and operations in upper or lower case. The error is a sentence.
+// [client=ID] [address=RANGE] [principal=User:NAME] [report]". Also knows the terms of kafka-acls: All, host
+// and transactional-id, and operations in upper or lower case. The error is a sentence.
 Result<AccessRule, std::string> parse_access_rule(std::string_view text);
 
 // What a name in a message refers to; the cluster for other entities.
 api::Resource resource_of(protocol::Entity entity);
+// As in a rule: "topic".
+std::string_view resource_word(api::Resource resource);
+// False for APIs that every client may use, such as ApiVersions.
+bool needs_permission(protocol::ApiKey api);
 
 struct Access {
   protocol::ApiKey api;
   api::Operation operation;
   api::Resource resource;
-  std::string_view name;  // empty for the cluster
+  std::string_view name;  // of the cluster: empty, or the id of a broker
 };
 
-// The first rule that applies decides. Without one, access is allowed.
+// The first rule that applies and does more than report. If that allows the access or there is none, a rule
+// before it that reports. Null: no rule applies, and access is allowed.
+const AccessRule* deciding_rule(const std::vector<AccessRule>& rules, const Requester& who,
+                                const Access& access);
 bool is_allowed(const std::vector<AccessRule>& rules, const Requester& who, const Access& access);
+// As Kafka asks before it gives a producer an id.
+bool may_write_any_topic(const std::vector<AccessRule>& rules, const Requester& who, protocol::ApiKey api);
 
 }  // namespace barnabas::proxy

@@ -34,22 +34,18 @@ void change(Buffer& bytes, const Visit& visit) {
   bytes = encode(message, version, known, reader.rest());
 }
 
-void visit_topic(std::string& name, NameVisitor& visitor) {
-  visitor.on_name(protocol::Entity::kTopic, name, true);
-}
-
 }  // namespace
 
-void visit_subscription(Buffer& bytes, NameVisitor& visitor) {
+void visit_subscription(Buffer& bytes, FunctionRef<void(std::string&)> visit) {
   change<protocol::ConsumerProtocolSubscription>(bytes, [&](protocol::ConsumerProtocolSubscription& message) {
-    for (std::string& topic : message.topics) visit_topic(topic, visitor);
-    for (auto& owned : message.owned_partitions) visit_topic(owned.topic, visitor);
+    for (std::string& topic : message.topics) visit(topic);
+    for (auto& owned : message.owned_partitions) visit(owned.topic);
   });
 }
 
-void visit_assignment(Buffer& bytes, NameVisitor& visitor) {
+void visit_assignment(Buffer& bytes, FunctionRef<void(std::string&)> visit) {
   change<protocol::ConsumerProtocolAssignment>(bytes, [&](protocol::ConsumerProtocolAssignment& message) {
-    for (auto& assigned : message.assigned_partitions) visit_topic(assigned.topic, visitor);
+    for (auto& assigned : message.assigned_partitions) visit(assigned.topic);
   });
 }
 

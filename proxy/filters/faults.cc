@@ -6,6 +6,7 @@
 #include "common/text.h"
 #include "protocol/api_list.h"
 #include "protocol/error_code.h"
+#include "proxy/filters/rule_text.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -23,12 +24,6 @@ std::optional<std::int16_t> error_by_name(std::string_view name) {
   return std::nullopt;
 }
 
-bool matches(const std::string& pattern, std::string_view client_id) {
-  if (pattern.ends_with('*'))
-    return client_id.starts_with(std::string_view(pattern).substr(0, pattern.size() - 1));
-  return pattern.empty() || pattern == client_id;
-}
-
 // Reads the value of `key`. Returns an error or an empty string.
 std::string read_milliseconds(std::string_view key, std::string_view value, std::chrono::milliseconds& into) {
   const auto ms = parse_number<std::int64_t>(value);
@@ -39,10 +34,8 @@ std::string read_milliseconds(std::string_view key, std::string_view value, std:
 }
 
 // Reads one word of a rule. Returns an error or an empty string.
-std::string read_word(FaultRule& rule, std::string_view word) {
-  const auto equals = word.find('=');
-  const std::string_view key = word.substr(0, equals);
-  const std::string_view value = equals == std::string_view::npos ? "" : word.substr(equals + 1);
+std::string read_word(FaultRule& rule, const RuleWord& next) {
+  const std::string_view word = next.text, key = next.key(), value = next.value();
   if (word == "disconnect") {
     rule.fault.disconnects = true;
   } else if (word == "drop") {
@@ -84,8 +77,9 @@ std::string read_word(FaultRule& rule, std::string_view word) {
 
 Result<FaultRule, std::string> parse_fault(std::string_view text) {
   FaultRule rule{.text = std::string(text), .api = {}, .client_id = {}, .fault = {}};
-  for (const std::string& word : split(text, ' ')) {
-    if (word.empty()) continue;
+  const auto words = rule_words(text);
+  if (!words) return unexpected(concat("'", text, "': ", words.error()));
+  for (const RuleWord& word : *words) {
     if (const std::string error = read_word(rule, word); !error.empty())
       return unexpected(concat("'", text, "': ", error));
   }
@@ -111,7 +105,8 @@ std::vector<std::string> Faults::rules() const {
 Fault Faults::next(std::int16_t api, std::string_view client_id) {
   const MutexLock lock(mutex_);
   for (FaultRule& rule : rules_) {
-    if (rule.left == 0 || (rule.api && *rule.api != api) || !matches(rule.client_id, client_id)) continue;
+    if (rule.left == 0 || (rule.api && *rule.api != api)) continue;
+    if (!rule.client_id.empty() && !matches(rule.client_id, client_id)) continue;
     constexpr std::uint64_t kScale = 1'000'000;
     if (static_cast<double>(random_->below(kScale)) >= rule.rate * static_cast<double>(kScale)) continue;
     --rule.left;

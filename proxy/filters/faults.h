@@ -30,7 +30,7 @@ struct Fault {
 struct FaultRule {
   std::string text;                 // as given
   std::optional<std::int16_t> api;  // key; none: every request
-  std::string client_id;            // "*" at the end stands for any text; empty: every client
+  std::string client_id;            // "*" stands for any text; empty: every client
   double rate = 1;                  // share of the matching requests
   std::int64_t left = INT64_MAX;    // requests until the rule ends
   Fault fault;

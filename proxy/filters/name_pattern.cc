@@ -35,6 +35,10 @@ std::string add_prefix_to_pattern(const std::string& pattern, const std::string&
   return concat(start_of(prefix), without_anchors(pattern), kClose);
 }
 
+bool is_complete_pattern(const std::string& pattern) {
+  return RE2(without_anchors(pattern), RE2::Quiet).ok();
+}
+
 std::string remove_prefix_from_pattern(const std::string& pattern, const std::string& prefix) {
   const std::string start = start_of(prefix);
   if (!pattern.starts_with(start) || !pattern.ends_with(kClose)) return pattern;

@@ -1,84 +1,74 @@
 #include "proxy/filters/policies.h"
 
-#include <re2/re2.h>
-
 #include <algorithm>
+#include <limits>
 
+#include "common/name_hint.h"
 #include "common/text.h"
-#include "protocol/error_code.h"
-#include "records/batch.h"
+#include "proxy/filters/rule_text.h"
 
 namespace barnabas::proxy {
 namespace {
 
-Refusal violation(std::string message) {
-  return {protocol::wire(protocol::ErrorCode::kPolicyViolation), std::move(message)};
-}
+constexpr double kInfinite = std::numeric_limits<double>::infinity();
 
-std::string text_of(const CountRange& range) {
-  return range.least == range.most ? std::to_string(range.least) : concat(range.least, " to ", range.most);
-}
-
-// Returns what is wrong, or an empty string.
-std::string count_error(const CountRange& range, std::int64_t count, std::string_view what) {
-  constexpr std::int64_t kChosenByBroker = -1;
-  if (count == kChosenByBroker || range.contains(count)) return {};
-  return concat("The proxy allows ", text_of(range), " ", what, ", not ", count, ".");
-}
-
-bool is_allowed_codec(const Policies& policies, const Payload& records) {
-  const ByteView bytes = records.contiguous();
-  if (bytes.size() < records::kBatchHeaderBytes) return true;  // the broker rejects it
-  const records::BatchView batch(bytes.first(records::kBatchHeaderBytes));
-  return !batch.codec_is_known() ||
-         std::ranges::find(policies.codecs, batch.codec()) != policies.codecs.end();
-}
+// The settings of a topic whose values are numbers.
+constexpr std::string_view kNumericConfigs[] = {"compression.gzip.level",
+                                                "compression.lz4.level",
+                                                "compression.zstd.level",
+                                                "delete.retention.ms",
+                                                "file.delete.delay.ms",
+                                                "flush.messages",
+                                                "flush.ms",
+                                                "index.interval.bytes",
+                                                "local.retention.bytes",
+                                                "local.retention.ms",
+                                                "max.compaction.lag.ms",
+                                                "max.message.bytes",
+                                                "message.timestamp.after.max.ms",
+                                                "message.timestamp.before.max.ms",
+                                                "min.cleanable.dirty.ratio",
+                                                "min.compaction.lag.ms",
+                                                "min.insync.replicas",
+                                                "retention.bytes",
+                                                "retention.ms",
+                                                "segment.bytes",
+                                                "segment.index.bytes",
+                                                "segment.jitter.ms",
+                                                "segment.ms"};
 
 }  // namespace
 
-void check(const Policies& policies, protocol::CreateTopicsRequest& request, Refusals& refusals) {
-  const RE2 names(policies.topic_names);
-  for (auto& topic : request.topics) {
-    std::int64_t partitions = topic.num_partitions;
-    std::int64_t replicas = topic.replication_factor;
-    if (!topic.assignments.empty()) {
-      partitions = static_cast<std::int64_t>(topic.assignments.size());
-      replicas = static_cast<std::int64_t>(topic.assignments.front().broker_ids.size());
-    }
-    std::string error = count_error(policies.partitions, partitions, "partitions");
-    if (error.empty()) error = count_error(policies.replicas, replicas, "replicas");
-    if (error.empty() && !policies.topic_names.empty() && !RE2::FullMatch(topic.name, names))
-      error = concat("The proxy allows topic names like ", policies.topic_names, ".");
-    if (!error.empty()) refusals.refuse(topic.name, violation(std::move(error)));
-  }
+bool ConfigRange::contains(std::string_view value) const {
+  constexpr double kAsRetention = -2;
+  auto number = parse_number<double>(trim(value));
+  if (!number) return false;
+  if (key.starts_with("local.retention.") && *number == kAsRetention) return true;
+  if (key.contains("retention.") && *number < 0) number = kInfinite;
+  return *number >= least && *number <= most;
 }
 
-void check(const Policies& policies, protocol::CreatePartitionsRequest& request, Refusals& refusals) {
-  for (auto& topic : request.topics) {
-    std::string error = count_error(policies.partitions, topic.count, "partitions");
-    if (!error.empty()) refusals.refuse(topic.name, violation(std::move(error)));
-  }
-}
-
-void check(const Policies& policies, protocol::ProduceRequest& request, Refusals& refusals) {
-  constexpr std::int16_t kAll = -1;
-  if (policies.needs_all_acks && request.acks != kAll)
-    return refusals.refuse_all(violation(concat("The proxy requires acks=all, not ", request.acks, ".")));
-  if (policies.codecs.empty()) return;
-  for (const auto& topic : request.topic_data) {
-    for (const auto& partition : topic.partition_data) {
-      if (partition.records && !is_allowed_codec(policies, *partition.records))
-        return refusals.refuse_all(violation("The proxy does not allow this compression.type."));
-    }
-  }
-}
-
-void check(const Policies& policies, protocol::MetadataRequest& request, Refusals&) {
-  if (!request.topics || policies.topic_names.empty()) return;
-  const RE2 names(policies.topic_names);
-  const bool allowed = std::ranges::all_of(
-      *request.topics, [&](const auto& topic) { return !topic.name || RE2::FullMatch(*topic.name, names); });
-  if (!allowed) request.allow_auto_topic_creation = false;
+Result<ConfigRange, std::string> parse_config_range(std::string_view text) {
+  const auto words = rule_words(text);
+  const bool reports_only = words && words->size() == 2 && words->back().text == "report";
+  if (!words || (words->size() != 1 && !reports_only) || !words->front().text.contains('='))
+    return unexpected(concat("'", text, "' is not KEY=LEAST-MOST, such as retention.ms=3600000-604800000"));
+  const std::string_view key = words->front().key(), value = words->front().value();
+  const std::vector<std::string_view> known(std::begin(kNumericConfigs), std::end(kNumericConfigs));
+  if (std::ranges::find(known, key) == known.end())
+    return unexpected(
+        concat("'", key, "' is not a setting of topics with a number. ", name_hint(key, known, "keys")));
+  const auto dash = value.find('-');
+  const std::string_view first = value.substr(0, dash);
+  const std::string_view last = dash == std::string_view::npos ? first : value.substr(dash + 1);
+  const auto least = parse_number<double>(first);
+  const auto most = last.empty() ? kInfinite : parse_number<double>(last);
+  if (!least || !most || !(*least <= *most))
+    return unexpected(concat("'", value, "' is neither a number nor a range such as 1-50 or 2-"));
+  const std::string range = last.empty()    ? concat("at least ", first)
+                            : first == last ? std::string(first)
+                                            : concat(first, " to ", last);
+  return ConfigRange{std::string(text), std::string(key), range, *least, *most, reports_only};
 }
 
 }  // namespace barnabas::proxy

@@ -3,13 +3,10 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
-#include "protocol/messages/create_partitions_request.h"
-#include "protocol/messages/create_topics_request.h"
-#include "protocol/messages/metadata_request.h"
-#include "protocol/messages/produce_request.h"
-#include "proxy/filters/refusals.h"
+#include "common/result.h"
 #include "records/types.h"
 
 namespace barnabas::proxy {
@@ -21,20 +18,32 @@ struct CountRange {
   bool operator==(const CountRange&) const = default;
 };
 
-struct Policies {
-  std::string topic_names = {};             // regular expression for the names of new topics; empty: any
-  CountRange partitions = {};               // of a topic
-  CountRange replicas = {};                 // of a partition
-  bool needs_all_acks = false;              // of producers
-  std::vector<records::Codec> codecs = {};  // that producers may use; empty: any
-  bool operator==(const Policies&) const = default;
+// An item of the setting topic_configs.
+struct ConfigRange {
+  std::string text;  // as given
+  std::string key;
+  std::string range;  // for messages: "1 to 3"
+  double least = 0;
+  double most = 0;
+  bool reports_only = false;
+  // Whether a topic may have this value. -1 is infinite where Kafka takes it to mean that there is no limit.
+  bool contains(std::string_view value) const;
+  bool operator==(const ConfigRange&) const = default;
 };
 
-// Adds what `policies` forbid to `refusals`. Counts that the broker chooses are not checked.
-void check(const Policies& policies, protocol::CreateTopicsRequest& request, Refusals& refusals);
-void check(const Policies& policies, protocol::CreatePartitionsRequest& request, Refusals& refusals);
-void check(const Policies& policies, protocol::ProduceRequest& request, Refusals& refusals);
-// Does not refuse, but prevents topics with forbidden names from being created.
-void check(const Policies& policies, protocol::MetadataRequest& request, Refusals& refusals);
+// Reads "KEY=N", "KEY=LEAST-MOST" or "KEY=LEAST-", and "report" after it. The error is a sentence.
+Result<ConfigRange, std::string> parse_config_range(std::string_view text);
+
+struct Policies {
+  std::string topic_names = {};               // regular expression for the names of new topics; empty: any
+  CountRange partitions = {};                 // of a topic
+  CountRange replicas = {};                   // of a partition
+  std::vector<ConfigRange> configs = {};      // of a topic
+  bool needs_all_acks = false;                // of producers
+  std::vector<records::Codec> codecs = {};    // that producers may use; empty: any
+  std::vector<std::string> report_only = {};  // keys of the settings above
+  bool is_active() const { return *this != Policies{.report_only = report_only}; }
+  bool operator==(const Policies&) const = default;
+};
 
 }  // namespace barnabas::proxy

@@ -1,48 +1,36 @@
-// The parts of one request that the proxy refuses.
+// The responses to requests and items that the proxy refuses, in the form that a broker gives them.
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
-#include "common/uuid.h"
+#include "common/function_ref.h"
+#include "protocol/error_code.h"
+#include "proxy/filters/message.h"
+#include "proxy/filters/names.h"
 
 namespace barnabas::proxy {
 
 struct Refusal {
-  std::int16_t error_code = 0;
-  std::string message = {};  // empty: the upstream's message stays
+  protocol::ErrorCode code = protocol::ErrorCode::kNone;
+  std::string message = {};  // empty: the usual one for the code
+  // For the audit log. Without a rule, the refusal is a matter of the protocol and is not logged.
+  std::string rule = {};
+  std::string_view operation = {};
+  std::string_view resource = {};  // "topic"
+  std::string name = {};
+  bool reports_only = false;  // the request passes
 };
 
-// An item is refused by replacing its name with one that cannot exist. The upstream then answers the whole
-// request in its own order and form, and the response gets the true name and the proxy's error.
-// Single-threaded.
-class Refusals {
- public:
-  void refuse_all(Refusal why);  // the first reason counts
-  void refuse(std::string& name, Refusal why);
-  void refuse(Uuid& id, Refusal why);
+// Adds the answer to one item of a request to `response`, and returns it.
+Field add_refused_item(Message& response, const Name& name, const Refusal& why);
+// Makes `response`, which may have refused items already, the answer to all of `request`.
+void refuse_whole(Message& response, Message& request, const Refusal& why);
+// Moves the items of `refused` into the broker's response.
+void merge_refused_items(Message& refused, Message& response);
 
-  // Whether refuse() has replaced the name.
-  bool is_refused(std::string_view name) const;
-  // Restores the name of a refused item and returns the reason; null if the item was not refused.
-  const Refusal* restore(std::string& name) const;
-  const Refusal* restore(Uuid& id) const;
-
-  const std::optional<Refusal>& of_all() const { return of_all_; }
-  bool empty() const { return names_.empty() && ids_.empty() && !of_all_; }
-
- private:
-  template <class Name>
-  struct Item {
-    Name name;
-    Refusal why;
-  };
-  std::vector<Item<std::string>> names_;
-  std::vector<Item<Uuid>> ids_;
-  std::optional<Refusal> of_all_;
-};
+// Visits all error codes within `field`.
+void for_each_error(const Field& field, FunctionRef<void(const Field&)> visit);
 
 }  // namespace barnabas::proxy

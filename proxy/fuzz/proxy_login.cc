@@ -48,17 +48,15 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   RelayMetrics metrics;
   LiveConnections connections;
   Faults faults;
-  RequestFilters filters({}, {});
   const std::atomic<bool> traces = false;
+  FilterChain filters("fuzz", {}, faults, traces, clock);
   const RelayContext context{.cluster = "fuzz",
                              .bootstrap_servers = servers,
                              .rules = {.addresses = addresses, .ends_sasl = true},
                              .clock = clock,
                              .metrics = metrics,
                              .connections = connections,
-                             .faults = faults,
-                             .filters = filters,
-                             .traces = traces};
+                             .filters = filters};
   Exchange exchange(std::make_shared<network::MemoryBudget>(0));
   exchange.live = connections.add({.id = 1});
   const auto answer = [&exchange](network::ResponseOutcome outcome, bool) {

@@ -44,8 +44,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   RelayMetrics metrics;
   LiveConnections connections;
   Faults faults;
-  RequestFilters filters({.prefix = size % 3 == 0 ? "tenant." : ""}, {});
   const std::atomic<bool> traces = size % 2 == 0;
+  FilterSettings settings{.audit = AuditLevel::kNone};
+  if (size % 3 == 0) settings.prefix = "tenant.";
+  if (size % 5 == 0) {
+    settings.access = {*parse_access_rule("deny topic=*a*"), *parse_access_rule("deny cluster")};
+    settings.policies = {.topic_names = "[a-m].*", .codecs = {records::Codec::kLz4}};
+  }
+  FilterChain filters("fuzz", std::move(settings), faults, traces, clock);
   const RelayContext context{.cluster = "fuzz",
                              .bootstrap_servers = servers,
                              .rules = {.addresses = addresses},
@@ -53,9 +59,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                              .clock = clock,
                              .metrics = metrics,
                              .connections = connections,
-                             .faults = faults,
-                             .filters = filters,
-                             .traces = traces};
+                             .filters = filters};
   Exchange exchange(std::make_shared<network::MemoryBudget>(0));
   exchange.live = connections.add({.id = 1});
   RequestRelay requests(context, exchange);

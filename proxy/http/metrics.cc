@@ -24,6 +24,13 @@ void write_cluster(MetricsWriter& writer, const VirtualCluster& cluster) {
           metrics.bytes_from_clients.value());
   counter("barnabas_proxy_sent_bytes_total", "Bytes sent to clients.", metrics.bytes_to_clients.value());
   counter("barnabas_proxy_faults_total", "Faults injected.", cluster.faults().injected.value());
+  for (const auto& [kind, count] : cluster.filters().audit().counts()) {
+    MetricLabels of_event = labels;
+    const auto& [event, result, rule] = kind;
+    of_event.insert(of_event.end(), {{"event", event}, {"result", result}, {"rule", rule}});
+    writer.counter("barnabas_proxy_audit_events_total", "Logins, refusals and changes, by the deciding rule.",
+                   of_event, static_cast<double>(count));
+  }
   if (const compare::Comparison* comparison = cluster.comparison()) {
     const compare::CompareCounters& counters = comparison->counters();
     counter("barnabas_proxy_compared_total", "Requests whose responses of both clusters were compared.",

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,6 +14,7 @@
 #include "common/mutex.h"
 #include "common/text.h"
 #include "network/io_threads.h"
+#include "proxy/http/filtered_sender.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -25,6 +27,8 @@ using admin::cluster::ListClusters;
 constexpr std::chrono::milliseconds kIdentifyTimeout(3'000);
 // Requests that wait for a cluster that does not respond each occupy a thread.
 constexpr std::size_t kWaitingThreads = 8;
+// Of HTTP clients, whose backends are kept.
+constexpr std::size_t kAddressesMax = 64;
 
 void add_routes(admin::Router& router, admin::BrokerBackend& backend) {
   admin::add_resource_routes(router, backend);
@@ -35,17 +39,10 @@ void add_routes(admin::Router& router, admin::BrokerBackend& backend) {
 class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
  public:
   ServedCluster(network::IoThreads& threads, std::shared_ptr<VirtualCluster> cluster, ListClusters clusters)
-      : cluster_(std::move(cluster)), client_(open_client(threads, cluster_->settings())) {
-    backend_ = admin::cluster::make_backend(
-        {.sender = client_,
-         .run_blocking = [&threads](Task task) { threads.run_blocking(std::move(task)); },
-         .address_of = [&addresses = cluster_->brokers()](
-                           std::int32_t id,
-                           const client::Address& own) { return addresses.advertise(id, own); },
-         .name = name(),
-         .clusters = std::move(clusters)});
-    add_routes(router_, *backend_);
-  }
+      : threads_(threads),
+        cluster_(std::move(cluster)),
+        client_(open_client(threads, cluster_->settings())),
+        list_clusters_(std::move(clusters)) {}
 
   const std::string& name() const { return cluster_->settings().name; }
   const VirtualCluster* cluster() const { return cluster_.get(); }
@@ -63,18 +60,54 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
 
   // Lives until the response is sent, with all its parts.
   void handle(std::size_t route, RequestPtr request, Responder responder) {
-    Responder keeping(
-        [self = shared_from_this(), responder = std::move(responder)](admin::Response response) mutable {
-          if (response.more)
-            response.more = [self, more = std::move(response.more)](admin::PartSink sink) {
-              more(std::move(sink));
-            };
-          responder.send(std::move(response));
-        });
-    router_.routes()[route].handler(std::move(request), std::move(keeping));
+    const std::shared_ptr<const Routes> routes = routes_for(request->address);
+    Responder keeping([self = shared_from_this(), routes,
+                       responder = std::move(responder)](admin::Response response) mutable {
+      if (response.more)
+        response.more = [self, routes, more = std::move(response.more)](admin::PartSink sink) {
+          more(std::move(sink));
+        };
+      responder.send(std::move(response));
+    });
+    routes->router.routes()[route].handler(std::move(request), std::move(keeping));
   }
 
  private:
+  struct Routes {
+    std::unique_ptr<admin::BrokerBackend> backend;
+    admin::Router router;
+  };
+
+  // Filters decide by the client's address, so each address then has a backend.
+  std::shared_ptr<const Routes> routes_for(const std::string& address) {
+    const bool is_filtered = cluster_->filters().is_configured();
+    const std::string key = is_filtered ? address : "";
+    const MutexLock lock(mutex_);
+    if (const auto found = routes_.find(key); found != routes_.end()) return found->second;
+    if (routes_.size() == kAddressesMax) routes_.erase(routes_.begin());
+    auto routes = std::make_shared<Routes>();
+    routes->backend = admin::cluster::make_backend(
+        {.sender = is_filtered ? filtered_client(address) : client_,
+         .unfiltered = client_.get(),
+         .run_blocking = [&threads = threads_](Task task) { threads.run_blocking(std::move(task)); },
+         .address_of = [&addresses = cluster_->brokers()](
+                           std::int32_t id,
+                           const client::Address& own) { return addresses.advertise(id, own); },
+         .name = name(),
+         .clusters = list_clusters_});
+    add_routes(routes->router, *routes->backend);
+    return routes_[key] = std::move(routes);
+  }
+
+  std::shared_ptr<client::Sender> filtered_client(const std::string& address) const {
+    // It may be the last owner of the client and the cluster, which cannot be stopped on an I/O thread.
+    return std::shared_ptr<FilteredSender>(
+        new FilteredSender(client_, {cluster_, &cluster_->filters()}, address),
+        [&threads = threads_](FilteredSender* sender) {
+          threads.run_blocking([ended = std::unique_ptr<FilteredSender>(sender)] {});
+        });
+  }
+
   static std::shared_ptr<client::Cluster> open_client(network::IoThreads& threads,
                                                       const ClusterSettings& settings) {
     if (settings.sends_proxy_header != ProxyHeaderVersion::kNone) return nullptr;  // the client sends none
@@ -83,17 +116,18 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
     return std::make_shared<client::Cluster>(
         threads, threads.shared_loop(0),
         client::ClusterOptions{.bootstrap_servers = settings.bootstrap_servers,
-                               .client_id = "barnabas-proxy-admin",
+                               .client_id = std::string(kHttpClientId),
                                .connect_timeout = std::chrono::milliseconds(2'000),
                                .metadata_timeout = std::chrono::milliseconds(5'000),
                                .security = security ? std::move(*security) : nullptr});
   }
 
+  network::IoThreads& threads_;
   const std::shared_ptr<VirtualCluster> cluster_;
-  const std::shared_ptr<client::Cluster> client_;  // null: see BackendParts
-  std::unique_ptr<admin::BrokerBackend> backend_;
-  admin::Router router_;
+  const std::shared_ptr<client::Cluster> client_;
+  const ListClusters list_clusters_;
   mutable Mutex mutex_;
+  std::map<std::string, std::shared_ptr<const Routes>> routes_ GUARDED_BY(mutex_);  // by address
   std::string id_ GUARDED_BY(mutex_);
 };
 
@@ -108,7 +142,6 @@ struct Identified {
 Identified identify(const Clusters& clusters) {
   std::vector<std::pair<ServedCluster*, admin::cluster::ClusterSearch>> asked;
   for (const auto& cluster : clusters) {
-    if (cluster->client() == nullptr) continue;
     admin::cluster::Requester requester(*cluster->client(), kIdentifyTimeout);
     asked.emplace_back(cluster.get(), admin::cluster::ClusterSearch(requester));
   }
@@ -145,8 +178,7 @@ class ProxyResources {
   explicit ProxyResources(const Proxy& proxy) : proxy_(proxy) {}
   ~ProxyResources() {
     if (!threads_) return;
-    for (const auto& cluster : clusters_)
-      if (cluster->client() != nullptr) cluster->client()->stop();
+    for (const auto& cluster : clusters_) cluster->client()->stop();
     threads_->stop();
   }
   ProxyResources(const ProxyResources&) = delete;

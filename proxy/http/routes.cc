@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "admin/openapi.h"
+#include "admin/routes/own_list.h"
 #include "admin/time_text.h"
 #include "common/metrics.h"
 #include "common/text.h"
@@ -55,10 +56,10 @@ Json latencies_json(const LiveConnection& connection) {
   return json;
 }
 
-Json connection_json(const VirtualCluster& cluster, const LiveConnection& connection) {
+Json connection_json(const std::string& cluster, const LiveConnection& connection) {
   const LiveConnection::Names names = connection.names();
   return {{"id", connection.identity.id},
-          {"cluster", cluster.settings().name},
+          {"cluster", cluster},
           {"client", names.client},
           {"upstream", names.upstream},
           {"opened_at", admin::format_time(connection.identity.opened_ms)},
@@ -72,19 +73,48 @@ Json connection_json(const VirtualCluster& cluster, const LiveConnection& connec
           {"sent_bytes", connection.bytes_to_client.value()}};
 }
 
-Json clusters_json(const Proxy& proxy) {
-  Json data = Json::array();
-  for (const auto& cluster : proxy.clusters()) data.push_back(cluster_json(*cluster));
-  return {{"data", std::move(data)}};
+using ClusterPtr = std::shared_ptr<VirtualCluster>;
+
+using Items = std::vector<admin::OwnItem>;
+
+Items list_of_clusters(const std::vector<ClusterPtr>& clusters, Json (*show)(const VirtualCluster&)) {
+  Items items;
+  for (const ClusterPtr& cluster : clusters)
+    items.push_back({cluster->settings().name, 0, [cluster, show] { return show(*cluster); }});
+  return items;
 }
 
-Json connections_json(const Proxy& proxy) {
-  Json data = Json::array();
+Items list_of_connections(const Proxy& proxy) {
+  Items items;
   for (const auto& cluster : proxy.clusters()) {
-    for (const auto& connection : cluster->connections().list())
-      data.push_back(connection_json(*cluster, *connection));
+    const std::string& name = cluster->settings().name;
+    for (const auto& connection : cluster->connections().list()) {
+      items.push_back({name, static_cast<std::int64_t>(connection->identity.id),
+                       [name, connection] { return connection_json(name, *connection); }});
+    }
   }
-  return {{"data", std::move(data)}};
+  return items;
+}
+
+void add_list(admin::Router& router, std::string_view path, std::string_view operation,
+              std::string_view summary, const Json& head, std::function<Items()> items) {
+  router.add(admin::own_list({.method = "GET",
+                              .path = path,
+                              .operation_id = operation,
+                              .summary = summary,
+                              .handler = {},
+                              .ignores_unknown_query = true},
+                             head, std::move(items)));
+}
+
+void audit_change(VirtualCluster& cluster, const admin::Request& request) {
+  const std::string query = request.query_without({"cluster"});
+  cluster.filters().audit().write({{}, request.address, std::string(kHttpPrincipal)},
+                                  {.event = "change",
+                                   .result = "passed",
+                                   .resource = "proxy",
+                                   .name = request.path,
+                                   .detail = std::string_view(query).substr(query.empty() ? 0 : 1)});
 }
 
 // A route whose response is computed without waiting.
@@ -120,6 +150,7 @@ void set_faults(const Proxy& proxy, const RequestPtr& request, Responder respond
   if (!seed) return responder.send(admin::error_response(400, "seed is not a number"));
   const auto cluster = find_cluster(proxy, request);
   if (!cluster) return responder.send(admin::error_response(404, "No such cluster"));
+  audit_change(*cluster, *request);
   cluster->faults().set(std::move(rules), *seed);
   responder.send(json_response({{"faults", cluster->faults().rules()}}));
 }
@@ -129,6 +160,7 @@ void set_trace(const Proxy& proxy, const RequestPtr& request, Responder responde
   if (!on) return responder.send(admin::error_response(400, "on is neither true nor false"));
   const auto cluster = find_cluster(proxy, request);
   if (!cluster) return responder.send(admin::error_response(404, "No such cluster"));
+  audit_change(*cluster, *request);
   cluster->trace(*on);
   responder.send(json_response({{"trace", *on}}));
 }
@@ -140,32 +172,42 @@ void set_compare(const Proxy& proxy, const RequestPtr& request, Responder respon
   if (!cluster) return responder.send(admin::error_response(404, "No such cluster"));
   if (cluster->comparison() == nullptr)
     return responder.send(admin::error_response(409, "The settings of this cluster have no compare_with"));
+  audit_change(*cluster, *request);
   cluster->comparison()->turn(*on);
   responder.send(json_response({{"compare", *on}}));
 }
 
-Json differences_json(const Proxy& proxy) {
-  Json data = Json::array();
-  for (const auto& cluster : proxy.clusters()) {
-    const compare::Comparison* comparison = cluster->comparison();
-    if (comparison == nullptr) continue;
-    const compare::CompareCounters& counters = comparison->counters();
-    Json differences = Json::array();
-    for (const compare::SeenDifference& seen : comparison->log().latest()) {
-      differences.push_back(to_json(seen));
-      differences.back()["last_at"] = admin::format_time(seen.last_ms);
-    }
-    data.push_back({{"cluster", cluster->settings().name},
-                    {"on", comparison->is_on()},
-                    {"compared", counters.compared.value()},
-                    {"different", counters.different.value()},
-                    {"skipped", counters.skipped.value()},
-                    {"differences", std::move(differences)}});
+Json differences_json(const VirtualCluster& cluster) {
+  const compare::Comparison& comparison = *cluster.comparison();
+  const compare::CompareCounters& counters = comparison.counters();
+  Json differences = Json::array();
+  for (const compare::SeenDifference& seen : comparison.log().latest()) {
+    differences.push_back(to_json(seen));
+    differences.back()["last_at"] = admin::format_time(seen.last_ms);
   }
+  return {{"cluster", cluster.settings().name},    {"on", comparison.is_on()},
+          {"compared", counters.compared.value()}, {"different", counters.different.value()},
+          {"skipped", counters.skipped.value()},   {"differences", std::move(differences)}};
+}
+
+void add_lists(admin::Router& router, const Proxy& proxy) {
+  add_list(router, "/barnabas/v1/proxy/clusters", "listProxyClusters",
+           "The virtual clusters and their brokers.", {{"kind", "ProxyClusterList"}},
+           [&proxy] { return list_of_clusters(proxy.clusters(), cluster_json); });
+  add_list(router, "/barnabas/v1/proxy/connections", "listProxyConnections",
+           "The open connections, with the client's id and software.", {{"kind", "ProxyConnectionList"}},
+           [&proxy] { return list_of_connections(proxy); });
   Json not_compared = Json::array();
   for (const compare::LeftOut& row : compare::left_out())
     not_compared.push_back({{"fields", row.fields}, {"reason", row.reason}});
-  return {{"data", std::move(data)}, {"not_compared", std::move(not_compared)}};
+  add_list(router, "/barnabas/v1/proxy/differences", "listProxyDifferences",
+           "The last differences between a cluster and the one that it is compared with.",
+           {{"kind", "ProxyDifferenceList"}, {"not_compared", std::move(not_compared)}}, [&proxy] {
+             std::vector<ClusterPtr> clusters = proxy.clusters();
+             std::erase_if(clusters,
+                           [](const ClusterPtr& cluster) { return cluster->comparison() == nullptr; });
+             return list_of_clusters(clusters, differences_json);
+           });
 }
 
 }  // namespace
@@ -183,14 +225,7 @@ admin::Router make_proxy_api(const Proxy& proxy, Reload reload) {
   });
   add(router, "/livez", "getLiveness", "200 as long as the process responds.",
       [] { return Json{{"alive", true}}; });
-  add(router, "/barnabas/v1/proxy/clusters", "listProxyClusters", "The virtual clusters and their brokers.",
-      [&proxy] { return clusters_json(proxy); });
-  add(router, "/barnabas/v1/proxy/connections", "listProxyConnections",
-      "The open connections, with the client's id and software.",
-      [&proxy] { return connections_json(proxy); });
-  add(router, "/barnabas/v1/proxy/differences", "listProxyDifferences",
-      "The last differences between a cluster and the one that it is compared with.",
-      [&proxy] { return differences_json(proxy); });
+  add_lists(router, proxy);
   router.add({.method = "PUT",
               .path = "/barnabas/v1/proxy/faults",
               .operation_id = "setProxyFaults",
@@ -216,15 +251,17 @@ admin::Router make_proxy_api(const Proxy& proxy, Reload reload) {
                                   Responder responder) { set_compare(proxy, request, std::move(responder)); },
               .query = {{"cluster", "string", "Name of the cluster; default: default."},
                         {"on", "boolean", "Whether the second cluster gets the requests.", true}}});
-  router.add({.method = "POST",
-              .path = "/barnabas/v1/proxy/reload",
-              .operation_id = "reloadProxy",
-              .summary = "Reads the settings again, like SIGHUP, and returns what has changed.",
-              .handler = [reload = std::move(reload)](RequestPtr, Responder responder) {
-                const auto report = reload();
-                if (!report) return responder.send(admin::error_response(400, report.error()));
-                responder.send(json_response({{"changes", *report}}));
-              }});
+  router.add(
+      {.method = "POST",
+       .path = "/barnabas/v1/proxy/reload",
+       .operation_id = "reloadProxy",
+       .summary = "Reads the settings again, like SIGHUP, and returns what has changed.",
+       .handler = [&proxy, reload = std::move(reload)](const RequestPtr& request, Responder responder) {
+         for (const auto& cluster : proxy.clusters()) audit_change(*cluster, *request);
+         const auto report = reload();
+         if (!report) return responder.send(admin::error_response(400, report.error()));
+         responder.send(json_response({{"changes", *report}}));
+       }});
   router.add({.method = "GET",
               .path = "/metrics",
               .operation_id = "getMetrics",

@@ -32,8 +32,16 @@ bool ClientLogin::take(ByteView frame) {
 void ClientLogin::complete(std::uint64_t /*sequence*/, network::ResponseOutcome outcome) {
   answered_ = true;
   if (outcome.kind == network::ResponseOutcome::Kind::kNothing) return;
-  if (!outcome.reason.empty()) refused_ = true;
+  if (!outcome.reason.empty()) {
+    refused_ = true;
+    if (environment_.ended) environment_.ended(principal(), outcome.reason);
+  }
   environment_.answer(std::move(outcome), !taking_);
+}
+
+void ClientLogin::logged_in() {
+  done_ = was_done_ = true;
+  if (environment_.ended) environment_.ended(principal(), "");
 }
 
 void ClientLogin::close(std::string_view reason) {

@@ -30,6 +30,8 @@ class ClientLogin final : public network::ResponseSink,
     Scheduler& scheduler;  // runs a timer on the thread that sets it, as IoThreads do
     std::function<std::optional<std::string>()> subject;  // as Transport::peer_name
     Answer answer;
+    // For each login and each renewal. `refusal` is empty if it has succeeded.
+    std::function<void(const std::string& principal, std::string_view refusal)> ended = {};
   };
   ClientLogin(std::shared_ptr<const security::ListenerLogin> rules, Environment environment);
 
@@ -62,7 +64,7 @@ class ClientLogin final : public network::ResponseSink,
   std::uint64_t bytes_in() const override { return 0; }
   std::uint64_t bytes_out() const override { return 0; }
   std::optional<std::string> peer_name() const override { return environment_.subject(); }
-  void logged_in() override { done_ = was_done_ = true; }
+  void logged_in() override;
 
   const std::shared_ptr<const security::ListenerLogin> rules_;
   const Environment environment_;

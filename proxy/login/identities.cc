@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/text.h"
-#include "proxy/filters/text_pattern.h"
+#include "proxy/filters/rule_text.h"
 #include "proxy/login/properties_file.h"
 #include "security/settings.h"
 

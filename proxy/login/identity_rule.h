@@ -10,7 +10,7 @@ namespace barnabas::proxy {
 
 // An item of upstream_identities.
 struct IdentityRule {
-  std::string principal;  // "User:alice"; "*" at the end stands for any text
+  std::string principal;  // "User:alice"; "*" stands for any text
   std::string file;       // settings of a Kafka client
   bool operator==(const IdentityRule&) const = default;
 };

@@ -1,6 +1,7 @@
 // The state that both directions of a relayed connection share.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -10,7 +11,7 @@
 
 #include "network/memory_budget.h"
 #include "proxy/compare/tap.h"
-#include "proxy/filters/access_rules.h"
+#include "proxy/filters/filter.h"
 #include "proxy/relay/live_connections.h"
 #include "proxy/relay/login_gate.h"
 #include "proxy/relay/outlet.h"
@@ -40,6 +41,8 @@ struct Exchange {
 
   std::string_view principal() const { return gate ? gate->client().principal() : kAnonymous; }
 
+  void take_delay(Passage& passage) { delay = std::max(delay, std::exchange(passage.delay, {})); }
+
   PendingRequests pending;
   Outlet to_server;
   Outlet to_client;
@@ -49,6 +52,8 @@ struct Exchange {
   std::unique_ptr<compare::Tap> tap;   // while the requests also go to a second cluster
   std::function<bool()> stands_in;  // whether the client takes the upstream for another broker; may be empty
   std::shared_ptr<LiveConnection> live;  // set when the connection opens
+  Resume resume;               // continues the direction that has paused for a lookup of the filters
+  bool request_waits = false;  // for such a lookup
 };
 
 }  // namespace barnabas::proxy

@@ -1,7 +1,6 @@
 // The requests of one connection that wait for their responses.
 #pragma once
 
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -9,10 +8,11 @@
 #include <vector>
 
 #include "common/bytes.h"
-#include "proxy/filters/trace.h"
 #include "proxy/rewrite/changed_response.h"
 
 namespace barnabas::proxy {
+
+class Passage;
 
 struct PendingRequest {
   std::int16_t key = 0;
@@ -23,10 +23,7 @@ struct PendingRequest {
   bool is_raw_token = false;
   bool is_of_proxy = false;  // the client gets no response; it belongs to the proxy's login
   Buffer answer = {};        // a response of the proxy itself, with its length; empty: the upstream responds
-  std::int16_t injected_error = 0;                   // replaces the errors of the response; 0: it does not
-  std::chrono::milliseconds throttle{0};             // the client pauses for this time after the response
-  std::unique_ptr<TracedRequest> trace = {};         // while the trace is on
-  std::unique_ptr<ChangedResponse> filter = {};      // what the filters do to the response
+  std::shared_ptr<Passage> passage = {};             // while there are filters
   std::unique_ptr<ChangedResponse> conversion = {};  // if the client asked in an old version
 };
 

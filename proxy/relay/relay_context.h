@@ -2,7 +2,6 @@
 #pragma once
 
 #include <array>
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -15,8 +14,7 @@
 #include "common/histogram.h"
 #include "common/metrics.h"
 #include "proxy/compare/comparison.h"
-#include "proxy/filters/faults.h"
-#include "proxy/filters/request_filters.h"
+#include "proxy/filters/filter_chain.h"
 #include "proxy/login/login_context.h"
 #include "proxy/relay/live_connections.h"
 #include "proxy/relay/proxy_header.h"
@@ -51,9 +49,7 @@ struct RelayContext {
   const Clock& clock;
   RelayMetrics& metrics;
   LiveConnections& connections;
-  Faults& faults;
-  RequestFilters& filters;
-  const std::atomic<bool>& traces;                  // whether each request is logged
+  FilterChain& filters;
   const compare::Comparison* comparison = nullptr;  // null without a second cluster
   // The broker that a client names in TLS, or -1. Empty: each broker has a port. Needs `login`. Any thread.
   std::function<std::int32_t(std::string_view server_name)> broker_of = {};

@@ -81,6 +81,13 @@ void RelayedConnection::open() {
       {.id = info_.id, .listener = info_.listener, .opened_ms = context.clock.wall_ms()});
   note_client();
   if (context.login != nullptr) open_gate();
+  if (context.filters.is_configured()) {
+    exchange_.resume = [weak = weak_from_this(), loop = group_->shared_loop()] {
+      loop->post([weak] {
+        if (const auto self = weak.lock()) self->end_lookup();
+      });
+    };
+  }
   arm_read(client_);
 }
 
@@ -118,9 +125,9 @@ bool RelayedConnection::may_read(const Side& side) {
   if (!open_ || side.read_armed || side.ended || !side.watch) return false;
   // A client that logs in at the proxy needs no upstream yet.
   if (!other(side).watch && !exchange_.gate) return false;
-  if (other(side).outlet.is_blocked()) return false;
+  if (other(side).outlet.is_blocked() || side.splitter.paused()) return false;
   if (&side == &server_) return side.splitter.wanted_bytes() <= kReadBytes || has_memory_for_response();
-  return !side.splitter.stopped() && !side.splitter.paused() && exchange_.pending.size() < kPendingMax;
+  return !side.splitter.stopped() && exchange_.pending.size() < kPendingMax;
 }
 
 // A long response that must be collected stays with the broker while memory is exhausted. It is charged as a
@@ -229,6 +236,12 @@ bool RelayedConnection::flush(Side& side) {
     arm_read(side);
   }
   return true;
+}
+
+// A direction whose own lookup has not ended pauses again.
+void RelayedConnection::end_lookup() {
+  if (open_ && server_.splitter.paused() && relay(server_, server_.splitter.resume())) read_from(server_);
+  if (open_ && std::exchange(exchange_.request_waits, false)) resume_client();
 }
 
 void RelayedConnection::hold_requests(std::chrono::milliseconds delay) {

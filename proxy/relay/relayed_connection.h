@@ -75,6 +75,7 @@ class RelayedConnection final : public network::GroupMember,
   bool relay(Side& side, ByteView bytes);
   std::string count_memory(const Side& side);
   bool flush(Side& side);
+  void end_lookup();
   void hold_requests(std::chrono::milliseconds delay);
   void go_on_after_flush(Side& side);
   void finish_side(Side& side);

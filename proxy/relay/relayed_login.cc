@@ -32,6 +32,16 @@ void RelayedConnection::open_gate() {
           .answer =
               [weak = weak_from_this()](network::ResponseOutcome outcome, bool is_late) {
                 if (const auto self = weak.lock()) self->answer_login(std::move(outcome), is_late);
+              },
+          .ended =
+              [weak = weak_from_this()](const std::string& principal, std::string_view refusal) {
+                const auto self = weak.lock();
+                if (!self) return;
+                self->route_.context.filters.audit().write(
+                    {self->exchange_.live->names().client_id, self->exchange_.client_address, principal},
+                    {.event = "login",
+                     .result = refusal.empty() ? "accepted" : "refused",
+                     .detail = refusal});
               }});
   exchange_.gate = std::make_unique<LoginGate>(std::move(client), login.ends_sasl);
   group_->loop().after(kClientTimeout, [weak = weak_from_this()] {
@@ -90,7 +100,7 @@ void RelayedConnection::take_versions(Result<protocol::ApiVersionsResponse, clie
 // Connects to the upstream, or renews the login there, if the next request waits for that.
 void RelayedConnection::prepare_upstream() {
   if (exchange_.gate->asks_versions()) ask_versions(true);
-  if (!open_ || !client_.splitter.paused()) return;
+  if (!open_ || !client_.splitter.paused() || exchange_.request_waits) return;
   if (exchange_.gate->is_open()) return resume_client();
   if (std::exchange(prepares_, true)) return;
   if (server_.watch) return log_in({});

@@ -13,9 +13,7 @@
 #include "protocol/messages/response_header.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
-#include "proxy/filters/response_errors.h"
 #include "proxy/frame_layout.h"
-#include "proxy/rewrite/old_versions.h"
 #include "proxy/rewrite/versions.h"
 
 namespace barnabas::proxy {
@@ -32,6 +30,12 @@ std::int16_t key_of(ByteView head) {
 }
 std::int16_t version_of(ByteView head) {
   return load_be<std::int16_t>(head.data() + kApiVersionAt);
+}
+
+// Also for APIs and versions that are newer than the proxy, which would pass the filters as SASL tokens. No
+// token begins like this.
+bool may_be_request(std::int16_t key, std::int16_t version) {
+  return key >= 0 && key < 256 && version >= 0 && version < 32;
 }
 
 // The acks field of a Produce request; nullopt if `head` does not reach that far.
@@ -69,7 +73,7 @@ FrameAction RequestRelay::on_head(ByteView head, std::size_t size) {
   const std::int16_t key = key_of(head);
   const std::int16_t version = version_of(head);
   const protocol::ApiInfo* api = protocol::find_api(key);
-  if (takes_tokens_ && (api == nullptr || !api->knows(version))) return pass_token();
+  if (takes_tokens_ && !may_be_request(key, version)) return pass_token();
 
   if (key == static_cast<std::int16_t>(ApiKey::kApiVersions) && version > api->max_version)
     return refuse_api_versions(load_be<std::int32_t>(head.data() + kRequestCorrelationIdAt));
@@ -82,31 +86,69 @@ FrameAction RequestRelay::on_head(ByteView head, std::size_t size) {
     return {FrameAction::Kind::kFail, 0, "the broker that the client asks cannot be reached"};
   if (context_.comparison)
     context_.comparison->attend(exchange_.tap, *exchange_.live, exchange_.pending.empty());
-  if (context_.faults.active() && !fault_) {
-    note_client_id(head);
-    fault_ = context_.faults.next(key, exchange_.live->names().client_id);
-    exchange_.delay += fault_->delay;
-  }
-  if (fault_ && fault_->disconnects) return {FrameAction::Kind::kFail, 0, "injected fault"};
-  if (fault_ && fault_->drops) {
+  if (context_.filters.is_active() && !passage_) begin_passage(head, size);
+  if (passage_ && !passage_->closes.empty()) return {FrameAction::Kind::kFail, 0, passage_->closes};
+  if (passage_ && passage_->drops) {
     drops_ = true;
+    passage_.reset();
     return {FrameAction::Kind::kSkip};
   }
   if (key == static_cast<std::int16_t>(ApiKey::kApiVersions) && version >= kFirstApiVersionsWithSoftware) {
     if (size > kLongestApiVersions) return {FrameAction::Kind::kFail, 0, "ApiVersions request is too long"};
-    return {FrameAction::Kind::kWhole};
+    return collect(head, size);
   }
   takes_tokens_ = key == static_cast<std::int16_t>(ApiKey::kSaslHandshake) && version == 0;
-  if (is_old(key, version) || context_.filters.reads(key) || (context_.traces && size <= kTracedBytesMax))
-    return {FrameAction::Kind::kWhole};
+  if (is_old(key, version) || (passage_ && FilterChain::wants_request(*passage_))) return collect(head, size);
   const auto responds = has_response(head);
   if (!responds) return {FrameAction::Kind::kNeedMore, head.size() * 2};
   if (*responds) {
-    expect_response(head);
+    expect_response(head, version);
   } else {
     count_request(key);
   }
   return {FrameAction::Kind::kPass};
+}
+
+void RequestRelay::begin_passage(ByteView head, std::size_t size) {
+  if (!client_) {
+    client_ = std::make_shared<Client>(
+        Client{.address = exchange_.client_address, .has_logged_in = false, .live = exchange_.live});
+  }
+  if (!client_->has_logged_in) {
+    client_->principal = exchange_.principal();
+    client_->has_logged_in = !exchange_.gate || exchange_.gate->client().was_done();
+  }
+  note_client_id(head);
+  passage_ = context_.filters.begin(client_, key_of(head), version_of(head), size);
+  exchange_.take_delay(*passage_);
+}
+
+// Converts and filters the request once it is whole. This cannot wait for on_whole(), which cannot pause.
+FrameAction RequestRelay::collect(ByteView head, std::size_t size) {
+  if (head.size() < size) return {FrameAction::Kind::kWhole};
+  Prepared prepared;
+  if (is_old(key_of(head), version_of(head))) {
+    auto converted = convert_request(head);
+    if (!converted) return {FrameAction::Kind::kFail, 0, std::move(converted.error())};
+    prepared.converted = std::move(*converted);
+  }
+  if (passage_) {
+    const Buffer& converted = prepared.converted.frame;
+    prepared.filtered =
+        context_.filters.pass_request(*passage_, converted.empty() ? head : converted, exchange_.resume);
+    exchange_.take_delay(*passage_);
+    exchange_.request_waits = prepared.filtered.kind == Filtered::Kind::kWaits;
+    if (exchange_.request_waits) return {FrameAction::Kind::kPause};
+    if (prepared.filtered.kind == Filtered::Kind::kFails)
+      return {FrameAction::Kind::kFail, 0, passage_->closes};
+  }
+  prepared_ = std::make_unique<Prepared>(std::move(prepared));
+  return {FrameAction::Kind::kWhole};
+}
+
+void RequestRelay::on_end() {
+  if (exchange_.tap) exchange_.tap->end_request();
+  if (passage_) context_.filters.end(*std::exchange(passage_, nullptr));  // the upstream does not respond
 }
 
 void RequestRelay::on_part(ByteView part, bool lasting) {
@@ -126,46 +168,28 @@ std::string RequestRelay::on_whole(ByteView frame, bool lasting) {
   }
   const std::int16_t key = key_of(frame);
   const std::int16_t version = version_of(frame);
-  if (context_.traces) {
-    trace_ = std::make_unique<TracedRequest>(TracedRequest{
-        .api = key, .version = version, .names = names_in(frame), .request_bytes = frame.size()});
+  if (!prepared_) {  // ApiVersions before the login
+    if (context_.filters.is_active()) begin_passage(frame, frame.size());
+    if (FrameAction action = collect(frame, frame.size()); !prepared_) return std::move(action.reason);
   }
+  auto [converted, filtered] = std::move(*std::exchange(prepared_, nullptr));
   if (key == static_cast<std::int16_t>(ApiKey::kApiVersions) && !note_software(frame))
     return "malformed ApiVersions request";
-  std::int16_t sent_version = version;
-  ConvertedRequest converted;
-  if (is_old(key, version)) {
-    auto done = convert_request(frame);
-    if (!done) return std::move(done.error());
-    converted = std::move(*done);
-    sent_version = converted.version;
-  }
   const auto responds = has_response(frame);
   if (!responds) return "malformed Produce request";
-  FilteredRequest filtered;
-  if (context_.filters.reads(key)) {
-    auto done = context_.filters.filter(converted.frame.empty() ? frame : ByteView(converted.frame),
-                                        exchange_.client_address, exchange_.principal());
-    if (!done) return std::move(done.error());
-    filtered = std::move(*done);
-    if (!filtered.answer.empty()) return refuse(frame, std::move(filtered.answer), converted.response.get());
-    if (!filtered.frame.empty()) converted.frame = std::move(filtered.frame);
-  }
+  if (filtered.kind == Filtered::Kind::kAnswered)
+    return refuse(frame, std::move(filtered.frame), converted.response.get());
   if (*responds) {
-    expect_response(frame, sent_version, std::move(converted.response), std::move(filtered.response));
+    expect_response(frame, converted.frame.empty() ? version : converted.version,
+                    std::move(converted.response));
   } else {
     count_request(key);
     note_client_id(frame);
-    if (trace_) write_trace(context_.cluster, *exchange_.live, *std::exchange(trace_, nullptr));
   }
   if (exchange_.gate && exchange_.gate->asks_versions()) return {};
-  if (converted.frame.empty()) {
-    on_part(frame, lasting);
-  } else {
-    if (exchange_.tap) exchange_.tap->add_request(converted.frame);
-    exchange_.to_server.add_copy(converted.frame);
-  }
-  return {};
+  const Buffer& changed = filtered.frame.empty() ? converted.frame : filtered.frame;
+  on_part(changed.empty() ? frame : changed, lasting && changed.empty());
+  return passage_ ? passage_->closes : std::string();
 }
 
 // Sends the filters' answer to a request that is not forwarded. Returns an error or an empty string.
@@ -177,11 +201,6 @@ std::string RequestRelay::refuse(ByteView frame, Buffer answer, ChangedResponse*
   }
   count_request(key_of(frame));
   note_client_id(frame);
-  if (trace_) {
-    trace_->response_bytes = answer.size();
-    trace_->errors = errors_in(static_cast<ApiKey>(key_of(frame)), version_of(frame), answer);
-    write_trace(context_.cluster, *exchange_.live, *std::exchange(trace_, nullptr));
-  }
   exchange_.answer({.answer = std::move(answer)});
   return {};
 }
@@ -232,22 +251,14 @@ void RequestRelay::count_request(std::int16_t key) {
   exchange_.live->requests.add();
 }
 
-void RequestRelay::expect_response(ByteView head) {
-  expect_response(head, version_of(head), nullptr, nullptr);
-}
-
 void RequestRelay::expect_response(ByteView head, std::int16_t version,
-                                   std::unique_ptr<ChangedResponse> conversion,
-                                   std::unique_ptr<ChangedResponse> filter) {
+                                   std::unique_ptr<ChangedResponse> conversion) {
   const std::int16_t key = key_of(head);
   exchange_.pending.push({.key = key,
                           .version = version,
                           .correlation_id = load_be<std::int32_t>(head.data() + kRequestCorrelationIdAt),
                           .received_ns = context_.clock.monotonic_ns(),
-                          .injected_error = fault_ ? fault_->error_code : std::int16_t{0},
-                          .throttle = fault_ ? fault_->throttle : std::chrono::milliseconds(0),
-                          .trace = std::move(trace_),
-                          .filter = std::move(filter),
+                          .passage = std::move(passage_),
                           .conversion = std::move(conversion)});
   count_request(key);
   note_client_id(head);

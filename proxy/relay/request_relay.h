@@ -3,12 +3,12 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "proxy/relay/exchange.h"
 #include "proxy/relay/frame_splitter.h"
 #include "proxy/relay/relay_context.h"
+#include "proxy/rewrite/old_versions.h"
 
 namespace barnabas::proxy {
 
@@ -21,30 +21,33 @@ class RequestRelay final : public FrameVisitor {
   FrameAction on_head(ByteView head, std::size_t size) override;
   void on_part(ByteView part, bool lasting) override;
   std::string on_whole(ByteView frame, bool lasting) override;
-  void on_end() override {
-    if (exchange_.tap) exchange_.tap->end_request();
-    fault_.reset();
-    trace_.reset();
-  }
+  void on_end() override;
 
  private:
+  // A collected request as the upstream gets it.
+  struct Prepared {
+    ConvertedRequest converted;
+    Filtered filtered;
+  };
+
+  void begin_passage(ByteView head, std::size_t size);
+  FrameAction collect(ByteView head, std::size_t size);
   FrameAction pass_token();
   FrameAction refuse_api_versions(std::int32_t correlation_id);
   void count_request(std::int16_t key);
   void note_client_id(ByteView head);
   bool note_software(ByteView frame);
-  void expect_response(ByteView head);
   // `version` is the one that the upstream gets.
-  void expect_response(ByteView head, std::int16_t version, std::unique_ptr<ChangedResponse> conversion,
-                       std::unique_ptr<ChangedResponse> filter);
+  void expect_response(ByteView head, std::int16_t version, std::unique_ptr<ChangedResponse> conversion = {});
   std::string refuse(ByteView frame, Buffer answer, ChangedResponse* conversion);
 
   const RelayContext& context_;
   Exchange& exchange_;
-  std::optional<Fault> fault_;            // for the current request, once it is decided
-  std::unique_ptr<TracedRequest> trace_;  // the current request, while the trace is on
-  bool drops_ = false;                    // a fault ignores all requests from now on
-  bool takes_tokens_ = false;             // after SaslHandshake 0, frames without a header follow
+  std::shared_ptr<Client> client_;      // for the filters, from their first request on
+  std::shared_ptr<Passage> passage_;    // of the current request, while there are filters
+  std::unique_ptr<Prepared> prepared_;  // from on_head() to on_whole()
+  bool drops_ = false;                  // a fault ignores all requests from now on
+  bool takes_tokens_ = false;           // after SaslHandshake 0, frames without a header follow
 };
 
 }  // namespace barnabas::proxy

@@ -1,8 +1,8 @@
 #include "proxy/relay/response_relay.h"
 
+#include <utility>
+
 #include "common/text.h"
-#include "proxy/filters/response_errors.h"
-#include "proxy/filters/response_throttle.h"
 #include "proxy/frame_layout.h"
 
 namespace barnabas::proxy {
@@ -18,19 +18,39 @@ FrameAction ResponseRelay::on_head(ByteView head, std::size_t size) {
     return {FrameAction::Kind::kFail, 0,
             concat("response with correlation id ", id, " instead of ", request.correlation_id)};
   }
-  if (request.trace) {
-    request.trace->response_bytes = size;
-    if (request.trace->upstream_ns == 0)
-      request.trace->upstream_ns = context_.clock.monotonic_ns() - request.received_ns;
-    if (size <= kTracedBytesMax) return {FrameAction::Kind::kWhole};
-  }
-  if (request.filter || request.conversion || request.injected_error != 0 || request.throttle.count() > 0)
-    return {FrameAction::Kind::kWhole};
+  const bool is_filtered = request.passage && context_.filters.wants_response(*request.passage, size);
+  if (is_filtered || request.conversion) return collect(head, size, is_filtered);
   const auto key = static_cast<protocol::ApiKey>(request.key);
   if (!may_change(key, request.version)) return {FrameAction::Kind::kPass};
-  if (key != protocol::ApiKey::kFetch || size <= kCollectedFetchBytes) return {FrameAction::Kind::kWhole};
+  if (key != protocol::ApiKey::kFetch || size <= kCollectedFetchBytes) return collect(head, size, false);
   hider_ = std::make_unique<EndpointHider>();
   return {FrameAction::Kind::kPass};
+}
+
+// Changes the response once it is whole. This cannot wait for on_whole(), which cannot pause.
+FrameAction ResponseRelay::collect(ByteView head, std::size_t size, bool is_filtered) {
+  if (head.size() < size) return {FrameAction::Kind::kWhole};
+  const PendingRequest& request = exchange_.pending.front();
+  auto rewritten =
+      rewrite_response(static_cast<protocol::ApiKey>(request.key), request.version, head, context_.rules);
+  if (!rewritten) return {FrameAction::Kind::kFail, 0, std::move(rewritten.error())};
+  Buffer changed = std::move(*rewritten).value_or(Buffer());
+  if (is_filtered) {
+    Passage& passage = *request.passage;
+    Filtered filtered =
+        context_.filters.pass_response(passage, changed.empty() ? head : changed, exchange_.resume);
+    if (filtered.kind == Filtered::Kind::kWaits) return {FrameAction::Kind::kPause};
+    if (filtered.kind == Filtered::Kind::kFails) return {FrameAction::Kind::kFail, 0, passage.closes};
+    if (!filtered.frame.empty()) changed = std::move(filtered.frame);
+    exchange_.take_delay(passage);
+  }
+  if (request.conversion) {
+    auto converted = request.conversion->convert(changed.empty() ? head : changed);
+    if (!converted) return {FrameAction::Kind::kFail, 0, std::move(converted.error())};
+    changed = std::move(*converted);
+  }
+  changed_ = std::move(changed);
+  return {FrameAction::Kind::kWhole};
 }
 
 void ResponseRelay::on_part(ByteView part, bool lasting) {
@@ -52,39 +72,9 @@ std::string ResponseRelay::on_whole(ByteView frame, bool lasting) {
     if (!next->empty()) exchange_.send_for_login(*next);
     return {};
   }
-  const auto key = static_cast<protocol::ApiKey>(request.key);
-  auto changed = rewrite_response(key, request.version, frame, context_.rules);
-  if (!changed) return std::move(changed.error());
-  if (request.filter) {
-    auto filtered = request.filter->convert(*changed ? ByteView(**changed) : frame);
-    if (!filtered) return std::move(filtered.error());
-    *changed = std::move(*filtered);
-  }
-  if (request.injected_error != 0) {
-    auto failed =
-        override_errors(key, request.version, *changed ? ByteView(**changed) : frame, request.injected_error);
-    if (!failed) return std::move(failed.error());
-    *changed = std::move(*failed);
-  }
-  if (request.throttle.count() > 0) {
-    auto throttled =
-        name_throttle(key, request.version, *changed ? ByteView(**changed) : frame, request.throttle);
-    if (!throttled) return std::move(throttled.error());
-    if (*throttled) *changed = std::move(*throttled);
-    exchange_.delay += request.throttle;
-  }
-  if (request.conversion) {
-    auto converted = request.conversion->convert(*changed ? ByteView(**changed) : frame);
-    if (!converted) return std::move(converted.error());
-    *changed = std::move(*converted);
-  }
-  if (request.trace) {
-    const std::int16_t version = request.conversion ? request.trace->version : request.version;
-    request.trace->errors = errors_in(key, version, *changed ? ByteView(**changed) : frame);
-  }
-  if (*changed) {
+  if (!changed_.empty()) {
     if (exchange_.tap) exchange_.tap->add_response(frame);
-    exchange_.to_client.add_copy(**changed);
+    exchange_.to_client.add_copy(std::exchange(changed_, {}));
   } else {
     on_part(frame, lasting);
   }
@@ -99,10 +89,7 @@ void ResponseRelay::on_end() {
     const std::int64_t elapsed_ns = context_.clock.monotonic_ns() - request.received_ns;
     context_.metrics.of(request.key).latency.record(elapsed_ns / 1000);
     exchange_.live->record_latency(request.key, elapsed_ns / 1000);
-    if (request.trace) {
-      request.trace->total_ns = elapsed_ns;
-      write_trace(context_.cluster, *exchange_.live, *request.trace);
-    }
+    if (request.passage) context_.filters.end(*request.passage);
   }
   while (!exchange_.pending.empty() && !exchange_.pending.front().answer.empty())
     exchange_.to_client.add_copy(exchange_.pending.pop().answer);

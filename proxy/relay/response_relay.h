@@ -26,9 +26,12 @@ class ResponseRelay final : public FrameVisitor {
   static constexpr std::size_t kCollectedFetchBytes = 64 * 1024;
 
  private:
+  FrameAction collect(ByteView head, std::size_t size, bool is_filtered);
+
   const RelayContext& context_;
   Exchange& exchange_;
   std::unique_ptr<EndpointHider> hider_;  // while a long Fetch response passes
+  Buffer changed_;                        // replaces a collected response, from on_head() to on_whole()
 };
 
 }  // namespace barnabas::proxy

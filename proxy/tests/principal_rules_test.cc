@@ -10,7 +10,7 @@ class PrincipalRulesTest : public LoginProxyTest {
  protected:
   ClusterSettings with_rules(std::initializer_list<std::string_view> rules) {
     ClusterSettings cluster = settings(broker_);
-    for (const std::string_view rule : rules) cluster.names.access.push_back(*parse_access_rule(rule));
+    for (const std::string_view rule : rules) cluster.filters.access.push_back(*parse_access_rule(rule));
     return cluster;
   }
   SecuredBroker broker_{{{"proxy", "proxy-secret"}}};

@@ -125,7 +125,7 @@ TEST(SettingsFile, OnePortIsEnoughForNamedBrokers) {
   EXPECT_EQ(cluster.listen.port + cluster.advertised_port_offset, 443);
   EXPECT_EQ(cluster.upstream_identities,
             (std::vector<IdentityRule>{{"User:alice", "/etc/alice"}, {"*", "/etc/others"}}));
-  EXPECT_EQ(cluster.names.access.at(0).principal, "User:alice");
+  EXPECT_EQ(cluster.filters.access.at(0).principal, "User:alice");
 
   const auto error = [](std::string_view more) {
     return errors_of(concat("clusters:\n  - {bootstrap_servers: a:1, listen: c:2, ", more, "}")).front();

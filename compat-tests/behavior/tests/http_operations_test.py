@@ -15,7 +15,6 @@ SETTINGS = {"offsets.topic.num.partitions": 3, "transaction.state.log.num.partit
             "share.coordinator.state.topic.num.partitions": 3, "group.initial.rebalance.delay.ms": 0,
             "share.coordinator.state.topic.replication.factor": 1, "share.coordinator.state.topic.min.isr": 1,
             "transaction.partition.verification.enable": "false"}
-UNPREFIXED = "HTTP ignores name_prefix"
 ONE_BROKER = "needs several brokers"
 TYPES = {"string": str, "integer": int, "boolean": bool, "array": list, "object": dict}
 
@@ -306,7 +305,6 @@ def test_reset_and_delete_offsets(api, name):
     assert api.refused("POST", f"/groups/{name}/offsets:delete", {}).startswith("404")
 
 
-@pytest.mark.fails_on(tenant=UNPREFIXED)
 @pytest.mark.parametrize("protocol", ["classic", "consumer"])
 def test_the_offsets_of_members_stay(service, api, name, stack, protocol):
     read, unread = ([{"topic_name": topic}] for topic in (name, f"{name}-old"))
@@ -325,7 +323,6 @@ def test_the_offsets_of_members_stay(service, api, name, stack, protocol):
     assert len(api("POST", f"/groups/{name}/offsets:delete", {"topics": unread})["data"]) == 3
 
 
-@pytest.mark.fails_on(tenant=UNPREFIXED)
 def test_the_offsets_of_a_share_group(service, api, name):
     def starts():
         return columns(call("GET", f"{api.urls[0]}/share-groups/{name}/offsets"), "start_offset")
@@ -351,7 +348,6 @@ def test_the_offsets_of_a_share_group(service, api, name):
     assert ask("GET", f"{api.v3}/share-groups/{name}")[0] == 404
 
 
-@pytest.mark.fails_on(tenant=UNPREFIXED)
 def test_the_offsets_of_a_streams_group(service, api, name):
     def heartbeat(**values):
         with service.connect() as node:
@@ -374,7 +370,6 @@ def test_the_offsets_of_a_streams_group(service, api, name):
 
 
 @pytest.mark.quick
-@pytest.mark.fails_on(tenant=UNPREFIXED)
 def test_transactions(service, api, name):
     assert api.refused("GET", f"/transactions/{name}").startswith("404")
     api.topic(name)
@@ -403,7 +398,6 @@ def test_transactions(service, api, name):
         producer.commit_transaction(30)
 
 
-@pytest.mark.not_on(tenant="the wire client would write to another topic than HTTP reads")
 def test_a_hanging_transaction(service, api, name):
     api.topic(name, [1])
     batch = batch_of(10, producer=4711, sequence=0, epoch=3)

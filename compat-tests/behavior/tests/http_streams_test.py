@@ -156,7 +156,6 @@ def test_a_tail_follows_all_partitions_and_resumes_at_any_endpoint(service, name
     assert not resumed.response.read()
 
 
-@pytest.mark.fails_on(tenant="HTTP ignores name_prefix")
 def test_aborted_records_are_left_out(service, name):
     create(service, name, 1)
     tail = Tail(service.endpoints[0], name)

@@ -10,7 +10,6 @@ from harness.waiting import wait
 pytestmark = [pytest.mark.quick,
               pytest.mark.not_on(kafka="has no HTTP endpoint", against="its address is unknown")]
 GROUPS = [f"group-{number}" for number in range(9)]
-UNPREFIXED = "HTTP ignores name_prefix"
 
 
 @pytest.fixture(scope="module")
@@ -40,25 +39,21 @@ def test_brokers(service, answers):
     assert {len(answer["data"]) for answer in answers("/brokers")} == {len(service.brokers)}
 
 
-@pytest.mark.fails_on(tenant=UNPREFIXED)
 def test_topics(answers):
     for answer in answers("/topics"):
         assert [(topic["topic_name"], topic["partitions_count"]) for topic in answer["data"]
                 if not topic["topic_name"].startswith(("__", "test-"))] == [("orders", 3)]
 
 
-@pytest.mark.fails_on(tenant=UNPREFIXED)
 def test_groups(answers):
     for answer in answers("/consumer-groups"):
         assert sorted(group["consumer_group_id"] for group in answer["data"]) == GROUPS
 
 
-@pytest.mark.fails_on(tenant=UNPREFIXED)
 def test_lag(answers):
     assert {answer["total_lag"] for answer in answers("/consumer-groups/group-0/lag-summary")} == {18}
 
 
-@pytest.mark.fails_on(tenant=UNPREFIXED)
 def test_offsets_of_every_leader(answers):
     for number in range(3):
         found = answers(f"/topics/orders/partitions/{number}/offset")

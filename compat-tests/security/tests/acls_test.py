@@ -4,106 +4,24 @@ Compared are the error codes, the names that are shown or hidden, and the author
 has only the users with one rule.
 """
 import contextlib
-import json
-import uuid
 from collections import defaultdict
 
 import pytest
 
 from harness.broker import Broker, Kafka
-from harness.codec import parse
-from harness.layouts import AUTHORIZER
-from harness.waiting import wait
 from harness.wire import User
-from security.acl_cases import CASES, KNOWN, MEMBER, PREFIX, Place, creations, users
+from security.acl_answers import SETTINGS, prepare, text_of
+from security.acl_cases import CASES, KNOWN, PREFIX, Place, users
 from security.guarded_broker import listen
 
 pytestmark = [pytest.mark.quick, pytest.mark.xdist_group("acls")]
-AUTHORIZATION = {29, 30, 31, 53, 65}  # topics, groups, the cluster, transactions, tokens
-NAMES = {"Name", "Topic", "TopicName", "GroupId", "TransactionalId", "Key", "ResourceName", "User", "TopicId",
-         "ResourceType"}
-SETTINGS = {
-    **AUTHORIZER, "super.users": "User:admin", "log.retention.ms": -1, "group.initial.rebalance.delay.ms": 0,
-    **{f"group.{kind}.{limit}session.timeout.ms": 900000
-       for kind in ("consumer", "share") for limit in ("", "max.")},
-    "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
-    **{f"share.coordinator.state.topic.{key}": 1
-       for key in ("num.partitions", "replication.factor", "min.isr")},
-}
-
-
-def is_left_over(name, user):
-    """Whether earlier requests, of this user or another one, have created the topic or group."""
-    parts = str(name).removeprefix(PREFIX).split("-", 1)
-    of_one = parts[0] in ("auto", "doomed", "offsets", "repartition")
-    return parts[0] == "classic" or (of_one and parts[-1] != user)
-
-
-def kept(value, ids, loose, user=""):
-    """What is compared of a response."""
-    if isinstance(value, list):
-        items = [kept(one, ids, loose, user) for one in value if not isinstance(one, dict) or not any(
-            is_left_over(one.get(name), user) for name in ("Name", "GroupId"))]
-        return sorted((one for one in items if one not in ({}, [])), key=json.dumps)
-    if not isinstance(value, dict):
-        return {}
-    out = {}
-    for name, one in value.items():
-        if name.endswith("ErrorCode"):
-            out[name] = one if one in AUTHORIZATION or not loose else 0
-        elif name.endswith("AuthorizedOperations"):
-            out[name] = one
-        elif name in NAMES:
-            out[name] = ids.get(one, "unknown") if isinstance(one, uuid.UUID) else one
-        elif (rest := kept(one, ids, loose, user)) not in ({}, []):
-            out[name] = rest
-    return out
-
-
-def text_of(case, answer, ids, user):
-    if answer is None:
-        return "closed"
-    if case.api == "Envelope" and answer["ResponseData"]:
-        answer = {**answer, "Inner": parse("UnregisterBroker", 0, answer["ResponseData"])}
-    text = json.dumps(kept(answer, ids, case.loose, user), sort_keys=True).replace(f'-{user}"', '-*"')
-    refused = any(f'ErrorCode": {code}' in text for code in AUTHORIZATION)
-    return text if refused or not case.refusals else "allowed"
-
-
-def prepare(admin, names):
-    """Makes the topics, groups and ACLs that the requests are about. Returns the topics' names by id."""
-    def succeeds(api, values, version=None):
-        """The coordinators may be loading."""
-        def has_no_error():
-            text = json.dumps(kept(admin.ask(api, values, version), {}, False))
-            return 0 < text.count("ErrorCode") == text.count('ErrorCode": 0')
-        wait(f"{api} succeeds", has_no_error)
-
-    answer = admin.call("CreateAcls", creations({name: users()[name] for name in names}))
-    assert all(one["ErrorCode"] == 0 for one in answer["Results"]), answer
-    topics = admin.call("CreateTopics", {"TimeoutMs": 30000, "Topics": [
-        {"Name": name, "NumPartitions": 1, "ReplicationFactor": 1}
-        for name in (KNOWN, "other", *(f"{PREFIX}doomed-{name}" for name in names))]})["Topics"]
-    assert all(one["ErrorCode"] in (0, 36) for one in topics), topics
-    for kind, key in enumerate(("group", "transaction", f"group:{MEMBER}:0")):
-        succeeds("FindCoordinator", {"KeyType": kind, "CoordinatorKeys": [key]})
-    for group in ("acl-admin", "other"):
-        succeeds("OffsetCommit", {"GroupId": group, "GenerationIdOrMemberEpoch": -1, "Topics": [
-            {"Name": name, "Partitions": [{"PartitionIndex": 0, "CommittedMetadata": ""}]}
-            for name in (KNOWN, "other")]}, 9)
-    succeeds("InitProducerId", {"TransactionalId": "acl-admin", "TransactionTimeoutMs": 10000})
-    member = {"MemberId": MEMBER, "SubscribedTopicNames": [KNOWN, "other"]}
-    succeeds("ConsumerGroupHeartbeat", {"GroupId": "acl-admin-consumer", "RebalanceTimeoutMs": 10000,
-                                        "TopicPartitions": [], **member})
-    succeeds("ShareGroupHeartbeat", {"GroupId": "acl-admin-share", **member})
-    return {uuid.UUID(int=0): "", **{one["TopicId"]: one["Name"] for one in topics}}
 
 
 def table_of(broker, names, cases):
     """For each case, the users who have got each answer."""
     broker.wait_open()
     with User(broker.port, "admin") as admin:
-        topics = prepare(admin, names)
+        topics = prepare(admin, {name: users()[name] for name in names})
     ids = {name: id_ for id_, name in topics.items()}
     table = {case.name: defaultdict(list) for case in cases}
     for name in names:

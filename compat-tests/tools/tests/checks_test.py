@@ -359,7 +359,6 @@ def test_cluster_and_quorum_endpoints(tools, ids):
            *(f"~{number} +127\\.0\\.0\\.1 +\\d+ +{rack(number, ids)}" for number in ids))
 
 
-@pytest.mark.fails_on(tenant="the proxy adds the prefix to __cluster_metadata in DescribeQuorum")
 def test_cluster_and_quorum_status(tools, service, ids):
     voters = [controller.settings["node.id"] for controller in service.controllers] or ids
     status = tools.call("metadata-quorum", "describe", "--status")

@@ -1,0 +1,263 @@
+// Applies the access rules as Apache Kafka applies ACLs.
+#include <algorithm>
+
+#include "api/facts.h"
+#include "proxy/filters/filters.h"
+
+namespace barnabas::proxy {
+namespace {
+
+using api::Operation;
+using api::Resource;
+using protocol::ApiKey;
+using protocol::Entity;
+using protocol::ErrorCode;
+
+constexpr std::int16_t kAddPartitionsOfBrokers = 4;
+constexpr std::int64_t kKeyOfShareState = 2;
+
+bool describes_members(ApiKey api) {
+  return api == ApiKey::kConsumerGroupDescribe || api == ApiKey::kShareGroupDescribe ||
+         api == ApiKey::kStreamsGroupDescribe;
+}
+
+// The kind of names that a response may list without the client having asked for them.
+Entity listed_by(ApiKey api) {
+  switch (api) {
+    case ApiKey::kMetadata:
+    case ApiKey::kDescribeTopicPartitions:
+    case ApiKey::kOffsetFetch:
+    case ApiKey::kDescribeShareGroupOffsets:
+    case ApiKey::kDescribeTransactions:
+    case ApiKey::kConsumerGroupHeartbeat:  // for a regular expression
+      return Entity::kTopic;
+    case ApiKey::kListGroups:
+      return Entity::kGroup;
+    case ApiKey::kListTransactions:
+      return Entity::kTransactionalId;
+    default:
+      return Entity::kNone;
+  }
+}
+
+// Requests that only brokers may send, although their APIs are for clients, too.
+bool is_of_broker(Message& request) {
+  if (request.api == ApiKey::kFetch)
+    return request["replica_id"].number() >= 0 || request["replica_state"]["replica_id"].number() >= 0;
+  if (request.api == ApiKey::kAddPartitionsToTxn) return request.version >= kAddPartitionsOfBrokers;
+  return request.api == ApiKey::kFindCoordinator && request["key_type"].number() == kKeyOfShareState;
+}
+
+class AccessFilter final : public Filter {
+ public:
+  AccessFilter(const AccessRules& rules, TopicLookup& topics) : rules_(rules), topics_(topics) {}
+
+  bool begin(Passage& passage) override {
+    return needs_permission(passage.api) || passage.api == ApiKey::kDescribeCluster;
+  }
+
+  bool waits(Passage& passage, Message& message, const Resume& resume) override {
+    if (!message.is_request) {
+      const auto next = passage.own_name(message["next_cursor"]["topic_name"].view());
+      return next && !sees(passage, *next) && topics_.find_all(passage, resume);
+    }
+    if (passage.api != ApiKey::kDeleteTopics) return false;
+    std::vector<std::string> kept;  // who may describe them learns whether they exist
+    visit_names(message, [&](const Name& name) {
+      if (name.text != nullptr && sees(passage, *name.text) &&
+          !allows(passage, Operation::kDelete, Resource::kTopic, *name.text))
+        kept.push_back(*name.text);
+      return Fate::kStays;
+    });
+    return topics_.find_names(passage, kept, resume);
+  }
+
+  void on_request(Passage& passage, Message& request) override {
+    const ApiKey api = passage.api;
+    if (const auto refusal = cluster_refusal(passage, request)) passage.refuse_all(*refusal);
+    if (api == ApiKey::kFindCoordinator && is_of_broker(request)) return;  // its keys are no groups
+    if (api == ApiKey::kDescribeTopicPartitions) skip_hidden_cursor(passage, request);
+    const bool is_indivisible =
+        is_heartbeat_with_topics(api) || (api == ApiKey::kAddPartitionsToTxn && is_of_broker(request));
+    visit_names(request, [&](const Name& name) {
+      const auto operation = api::required_operation(api, resource_of(name.entity));
+      if (!operation || name.is_forgotten() || name.list() == "cursor") return Fate::kStays;
+      // Heartbeats name their topics, and the response to Metadata does.
+      if (name.text == nullptr && (is_indivisible || api == ApiKey::kMetadata)) return Fate::kStays;
+      const auto own = topics_.name_of(passage, name);
+      if (!own) return passage.refuse(name, {ErrorCode::kUnknownTopicId});
+      auto refusal = access_refusal(rules_, passage, *operation, resource_of(name.entity), *own);
+      if (api == ApiKey::kDeleteTopics) return check_deletion(passage, name, *own, std::move(refusal));
+      if (refusal && is_indivisible) passage.refuse_all(*refusal);
+      return refusal && !is_indivisible ? passage.refuse(name, *refusal) : Fate::kStays;
+    });
+    if (api == ApiKey::kAddPartitionsToTxn && passage.has_refused_items()) {
+      visit_names(request, [&](const Name& name) {
+        return name.is_of_item() ? passage.refuse(name, {ErrorCode::kOperationNotAttempted}) : Fate::kStays;
+      });
+    }
+  }
+
+  bool wants_response(Passage& passage) override {
+    const ApiKey api = passage.api;
+    return listed_by(api) != Entity::kNone || describes_members(api) || api == ApiKey::kDescribeGroups ||
+           api == ApiKey::kDescribeCluster || api == ApiKey::kCreateTopics;
+  }
+
+  void on_response(Passage& passage, Message& response) override {
+    response.is_changed = true;
+    const Field of_cluster = response["cluster_authorized_operations"];
+    limit_operations(passage, of_cluster, Resource::kCluster, "");
+    if (of_cluster.number() > 0 && !allows(passage, Operation::kDescribe, Resource::kCluster, ""))
+      of_cluster.set(0);
+    if (describes_members(passage.api)) hide_groups(passage, response);
+    visit_names(response, [&](const Name& name) {
+      const auto own = topics_.name_of(passage, name);
+      if (!own) return Fate::kStays;
+      const Resource resource = resource_of(name.entity);
+      if (name.entity == listed_by(passage.api) && !allows(passage, Operation::kDescribe, resource, *own)) {
+        return name.list() == "next_cursor" ? move_cursor(passage, name)
+                                            : passage.hide(name, ErrorCode::kTopicAuthorizationFailed);
+      }
+      limit_operations(passage, name.item["topic_authorized_operations"], resource, *own);
+      limit_operations(passage, name.item["authorized_operations"], resource, *own);
+      if (passage.api == ApiKey::kCreateTopics) hide_new_configs(passage, name);
+      return Fate::kStays;
+    });
+  }
+
+ private:
+  bool allows(const Passage& passage, Operation operation, Resource resource, std::string_view name) const {
+    return is_allowed(rules_, passage.who, {passage.api, operation, resource, name});
+  }
+  bool sees(const Passage& passage, std::string_view topic) const {
+    return allows(passage, Operation::kDescribe, Resource::kTopic, topic);
+  }
+
+  std::optional<Refusal> cluster_refusal(const Passage& passage, Message& request) const {
+    if (is_of_broker(request)) {
+      auto refusal = access_refusal(rules_, passage, Operation::kClusterAction, Resource::kCluster, "");
+      if (refusal && passage.api == ApiKey::kFetch) refusal->code = ErrorCode::kTopicAuthorizationFailed;
+      return refusal;
+    }
+    if (passage.api == ApiKey::kInitProducerId && request["transactional_id"].is_null()) {
+      if (may_write_any_topic(rules_, passage.who, passage.api)) return std::nullopt;
+      return access_refusal(rules_, passage, Operation::kIdempotentWrite, Resource::kCluster, "");
+    }
+    const auto operation = api::required_operation(passage.api, Resource::kCluster);
+    const bool is_of_items =
+        names_config_resources(passage.api) && passage.api != ApiKey::kListConfigResources;
+    return operation && !is_of_items ? access_refusal(rules_, passage, *operation, Resource::kCluster, "")
+                                     : std::nullopt;
+  }
+
+  Fate check_deletion(Passage& passage, const Name& name, const std::string& topic,
+                      std::optional<Refusal> refusal) const {
+    const bool is_seen = sees(passage, topic);
+    if (name.text != nullptr && !is_seen)
+      refusal = access_refusal(rules_, passage, Operation::kDescribe, Resource::kTopic, topic);
+    if (!refusal) return Fate::kStays;
+    if (name.text != nullptr && TopicLookup::exists(passage, topic) == false)
+      refusal = Refusal{ErrorCode::kUnknownTopicOrPartition};
+    const Fate fate = passage.refuse(name, *refusal);
+    if (is_seen) passage.last_refused["name"].set(topic);
+    return fate;
+  }
+
+  // A broker requires that the cursor is at one of the request's topics, and this one leaves the request.
+  void skip_hidden_cursor(const Passage& passage, Message& request) const {
+    const Field cursor = request["cursor"], topics = request["topics"];
+    const std::string first(cursor["topic_name"].view());
+    bool is_named = false;
+    topics.for_each([&](const Field& topic) { is_named |= topic["name"].view() == first; });
+    if (cursor.is_null() || !is_named || sees(passage, first)) return;
+    topics.keep_if([&](const Field& topic) { return topic["name"].view() >= first; });
+    cursor.set_null();
+  }
+
+  // The next page would begin at a hidden topic. It begins at the next one that the client sees instead.
+  Fate move_cursor(Passage& passage, const Name& cursor) const {
+    if (!passage.found) {
+      passage.closes = "the proxy cannot list the topics to find the next page of DescribeTopicPartitions";
+      return Fate::kLeaves;
+    }
+    for (const FoundTopic& topic : *passage.found) {
+      const auto own = passage.own_name(topic.name);
+      if (!own || *own <= *cursor.text || !sees(passage, *own)) continue;
+      *cursor.text = *own;
+      cursor.item["partition_index"].set(0);
+      return Fate::kStays;
+    }
+    return Fate::kLeaves;
+  }
+
+  // A group that uses a hidden topic has an error instead of its description. A subscription is no use.
+  void hide_groups(const Passage& passage, Message& response) const {
+    std::vector<Field> hidden;
+    Field group;
+    visit_names(response, [&](const Name& name) {
+      if (name.entity == Entity::kGroup) {
+        group = name.item;
+      } else if (name.list() != "subscribed_topic_names" && name.text != nullptr &&
+                 !sees(passage, *name.text)) {
+        hidden.push_back(group);
+      }
+      return Fate::kStays;
+    });
+    for (const Field& each : hidden) {
+      const std::string id(each["group_id"].view());
+      each.reset();
+      each["group_id"].set(id);
+      each["error_code"].set(protocol::wire(ErrorCode::kTopicAuthorizationFailed));
+      each["error_message"].set("The group uses topics that the client may not describe.");
+    }
+  }
+
+  void hide_new_configs(const Passage& passage, const Name& topic) const {
+    constexpr std::int16_t kFirstWithConfigs = 5;
+    if (passage.version < kFirstWithConfigs || topic.item["error_code"].number() != 0 ||
+        allows(passage, Operation::kDescribeConfigs, Resource::kTopic, topic.item["name"].view()))
+      return;
+    topic.item["topic_config_error_code"].set(protocol::wire(ErrorCode::kTopicAuthorizationFailed));
+    topic.item["num_partitions"].set(-1);
+    topic.item["replication_factor"].set(-1);
+    topic.item["configs"].reset();
+  }
+
+  // The bit fields of KIP-430; negative if the client has not asked for them.
+  void limit_operations(const Passage& passage, const Field& field, Resource resource,
+                        std::string_view name) const {
+    std::int64_t bits = field.number();
+    for (int bit = 0; bits > 0 && bit <= static_cast<int>(Operation::kIdempotentWrite); ++bit)
+      if ((bits >> bit & 1) != 0 && !allows(passage, static_cast<Operation>(bit), resource, name))
+        bits &= ~(std::int64_t{1} << bit);
+    field.set(bits);
+  }
+
+  const AccessRules& rules_;
+  TopicLookup& topics_;
+};
+
+}  // namespace
+
+FilterPtr make_access_filter(const AccessRules& rules, TopicLookup& topics) {
+  return std::make_unique<AccessFilter>(rules, topics);
+}
+
+std::optional<Refusal> access_refusal(const AccessRules& rules, const Passage& passage, Operation operation,
+                                      Resource resource, std::string_view name) {
+  const AccessRule* rule = deciding_rule(rules, passage.who, {passage.api, operation, resource, name});
+  if (rule == nullptr || rule->allows) return std::nullopt;
+  const ErrorCode code = resource == Resource::kTopic     ? ErrorCode::kTopicAuthorizationFailed
+                         : resource == Resource::kGroup   ? ErrorCode::kGroupAuthorizationFailed
+                         : resource == Resource::kCluster ? ErrorCode::kClusterAuthorizationFailed
+                                                          : ErrorCode::kTransactionalIdAuthorizationFailed;
+  return Refusal{.code = code,
+                 .rule = rule->text,
+                 .operation = api::operation_name(operation),
+                 .resource = resource_word(resource),
+                 .name = std::string(name),
+                 .reports_only = rule->reports_only};
+}
+
+}  // namespace barnabas::proxy

@@ -1,0 +1,123 @@
+// Writes administrative changes to the audit log. It does so before the broker gets them, because a client
+// may leave without its response.
+#include "api/facts.h"
+#include "common/text.h"
+#include "proxy/filters/filters.h"
+
+namespace barnabas::proxy {
+namespace {
+
+using api::Operation;
+using protocol::ApiKey;
+
+bool is_administrative(const Passage& passage) {
+  const api::ApiFacts& facts = api::facts_of(passage.api);
+  if (facts.has_any(api::kReads) || passage.api == ApiKey::kMetadata || passage.api == ApiKey::kProduce)
+    return false;
+  // With these requests, HTTP resets offsets and aborts transactions.
+  if (!passage.client->live) return true;
+  const auto changes = [](api::ApiFacts::Right right) {
+    return right && *right != Operation::kRead && *right != Operation::kWrite &&
+           *right != Operation::kDescribe;
+  };
+  return changes(facts.cluster) || changes(facts.topic) || changes(facts.group) ||
+         facts.has_any(api::kCredentials) || passage.api == ApiKey::kAlterShareGroupOffsets;
+}
+
+// Adds the names of settings, users and features, and the parts of ACLs. Values may be secrets.
+void add_subjects(const Field& field, std::string& text) {
+  const std::string_view name = field.name();
+  const bool is_subject = name == "name" || name == "key" || name == "feature" || name == "entity_name" ||
+                          name.starts_with("principal") || name == "resource_name_filter";
+  if (is_subject && field.entity() == protocol::Entity::kNone && !field.view().empty())
+    text += concat(text.empty() ? "" : " ", field.view());
+  if (name == "creations" && field["resource_name"])
+    text += concat(text.empty() ? "" : " ", field["resource_name"].view());
+  if (text.size() < Audit::kTextBytesMax)
+    field.for_each([&](const Field& inner) { add_subjects(inner, text); });
+}
+
+struct IsChange {};
+
+class ChangeFilter final : public Filter {
+ public:
+  ChangeFilter(const AccessRules& rules, TopicLookup& topics) : rules_(rules), topics_(topics) {}
+
+  bool begin(Passage& passage) override { return is_administrative(passage); }
+
+  bool waits(Passage& passage, Message& message, const Resume& resume) override {
+    return message.is_request && topics_.find_ids(passage, message, resume);
+  }
+
+  void on_request(Passage& passage, Message& request) override {
+    if (request["validate_only"].number() != 0) return;
+    bool has_names = false;
+    visit_names(request, [&](const Name& name) {
+      const auto own = topics_.name_of(passage, name);
+      write(passage, resource_of(name.entity), own ? *own : name.id->to_string(), name.item);
+      has_names = true;
+      return Fate::kStays;
+    });
+    if (!has_names && !passage.has_refused_items())
+      write(passage, api::Resource::kCluster, "", request.root());
+  }
+
+  bool wants_response(Passage& passage) override { return passage.notes.find<IsChange>() != nullptr; }
+
+  void on_response(Passage& passage, Message& response) override {
+    bool is_of_items = false;
+    visit_names(response, [&](const Name& name) {
+      const std::string own = topics_.name_of(passage, name).value_or("");
+      is_of_items |= write_failure(passage, name.item, resource_word(resource_of(name.entity)), own);
+      return Fate::kStays;
+    });
+    if (!is_of_items) write_failure(passage, response.root(), "", "");
+  }
+
+ private:
+  void write(Passage& passage, api::Resource resource, std::string_view name, const Field& item) const {
+    passage.notes.get<IsChange>();
+    // Some requests name topics, but need a permission for the cluster.
+    const api::Resource decided =
+        api::required_operation(passage.api, resource) ? resource : api::Resource::kCluster;
+    const auto operation = api::required_operation(passage.api, decided);
+    const AccessRule* rule =
+        operation ? deciding_rule(rules_, passage.who, {passage.api, *operation, decided, name}) : nullptr;
+    std::string subjects;
+    add_subjects(item, subjects);
+    passage.audit({.event = "change",
+                   .result = "passed",
+                   .rule = rule != nullptr ? rule->text : std::string_view(),
+                   .operation = operation ? api::operation_name(*operation) : "",
+                   .resource = resource_word(resource),
+                   .name = name,
+                   .detail = subjects});
+  }
+
+  // False if there is no error within `item`.
+  static bool write_failure(const Passage& passage, const Field& item, std::string_view resource,
+                            std::string_view name) {
+    std::int16_t code = 0;
+    for_each_error(item, [&code](const Field& error) {
+      if (code == 0) code = static_cast<std::int16_t>(error.number());
+    });
+    if (code == 0) return false;
+    passage.audit({.event = "change",
+                   .result = "failed",
+                   .resource = resource,
+                   .name = name,
+                   .detail = protocol::error_name(protocol::error_from_wire(code))});
+    return true;
+  }
+
+  const AccessRules& rules_;
+  TopicLookup& topics_;
+};
+
+}  // namespace
+
+FilterPtr make_change_filter(const AccessRules& rules, TopicLookup& topics) {
+  return std::make_unique<ChangeFilter>(rules, topics);
+}
+
+}  // namespace barnabas::proxy

@@ -1,0 +1,35 @@
+// The interface of all filters.
+#pragma once
+
+#include <functional>
+
+#include "proxy/filters/message.h"
+#include "proxy/filters/passage.h"
+
+namespace barnabas::proxy {
+
+// Lets a message that waits go on. Any thread may call it.
+using Resume = std::function<void()>;
+
+// One object serves all connections of a cluster, on their threads. It keeps its state for a request or a
+// connection in their notes. The functions are called in this order.
+class Filter {
+ public:
+  virtual ~Filter() = default;
+
+  // Sees the API, the version and the size of each request. Returns whether it wants the request decoded.
+  virtual bool begin(Passage& passage) = 0;
+  // Called once for each message that the filter wants, before any filter changes it. Returns true if it has
+  // begun a lookup: it then sets is_waiting, and at the end clears that and calls `resume`. The messages
+  // behind this one wait, too.
+  virtual bool waits(Passage&, Message&, const Resume&) { return false; }
+  // May refuse the request or its items, or change it and set is_changed.
+  virtual void on_request(Passage&, Message&) {}
+  // Called when the size of the response is known.
+  virtual bool wants_response(Passage&) { return false; }
+  virtual void on_response(Passage&, Message&) {}
+  // The response has passed, or the request if it has none.
+  virtual void end(Passage&) {}
+};
+
+}  // namespace barnabas::proxy

@@ -1,0 +1,206 @@
+#include "proxy/filters/filter_chain.h"
+
+#include <utility>
+
+#include "client/versions.h"
+#include "common/text.h"
+#include "protocol/header.h"
+#include "protocol/messages/request_header.h"
+#include "protocol/messages/response_header.h"
+#include "proxy/filters/filters.h"
+#include "proxy/frame_layout.h"
+
+namespace barnabas::proxy {
+namespace {
+
+using protocol::ApiKey;
+
+bool has_bit(std::uint32_t bits, std::size_t index) {
+  return (bits >> index & 1) != 0;
+}
+
+// `head` is the start of a frame, up to the end of its header.
+Filtered with_body(Filtered::Kind kind, ByteView head, const Message& message, Passage& passage) {
+  protocol::Writer writer;
+  writer.raw(head);
+  message.encode(writer);
+  if (writer.failed()) {
+    passage.closes = concat("version ", message.version, " of ", passage.api_name(),
+                            " cannot express what the filters have made: ", writer.error());
+    return {Filtered::Kind::kFails};
+  }
+  Buffer frame = writer.finish().to_buffer();
+  store_be(frame.data(), static_cast<std::int32_t>(frame.size() - kFrameLengthBytes));
+  return {kind, std::move(frame)};
+}
+
+bool has_items(Message& request) {
+  bool found = false;
+  visit_names(request, [&found](const Name& name) {
+    found |= name.is_of_item() && !name.is_forgotten() && name.list() != "cursor";
+    return Fate::kStays;
+  });
+  return found;
+}
+
+// Whether the broker has something to say even if all items are refused.
+bool needs_broker(Message& response) {
+  return response.api != ApiKey::kFetch && response["error_code"];
+}
+
+}  // namespace
+
+FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, Faults& faults,
+                         const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client)
+    : settings_(std::move(settings)),
+      faults_(faults),
+      traces_(traces),
+      audit_(cluster, settings_.audit, clock),
+      topics_(std::make_shared<TopicLookup>(std::move(own_client))),
+      is_configured_(settings_.reads_requests() || !settings_.limits.empty()) {
+  const bool has_rules = !settings_.access.empty();
+  const bool has_policies = settings_.policies.is_active();
+  filters_.push_back(make_trace_filter(cluster, traces, clock));
+  filters_.push_back(make_fault_filter(faults));
+  if (!settings_.limits.empty()) filters_.push_back(make_limit_filter(settings_.limits, clock));
+  observers_ = filters_.size();
+  if (has_rules || settings_.has_tenants()) filters_.push_back(make_topic_id_filter(*topics_));
+  if (has_rules) filters_.push_back(make_access_filter(settings_.access, *topics_));
+  if (has_policies) filters_.push_back(make_policy_filter(settings_.policies));
+  if (has_rules || has_policies)
+    filters_.push_back(make_creation_filter(settings_.access, settings_.policies, *topics_));
+  if (has_rules || settings_.has_tenants()) filters_.push_back(make_session_filter());
+  if (settings_.audit == AuditLevel::kAll) filters_.push_back(make_change_filter(settings_.access, *topics_));
+  if (settings_.has_tenants()) filters_.push_back(make_prefix_filter(*topics_));
+}
+
+std::shared_ptr<Passage> FilterChain::begin(const std::shared_ptr<Client>& client, std::int16_t key,
+                                            std::int16_t version, std::size_t bytes) {
+  auto passage = std::make_shared<Passage>(client, audit_, static_cast<ApiKey>(key), version, bytes);
+  if (client->has_logged_in && !client->prefix) {
+    client->prefix = prefix_of(settings_.tenants, settings_.prefix, client->principal);
+    if (!client->prefix) {
+      passage->closes = concat("the setting tenants has no item for ", client->principal);
+      passage->audit({.event = "connection", .result = "refused", .rule = "tenants"});
+      return passage;
+    }
+  }
+  for (std::size_t index = 0; index < filters_.size(); ++index)
+    if (filters_[index]->begin(*passage)) passage->want_request_ |= 1U << index;
+  return passage;
+}
+
+bool FilterChain::waits(Passage& passage, Message& message, std::uint32_t wanting, const Resume& resume) {
+  for (std::size_t index = 0; index < filters_.size(); ++index) {
+    if (!has_bit(wanting & ~passage.have_waited_, index)) continue;
+    passage.have_waited_ |= 1U << index;
+    if (filters_[index]->waits(passage, message, resume)) return true;
+  }
+  passage.have_waited_ = 0;
+  return false;
+}
+
+// What only observers want passes, so that they change nothing for the client.
+Filtered FilterChain::unreadable(Passage& passage, bool is_needed, std::string_view what,
+                                 std::string_view reason) const {
+  if (!is_needed) return {};
+  passage.closes =
+      concat("malformed ", passage.api_name(), what, ", version ", passage.sent_version_, ": ", reason);
+  return {Filtered::Kind::kFails};
+}
+
+Filtered FilterChain::pass_request(Passage& passage, ByteView frame, const Resume& resume) {
+  if (passage.is_waiting) return {Filtered::Kind::kWaits};
+  passage.sent_version_ = load_be<std::int16_t>(frame.data() + kApiVersionAt);
+  if (!wants_request(passage)) return {};
+  const bool is_guarded = passage.want_request_ >> observers_ != 0;
+  const auto request = Message::make_request(passage.api, passage.sent_version_);
+  if (!request) return unreadable(passage, is_guarded, "Request", "the proxy does not know it");
+  const protocol::ApiInfo& api = *protocol::find_api(static_cast<std::int16_t>(passage.api));
+  protocol::Reader reader(frame.subspan(kFrameLengthBytes));
+  protocol::RequestHeader header;
+  const bool has_header = header.decode(reader, protocol::request_header_version(api, request->version));
+  const ByteView head = frame.first(frame.size() - reader.remaining());
+  if (!has_header || !request->decode(reader))
+    return unreadable(passage, is_guarded, "Request", reader.error());
+  passage.who.client_id = header.client_id.value_or("");
+
+  if (waits(passage, *request, passage.want_request_, resume)) return {Filtered::Kind::kWaits};
+  for (std::size_t index = 0; index < filters_.size() && !passage.of_all_; ++index)
+    if (has_bit(passage.want_request_, index)) filters_[index]->on_request(passage, *request);
+  passage.has_no_items_ = passage.refused_ && !has_items(*request);
+  const bool is_answered = passage.of_all_ || (passage.has_no_items_ && !needs_broker(*passage.refused_));
+  // A broker has no other way to report an error to such a producer.
+  if ((is_answered || passage.refused_) && passage.api == ApiKey::kProduce &&
+      (*request)["acks"].number() == 0) {
+    passage.closes = "refused a Produce request with acks=0";
+    if (is_answered) return {Filtered::Kind::kFails};
+  }
+  if (is_answered) return answer(passage, *request, header.correlation_id);
+  return request->is_changed ? with_body(Filtered::Kind::kPasses, head, *request, passage) : Filtered();
+}
+
+Filtered FilterChain::answer(Passage& passage, Message& request, std::int32_t correlation_id) {
+  auto response = Message::make_response(request.api, request.version);
+  if (passage.refused_) merge_refused_items(*passage.refused_, *response);
+  if (passage.of_all_) refuse_whole(*response, request, *passage.of_all_);
+  const protocol::ApiInfo& api = *protocol::find_api(static_cast<std::int16_t>(request.api));
+  protocol::ResponseHeader header;
+  header.correlation_id = correlation_id;
+  protocol::Writer writer;
+  writer.int32(0);  // the length
+  header.encode(writer, protocol::response_header_version(api, request.version));
+  const Buffer head = writer.finish_buffer();
+  Filtered made = with_body(Filtered::Kind::kAnswered, head, *response, passage);
+  if (made.kind != Filtered::Kind::kAnswered || !wants_response(passage, made.frame.size())) return made;
+  response->is_changed = false;
+  show_response(passage, *response, 0, observers_);
+  return response->is_changed ? with_body(Filtered::Kind::kAnswered, head, *response, passage) : made;
+}
+
+bool FilterChain::wants_response(Passage& passage, std::size_t bytes) {
+  if (!passage.want_response_) {
+    passage.response_bytes = bytes;
+    passage.want_response_ = 0;
+    for (std::size_t index = 0; index < filters_.size(); ++index)
+      if (filters_[index]->wants_response(passage)) *passage.want_response_ |= 1U << index;
+  }
+  return *passage.want_response_ != 0 || passage.refused_;
+}
+
+void FilterChain::show_response(Passage& passage, Message& response, std::size_t first, std::size_t last) {
+  for (std::size_t index = last; index-- > first;)
+    if (has_bit(passage.want_response_.value_or(0), index)) filters_[index]->on_response(passage, response);
+}
+
+Filtered FilterChain::pass_response(Passage& passage, ByteView frame, const Resume& resume) {
+  if (passage.is_waiting) return {Filtered::Kind::kWaits};
+  const std::uint32_t wanting = passage.want_response_.value_or(0);
+  const bool is_guarded = wanting >> observers_ != 0 || passage.refused_;
+  const protocol::ApiInfo* api = protocol::find_api(static_cast<std::int16_t>(passage.api));
+  if (api == nullptr) return unreadable(passage, is_guarded, "Response", "the proxy does not know it");
+  const std::int16_t version =
+      client::response_version(*api, passage.sent_version_, frame.subspan(kResponseBodyAt));
+  const auto response = Message::make_response(passage.api, version);
+  protocol::Reader reader(frame.subspan(kFrameLengthBytes));
+  const bool has_header =
+      protocol::ResponseHeader().decode(reader, protocol::response_header_version(*api, version));
+  const ByteView head = frame.first(frame.size() - reader.remaining());
+  if (!response || !has_header || !response->decode(reader))
+    return unreadable(passage, is_guarded, "Response", reader.error());
+
+  if (waits(passage, *response, wanting, resume)) return {Filtered::Kind::kWaits};
+  // In version 0, a request without topics asks for all.
+  if (passage.has_no_items_ && passage.api == ApiKey::kMetadata) (*response)["topics"].reset();
+  show_response(passage, *response, observers_, filters_.size());
+  if (passage.refused_) merge_refused_items(*passage.refused_, *response);
+  show_response(passage, *response, 0, observers_);
+  if (!passage.closes.empty()) return {Filtered::Kind::kFails};
+  return response->is_changed ? with_body(Filtered::Kind::kPasses, head, *response, passage) : Filtered();
+}
+
+void FilterChain::end(Passage& passage) {
+  for (const auto& filter : filters_) filter->end(passage);
+}
+
+}  // namespace barnabas::proxy

@@ -1,0 +1,75 @@
+// The filters of one virtual cluster.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "common/bytes.h"
+#include "common/clock.h"
+#include "proxy/filters/audit.h"
+#include "proxy/filters/faults.h"
+#include "proxy/filters/filter.h"
+#include "proxy/filters/filter_settings.h"
+#include "proxy/filters/topic_lookup.h"
+
+namespace barnabas::proxy {
+
+// What becomes of a message.
+struct Filtered {
+  enum class Kind : std::uint8_t {
+    kPasses,    // `frame` replaces it, unless that is empty
+    kAnswered,  // `frame` is the response; the request is not passed on
+    kWaits,     // call again with the same frame after `resume`
+    kFails      // Passage::closes says why
+  };
+  Kind kind = Kind::kPasses;
+  Buffer frame = {};
+};
+
+// Decodes each message once for all filters that want it. Requests pass them forwards, responses backwards.
+// Any thread. Frames include their length. After each call, see what the passage asks of the connection.
+class FilterChain {
+ public:
+  // The references outlive the chain, which outlives its passages.
+  FilterChain(const std::string& cluster, FilterSettings settings, Faults& faults,
+              const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client = {});
+
+  // If not, requests need no passage.
+  bool is_active() const {
+    return is_configured_ || faults_.active() || traces_.load(std::memory_order_relaxed);
+  }
+  // By the settings, apart from faults and trace, which are turned on and off while the proxy runs.
+  bool is_configured() const { return is_configured_; }
+  Audit& audit() { return audit_; }
+  const Audit& audit() const { return audit_; }
+
+  std::shared_ptr<Passage> begin(const std::shared_ptr<Client>& client, std::int16_t key,
+                                 std::int16_t version, std::size_t bytes);
+  static bool wants_request(const Passage& passage) { return passage.want_request_ != 0; }
+  // `frame` may have a newer version than the one that the client has sent.
+  Filtered pass_request(Passage& passage, ByteView frame, const Resume& resume);
+  bool wants_response(Passage& passage, std::size_t bytes);
+  Filtered pass_response(Passage& passage, ByteView frame, const Resume& resume);
+  void end(Passage& passage);
+
+ private:
+  bool waits(Passage& passage, Message& message, std::uint32_t wanting, const Resume& resume);
+  Filtered answer(Passage& passage, Message& request, std::int32_t correlation_id);
+  void show_response(Passage& passage, Message& response, std::size_t first, std::size_t last);
+  Filtered unreadable(Passage& passage, bool is_needed, std::string_view what, std::string_view reason) const;
+
+  const FilterSettings settings_;
+  Faults& faults_;
+  const std::atomic<bool>& traces_;
+  Audit audit_;
+  const std::shared_ptr<TopicLookup> topics_;
+  std::vector<std::unique_ptr<Filter>> filters_;
+  std::size_t observers_ = 0;  // the first filters; the others are guards
+  bool is_configured_ = false;
+};
+
+}  // namespace barnabas::proxy

@@ -1,0 +1,35 @@
+// What a virtual cluster's filters do, apart from faults and trace.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "proxy/filters/access_rules.h"
+#include "proxy/filters/audit.h"
+#include "proxy/filters/limits.h"
+#include "proxy/filters/policies.h"
+#include "proxy/filters/tenants.h"
+
+namespace barnabas::proxy {
+
+struct FilterSettings {
+  // Before the names of a tenant in the upstream. Clients neither see it nor names without it.
+  std::string prefix = {};
+  std::vector<TenantRule> tenants = {};  // other prefixes for some principals
+  std::vector<AccessRule> access = {};
+  Policies policies = {};
+  std::vector<LimitRule> limits = {};
+  AuditLevel audit = AuditLevel::kRefusals;
+
+  bool has_tenants() const { return !prefix.empty() || !tenants.empty(); }
+  // Whether the proxy must understand each request.
+  bool reads_requests() const {
+    return has_tenants() || !access.empty() || policies.is_active() || audit == AuditLevel::kAll;
+  }
+  bool uses_principals() const;
+  // All prefixes and patterns for prefixes.
+  std::vector<std::string> prefixes() const;
+  bool operator==(const FilterSettings&) const = default;
+};
+
+}  // namespace barnabas::proxy

@@ -1,0 +1,46 @@
+// The filters, in the order in which requests pass them. Their arguments outlive them.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/clock.h"
+#include "proxy/filters/faults.h"
+#include "proxy/filters/filter.h"
+#include "proxy/filters/limits.h"
+#include "proxy/filters/policies.h"
+#include "proxy/filters/topic_lookup.h"
+
+namespace barnabas::proxy {
+
+using FilterPtr = std::unique_ptr<Filter>;
+using AccessRules = std::vector<AccessRule>;
+
+// Observers: they see requests as clients send them, and responses as clients get them.
+FilterPtr make_trace_filter(std::string cluster, const std::atomic<bool>& is_on, const Clock& clock);
+FilterPtr make_fault_filter(Faults& faults);
+FilterPtr make_limit_filter(const std::vector<LimitRule>& rules, const Clock& clock);
+
+// Guards: they decide what reaches the upstream.
+FilterPtr make_topic_id_filter(TopicLookup& topics);
+FilterPtr make_access_filter(const AccessRules& rules, TopicLookup& topics);
+FilterPtr make_policy_filter(const Policies& policies);
+FilterPtr make_creation_filter(const AccessRules& rules, const Policies& policies, TopicLookup& topics);
+FilterPtr make_session_filter();
+FilterPtr make_change_filter(const AccessRules& rules, TopicLookup& topics);
+FilterPtr make_prefix_filter(TopicLookup& topics);
+
+// What the rules have against an operation of the passage's client.
+std::optional<Refusal> access_refusal(const AccessRules& rules, const Passage& passage,
+                                      api::Operation operation, api::Resource resource,
+                                      std::string_view name);
+// Requests of group members: a member with fewer topics than it has asked for would be another member.
+bool is_heartbeat_with_topics(protocol::ApiKey api);
+// Makes a response ask its client for a pause of at least this time.
+void name_throttle(Message& response, std::chrono::milliseconds time);
+
+}  // namespace barnabas::proxy

@@ -1,0 +1,162 @@
+// Holds the clients of each limit to its amounts, over all their connections.
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "common/text.h"
+#include "proxy/filters/filters.h"
+
+namespace barnabas::proxy {
+namespace {
+
+using protocol::ApiKey;
+using std::chrono::milliseconds;
+
+constexpr std::int64_t kSecondNs = 1'000'000'000;
+
+// The use of one amount. Up to a second of it can be saved. Any thread.
+class Budget {
+ public:
+  // The time until the clients are within their limit again.
+  std::int64_t debt_ns(std::int64_t now_ns) const { return std::max(paid_at_ns_.load(), now_ns) - now_ns; }
+  // Returns false, and uses nothing, if the debt would be above `debt_max_ns`.
+  bool use(std::size_t used, std::int64_t amount, std::int64_t now_ns, std::int64_t debt_max_ns) {
+    const std::int64_t cost_ns = static_cast<std::int64_t>(used) * kSecondNs / amount;
+    std::int64_t before = paid_at_ns_.load(), after = 0;
+    do {
+      after = std::max(before, now_ns - kSecondNs) + cost_ns;
+      if (after - now_ns > debt_max_ns) return false;
+    } while (!paid_at_ns_.compare_exchange_weak(before, after));
+    return true;
+  }
+
+ private:
+  std::atomic<std::int64_t> paid_at_ns_{INT64_MIN};
+};
+
+// Of the clients that share a rule's amounts.
+struct Account {
+  const LimitRule* rule = nullptr;
+  Budget in, out, connections;
+};
+using Accounts = std::vector<std::shared_ptr<Account>>;
+
+class LimitFilter final : public Filter {
+ public:
+  LimitFilter(const std::vector<LimitRule>& rules, const Clock& clock) : rules_(rules), clock_(clock) {}
+
+  // A request waits for the debt that is there already, so that a new connection does not avoid the pause.
+  bool begin(Passage& passage) override {
+    Client& client = *passage.client;
+    if (!client.has_logged_in) return false;
+    if (client.notes.find<Accounts>() == nullptr) {
+      client.notes.get<Accounts>() = accounts_of(passage);
+      if (client.live) count_connection(passage);
+    }
+    passage.delay = std::max(passage.delay, debt(passage));
+    if (passage.api == ApiKey::kProduce) use(passage, passage.request_bytes);
+    return false;
+  }
+  bool wants_response(Passage& passage) override {
+    if (is_fetch(passage)) use(passage, passage.response_bytes);
+    return debt(passage).count() > 0;
+  }
+  void on_response(Passage& passage, Message& response) override { name_throttle(response, debt(passage)); }
+
+ private:
+  static constexpr std::int64_t kDebtMaxNs = INT64_MAX / 2;
+  static constexpr std::size_t kFirstSweep = 1000;
+
+  static bool is_fetch(const Passage& passage) {
+    return passage.api == ApiKey::kFetch || passage.api == ApiKey::kShareFetch;
+  }
+
+  milliseconds debt(Passage& passage) const {
+    if (!is_fetch(passage) && passage.api != ApiKey::kProduce) return {};
+    const std::int64_t now = clock_.monotonic_ns();
+    std::int64_t longest = 0;
+    for (const auto& account : passage.client->notes.get<Accounts>())
+      if (!account->rule->reports_only)
+        longest = std::max(longest, (is_fetch(passage) ? account->out : account->in).debt_ns(now));
+    return milliseconds(longest / 1'000'000);
+  }
+
+  void use(Passage& passage, std::size_t bytes) const {
+    const std::int64_t now = clock_.monotonic_ns();
+    for (const auto& account : passage.client->notes.get<Accounts>()) {
+      const LimitRule& rule = *account->rule;
+      const std::int64_t amount = is_fetch(passage) ? rule.bytes_out : rule.bytes_in;
+      Budget& budget = is_fetch(passage) ? account->out : account->in;
+      if (amount == 0) continue;
+      // Without pauses, a debt would grow for ever.
+      if (budget.use(bytes, amount, now, rule.reports_only ? 0 : kDebtMaxNs) && budget.debt_ns(now) == 0)
+        continue;
+      passage.audit(
+          {.event = "request", .result = rule.reports_only ? "reported" : "throttled", .rule = rule.text});
+    }
+  }
+
+  void count_connection(Passage& passage) const {
+    for (const auto& account : passage.client->notes.get<Accounts>()) {
+      const LimitRule& rule = *account->rule;
+      if (rule.connections == 0 || account->connections.use(1, rule.connections, clock_.monotonic_ns(), 0))
+        continue;
+      passage.audit(
+          {.event = "connection", .result = rule.reports_only ? "reported" : "refused", .rule = rule.text});
+      if (rule.reports_only) continue;
+      passage.closes = concat("too many new connections for the limit '", rule.text, "'");
+      return;
+    }
+  }
+
+  Accounts accounts_of(const Passage& passage) {
+    Accounts found;
+    const MutexLock lock(mutex_);
+    if (accounts_.size() >= next_sweep_) sweep();
+    for (const LimitRule& rule : rules_) {
+      if (!matches(rule.principal, passage.who.principal) || !matches(rule.tenant, passage.prefix()))
+        continue;
+      const std::string_view owner = rule.per == LimitRule::Per::kPrincipal ? passage.who.principal
+                                     : rule.per == LimitRule::Per::kTenant  ? passage.prefix()
+                                     : rule.per == LimitRule::Per::kAddress ? passage.who.address
+                                                                            : std::string_view();
+      auto& account = accounts_[{&rule, std::string(owner)}];
+      if (!account) {
+        account = std::make_shared<Account>();
+        account->rule = &rule;
+      }
+      found.push_back(account);
+    }
+    return found;
+  }
+
+  // Forgets the accounts that have no connection and have not been used for a second.
+  void sweep() REQUIRES(mutex_) {
+    std::erase_if(accounts_, [then = clock_.monotonic_ns() - kSecondNs](const auto& entry) {
+      const Account& account = *entry.second;
+      return entry.second.use_count() == 1 && account.in.debt_ns(then) == 0 &&
+             account.out.debt_ns(then) == 0 && account.connections.debt_ns(then) == 0;
+    });
+    next_sweep_ = std::max(kFirstSweep, accounts_.size() * 2);
+  }
+
+  const std::vector<LimitRule>& rules_;
+  const Clock& clock_;
+  Mutex mutex_;
+  std::map<std::pair<const LimitRule*, std::string>, std::shared_ptr<Account>> accounts_ GUARDED_BY(mutex_);
+  std::size_t next_sweep_ GUARDED_BY(mutex_) = kFirstSweep;
+};
+
+}  // namespace
+
+FilterPtr make_limit_filter(const std::vector<LimitRule>& rules, const Clock& clock) {
+  return std::make_unique<LimitFilter>(rules, clock);
+}
+
+void name_throttle(Message& response, milliseconds time) {
+  const Field throttle = response["throttle_time_ms"];
+  throttle.set(std::clamp<std::int64_t>(time.count(), throttle.number(), INT32_MAX));
+  response.is_changed = true;
+}
+
+}  // namespace barnabas::proxy

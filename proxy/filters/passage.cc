@@ -1,0 +1,71 @@
+#include "proxy/filters/passage.h"
+
+#include <utility>
+
+#include "protocol/api_list.h"
+
+namespace barnabas::proxy {
+
+Passage::Passage(std::shared_ptr<Client> from, Audit& audit, protocol::ApiKey key, std::int16_t in_version,
+                 std::size_t bytes)
+    : client(std::move(from)),
+      who{{}, client->address, client->principal},
+      api(key),
+      version(in_version),
+      request_bytes(bytes),
+      audit_(audit),
+      sent_version_(in_version) {}
+
+std::string_view Passage::api_name() const {
+  const protocol::ApiInfo* info = protocol::find_api(static_cast<std::int16_t>(api));
+  return info == nullptr ? std::string_view() : info->name;
+}
+
+std::optional<std::string_view> Passage::own_name(std::string_view upstream) const {
+  if (!upstream.starts_with(prefix()) || upstream.size() == prefix().size()) return std::nullopt;
+  return upstream.substr(prefix().size());
+}
+
+bool Passage::is_enforced(const Refusal& why) const {
+  if (!why.rule.empty()) {
+    audit({.event = "request",
+           .result = why.reports_only ? "reported" : "refused",
+           .rule = why.rule,
+           .operation = why.operation,
+           .resource = why.resource,
+           .name = why.name,
+           .detail = why.message});
+  }
+  return !why.reports_only;
+}
+
+Fate Passage::refuse(const Name& name, const Refusal& why) {
+  last_refused = {};
+  if (!name.is_of_item()) refuse_all(why);
+  if (!name.is_of_item() || of_all_ || !is_enforced(why)) return Fate::kStays;
+  if (!refused_) refused_ = Message::make_response(api, sent_version_);
+  last_refused = add_refused_item(*refused_, name, why);
+  return Fate::kLeaves;
+}
+
+void Passage::refuse_all(const Refusal& why) {
+  if (!of_all_ && is_enforced(why)) of_all_ = why;
+}
+
+Fate Passage::hide(const Name& name, protocol::ErrorCode code) const {
+  if (!asks_by_id || name.id == nullptr) return Fate::kLeaves;
+  const Uuid id = *name.id;
+  name.item.reset();
+  *name.id = id;
+  name.item["name"].set_null();
+  name.item["error_code"].set(protocol::wire(code));
+  return Fate::kStays;
+}
+
+void Passage::audit(AuditEvent event) const {
+  event.api = api_name();
+  event.tenant = prefix();
+  audit_.write(who, event);
+}
+
+}  // namespace barnabas::proxy

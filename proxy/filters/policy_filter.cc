@@ -1,0 +1,97 @@
+// Refuses the topics and the records that do not comply with the policies.
+#include <algorithm>
+
+#include "common/text.h"
+#include "proxy/filters/filters.h"
+#include "proxy/filters/topic_policy.h"
+#include "records/batch.h"
+#include "records/compression.h"
+
+namespace barnabas::proxy {
+namespace {
+
+using protocol::ApiKey;
+
+// librdkafka sends a batch as it is if compression does not make it shorter. Its compressors are not exactly
+// ours, so this needs a clear gain.
+bool is_worth_compressing(records::Codec codec, ByteView plain) {
+  constexpr std::size_t kSampleBytes = 16 * 1024, kMarginBytes = 32;
+  const ByteView sample = plain.first(std::min(plain.size(), kSampleBytes));
+  return sample.size() > kMarginBytes &&
+         records::compress(codec, sample).size() + kMarginBytes < sample.size() - sample.size() / 10;
+}
+
+WantedTopic wanted_in(ApiKey api, const Name& name) {
+  const Field& item = name.item;
+  WantedTopic topic{.name = *name.text, .is_new = api == ApiKey::kCreateTopics, .configs = item["configs"]};
+  if (api == ApiKey::kCreatePartitions) topic.partitions = item["count"].number();
+  if (api != ApiKey::kCreateTopics) return topic;
+  const Field assignments = item["assignments"];
+  const bool is_assigned = assignments.size() > 0;
+  topic.partitions =
+      is_assigned ? static_cast<std::int64_t>(assignments.size()) : item["num_partitions"].number();
+  topic.replicas = is_assigned ? static_cast<std::int64_t>(assignments.item(0)["broker_ids"].size())
+                               : item["replication_factor"].number();
+  return topic;
+}
+
+class PolicyFilter final : public Filter {
+ public:
+  explicit PolicyFilter(const Policies& policies) : policies_(policies), topics_(policies) {}
+
+  bool begin(Passage& passage) override {
+    const ApiKey api = passage.api;
+    if (api == ApiKey::kProduce) return policies_.needs_all_acks || !policies_.codecs.empty();
+    return api == ApiKey::kCreateTopics || api == ApiKey::kCreatePartitions || api == ApiKey::kAlterConfigs ||
+           api == ApiKey::kIncrementalAlterConfigs;
+  }
+
+  void on_request(Passage& passage, Message& request) override {
+    constexpr std::int64_t kAllAcks = -1;
+    const bool produces = passage.api == ApiKey::kProduce;
+    if (const std::int64_t acks = request["acks"].number();
+        produces && policies_.needs_all_acks && acks != kAllAcks)
+      passage.refuse_all(
+          topics_.violation("producer_acks", "", concat("The proxy requires acks=all, not ", acks, ".")));
+    visit_names(request, [&](const Name& name) {
+      if (name.entity != protocol::Entity::kTopic) return Fate::kStays;
+      const auto refusal = produces ? check_records(name) : topics_.check(wanted_in(passage.api, name));
+      return refusal ? passage.refuse(name, *refusal) : Fate::kStays;
+    });
+  }
+
+ private:
+  std::optional<Refusal> check_records(const Name& topic) const {
+    if (policies_.codecs.empty()) return std::nullopt;
+    bool complies = true;
+    topic.item["partition_data"].for_each([&](const Field& partition) {
+      const Payload* records = partition["records"].records();
+      records::BatchSplitter batches(records == nullptr ? ByteView() : records->contiguous());
+      // The broker rejects what is not a batch.
+      for (records::BatchView batch; complies && batches.next(batch) == records::SplitOutcome::kBatch;)
+        complies = !batch.codec_is_known() || has_allowed_codec(batch);
+    });
+    if (complies) return std::nullopt;
+    return topics_.violation("producer_compression",
+                             topic.text != nullptr ? *topic.text : topic.id->to_string(),
+                             "The proxy does not allow this compression.type.");
+  }
+
+  bool has_allowed_codec(const records::BatchView& batch) const {
+    if (std::ranges::find(policies_.codecs, batch.codec()) != policies_.codecs.end()) return true;
+    return !batch.is_compressed() && !std::ranges::all_of(policies_.codecs, [&](records::Codec codec) {
+      return is_worth_compressing(codec, batch.records());
+    });
+  }
+
+  const Policies& policies_;
+  const TopicPolicy topics_;
+};
+
+}  // namespace
+
+FilterPtr make_policy_filter(const Policies& policies) {
+  return std::make_unique<PolicyFilter>(policies);
+}
+
+}  // namespace barnabas::proxy

@@ -1,0 +1,71 @@
+// Makes sure that the later filters know the name for each topic id, and refuses the ids of other tenants.
+#include "api/facts.h"
+#include "common/text.h"
+#include "proxy/filters/filters.h"
+
+namespace barnabas::proxy {
+namespace {
+
+using protocol::ApiKey;
+
+class TopicIdFilter final : public Filter {
+ public:
+  explicit TopicIdFilter(TopicLookup& topics) : topics_(topics) {}
+
+  // Members have the ids in their heartbeats from their coordinator.
+  bool begin(Passage& passage) override {
+    return api::facts_of(passage.api).topic && !is_heartbeat_with_topics(passage.api);
+  }
+
+  bool waits(Passage& passage, Message& message, const Resume& resume) override {
+    // The response to Metadata has the names.
+    return passage.api != ApiKey::kMetadata && topics_.find_ids(passage, message, resume);
+  }
+
+  void on_request(Passage& passage, Message& request) override {
+    visit_names(request, [&](const Name& name) {
+      if (name.id == nullptr || name.is_forgotten()) return Fate::kStays;
+      if (passage.api == ApiKey::kMetadata) {
+        passage.asks_by_id = true;
+        return Fate::kStays;
+      }
+      if (name.text != nullptr)
+        return passage.refuse(name,
+                              {protocol::ErrorCode::kInvalidRequest, "A topic has both a name and an id."});
+      return topics_.name_of(passage, name) ? Fate::kStays
+                                            : passage.refuse(name, {protocol::ErrorCode::kUnknownTopicId});
+    });
+  }
+
+  // Those that have names with their ids, and those with ids that the client has not asked for.
+  bool wants_response(Passage& passage) override {
+    return passage.api == ApiKey::kMetadata || passage.api == ApiKey::kDescribeTopicPartitions ||
+           passage.api == ApiKey::kOffsetFetch || passage.api == ApiKey::kConsumerGroupHeartbeat;
+  }
+
+  void on_response(Passage& passage, Message& response) override {
+    visit_names(response, [&](const Name& name) {
+      if (name.id == nullptr) return Fate::kStays;
+      if (name.text != nullptr && name.item["error_code"].number() == 0)
+        topics_.learn(*name.id, concat(passage.prefix(), *name.text));
+      return passage.api != ApiKey::kOffsetFetch || topics_.name_of(passage, name) ? Fate::kStays
+                                                                                   : Fate::kLeaves;
+    });
+  }
+
+ private:
+  TopicLookup& topics_;
+};
+
+}  // namespace
+
+FilterPtr make_topic_id_filter(TopicLookup& topics) {
+  return std::make_unique<TopicIdFilter>(topics);
+}
+
+bool is_heartbeat_with_topics(ApiKey api) {
+  return api == ApiKey::kConsumerGroupHeartbeat || api == ApiKey::kShareGroupHeartbeat ||
+         api == ApiKey::kStreamsGroupHeartbeat;
+}
+
+}  // namespace barnabas::proxy

@@ -1,0 +1,66 @@
+#include "proxy/filters/filter_settings.h"
+
+#include <gtest/gtest.h>
+
+#include "proxy/settings_file.h"
+
+namespace barnabas::proxy {
+namespace {
+
+// The errors for a cluster with these keys.
+std::string errors_of(std::string_view keys) {
+  const auto settings = parse_settings(
+      concat("clusters:\n- {bootstrap_servers: 'kafka:9092', listen: ':19092', ", keys, "}"), "file");
+  return settings ? "" : settings.error().front();
+}
+
+TEST(FilterSettings, AStarStandsForAnyText) {
+  for (const char* pattern : {"*.pii", "users*", "u*s.*i", "*", "users.pii", "*users.pii*"})
+    EXPECT_TRUE(matches(pattern, "users.pii")) << pattern;
+  for (const char* pattern : {"*.pi", "sers*", "users.p*pii", "", "users"})
+    EXPECT_FALSE(matches(pattern, "users.pii")) << pattern;
+}
+
+TEST(FilterSettings, QuotesAreNoPartOfAValue) {
+  const auto rule = parse_access_rule("deny\ttopic=\"users.pii\" principal='User:CN=Ann O*' client=it's");
+  ASSERT_TRUE(rule) << rule.error();
+  EXPECT_EQ(rule->name, "users.pii");
+  EXPECT_EQ(rule->principal, "User:CN=Ann O*");
+  EXPECT_EQ(rule->client_id, "it's");
+}
+
+TEST(FilterSettings, WhatWouldGuardNothingIsAnError) {
+  for (const auto& [keys, error] : std::initializer_list<std::pair<const char*, const char*>>{
+           {"access: 'deny topic=^users'", "no topic can have the name '^users'"},
+           {"access: 'deny topic=\"users'", "a quote is not closed"},
+           {"access: deny Write group=billing", "would forbid nothing"},
+           {"access: deny api=ApiVersions", "would forbid nothing"},
+           {"access: deny Create cluster", "write topic=*"},
+           {"access: allow report", "only a rule with deny"},
+           {"access: 'deny principal=User:bob'", "never applies"},
+           {"name_prefix: __", "would give the tenant the topic __consumer_offsets"},
+           {"tenants: '*=u.{user}'", "needs '.' or '_' after {user}"},
+           {"tenants: '*={user}.', name_prefix: red.", "overlap"},
+           {"tenants: '*=red_', name_prefix: red.", "overlap"},
+           {"topic_configs: retention.msec=1-2", "Did you mean 'retention.ms'?"},
+           {"topic_configs: retention.ms=2-1", "neither a number nor a range"},
+           {"limits: per=principal", "needs bytes_in=N"},
+           {"limits: bytes_in=1MB", "may have KiB"},
+           {"limits: bytes_in=1025GiB", "from 1 to 2^40"},
+           {"report_only: access", "is not a policy"},
+           {"audit: all, newer_requests: transparent", "transparent would pass"}})
+    EXPECT_THAT(errors_of(keys), ::testing::HasSubstr(error)) << keys;
+  EXPECT_EQ(errors_of("access: [deny Create api=Metadata, deny Delete group=*], tenants: '*=u.{user}.'"), "");
+}
+
+TEST(FilterSettings, ARangeTakesNoLimitToBeInfinite) {
+  const ConfigRange bounded = *parse_config_range("retention.ms=1000-2000"),
+                    open = *parse_config_range("retention.ms=1000-");
+  EXPECT_TRUE(bounded.contains(" 2000 "));
+  for (const char* value : {"999", "2001", "-1", "nan", "", "1500x"})
+    EXPECT_FALSE(bounded.contains(value)) << value;
+  EXPECT_TRUE(open.contains("-1"));
+}
+
+}  // namespace
+}  // namespace barnabas::proxy
