@@ -70,6 +70,7 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, Fa
   if (has_rules || has_policies)
     filters_.push_back(make_creation_filter(settings_.access, settings_.policies, *topics_));
   if (has_rules || settings_.has_tenants()) filters_.push_back(make_session_filter());
+  if (has_rules || settings_.has_tenants()) filters_.push_back(make_fetch_size_filter());
   if (settings_.audit == AuditLevel::kAll) filters_.push_back(make_change_filter(settings_.access, *topics_));
   if (settings_.has_tenants()) filters_.push_back(make_prefix_filter(*topics_));
 }

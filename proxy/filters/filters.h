@@ -31,6 +31,7 @@ FilterPtr make_access_filter(const AccessRules& rules, TopicLookup& topics);
 FilterPtr make_policy_filter(const Policies& policies);
 FilterPtr make_creation_filter(const AccessRules& rules, const Policies& policies, TopicLookup& topics);
 FilterPtr make_session_filter();
+FilterPtr make_fetch_size_filter();
 FilterPtr make_change_filter(const AccessRules& rules, TopicLookup& topics);
 FilterPtr make_prefix_filter(TopicLookup& topics);
 

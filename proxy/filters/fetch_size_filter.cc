@@ -1,0 +1,32 @@
+// A response that the guards read stays in memory as a whole until its client has taken it. So the broker is
+// asked for less; consumers then fetch more often.
+#include "proxy/filters/filters.h"
+
+namespace barnabas::proxy {
+namespace {
+
+class FetchSizeFilter final : public Filter {
+ public:
+  bool begin(Passage& passage) override { return passage.api == protocol::ApiKey::kFetch; }
+
+  void on_request(Passage& passage, Message& request) override {
+    constexpr std::int16_t kFirstWithTopicIds = 13;
+    constexpr std::int64_t kMostBytes = 4 << 20;
+    const bool has_names = !passage.prefix().empty() && passage.version < kFirstWithTopicIds;
+    const bool opens_session = request["session_epoch"].number() == 0;
+    if (!has_names && !opens_session && !passage.has_refused_items()) return;
+    for (const Field& bytes : {request["min_bytes"], request["max_bytes"]}) {
+      if (bytes.number() <= kMostBytes) continue;
+      bytes.set(kMostBytes);
+      request.is_changed = true;
+    }
+  }
+};
+
+}  // namespace
+
+FilterPtr make_fetch_size_filter() {
+  return std::make_unique<FetchSizeFilter>();
+}
+
+}  // namespace barnabas::proxy
