@@ -23,7 +23,10 @@ VirtualCluster::VirtualCluster(ClusterSettings settings, ClusterSecurity securit
       options_(options),
       traces_(settings_.trace),
       filters_(settings_.name, settings_.filters, faults_, traces_, *resources.clock,
-               [this] { return upstream_.get(); }),
+               [this] {
+                 const MutexLock lock(mutex_);
+                 return started_ ? upstream_.get() : nullptr;
+               }),
       brokers_(
           settings_, *resources.clock, [this](std::uint16_t port) { return open_broker(port); },
           std::move(changed)),

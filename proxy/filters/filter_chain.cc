@@ -129,6 +129,8 @@ Filtered FilterChain::pass_request(Passage& passage, ByteView frame, const Resum
   if (waits(passage, *request, passage.want_request_, resume)) return {Filtered::Kind::kWaits};
   for (std::size_t index = 0; index < filters_.size() && !passage.of_all_; ++index)
     if (has_bit(passage.want_request_, index)) filters_[index]->on_request(passage, *request);
+  if (passage.of_all_) passage.has_room_for(request->root());
+  if (!passage.closes.empty()) return {Filtered::Kind::kFails};
   passage.has_no_items_ = passage.refused_ && !has_items(*request);
   const bool is_answered = passage.of_all_ || (passage.has_no_items_ && !needs_broker(*passage.refused_));
   // A broker has no other way to report an error to such a producer.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/text.h"
 #include "protocol/api_list.h"
 
 namespace barnabas::proxy {
@@ -39,10 +40,20 @@ bool Passage::is_enforced(const Refusal& why) const {
   return !why.reports_only;
 }
 
+bool Passage::has_room_for(const Field& refused) {
+  refused_items_ += refused.size();
+  if (refused_items_ > kRefusedItemsMax)
+    closes = concat("more than ", kRefusedItemsMax, " items of a request are refused");
+  if (closes.empty()) refused.for_each([this](const Field& inner) { has_room_for(inner); });
+  return closes.empty();
+}
+
 Fate Passage::refuse(const Name& name, const Refusal& why) {
   last_refused = {};
   if (!name.is_of_item()) refuse_all(why);
   if (!name.is_of_item() || of_all_ || !is_enforced(why)) return Fate::kStays;
+  ++refused_items_;
+  if (!has_room_for(name.item)) return Fate::kStays;
   if (!refused_) refused_ = Message::make_response(api, sent_version_);
   last_refused = add_refused_item(*refused_, name, why);
   return Fate::kLeaves;

@@ -101,12 +101,18 @@ class Passage : public std::enable_shared_from_this<Passage> {
 
  private:
   friend class FilterChain;
+  // The answer to an item may be fifty times as long as the item.
+  static constexpr std::size_t kRefusedItemsMax = 100'000;
+
   bool is_enforced(const Refusal& why) const;
+  // Counts the items within `refused`. Beyond the limit, asks to close the connection and returns false.
+  bool has_room_for(const Field& refused);
 
   Audit& audit_;
   std::int16_t sent_version_;
   std::unique_ptr<Message> refused_;  // a response with the refused items
   std::optional<Refusal> of_all_;
+  std::size_t refused_items_ = 0;
   bool has_no_items_ = false;  // all are refused
   // Bits for the filters of the chain.
   std::uint32_t want_request_ = 0;

@@ -12,6 +12,8 @@ namespace barnabas::proxy {
 namespace {
 
 constexpr std::chrono::milliseconds kLookupTimeout(5'000);
+// Further topics stay unknown.
+constexpr std::size_t kLookedUpMax = 10'000;
 
 }  // namespace
 
@@ -66,6 +68,7 @@ bool TopicLookup::find(Passage& passage, const std::vector<Uuid>& ids, const std
   request.allow_auto_topic_creation = false;
   for (const Uuid& id : ids) request.topics->emplace_back().topic_id = id;
   for (const std::string& name : names) request.topics->emplace_back().name = concat(passage.prefix(), name);
+  if (request.topics->size() > kLookedUpMax) request.topics->resize(kLookedUpMax);
   if (request.topics->empty()) request.topics.reset();
   const auto done = [self = shared_from_this(), waiting = passage.shared_from_this(), by_id = !ids.empty(),
                      resume](const Result<protocol::MetadataResponse, client::Error>& response) {

@@ -197,6 +197,15 @@ TEST_F(FilterChainTest, ARefusedItemLeavesTheRequestAndJoinsTheResponse) {
   EXPECT_EQ(partition["error_code"].number(), protocol::wire(ErrorCode::kTopicAuthorizationFailed));
 }
 
+TEST_F(FilterChainTest, TooManyRefusedItemsCloseTheConnection) {
+  start({.access = {*parse_access_rule("deny")}});
+  const MessagePtr request = Message::make_request(ApiKey::kDescribeProducers, 0);
+  const Field partitions = (*request)["topics"].add()["partition_indexes"];
+  for (int count = 0; count < 100'000; ++count) partitions.add();
+  EXPECT_EQ(send(*request).kind, Filtered::Kind::kFails);
+  EXPECT_EQ(passage->closes, "more than 100000 items of a request are refused");
+}
+
 // Otherwise the client would take the topic to be in its session, and never ask for it again.
 TEST_F(FilterChainTest, AFetchWithARefusedTopicGetsNoSession) {
   start({.access = {*parse_access_rule("deny topic=payroll")}});

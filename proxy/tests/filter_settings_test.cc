@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "common/text.h"
 #include "proxy/settings_file.h"
 
 namespace barnabas::proxy {

@@ -6,7 +6,7 @@ import time
 import urllib.request
 
 import pytest
-from confluent_kafka import Producer
+from confluent_kafka import Consumer, Producer, TopicPartition
 
 from guards.stage import Guard, create, errors, pages, recipe, succeed, topics, writing
 from harness.broker import PROGRAM, broker_kind, write_properties
@@ -191,6 +191,31 @@ def test_limits(cluster, start, stack, name):
             answered += len(client.stream.read(4)) == 4
     assert 20 <= answered < 200
     assert ("User:red-1", "connection", "refused") in proxy.audited("principal", "event", "result")
+
+
+def test_a_consumer_and_http_keep_to_a_limit(cluster, start, stack, name):
+    create(cluster, name)
+    for _ in range(4):
+        succeed(cluster, "Produce", writing(name, batch_of(100_000)), 9)
+    proxy = start("limits: bytes_out=128KiB bytes_in=1KiB")
+    consumer = Consumer({"bootstrap.servers": proxy.address, "group.id": name,
+                         "max.partition.fetch.bytes": 1000})
+    stack.callback(consumer.close)
+    began = time.monotonic()
+    consumer.assign([TopicPartition(name, 0, 0)])
+    assert [len(message.value()) for message in consumer.consume(4, 60)] == [100_000] * 4
+    assert time.monotonic() - began > 3 * 100_000 / 2**17 - 1.01
+    url, began = f"{cluster_url(proxy.http)}/topics/{name}/records", time.monotonic()
+    for offset in (4, 5):
+        assert call("POST", url, {"value": {"type": "STRING", "data": "x" * 1536}})["offset"] == offset
+    assert time.monotonic() - began > 0.49
+
+
+def test_http_waits_for_a_lookup(cluster, start, name):
+    """Who may not delete a topic, but describe it, learns that it is missing."""
+    create(cluster, name)
+    url = f"{cluster_url(start('access: deny Delete').http)}/topics/{name}"
+    assert (ask("DELETE", url)[0], ask("DELETE", f"{url}-missing")[0]) == (403, 404)
 
 
 def test_audit(start, name):
