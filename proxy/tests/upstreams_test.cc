@@ -1,4 +1,5 @@
 // The proxy while brokers restart, hang or are replaced, and while its own settings change.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <array>

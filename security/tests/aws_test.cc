@@ -99,7 +99,8 @@ TEST_F(MskLoginTest, TheTokenIsASignedAddress) {
 
 TEST_F(MskLoginTest, AssumesARoleWithItsOwnKeys) {
   set_keys();
-  const JaasEntry entry{.options = {{"awsRoleArn", "arn:aws:iam::1:role/r"}, {"awsStsRegion", "eu-west-1"}}};
+  const JaasEntry entry{"IAMLoginModule",
+                        {{"awsRoleArn", "arn:aws:iam::1:role/r"}, {"awsStsRegion", "eu-west-1"}}};
   EXPECT_EQ(found(entry), "cannot get keys for AWS: STS answers with status 403, AccessDenied");
   pages["http://127.0.0.1:4566/"] = role_keys;
   EXPECT_EQ(found(entry), "ROLE");
@@ -137,8 +138,9 @@ TEST_F(MskLoginTest, TakesTheFirstSourceThatIsSet) {
             "WebIdentityToken=a.b.c");
   set_keys();
   EXPECT_EQ(found(), "MADEUPID");
-  EXPECT_EQ(found({.options = {{"awsProfileName", "other"}}}), "OTHER");
-  EXPECT_THAT(found({.options = {{"awsProfileName", "none"}}}), ::testing::HasSubstr("has no profile none"));
+  EXPECT_EQ(found({"IAMLoginModule", {{"awsProfileName", "other"}}}), "OTHER");
+  EXPECT_THAT(found({"IAMLoginModule", {{"awsProfileName", "none"}}}),
+              ::testing::HasSubstr("has no profile none"));
 }
 
 TEST_F(MskLoginTest, KeepsKeysOnlyUntilTheyEnd) {
