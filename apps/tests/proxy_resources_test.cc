@@ -176,7 +176,7 @@ TEST(ProxiedClusters, AnswerWithAnErrorIfTheyCannotBeAsked) {
   EXPECT_EQ(proxy.get("/v3/clusters").status, 503u);
   EXPECT_EQ(proxy.get("/v3/clusters/unknown").status, 503u) << "could be the cluster that does not respond";
   EXPECT_LT(std::chrono::steady_clock::now() - began, std::chrono::seconds(15));
-  EXPECT_EQ(proxy.get("/v3/clusters/behind-proxy/topics").status, 501u);
+  EXPECT_EQ(proxy.get("/v3/clusters/behind-proxy/topics").status, 503u);
 }
 
 }  // namespace

@@ -110,7 +110,6 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
 
   static std::shared_ptr<client::Cluster> open_client(network::IoThreads& threads,
                                                       const ClusterSettings& settings) {
-    if (settings.sends_proxy_header != ProxyHeaderVersion::kNone) return nullptr;  // the client sends none
     // The cluster itself has read the same file already.
     auto security = read_upstream_security(settings);
     return std::make_shared<client::Cluster>(

@@ -1,8 +1,9 @@
-"""Two instances of the proxy behind a load balancer: a client may learn a topic's id at the other one."""
+"""Two instances of the proxy: side by side behind a load balancer, or one in front of the other."""
 import pytest
 
-from harness import calls
+from harness import calls, rest
 from harness.broker import Broker, Proxy
+from harness.layouts import Service, add_proxy
 from harness.records import batch_of
 from harness.waiting import eventually
 
@@ -31,3 +32,14 @@ def test_a_topic_id_of_the_other_instance(use, tmp_path, stack):
     topic_id = calls.metadata(first.address)["Topics"][0]["TopicId"]
     assert use(second.address, topic_id) == 0
     assert use(blue.address, topic_id) == 100, "UNKNOWN_TOPIC_ID for another tenant"
+
+
+@pytest.mark.quick
+def test_http_of_a_proxy_in_front_of_another(tmp_path, stack):
+    broker = stack.enter_context(Broker(tmp_path / "broker"))
+    inner = Proxy(tmp_path / "inner", broker.address, options=["--accept-proxy-header=true"])
+    stack.enter_context(inner)
+    outer = Service("proxy", tmp_path, [inner.address])
+    stack.callback(outer.stop)
+    add_proxy(outer, "--send-proxy-header=v2")
+    assert rest.call("GET", f"{rest.cluster_url(outer.endpoints[0])}/topics")["data"] == []
