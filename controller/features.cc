@@ -32,10 +32,6 @@ protocol::FeatureLevelRecord level_record(std::string_view name, std::int16_t le
 
 }  // namespace
 
-std::span<const KnownFeature> known_features() {
-  return kFeatures;
-}
-
 const KnownFeature* known_feature(std::string_view name) {
   const auto found = std::find_if(std::begin(kFeatures), std::end(kFeatures),
                                   [&](const KnownFeature& feature) { return feature.name == name; });

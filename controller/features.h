@@ -34,8 +34,7 @@ struct KnownFeature {
   VersionRange range;         // levels that Barnabas reads
   std::int16_t format_level;  // level in new clusters; 0: no record is written
 };
-// Sorted by name. Includes metadata.version and kraft.version.
-std::span<const KnownFeature> known_features();
+// Null for an unknown name. Knows metadata.version and kraft.version, too.
 const KnownFeature* known_feature(std::string_view name);
 // The levels that this node can work with. It registers with them at other nodes.
 FeatureRanges readable_features();

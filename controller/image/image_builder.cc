@@ -79,7 +79,6 @@ ReplayResult ImageBuilder::replay(const protocol::ProducerIdsRecord& record) {
                   next_.next_producer_id_);
   }
   next_.next_producer_id_ = record.next_producer_id;
-  next_.producer_id_broker_ = {record.broker_id, record.broker_epoch};
   changes_.producer_ids = true;
   return {};
 }

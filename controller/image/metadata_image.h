@@ -157,8 +157,6 @@ class MetadataImage {
 
   // The first id of the next producer id block.
   std::int64_t next_producer_id() const { return next_producer_id_; }
-  // Id and epoch of the broker that got the last block.
-  std::pair<std::int32_t, std::int64_t> producer_id_broker() const { return producer_id_broker_; }
 
   const PersistentMap<Uuid, AclEntry, std::hash<Uuid>>& acls() const { return acls_; }
   const ScramMap& scram_credentials() const { return *scram_; }
@@ -191,7 +189,6 @@ class MetadataImage {
   Shared<ControllerMap> controllers_;
   Shared<FeatureLevels> features_;
   std::int64_t next_producer_id_ = 0;
-  std::pair<std::int32_t, std::int64_t> producer_id_broker_{-1, -1};
   PersistentMap<Uuid, AclEntry, std::hash<Uuid>> acls_;
   Shared<ScramMap> scram_;
   Shared<QuotaMap> quotas_;

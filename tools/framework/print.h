@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/joined.h"
 #include "common/text.h"
 
 namespace barnabas::tools {
@@ -44,18 +45,5 @@ void print_table(const std::vector<Row>& rows, std::vector<std::size_t> least);
 
 // Lines in which each cell is as wide as its column and is followed by a tab.
 std::string tabbed_table(const std::vector<Row>& rows);
-
-// "a,b,c"
-template <class Range>
-std::string joined(const Range& parts, std::string_view separator = ",") {
-  std::string out;
-  bool first = true;
-  for (const auto& part : parts) {
-    if (!first) out += separator;
-    first = false;
-    out += concat(part);
-  }
-  return out;
-}
 
 }  // namespace barnabas::tools

@@ -9,6 +9,8 @@ import pytest
 from confluent_kafka import Producer
 
 from harness import calls
+from harness.broker import Broker, free_ports
+from harness.certificates import Certificates
 from harness.layouts import TOKEN
 from harness.rest import ask, call, cluster_url
 from harness.secured import USERS
@@ -215,3 +217,21 @@ def test_search_and_tail_need_the_right_to_read(new_service):
     for route in ("search", "live"):
         with pytest.raises(urllib.error.HTTPError, match="403"):
             get(f"{records}/{route}", **alice)
+
+
+@pytest.mark.parametrize("layout", ["one"])
+@pytest.mark.usefixtures("layout")
+def test_chunks_and_events_over_https(tmp_path, monkeypatch):
+    pki = Certificates(tmp_path)
+    monkeypatch.setenv("SSL_CERT_FILE", str(pki / "ca.pem"))
+    monkeypatch.setattr(urllib.request, "_opener", None)  # may have loaded the authorities
+    endpoint = f"https://localhost:{free_ports(1)[0]}"
+    with Broker(tmp_path / "broker", {**pki.settings(), "admin.listeners": endpoint, "admin.token": TOKEN}):
+        topics = f"{cluster_url(endpoint)}/topics"
+        call("POST", topics, {"topic_name": "wide", "partitions_count": 200})
+        with get(f"{topics}/wide/partitions") as response:
+            assert response.headers["Transfer-Encoding"] == "chunked"
+            assert len(json.load(response)["data"]) == 200
+        tail = Tail(endpoint, "wide")
+        write(f"{topics}/wide", "one")
+        assert tail.take(1) == ["one"]
