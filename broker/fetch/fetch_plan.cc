@@ -97,6 +97,8 @@ Result<FetchPlan, ErrorCode> FetchPlan::make(const FetchRequest& request, std::i
       const MutexLock lock(session->mutex);
       if (put_all(*session, plan.partitions_)) {
         plan.session_ = session;
+        sessions.sweep(*session);
+        plan.take_due(*session);
       } else {
         sessions.remove(session->id);  // the client then sends all partitions in each request
       }
@@ -113,17 +115,75 @@ Result<FetchPlan, ErrorCode> FetchPlan::make(const FetchRequest& request, std::i
     sessions.remove(session->id);
     return unexpected(ErrorCode::kFetchSessionIdNotFound);  // the client then opens a new session
   }
-  if (session->order.empty()) {
+  if (session->by_key.empty()) {
     // As in Kafka, a session without partitions is closed and the response has no session.
     sessions.remove(session->id);
     return plan;
   }
   session->next_epoch = epoch_after(session->next_epoch);
-  plan.partitions_.reserve(session->order.size());
-  for (const auto& entry : session->order) plan.partitions_.push_back(entry.partition);
+  sessions.sweep(*session);
+  plan.take_due(*session);
   plan.session_ = session;
   plan.incremental_ = true;
   return plan;
+}
+
+void FetchPlan::take_due(FetchSession& session) {
+  partitions_.clear();
+  taken_.clear();
+  for (const auto& entry : session.due()) {
+    partitions_.push_back(entry->partition);
+    taken_.push_back({entry, entry->changes});
+  }
+  wakes_ = session.wakes;
+}
+
+void FetchPlan::refuse(RefusalOf refusal_of) {
+  refusal_of_ = std::move(refusal_of);
+  set_refusals();
+}
+
+void FetchPlan::set_refusals() {
+  for (std::size_t at = 0; refusal_of_ && at < partitions_.size(); ++at) {
+    FetchPartition& partition = partitions_[at];
+    const bool is_same = at > 0 && partitions_[at - 1].key.topic == partition.key.topic;
+    partition.refusal = is_same ? partitions_[at - 1].refusal : refusal_of_(partition.key.topic);
+  }
+}
+
+void FetchPlan::watch(const PartitionManager& manager, bool is_follower) {
+  if (!session_) return;
+  const MutexLock lock(session_->mutex);
+  for (const Taken& one : taken_) session_->watch(one.entry, manager, is_follower);
+}
+
+bool FetchPlan::wait(const std::shared_ptr<DataWatcher>& fetch) {
+  if (!session_) return false;
+  const MutexLock lock(session_->mutex);
+  session_->waiting = fetch;
+  return session_->wakes != wakes_;
+}
+
+void FetchPlan::refresh(const PartitionManager& manager, bool is_follower) {
+  if (!session_) return;
+  {
+    const MutexLock lock(session_->mutex);
+    take_due(*session_);
+  }
+  watch(manager, is_follower);
+  set_refusals();
+}
+
+void FetchPlan::rest(const FetchPass& pass) {
+  if (!session_) return;
+  const MutexLock lock(session_->mutex);
+  for (std::size_t at = 0; at < taken_.size(); ++at) {
+    const FetchedPartition& fetched = pass.partitions[at];
+    FetchSession::Entry& entry = *taken_[at].entry;
+    if (fetched.is_idle && entry.told.high_watermark == fetched.read.high_watermark &&
+        entry.told.log_start_offset == fetched.read.log_start_offset)
+      session_->rest(entry, taken_[at].changes);
+  }
 }
 
 bool FetchPlan::must_tell(const FetchKey& key, const Answer& answer) {
@@ -139,7 +199,7 @@ bool FetchPlan::must_tell(const FetchKey& key, const Answer& answer) {
   } else {
     told = {answer.high_watermark, answer.log_start_offset};
   }
-  if (answer.has_records) session_->move_to_back(key);
+  if (answer.has_records) session_->move_to_back(*found->second);
   return !incremental_ || changed || answer.has_error || answer.has_records || answer.has_extras;
 }
 

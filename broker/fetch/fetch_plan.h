@@ -2,9 +2,11 @@
 // incremental response.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <vector>
 
+#include "broker/fetch/fetch_reader.h"
 #include "broker/fetch/fetch_session.h"
 #include "common/result.h"
 #include "protocol/error_code.h"
@@ -19,19 +21,26 @@ class FetchPlan {
   static Result<FetchPlan, protocol::ErrorCode> make(const protocol::FetchRequest& request,
                                                      std::int16_t version, FetchSessionCache& sessions);
 
-  // Sets the refusal of each partition to refusal_of(const FetchTopic&), which is called once for adjacent
+  // Sets the refusal of each partition, now and in each refresh(). `refusal_of` is called once for adjacent
   // partitions of a topic.
-  template <class RefusalOf>
-  void refuse(const RefusalOf& refusal_of) {
-    for (std::size_t at = 0; at < partitions_.size(); ++at) {
-      FetchPartition& partition = partitions_[at];
-      const bool is_same = at > 0 && partitions_[at - 1].key.topic == partition.key.topic;
-      partition.refusal = is_same ? partitions_[at - 1].refusal : refusal_of(partition.key.topic);
-    }
-  }
+  using RefusalOf = std::function<protocol::ErrorCode(const FetchTopic&)>;
+  void refuse(RefusalOf refusal_of);
 
-  // In read order.
+  // In read order. With a session, only those that are due.
   const std::vector<FetchPartition>& partitions() const { return partitions_; }
+  bool has_session() const { return session_ != nullptr; }
+
+  // --- these have no effect without a session ---
+
+  // Subscribes the session to the replicas of partitions(). Call it before the first read.
+  void watch(const PartitionManager& manager, bool is_follower);
+  // Has `fetch` called when a partition may have new records. Returns true if that is so already.
+  bool wait(const std::shared_ptr<DataWatcher>& fetch);
+  // Replaces partitions() by those that are due now, and watches them. Call it before each further read.
+  void refresh(const PartitionManager& manager, bool is_follower);
+  // Lets the partitions rest that have nothing to tell. `pass` is a read of partitions().
+  void rest(const FetchPass& pass);
+
   // 0 for a fetch without a session.
   std::int32_t session_id() const { return session_ ? session_->id : 0; }
 
@@ -50,7 +59,17 @@ class FetchPlan {
   bool is_incremental() const { return incremental_; }
 
  private:
+  struct Taken {
+    std::shared_ptr<FetchSession::Entry> entry;
+    std::uint64_t changes = 0;  // of the entry, at that time
+  };
+  void take_due(FetchSession& session) REQUIRES(session.mutex);
+  void set_refusals();
+
   std::vector<FetchPartition> partitions_;
+  std::vector<Taken> taken_;  // with a session: one for each of `partitions_`
+  std::uint64_t wakes_ = 0;   // of the session, at that time
+  RefusalOf refusal_of_;
   std::shared_ptr<FetchSession> session_;
   bool incremental_ = false;
 };

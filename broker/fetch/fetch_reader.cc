@@ -121,7 +121,9 @@ FetchPass read_partitions(const PartitionManager& manager, const std::vector<Fet
         fetched.error == ErrorCode::kNone && !fetched.diverging && !fetched.preferred_replica;
     pass.has_news |= !is_read;
     const storage::ReadResult& read = fetched.read;
-    pass.has_more |= is_read && read.next_offset < end_of(fetched, limits.bound);
+    const bool has_more = is_read && read.next_offset < end_of(fetched, limits.bound);
+    pass.has_more |= has_more;
+    fetched.is_idle = is_read && !has_more && read.records.empty();
     const auto bytes = static_cast<std::int64_t>(read.records.size());
     if (bytes > 0) min_one_batch = limits.batch_of_each;
     left = std::max<std::int64_t>(0, left - bytes);

@@ -39,6 +39,7 @@ struct FetchedPartition {
   std::optional<storage::EpochEndOffset> diverging;  // KIP-595
   std::optional<std::int32_t> preferred_replica;     // to read from instead (KIP-392)
   storage::ReadResult read;                          // offsets are -1 if the partition could not be read
+  bool is_idle = false;                              // no error, no records, and none left to read
   std::string message;                               // error message for the log
 };
 

@@ -1,34 +1,111 @@
 #include "broker/fetch/fetch_session.h"
 
+#include <algorithm>
 #include <limits>
+#include <utility>
 
+#include "broker/fetch/fetch_reader.h"
 #include "controller/managers/topic_name.h"
 
 namespace barnabas::broker {
 
-bool FetchSession::put(FetchPartition partition) {
-  if (const auto found = by_key.find(partition.key); found != by_key.end()) {
-    found->second->partition = std::move(partition);
-    return true;
+void FetchSession::Entry::data_changed(WatchList& list) {
+  const std::shared_ptr<FetchSession> owner = session.lock();
+  if (!owner) return;
+  std::shared_ptr<DataWatcher> fetch;
+  {
+    const MutexLock lock(owner->mutex);
+    if (is_removed) return;
+    owner->make_due(shared_from_this());
+    // A follower gets a new high watermark with its next response, but that ends no wait.
+    if (&list == for_watermark) {
+      for_watermark = nullptr;
+      return;
+    }
+    if (&list == for_records) for_records = nullptr;
+    ++owner->wakes;
+    fetch = owner->waiting.lock();
   }
-  if (partition.key.topic.name().size() > controller::kMaxTopicNameLength || !room_->take()) return false;
-  const FetchKey key = partition.key;
-  order.push_back({std::move(partition), {}});
-  by_key.emplace(key, std::prev(order.end()));
+  if (fetch) fetch->data_changed(list);
+}
+
+void FetchSession::Entry::stop_watching() {
+  for_records = for_watermark = nullptr;
+  if (const auto replica = std::exchange(watched, {}).lock()) {
+    replica->watchers().remove(this);
+    replica->followers().remove(this);
+  }
+}
+
+FetchSession::~FetchSession() {
+  for (const auto& [key, entry] : by_key) entry->stop_watching();
+  room_->give_back(by_key.size());
+}
+
+bool FetchSession::put(FetchPartition partition) {
+  auto found = by_key.find(partition.key);
+  if (found == by_key.end()) {
+    if (partition.key.topic.name().size() > controller::kMaxTopicNameLength || !room_->take()) return false;
+    found = by_key.emplace(partition.key, std::make_shared<Entry>()).first;
+    found->second->session = weak_from_this();
+    move_to_back(*found->second);
+  }
+  found->second->partition = std::move(partition);
+  make_due(found->second);
   return true;
 }
 
 void FetchSession::remove(const FetchKey& key) {
   const auto found = by_key.find(key);
   if (found == by_key.end()) return;
-  order.erase(found->second);
+  found->second->stop_watching();
+  found->second->is_due = false;
+  found->second->is_removed = true;
   by_key.erase(found);
   room_->give_back(1);
 }
 
-void FetchSession::move_to_back(const FetchKey& key) {
-  if (const auto found = by_key.find(key); found != by_key.end())
-    order.splice(order.end(), order, found->second);
+void FetchSession::make_due(const std::shared_ptr<Entry>& entry) {
+  ++entry->changes;
+  entry->is_due = true;
+  if (!std::exchange(entry->is_listed, true)) due_.push_back(entry);
+}
+
+void FetchSession::sweep(std::int64_t now_ms, std::int64_t sweep_ms) {
+  if (swept_ms_ && now_ms - *swept_ms_ < sweep_ms) return;
+  swept_ms_ = now_ms;
+  for (const auto& [key, entry] : by_key) make_due(entry);
+}
+
+const FetchSession::Entries& FetchSession::due() {
+  std::erase_if(due_, [](const std::shared_ptr<Entry>& entry) {
+    entry->is_listed = entry->is_due;
+    return !entry->is_listed;
+  });
+  const auto turn_of = [](const std::shared_ptr<Entry>& entry) { return entry->turn; };
+  if (!std::ranges::is_sorted(due_, {}, turn_of)) std::ranges::sort(due_, {}, turn_of);
+  return due_;
+}
+
+void FetchSession::watch(const std::shared_ptr<Entry>& entry, const PartitionManager& manager,
+                         bool is_follower) {
+  if (entry->is_removed ||
+      (entry->for_records != nullptr && (entry->for_watermark != nullptr) == is_follower))
+    return;
+  entry->stop_watching();
+  const auto found = find_partition(manager, entry->partition.key);
+  if (!found) return;
+  Partition& replica = **found;
+  entry->watched = *found;
+  entry->for_records = is_follower ? &replica.followers() : &replica.watchers();
+  replica.watchers().add(entry);
+  if (!is_follower) return;
+  entry->for_watermark = &replica.watchers();
+  replica.followers().add(entry);
+}
+
+void FetchSession::rest(Entry& entry, std::uint64_t changes) {
+  if (entry.changes == changes && entry.for_records != nullptr) entry.is_due = false;
 }
 
 std::shared_ptr<FetchSession> FetchSessionCache::create(bool by_topic_id) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "broker/fetch/fetch_partition.h"
+#include "broker/partition/partition_manager.h"
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "common/random.h"
@@ -44,37 +45,74 @@ class FetchSessionRoom {
   std::atomic<std::size_t> taken_{0};
 };
 
-// The partitions of a session in the order in which they are served next. Guarded by its mutex, because a
-// faulty client can use one session from two connections.
-class FetchSession {
+// The partitions of a session, and which of them are due: those that a request has to read. A partition rests
+// after a read that found nothing to tell. It is due again when the client changes it or when its replica
+// wakes its watchers, so idle partitions cost a request nothing.
+//
+// Some changes wake nobody: retention, ACLs, a directory that fails. A follower must also show now and then
+// that it is alive. So all partitions are due at the first request after `sweep_ms`.
+//
+// Guarded by its mutex, because a faulty client can use one session from two connections. Create it with
+// make_shared.
+class FetchSession : public std::enable_shared_from_this<FetchSession> {
  public:
-  struct Entry {
+  // Guarded by the mutex of its session.
+  struct Entry final : DataWatcher, std::enable_shared_from_this<Entry> {
+    void data_changed(WatchList& list) override;
+    void stop_watching();
+
+    std::weak_ptr<FetchSession> session;  // constant
     FetchPartition partition;
     ToldPartition told;
+    std::uint64_t turn = 0;     // lower ones are served first
+    std::uint64_t changes = 0;  // how often it was made due
+    bool is_due = false;
+    bool is_listed = false;  // in `due_`
+    bool is_removed = false;
+    std::weak_ptr<Partition> watched;  // weak, so that the files of a deleted topic are closed
+    // The lists of `watched` that have this entry, or null. Only a follower has both.
+    const WatchList* for_records = nullptr;
+    const WatchList* for_watermark = nullptr;
   };
+  using Entries = std::vector<std::shared_ptr<Entry>>;
 
   FetchSession(std::int32_t session_id, bool uses_topic_ids, std::shared_ptr<FetchSessionRoom> room)
       : id(session_id), by_topic_id(uses_topic_ids), room_(std::move(room)) {}
   FetchSession(const FetchSession&) = delete;
-  ~FetchSession() { room_->give_back(by_key.size()); }
+  ~FetchSession();
 
   const std::int32_t id;
   const bool by_topic_id;  // created by version 13 or later; a session never mixes ids and names
 
   Mutex mutex;
   std::int32_t next_epoch GUARDED_BY(mutex) = 1;
-  std::list<Entry> order GUARDED_BY(mutex);
   // A sorted map, because clients choose the keys and could cause collisions in a hash table.
-  std::map<FetchKey, std::list<Entry>::iterator> by_key GUARDED_BY(mutex);
+  std::map<FetchKey, std::shared_ptr<Entry>> by_key GUARDED_BY(mutex);
+  std::weak_ptr<DataWatcher> waiting GUARDED_BY(mutex);  // the fetch that learns of new records
+  std::uint64_t wakes GUARDED_BY(mutex) = 0;             // how often there were some
 
   // Returns false and stores nothing if the partition limit is reached or the topic name is too long.
   bool put(FetchPartition partition) REQUIRES(mutex);
   void remove(const FetchKey& key) REQUIRES(mutex);
   // Called for partitions that returned records, so that the other partitions are served first next time.
-  void move_to_back(const FetchKey& key) REQUIRES(mutex);
+  void move_to_back(Entry& entry) REQUIRES(mutex) { entry.turn = ++turns_; }
+  // Makes all partitions due, unless that was done within `sweep_ms`.
+  void sweep(std::int64_t now_ms, std::int64_t sweep_ms) REQUIRES(mutex);
+  // In the order in which they are served.
+  const Entries& due() REQUIRES(mutex);
+  // Makes the entry due at the next change of its partition, if that is here. Read it afterwards.
+  void watch(const std::shared_ptr<Entry>& entry, const PartitionManager& manager, bool is_follower)
+      REQUIRES(mutex);
+  // For an entry that had nothing to tell. No effect if it has changed since `changes` was taken.
+  void rest(Entry& entry, std::uint64_t changes) REQUIRES(mutex);
 
  private:
+  void make_due(const std::shared_ptr<Entry>& entry) REQUIRES(mutex);
+
   const std::shared_ptr<FetchSessionRoom> room_;
+  Entries due_ GUARDED_BY(mutex);  // and those that have come to rest or were removed since due()
+  std::uint64_t turns_ GUARDED_BY(mutex) = 0;
+  std::optional<std::int64_t> swept_ms_ GUARDED_BY(mutex);
 };
 
 // The sessions of a broker. The numbers of sessions and of their partitions are limited. Thread-safe.
@@ -84,6 +122,7 @@ class FetchSessionCache {
     std::size_t slots = 1000;                // max.incremental.fetch.session.cache.slots
     std::size_t partitions = 500'000;        // total for all sessions; up to 0.5 KB each
     std::int64_t min_eviction_ms = 120'000;  // min.incremental.fetch.session.eviction.ms
+    std::int64_t sweep_ms = 250;             // see FetchSession
   };
   FetchSessionCache(Limits limits, const Clock& clock, std::unique_ptr<Random> random)
       : limits_(limits),
@@ -96,6 +135,9 @@ class FetchSessionCache {
   // Returns the session and marks it as recently used. Null if the id is unknown.
   std::shared_ptr<FetchSession> find(std::int32_t id);
   void remove(std::int32_t id);
+  void sweep(FetchSession& session) const REQUIRES(session.mutex) {
+    session.sweep(clock_.monotonic_ms(), limits_.sweep_ms);
+  }
   std::size_t size() const;
   // Number of sessions evicted since the broker started.
   std::int64_t evictions() const;

@@ -56,7 +56,7 @@ void fill(FetchResponse::PartitionData& data, FetchedPartition&& fetched, storag
 
 bool ParkedFetch::enough(const FetchPass& pass) const {
   return pass.has_news || pass.bytes >= wants_.min_bytes || (pass.has_more && pass.bytes > 0) ||
-         wants_.max_wait_ms <= 0 || pass.partitions.empty();
+         wants_.max_wait_ms <= 0 || (pass.partitions.empty() && !plan_.has_session());
 }
 
 bool ParkedFetch::is_early(const FetchPass& pass) const {
@@ -67,7 +67,10 @@ bool ParkedFetch::is_early(const FetchPass& pass) const {
 
 void ParkedFetch::begin() {
   const MutexLock lock(mutex_);
+  const bool is_repeated = left_ms_ != wants_.max_wait_ms;
+  if (is_repeated) plan_.refresh(service_.partitions, is_follower());
   FetchPass pass = read_partitions(service_.partitions, plan_.partitions(), wants_.limits);
+  if (!is_repeated) plan_.rest(pass);
   if (is_early(pass)) {
     left_ms_ -= kEarlyFetchStepMs;
     service_.scheduler.after(std::chrono::milliseconds(kEarlyFetchStepMs),
@@ -75,8 +78,9 @@ void ParkedFetch::begin() {
     return;
   }
   if (enough(pass)) return answer(std::move(pass));
-  watch(pass);
-  if (moved_since(pass) && look(false)) return;
+  if (!plan_.has_session()) watch(pass);
+  const bool has_moved = plan_.has_session() ? plan_.wait(shared_from_this()) : moved_since(pass);
+  if (has_moved && look(false)) return;
   if (hurry() != nullptr) {
     hurry()->held().add(shared_from_this());
     if (hurry()->is_on()) left_ms_ = std::min(left_ms_, FollowerHurry::kLongestWaitMs);
@@ -117,8 +121,9 @@ void ParkedFetch::data_changed(WatchList& list) {
   const MutexLock lock(mutex_);
   if (!reply_) return;
   if (client_->gone) return stop_waiting();
-  list.add(shared_from_this());
-  look(/*now=*/hurry() != nullptr && &list == &hurry()->held());
+  const bool is_hurry = hurry() != nullptr && &list == &hurry()->held();
+  if (!plan_.has_session() && !is_hurry) list.add(shared_from_this());
+  look(/*now=*/is_hurry);
 }
 
 void ParkedFetch::time_out() {
@@ -131,7 +136,10 @@ void ParkedFetch::time_out() {
 }
 
 bool ParkedFetch::look(bool now) {
+  plan_.refresh(service_.partitions, is_follower());
   FetchPass pass = read_partitions(service_.partitions, plan_.partitions(), wants_.limits);
+  // What changes now stays due for a follower, whose next request must acknowledge it: see note_follower().
+  if (!is_follower()) plan_.rest(pass);
   if (!now && !enough(pass)) return false;
   answer(std::move(pass));
   return true;

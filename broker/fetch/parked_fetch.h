@@ -15,8 +15,8 @@
 namespace barnabas::broker {
 
 // The response is sent by the handler, by a partition with new records, by the FollowerHurry or by the timer,
-// whichever is first. If the client has disconnected by then, the fetch is dropped. While it waits, the watch
-// lists and the timer own it.
+// whichever is first. If the client has disconnected by then, the fetch is dropped. While it waits, the timer
+// owns it and, without a session, the watch lists.
 class ParkedFetch final : public DataWatcher, public std::enable_shared_from_this<ParkedFetch> {
  public:
   struct Wants {
@@ -42,6 +42,7 @@ class ParkedFetch final : public DataWatcher, public std::enable_shared_from_thi
   bool enough(const FetchPass& pass) const REQUIRES(mutex_);
   // Whether a follower knows a leader epoch that this broker will probably learn in a moment.
   bool is_early(const FetchPass& pass) const REQUIRES(mutex_);
+  // These two are for a fetch without a session.
   void watch(const FetchPass& pass) REQUIRES(mutex_);
   bool moved_since(const FetchPass& pass) const REQUIRES(mutex_);
   bool is_follower() const { return wants_.limits.bound == storage::ReadBound::kLogEnd; }

@@ -36,9 +36,9 @@ bool check_rights(const Access& access, const FetchService& service, bool is_fol
     plan.refuse([](const FetchTopic&) { return protocol::ErrorCode::kTopicAuthorizationFailed; });
     return false;
   }
-  const auto image = service.metadata != nullptr ? service.metadata->get()
-                                                 : std::make_shared<const controller::MetadataImage>();
-  plan.refuse([&](const FetchTopic& topic) {
+  plan.refuse([access, metadata = service.metadata](const FetchTopic& topic) {
+    const auto image =
+        metadata != nullptr ? metadata->get() : std::make_shared<const controller::MetadataImage>();
     return access.topic_refusal(Operation::kRead, *image, topic.id(), topic.name());
   });
   return true;
@@ -54,6 +54,7 @@ void handle_fetch(const api::RequestContext& context, FetchService& service, pro
   if (is_follower) reply.from_follower();
   auto plan = FetchPlan::make(request, version, service.sessions);
   if (!plan) return reply.send(failed(plan.error()));
+  plan->watch(service.partitions, is_follower);
   if (check_rights(Access(context), service, is_follower, *plan) && is_follower)
     note_follower(service.partitions, plan->partitions(), follower, service.propose);
 

@@ -90,6 +90,7 @@ void Partition::set_rules(std::shared_ptr<const TopicRules> rules) {
 
 void Partition::apply(const controller::PartitionImage& image) {
   const bool leads = image.leader == broker_id_;
+  bool is_new_epoch = false;
   {
     const ExclusiveLock role(role_);
     {
@@ -99,7 +100,7 @@ void Partition::apply(const controller::PartitionImage& image) {
                      static_cast<std::int32_t>(image.replicas.size()),
                      static_cast<std::int32_t>(image.isr.size())};
     }
-    const bool is_new_epoch = image.leader_epoch != leader_epoch_ || !leading_;
+    is_new_epoch = image.leader_epoch != leader_epoch_ || !leading_;
     if (leads) {
       // An error can be ignored: it is an I/O error that took the directory offline, so later appends fail.
       if (is_new_epoch) (void)log_->assign_epoch(image.leader_epoch);
@@ -118,8 +119,8 @@ void Partition::apply(const controller::PartitionImage& image) {
     leading_.store(leads, std::memory_order_release);
   }
   if (leads && watermark_->is_replicated()) watermark_->settle();
-  if (leads) return;
-  watermark_->fail_waits(ErrorCode::kNotLeaderOrFollower);
+  if (leads && !is_new_epoch) return;
+  if (!leads) watermark_->fail_waits(ErrorCode::kNotLeaderOrFollower);
   watchers_->wake();
   followers_->wake();
 }

@@ -1,6 +1,7 @@
 #include "broker/replication/leader_session.h"
 
 #include <limits>
+#include <utility>
 
 namespace barnabas::broker {
 
@@ -17,23 +18,34 @@ void LeaderSession::add(protocol::FetchRequest& request, const ReplicaKey& key,
   partition.partition_max_bytes = records.bytes_max;
 }
 
-void LeaderSession::prepare(protocol::FetchRequest& request, const Wanted& wanted) {
+void LeaderSession::want(const ReplicaKey& key, const std::optional<WantedRecords>& records) {
+  const auto known = wanted_.find(key);
+  if (known == wanted_.end() ? !records : known->second == records) return;
+  changed_.insert(key);
+  if (records)
+    wanted_[key] = *records;
+  else
+    wanted_.erase(known);
+}
+
+void LeaderSession::prepare(protocol::FetchRequest& request) {
   request.session_id = id_;
   request.session_epoch = epoch_;
-  for (const auto& [key, records] : wanted) {
-    const auto known = known_.find(key);
-    if (epoch_ == 0 || known == known_.end() || known->second != records) add(request, key, records);
+  const std::set<ReplicaKey> changed = std::exchange(changed_, {});
+  if (epoch_ == 0) {
+    for (const auto& [key, records] : wanted_) add(request, key, records);
+    return;
   }
-  if (epoch_ > 0) {
-    for (const auto& [key, records] : known_) {
-      if (wanted.contains(key)) continue;
-      auto& forgotten = request.forgotten_topics_data;
-      if (forgotten.empty() || forgotten.back().topic_id != key.topic_id)
-        forgotten.emplace_back().topic_id = key.topic_id;
-      forgotten.back().partitions.push_back(key.partition);
+  for (const ReplicaKey& key : changed) {
+    if (const auto found = wanted_.find(key); found != wanted_.end()) {
+      add(request, key, found->second);
+      continue;
     }
+    auto& forgotten = request.forgotten_topics_data;
+    if (forgotten.empty() || forgotten.back().topic_id != key.topic_id)
+      forgotten.emplace_back().topic_id = key.topic_id;
+    forgotten.back().partitions.push_back(key.partition);
   }
-  known_ = wanted;
 }
 
 bool LeaderSession::answered(protocol::ErrorCode error, std::int32_t session_id) {
@@ -55,7 +67,6 @@ bool LeaderSession::answered(protocol::ErrorCode error, std::int32_t session_id)
 // Names the old session once more, which closes it.
 void LeaderSession::reset() {
   epoch_ = 0;
-  known_.clear();
 }
 
 }  // namespace barnabas::broker

@@ -4,6 +4,8 @@
 #include <compare>
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <set>
 
 #include "common/uuid.h"
 #include "protocol/error_code.h"
@@ -33,9 +35,13 @@ class LeaderSession {
  public:
   using Wanted = std::map<ReplicaKey, WantedRecords>;
 
+  // Changes what the next request asks for; nullopt leaves the partition out.
+  void want(const ReplicaKey& key, const std::optional<WantedRecords>& records);
+  const Wanted& wanted() const { return wanted_; }
+
   // Fills in the session and the partitions. The response must be passed to answered(), or its failure to
   // reset(), before the next request.
-  void prepare(protocol::FetchRequest& request, const Wanted& wanted);
+  void prepare(protocol::FetchRequest& request);
   // False if the leader has refused the session: the next request opens a new one.
   bool answered(protocol::ErrorCode error, std::int32_t session_id);
   void reset();
@@ -45,7 +51,8 @@ class LeaderSession {
 
   std::int32_t id_ = 0;
   std::int32_t epoch_ = 0;  // 0 opens a session
-  Wanted known_;
+  Wanted wanted_;
+  std::set<ReplicaKey> changed_;  // since the last request
 };
 
 }  // namespace barnabas::broker

@@ -24,6 +24,8 @@ constexpr std::chrono::milliseconds kFirstPause(20);
 // usually follow, and the leader may refuse the first attempts because it does not know its role yet.
 constexpr std::chrono::milliseconds kHurry(250);
 constexpr std::chrono::milliseconds kShortWait(20);
+// Between two looks at all partitions. Retention and full disks change them without a response.
+constexpr std::chrono::milliseconds kSweep(250);
 constexpr int kFailuresToLog = 5;
 constexpr std::int64_t kLatest = -1;
 constexpr std::int64_t kEarliest = -2;
@@ -36,6 +38,7 @@ ReplicaFetcher::Lag ReplicaFetcher::add(std::shared_ptr<Partition> partition, st
       [self = shared_from_this(), partition = std::move(partition), leader_epoch, lag]() mutable {
         const ReplicaKey key = key_of(*partition);
         self->sources_[key] = Source{std::move(partition), leader_epoch, std::move(lag)};
+        self->due_.insert(key);
         self->hurry();
         self->fetch();
       });
@@ -57,7 +60,9 @@ void ReplicaFetcher::hurry() {
 void ReplicaFetcher::remove(std::shared_ptr<Partition> partition) {
   environment_.loop->post([self = shared_from_this(), partition = std::move(partition)] {
     const auto found = self->sources_.find(key_of(*partition));
-    if (found != self->sources_.end() && found->second.partition == partition) self->sources_.erase(found);
+    if (found == self->sources_.end() || found->second.partition != partition) return;
+    self->due_.insert(found->first);
+    self->sources_.erase(found);
   });
 }
 
@@ -68,28 +73,40 @@ void ReplicaFetcher::stop() {
   });
 }
 
-LeaderSession::Wanted ReplicaFetcher::wanted(Time now) const {
-  LeaderSession::Wanted wanted;
-  const bool is_quota_exceeded = environment_.quota.is_exceeded();
-  for (const auto& [key, source] : sources_) {
-    if (source.not_before > now) continue;
-    // A fetch would bring the replica back among the in-sync ones, where it holds up the next write.
-    if (source.partition->log().lacks_space()) continue;
-    if (is_quota_exceeded && !source.is_caught_up && source.partition->is_throttled_follower()) continue;
-    const Partition::Position from = source.partition->position();
-    wanted[key] = {source.leader_epoch, from.offset, from.last_epoch, from.log_start_offset,
-                   settings_.partition_bytes_max};
+std::optional<WantedRecords> ReplicaFetcher::wanted(const Source& source, Time now) const {
+  // Without space, a fetch would bring the replica back among the in-sync ones, to hold up the next write.
+  if (source.not_before > now || source.partition->log().lacks_space()) return std::nullopt;
+  if (!source.is_caught_up && source.partition->is_throttled_follower() && environment_.quota.is_exceeded())
+    return std::nullopt;
+  const Partition::Position from = source.partition->position();
+  return WantedRecords{source.leader_epoch, from.offset, from.last_epoch, from.log_start_offset,
+                       settings_.partition_bytes_max};
+}
+
+void ReplicaFetcher::update_session(Time now) {
+  const auto update = [&](const ReplicaKey& key, const Source* source) {
+    const auto records = source == nullptr ? std::nullopt : wanted(*source, now);
+    session_.want(key, records);
+    // The quota can hold back a replica that is behind at any time.
+    if (source != nullptr &&
+        (!records || (!source->is_caught_up && source->partition->is_throttled_follower())))
+      due_.insert(key);
+  };
+  for (const ReplicaKey& key : std::exchange(due_, {})) {
+    const auto found = sources_.find(key);
+    update(key, found == sources_.end() ? nullptr : &found->second);
   }
-  return wanted;
+  if (now < next_sweep_) return;
+  next_sweep_ = now + kSweep;
+  for (const auto& [key, source] : sources_) update(key, &source);
 }
 
 // The fetch ends when a paused partition is due again.
 std::chrono::milliseconds ReplicaFetcher::longest_wait(Time now) const {
   auto wait = waits_long_ ? settings_.wait : std::min(settings_.wait, kShortWait);
-  if (asked_.size() == sources_.size()) return wait;
-  for (const auto& [key, source] : sources_)
-    if (source.not_before > now && source.not_before < now + wait)
-      wait = std::chrono::ceil<std::chrono::milliseconds>(source.not_before - now);
+  for (const ReplicaKey& key : due_)
+    if (const Time again = sources_.at(key).not_before; again > now && again < now + wait)
+      wait = std::chrono::ceil<std::chrono::milliseconds>(again - now);
   return wait;
 }
 
@@ -104,8 +121,8 @@ void ReplicaFetcher::fetch_after(std::chrono::milliseconds delay) {
 void ReplicaFetcher::fetch() {
   if (busy_ || stopped_ || sources_.empty()) return;
   const Time now = std::chrono::steady_clock::now();
-  asked_ = wanted(now);
-  if (asked_.empty()) return fetch_after(kFirstPause);
+  update_session(now);
+  if (session_.wanted().empty()) return fetch_after(kFirstPause);
   protocol::FetchRequest request;
   request.replica_state.replica_id = settings_.broker_id;
   request.replica_state.replica_epoch = environment_.broker_epoch();
@@ -113,7 +130,7 @@ void ReplicaFetcher::fetch() {
   request.max_wait_ms = static_cast<std::int32_t>(longest_wait(now).count());
   request.min_bytes = settings_.bytes_min;
   request.max_bytes = settings_.bytes_max;
-  session_.prepare(request, asked_);
+  session_.prepare(request);
   busy_ = true;
   environment_.peers.send<protocol::FetchResponse>(
       leader_, std::move(request), {.timeout = settings_.timeout},
@@ -176,8 +193,9 @@ void ReplicaFetcher::pause(Source& source, std::string_view why) {
 void ReplicaFetcher::take(const ReplicaKey& key, const protocol::FetchResponse::PartitionData& data,
                           Work& work) {
   const auto found = sources_.find(key);
-  const auto asked = asked_.find(key);
-  if (found == sources_.end() || asked == asked_.end()) return;
+  const auto asked = session_.wanted().find(key);
+  if (found == sources_.end() || asked == session_.wanted().end()) return;
+  due_.insert(key);
   Source& source = found->second;
   // The partition was added again meanwhile, with another leader epoch or another log.
   if (asked->second.leader_epoch != source.leader_epoch ||

@@ -7,6 +7,8 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <vector>
 
 #include "broker/cluster/peers.h"
@@ -78,7 +80,8 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   void hurry();
   void fetch();
   void fetch_after(std::chrono::milliseconds delay);
-  LeaderSession::Wanted wanted(Time now) const;
+  std::optional<WantedRecords> wanted(const Source& source, Time now) const;
+  void update_session(Time now);
   std::chrono::milliseconds longest_wait(Time now) const;
   void answered(Result<protocol::FetchResponse, client::Error> response);
   void take(const ReplicaKey& key, const protocol::FetchResponse::PartitionData& data, Work& work);
@@ -96,10 +99,11 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   const std::int32_t leader_;
 
   std::map<ReplicaKey, Source> sources_;
-  LeaderSession session_;
-  LeaderSession::Wanted asked_;  // by the fetch under way
-  Time hurry_until_{};           // fetches that begin earlier have a short wait
-  bool waits_long_ = false;      // a fetch that hurry() may give up is under way
+  LeaderSession session_;     // changes only between two fetches
+  std::set<ReplicaKey> due_;  // partitions that may differ from what the session has, or are left out of it
+  Time next_sweep_{};         // when all are due
+  Time hurry_until_{};        // fetches that begin earlier have a short wait
+  bool waits_long_ = false;   // a fetch that hurry() may give up is under way
   bool busy_ = false;
   bool stopped_ = false;
   bool is_reachable_ = true;

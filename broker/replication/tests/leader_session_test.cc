@@ -34,9 +34,10 @@ TEST(LeaderSessionTest, TheLeaderAlwaysKnowsWhatIsWanted) {
         wanted.erase(changed);
       else
         wanted[changed] = {3, static_cast<std::int64_t>(random->below(1000)), 2, 0, 1024};
+      session.want(changed, wanted.contains(changed) ? std::optional(wanted[changed]) : std::nullopt);
       if (wanted.empty()) continue;
       protocol::FetchRequest request;
-      session.prepare(request, wanted);
+      session.prepare(request);
       for (const auto& topic : request.topics) sent += topic.partitions.size();
       asked += wanted.size();
       if (random->below(20) == 0) {  // the connection breaks
@@ -64,10 +65,10 @@ TEST(LeaderSessionTest, TheLeaderAlwaysKnowsWhatIsWanted) {
 
 TEST(LeaderSessionTest, WithoutASessionEachRequestIsWhole) {
   LeaderSession session;
-  const LeaderSession::Wanted wanted = {{key(0), {}}, {key(1), {}}};
+  for (const ReplicaKey& one : {key(0), key(1)}) session.want(one, WantedRecords());
   for (int i = 0; i < 3; ++i) {
     protocol::FetchRequest request;
-    session.prepare(request, wanted);
+    session.prepare(request);
     EXPECT_EQ(request.session_epoch, 0);
     ASSERT_EQ(request.topics.size(), 1u);
     EXPECT_EQ(request.topics.front().partitions.size(), 2u);
