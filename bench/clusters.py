@@ -2,7 +2,7 @@
 from pathlib import Path
 from typing import Self
 
-from brokers import Barnabas, Broker, Kafka, Settings
+from brokers import Barnabas, Broker, Earlier, Kafka, Settings
 
 
 class Cluster(Broker):
@@ -40,5 +40,13 @@ class BarnabasCluster(Cluster, Barnabas):
     member = Barnabas
 
 
+class EarlierCluster(Cluster, Earlier):
+    member = Earlier
+
+
 class KafkaCluster(Cluster, Kafka):
     member = Kafka
+
+
+CLUSTERS: dict[type[Broker], type[Broker]] = {Barnabas: BarnabasCluster, Earlier: EarlierCluster,
+                                              Kafka: KafkaCluster}

@@ -7,11 +7,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from brokers import Broker, Failure
+from brokers import ROOT, Broker, Failure
 from counted import Counted
 from http_lists import measure_lists
 from proxies import MOST_CONNECTIONS, SILENT_CONNECTIONS, Proxy
 
+APPLICATIONS = ROOT / "build/bench-applications"
 KIB = 1024
 MB = 1_000_000
 Options = Mapping[str, object]  # of the load program; a list is an option given several times
@@ -110,6 +111,29 @@ def latency(rate: int, linger_ms: int, seconds: int) -> Sample:
         return {"p50 us": figures["p50_us"], "p90 us": figures["p90_us"], "p99 us": figures["p99_us"],
                 "p99.9 us": figures["p999_us"], "max us": figures["max_us"],
                 "broker CPU us/record": cpu * 1e6 / figures["records"]}
+    return sample
+
+
+def applications(partitions: int, rate: int, active: int = 0, linger: int = 5, codec: str = "none") -> Sample:
+    """`active` of the partitions get records; 0: all."""
+    def sample(load: Load, broker: Broker) -> Figures:
+        topic = load.fresh_topic()
+        options = {"bootstrap": broker.address, "topic": topic, "partitions": partitions, "rate": rate,
+                   "active": active or partitions, "linger": linger, "codec": codec,
+                   "seconds": max(1, int(8 * load.scale))}
+        command = [str(APPLICATIONS), *(f"-{name}={value}" for name, value in options.items())]
+        with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True) as child:
+            assert child.stdout is not None
+            child.stdout.readline()
+            before = broker.cpu_seconds()
+            result = child.stdout.readline()
+            cpu = broker.cpu_seconds() - before
+        if child.returncode:
+            raise Failure(f"{broker.address}: the load has failed")
+        load.delete(broker, topic)
+        figures = json.loads(result)
+        return {"broker CPU us/record": cpu * 1e6 / figures["records"], "p50 ms": figures["p50_ms"],
+                "p99 ms": figures["p99_ms"]}
     return sample
 
 
@@ -349,6 +373,11 @@ class Scenario:
     counted: bool = False  # Barnabas runs under Valgrind; runs only when it is named
 
 
+def application(name: str, what: str, sample: Sample, replicated: bool = False) -> Scenario:
+    return Scenario(name, what, sample, rounds=1, warm=True, writes=False, family="applications",
+                    replicated=replicated)
+
+
 SCENARIOS = [
     Scenario("startup", "exec to open port and to the first acknowledged produce", startup, fresh=True,
              rounds=1),
@@ -404,6 +433,18 @@ SCENARIOS = [
              produce(KIB, 16_384, 250_000), warm=True, family="cluster", replicated=True),
     Scenario("cluster-latency", "three replicas: 5,000 records of 1 KiB a second, no linger, acks=all",
              latency(5000, 0, 4), warm=True, family="cluster", replicated=True),
+    application("app-100", "100 partitions, 20,000 records a second", applications(100, 20_000)),
+    application("app-100-zstd", "the same with zstd, 10,000", applications(100, 10_000, codec="zstd")),
+    application("app-4-lz4", "4 partitions, lz4, 40,000, linger 20 ms",
+                applications(4, 40_000, linger=20, codec="lz4")),
+    application("app-100-slow", "100 partitions, 5,000", applications(100, 5000)),
+    application("app-4000", "4,000 partitions, 5,000", applications(4000, 5000)),
+    application("app-1-of-4", "1 of 4 partitions active, 1,000, no linger", applications(4, 1000, 1, 0)),
+    application("app-1-of-4000", "the same with 1 of 4,000", applications(4000, 1000, 1, 0)),
+    application("app-cluster-100", "three replicas: 100 partitions, 5,000", applications(100, 5000), True),
+    application("app-cluster-3", "three replicas: 3 partitions, 500, no linger", applications(3, 500, 3, 0),
+                True),
+    application("app-cluster-3-of-3000", "the same with 3 of 3,000", applications(3000, 500, 3, 0), True),
     Scenario("proxy-produce-1mb", "through a proxy: 1 KiB records in 1 MB batches",
              produce(KIB, MB, 1_000_000), warm=True, family="proxy", proxied=True),
     Scenario("proxy-produce-16k", "through a proxy: 1 KiB records in 16 KiB batches",
