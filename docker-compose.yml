@@ -1,6 +1,6 @@
 # A broker, a topic, a producer and a consumer. `docker-compose up --build`, and
 # `docker-compose logs -f consumer` shows the messages arrive. Programs on the host reach the broker as
-# localhost:9092, or another port with BARNABAS_PORT=19092 docker-compose up.
+# localhost:9092, or another port with BARNABAS_PORT=19092 docker-compose up. Its state is at http://localhost:9080.
 version: "3.8"
 
 services:
@@ -10,43 +10,29 @@ services:
     environment:
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://broker:29092,HOST://localhost:${BARNABAS_PORT:-9092}
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT
+      KAFKA_CREATE_TOPICS: greetings:3:1
+      KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS: 0
     ports:
       - "${BARNABAS_PORT:-9092}:${BARNABAS_PORT:-9092}"
+      - "127.0.0.1:${BARNABAS_HTTP_PORT:-9080}:9080"
     volumes:
       - data:/var/lib/barnabas
-    healthcheck:
-      test: ["CMD", "/bin/busybox", "wget", "-q", "-O", "/dev/null", "http://127.0.0.1:9080/readyz"]
-      interval: 1s
-      timeout: 3s
-      retries: 30
-
-  topic:
-    build: compat-tests/compose
-    image: barnabas-client
-    command: topic greetings 3
-    environment:
-      BOOTSTRAP: broker:29092
-    depends_on:
-      broker:
-        condition: service_healthy
 
   producer:
-    image: barnabas-client
-    command: produce greetings 0
-    environment:
-      BOOTSTRAP: broker:29092
-    depends_on:
-      topic:
-        condition: service_completed_successfully
+    image: barnabas
+    init: true
+    command:
+      - bash
+      - -c
+      - >
+        while echo "hello at $$(date +%T)"; do sleep 1; done |
+        kafka-console-producer --bootstrap-server broker:29092 --topic greetings --sync
+    depends_on: [broker]
 
   consumer:
-    image: barnabas-client
-    command: consume greetings 0
-    environment:
-      BOOTSTRAP: broker:29092
-    depends_on:
-      topic:
-        condition: service_completed_successfully
+    image: barnabas
+    command: kafka-console-consumer --bootstrap-server broker:29092 --topic greetings --group readers --from-beginning
+    depends_on: [broker]
 
 volumes:
   data:

@@ -58,7 +58,7 @@ bool changes_something(std::string_view method) {
 
 bool is_open_to_all(std::string_view path) {
   return path == "/" || path == "/livez" || path == "/readyz" || path == "/metrics" ||
-         path == "/openapi.json";
+         path == "/openapi.json" || path == "/v1/status/ready";
 }
 
 bool equal_in_constant_time(std::string_view left, std::string_view right) {
@@ -71,11 +71,11 @@ bool equal_in_constant_time(std::string_view left, std::string_view right) {
   return difference == 0;
 }
 
-Gate::Gate(std::string token, Readers readers, std::vector<std::string> allowed_hosts, bool has_users)
+Gate::Gate(std::string token, Readers readers, std::vector<std::string> allowed_hosts, GateOptions options)
     : token_(std::move(token)),
       readers_(readers),
       allowed_hosts_(std::move(allowed_hosts)),
-      has_users_(has_users) {}
+      options_(std::move(options)) {}
 
 bool Gate::host_allowed(std::string_view host) const {
   const std::string_view name = host_name_of(host);
@@ -83,6 +83,8 @@ bool Gate::host_allowed(std::string_view host) const {
   const std::string lowered = lower_case(name);
   if (lowered == "localhost" || is_ip_address(lowered)) return true;
   return std::any_of(allowed_hosts_.begin(), allowed_hosts_.end(), [&](const std::string& allowed) {
+    if (allowed == "<local>") return !lowered.contains('.');
+    if (allowed.starts_with("*.")) return lowered.ends_with(lower_case(allowed.substr(1)));
     return allowed == "*" || lower_case(allowed) == lowered;
   });
 }
@@ -98,8 +100,8 @@ std::optional<Response> Gate::check(const RequestHead& head) const {
   const bool changes = changes_something(head.method);
   const bool may_read =
       readers_ == Readers::kEverybody || (readers_ == Readers::kThisMachine && head.peer_is_local);
-  const bool is_guarded = !may_read && !is_open_to_all(head.path);
-  if (!has_users_ && (changes || is_guarded)) {
+  const bool is_guarded = !may_read && !is_open(head);
+  if (!options_.has_users && (changes || is_guarded)) {
     if (auto refusal = check_token(head)) return refusal;
   }
   const bool needs_type = head.has_body || !head.content_type.empty();
@@ -113,8 +115,12 @@ std::optional<Response> Gate::check(const RequestHead& head) const {
 }
 
 bool Gate::needs_user(const RequestHead& head) const {
-  const bool is_open = is_open_to_all(head.path) && !changes_something(head.method);
-  return has_users_ && !is_open && !has_token(head);
+  return options_.has_users && (!is_open(head) || changes_something(head.method)) && !has_token(head);
+}
+
+bool Gate::is_open(const RequestHead& head) const {
+  const bool has_names = head.path == "/metrics" || (head.path == "/readyz" && head.has_query);
+  return is_open_to_all(head.path) && !(options_.hides_names && has_names && !head.peer_is_local);
 }
 
 bool Gate::has_token(const RequestHead& head) const {
@@ -125,10 +131,13 @@ bool Gate::has_token(const RequestHead& head) const {
 
 std::optional<Response> Gate::check_token(const RequestHead& head) const {
   if (has_token(head)) return std::nullopt;
+  const std::string& file = options_.token_file;
   Response refusal = error_response(
       401, 40101,
-      "This request needs a bearer token: the value of the setting admin.token or, if it is not set, "
-      "the content of the file admin.token in the broker's data directory.");
+      concat("This request needs the header 'Authorization: Bearer TOKEN'. ",
+             file.empty() ? "The token is the value of the setting admin.token, or of admin_token in a proxy."
+                          : concat("On the broker's machine, this command prints the token: cat ", file,
+                                   " - and for a container: docker compose exec SERVICE cat ", file)));
   refusal.headers.emplace_back("WWW-Authenticate", "Bearer");
   return refusal;
 }

@@ -21,17 +21,26 @@ struct RequestHead {
   std::string_view content_type;
   bool has_body = true;
   bool peer_is_local = false;  // a loopback address
+  bool has_query = false;
 };
 
 // Who may read without the token.
 enum class Readers : std::uint8_t { kEverybody, kThisMachine, kNone };
+
+struct GateOptions {
+  bool has_users = false;
+  // Other machines need the token also for what names topics and groups: /metrics, and /readyz with a query.
+  bool hides_names = false;
+  std::string token_file = {};  // for refusals; empty: the token is a setting
+};
 
 // Protects the operator's browser from foreign web pages: they must not reach the endpoint through a host
 // name that resolves to this machine (Host), by a cross-origin request (Origin) or by a form (content type).
 // The paths of is_open_to_all() need no token, every change does. Constant; thread-safe.
 class Gate {
  public:
-  Gate(std::string token, Readers readers, std::vector<std::string> allowed_hosts, bool has_users = false);
+  // An allowed host is a name, "*", an ending such as "*.internal", or "<local>" for all names without a dot.
+  Gate(std::string token, Readers readers, std::vector<std::string> allowed_hosts, GateOptions options = {});
 
   // Returns the error response, or nothing if the request is allowed.
   std::optional<Response> check(const RequestHead& head) const;
@@ -40,13 +49,14 @@ class Gate {
 
  private:
   bool host_allowed(std::string_view host) const;
+  bool is_open(const RequestHead& head) const;
   bool has_token(const RequestHead& head) const;
   std::optional<Response> check_token(const RequestHead& head) const;
 
   const std::string token_;
   const Readers readers_;
   const std::vector<std::string> allowed_hosts_;
-  const bool has_users_;
+  const GateOptions options_;
 };
 
 // For a request without a known user and the right password.

@@ -221,6 +221,7 @@ constexpr SchemaRow kSchemas[] = {
     {"EntryPoint", "Links to the parts of the API.",
      "kind:string! metadata:ResourceMetadata! openapi:Relationship! metrics:Relationship! "
      "readiness:Relationship! clusters:Relationship!"},
+    {"Status", "Whether clients can be served: ready or booting.", "status:string!"},
     {"Liveness", "The process responds.", "alive:boolean!"},
     {"Readiness", "Whether clients can be served.", "ready:boolean! reason:string!"},
 };

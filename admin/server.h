@@ -28,8 +28,10 @@ struct ServerOptions {
   std::vector<std::string> listeners = {"http://127.0.0.1:9080"};
   // Returns the certificate for new https connections. Called on the server's thread.
   std::function<std::shared_ptr<ssl_ctx_st>()> tls = {};
-  std::string token = {};  // required for every change; empty: no changes are possible
+  std::string token = {};       // required for every change; empty: no changes are possible
+  std::string token_file = {};  // as in GateOptions
   Readers readers = Readers::kEverybody;
+  bool hides_names = false;  // as in GateOptions
   // Checks the Authorization header. If this is set, all requests need a user or the token, except those that
   // are open to all. Called on the server's thread; must not block.
   std::function<void(std::string authorization, UserAnswer answer)> check_user = {};

@@ -155,7 +155,8 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
                             .authorization = view(head[http::field::authorization]),
                             .content_type = view(head[http::field::content_type]),
                             .has_body = !parser_->is_done(),
-                            .peer_is_local = peer_is_local_};
+                            .peer_is_local = peer_is_local_,
+                            .has_query = target.contains('?')};
     if (auto refusal = core_->gate().check(facts)) return refuse_head(std::move(*refusal));
     user_.clear();
     if (!core_->gate().needs_user(facts)) return accept_head();

@@ -31,7 +31,8 @@ class SessionCore {
   SessionCore(const ServerOptions& options, const Router& router)
       : options_(options),
         router_(router),
-        gate_(options.token, options.readers, options.allowed_hosts, options.check_user != nullptr),
+        gate_(options.token, options.readers, options.allowed_hosts,
+              {options.check_user != nullptr, options.hides_names, options.token_file}),
         context_(std::make_unique<boost::asio::io_context>(1)) {}
 
   boost::asio::io_context& context() { return *context_; }

@@ -39,6 +39,7 @@ struct Options {
   std::string command;
   std::string cluster_id;
   std::string config;
+  broker::ConfigTexts overrides;
   bool ignores_formatted = false;
   bool is_standalone = false;
   bool has_no_controllers = false;
@@ -109,7 +110,9 @@ Result<std::vector<std::string>, std::string> directories_of(const Options& opti
                                                              broker::ConfigTexts& texts) {
   if (options.config.empty()) return unexpected(std::string("argument --config/-c is required"));
   const OptionRegistry registry = broker::all_options();
-  auto config = node::read_server_config({.properties_file = options.config}, registry);
+  auto config = node::read_server_config(
+      {.properties_file = options.config, .overrides = {options.overrides.begin(), options.overrides.end()}},
+      registry);
   if (!config) return unexpected(std::move(config.error()));
   texts = std::move(config->texts);
   return node::log_directory_paths(texts);
@@ -134,6 +137,17 @@ Result<controller::VoterSet, std::string> chosen_voters(const Options& options,
   return node::parse_initial_controllers(options.initial_controllers, self->endpoints.front().listener);
 }
 
+// The server refuses directories of another cluster than that in its settings. Scripts that format at each
+// start with a random id, as Testcontainers does, mean any id.
+std::string cluster_id_of(const Options& options, const broker::ConfigTexts& settings) {
+  const auto wanted = settings.find("barnabas.cluster.id");
+  if (!options.ignores_formatted || wanted == settings.end() || trim(wanted->second).empty())
+    return options.cluster_id;
+  std::string id(trim(wanted->second));
+  if (id != options.cluster_id) std::printf("Using the cluster id of the settings, %s.\n", id.c_str());
+  return id;
+}
+
 int format(const Options& options) {
   if (options.cluster_id.empty()) return fail("argument --cluster-id/-t is required");
   broker::ConfigTexts texts;
@@ -151,6 +165,7 @@ int format(const Options& options) {
   const std::string metadata = named == texts.end() || trim(named->second).empty()
                                    ? directories->front()
                                    : std::string(trim(named->second));
+  const std::string cluster_id = cluster_id_of(options, texts);
   int formatted = 0;
   for (const std::string& path : *directories) {
     storage::LogDirectory directory(*files, path);
@@ -167,8 +182,7 @@ int format(const Options& options) {
                 formatted == 0 ? "metadata" : "data", path.c_str(),
                 std::string(controller::metadata_version_name(controller::kFormatMetadataVersion)).c_str());
     const Uuid wanted = path == metadata && self ? self->key.directory_id : Uuid();
-    if (const auto done = directory.complete_identity(*found, options.cluster_id, node_id, *random, wanted);
-        !done)
+    if (const auto done = directory.complete_identity(*found, cluster_id, node_id, *random, wanted); !done)
       return fail(done.error().to_string());
     if (path == metadata && options.is_standalone && self) {
       controller::Voter only = *self;
@@ -183,7 +197,11 @@ int format(const Options& options) {
     request.metadata_directory = metadata;
     if (self) request.voters = *voters;
     request.follows_others = options.has_no_controllers || (request.voters.empty() && !voters->empty());
-    request.initial_records = options.users;
+    const OptionRegistry registry = broker::all_options();
+    auto users = broker::initial_users(
+        {registry, std::make_shared<const broker::ConfigTexts>(texts), nullptr, nullptr});
+    if (!users) return fail(users.error());
+    request.initial_records = options.users.empty() ? std::move(*users) : options.users;
     request.now_ms = SystemClock().wall_ms();
     if (const auto done = controller::format_directories(*files, request); !done) return fail(done.error());
   }
@@ -215,9 +233,10 @@ int show(const Options& options) {
 
 }  // namespace
 
-int run_storage_tool(std::span<const std::string> words) {
-  const auto options = parse(words);
+int run_storage_tool(std::span<const std::string> words, const broker::ConfigTexts& overrides) {
+  auto options = parse(words);
   if (!options) return fail(options.error());
+  options->overrides = overrides;
   if (options->command == "random-uuid") {
     std::printf("%s\n", Uuid::random(*system_random()).to_string().c_str());
     return EXIT_SUCCESS;

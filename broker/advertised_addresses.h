@@ -1,12 +1,14 @@
 // Selects the address that clients use to reach a broker.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "api/request_context.h"
 #include "controller/image/registration.h"
@@ -26,12 +28,16 @@ class AdvertisedAddresses {
 
   AdvertisedAddresses() = default;
   // `without_host`: names of this broker's listeners that have no advertised host. `adaptive`: applies to all
-  // of them (barnabas.advertise.adaptive).
-  AdvertisedAddresses(std::int32_t broker_id, std::set<std::string> without_host, bool adaptive = false)
-      : broker_id_(broker_id), without_host_(std::move(without_host)), adaptive_(adaptive) {}
+  // of them (barnabas.advertise.adaptive). `forwarders`: barnabas.advertise.localhost.to.
+  AdvertisedAddresses(std::int32_t broker_id, std::set<std::string> without_host, bool adaptive = false,
+                      std::vector<std::string> forwarders = {})
+      : broker_id_(broker_id),
+        without_host_(std::move(without_host)),
+        adaptive_(adaptive),
+        forwarders_(std::move(forwarders)) {}
 
   // Returns the registered address. For this broker's listeners without an advertised host, returns the local
-  // address of the client's connection, which the client can reach for certain.
+  // address of the client's connection, which the client can reach unless its port is forwarded.
   Address of(std::int32_t broker_id, const controller::Endpoint& endpoint,
              const api::ClientConnection& client) const {
     const Address registered{endpoint.host, endpoint.port};
@@ -40,8 +46,10 @@ class AdvertisedAddresses {
     if (const auto changed = changed_.load()) {
       if (const auto found = changed->find(endpoint.listener); found != changed->end()) return found->second;
     }
-    if (without_host_.contains(endpoint.listener) && !client.local_address.empty())
-      return {client.local_address, endpoint.port};
+    if (without_host_.contains(endpoint.listener) && !client.local_address.empty()) {
+      const bool is_forwarded = std::ranges::count(forwarders_, client.peer_address) > 0;
+      return {is_forwarded ? "localhost" : client.local_address, endpoint.port};
+    }
     return registered;
   }
 
@@ -55,6 +63,7 @@ class AdvertisedAddresses {
   const std::int32_t broker_id_ = -1;
   const std::set<std::string> without_host_;
   const bool adaptive_ = false;
+  const std::vector<std::string> forwarders_;
   std::atomic<std::shared_ptr<const ByListener>> changed_;
 };
 

@@ -11,10 +11,11 @@ namespace {
 
 std::set<std::string> listeners_without_host(const ListenerSettings& listeners) {
   std::set<std::string> names;
-  for (const auto* endpoints : {&listeners.advertised, &listeners.advertised_controller}) {
-    for (const auto& endpoint : *endpoints)
-      if (endpoint.host.empty()) names.insert(endpoint.name);
-  }
+  for (const auto& endpoint : listeners.advertised)
+    if (endpoint.host.empty()) names.insert(endpoint.name);
+  // Other nodes compare the host that they are told with the certificate, which has the machine's name.
+  for (const auto& endpoint : listeners.advertised_controller)
+    if (endpoint.host.empty() && !endpoint.protocol.contains("SSL")) names.insert(endpoint.name);
   return names;
 }
 
@@ -39,7 +40,8 @@ SharedParts::SharedParts(const NodeEnvironment& given, LiveConfigs& live, NodeId
       identity(std::move(own)),
       listeners(std::move(bound)),
       addresses(identity.node_id, listeners_without_host(listeners),
-                live.layers()->flag("barnabas.advertise.adaptive")),
+                live.layers()->flag("barnabas.advertise.adaptive"),
+                live.layers()->list("barnabas.advertise.localhost.to")),
       unreached(given.scheduler),
       authorization(*live.layers()),
       request_log(given.clock, [this](const Uuid& id) { return topic_name(*metadata.get(), id); }),

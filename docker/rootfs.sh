@@ -1,7 +1,7 @@
 #!/bin/bash
 # rootfs.sh PROGRAM FOLDER: creates the file system of the broker's image in FOLDER: PROGRAM stripped, the shared
-# libraries it loads, bash, busybox, curl, ss, the settings, and the scripts and tools of Kafka's images under their
-# paths.
+# libraries it loads, bash, busybox and a few other programs, the settings, and the users, folders, scripts and tools
+# of Kafka's images.
 # Run it in the Debian release that PROGRAM was built on.
 set -euo pipefail
 program=$1
@@ -14,19 +14,22 @@ mkdir -m 1777 "$root/tmp"
 strip -o "$root/usr/bin/barnabas" "$program"
 chmod 755 "$root/usr/bin/barnabas"
 install "$(command -v bash)" "$root/bin/bash"
-install "$(command -v curl)" "$(command -v ss)" "$root/usr/bin/" # for health checks
+ln -s /bin/bash "$root/usr/bin/bash"
+others=(curl ss pgrep openssl) # for health checks and init containers
+for name in "${others[@]}"; do install "$(command -v "$name")" "$root/usr/bin/"; done
+ln -s pgrep "$root/usr/bin/pkill"
 
 # The libraries of curl include that of Kerberos, which the program loads when it needs it.
 # Debian has /lib and /lib64 inside /usr, but the program names its loader without /usr.
-ldd "$program" "$root/bin/bash" "$root/usr/bin/"{curl,ss} |
+ldd "$program" "$root/bin/bash" "${others[@]/#/$root/usr/bin/}" |
   sed -n 's/.*=> \(\/[^ ]*\).*/\1/p; s/^[[:space:]]*\(\/[^ ]*ld-linux[^ ]*\).*/\1/p' | sort -u |
   while read -r library; do install -D "$(realpath "$library")" "$root$library"; done
 
 install "$(command -v busybox)" "$root/bin/busybox"
 "$root/bin/busybox" --list | while read -r name; do
   [ -e "$root/bin/$name" ] || ln -s busybox "$root/bin/$name"
+  [[ $name = nc || -e $root/usr/bin/$name || -L $root/usr/bin/$name ]] || ln -s "/bin/$name" "$root/usr/bin/$name"
 done
-ln -s /bin/busybox "$root/usr/bin/env"
 ln -sf /usr/bin/nc "$root/bin/nc" # see scripts/bin/nc
 ln -sf bash "$root/bin/sh" # the shell of busybox would run its own nc
 cp /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"
@@ -42,23 +45,27 @@ find "$root" -type f -name '*.so*' -printf '%P\n' | while read -r library; do
   file=$(realpath "/$library")
   grep -lxF -e "$file" -e "${file#/usr}" /var/lib/dpkg/info/*.list # dpkg-query -S with patterns takes seconds
 done | xargs basename -s .list | sort -u |
-  xargs dpkg-query -W -f '${Package} ${Version}\n' bash busybox-static ca-certificates curl iproute2 |
+  xargs dpkg-query -W -f '${Package} ${Version}\n' bash busybox-static ca-certificates curl iproute2 openssl procps |
   sort >"$root/usr/share/doc/packages.txt"
 while read -r package _; do
   install -D -m 644 "/usr/share/doc/$package/copyright" "$root/usr/share/doc/$package/copyright"
 done <"$root/usr/share/doc/packages.txt"
 
-printf '%s\n' 'root:x:0:0:root:/root:/bin/bash' 'barnabas:x:1000:1000:barnabas:/var/lib/barnabas:/bin/bash' \
-  >"$root/etc/passwd"
-printf '%s\n' 'root:x:0:' 'barnabas:x:1000:' >"$root/etc/group"
+# The users of other images. 1001 is that of Bitnami and Strimzi.
+printf '%s:/bin/bash\n' root:x:0:0:root:/root barnabas:x:1000:1000::/var/lib/barnabas \
+  appuser:x:1000:1000::/home/appuser kafka:x:1001:0::/opt/kafka redpanda:x:101:101::/var/lib/redpanda \
+  nobody:x:65534:65534::/ >"$root/etc/passwd"
+printf '%s\n' root:x:0: barnabas:x:1000: appuser:x:1000: kafka:x:1001: redpanda:x:101: nogroup:x:65534: \
+  >"$root/etc/group"
 echo 'hosts: files dns' >"$root/etc/nsswitch.conf"
-install -D -m 644 "$here/server.properties" "$root/usr/share/barnabas/server.properties" # to recognize changed ones
-cp "$here/server.properties" "$root/etc/barnabas/"
-cp "$here/server.properties" "$root/opt/kafka/config/"
-cp "$here/server.properties" "$root/etc/kafka/"
-cp "$here/server.properties" "$root/opt/kafka/config/kraft/"
-chown 1000:1000 "$root/var/lib/barnabas"
-chmod 777 "$root/var/lib/barnabas" # for containers with a user of their own
+
+# /usr/share has copies of the settings, to recognize changed ones. See also apps/container/sample_file.h.
+shipped=$root/usr/share/barnabas
+install -D -m 644 "$here/server.properties" "$shipped/server.properties"
+sed 's|^log.dirs=.*|log.dirs=/tmp/kraft-combined-logs|' "$here/server.properties" >"$shipped/sample.properties"
+for folder in etc/barnabas etc/kafka; do cp "$shipped/server.properties" "$root/$folder/"; done
+for folder in config config/kraft; do cp "$shipped/sample.properties" "$root/opt/kafka/$folder/server.properties"; done
+for folder in opt/kafka/config etc/kafka; do echo clientPort=2181 >"$root/$folder/zookeeper.properties"; done
 
 # The start scripts of other images
 place() { # SCRIPT PATH...
@@ -70,10 +77,13 @@ place start.sh /etc/kafka/docker/run /opt/bitnami/scripts/kafka/run.sh /run.sh /
 place entrypoint.sh /opt/bitnami/scripts/kafka/entrypoint.sh /entrypoint.sh
 place debezium-entrypoint.sh /docker-entrypoint.sh
 for name in create-topics.sh broker-list.sh versions.sh; do place "wurstmeister/$name" "/usr/bin/$name"; done
+place bitnami/library.sh /opt/bitnami/scripts/lib{kafka,os,file,log,validations}.sh
 for name in bash-config run configure ensure launch; do place "confluent/$name" "/etc/confluent/docker/$name"; done
 
 # Kafka's tools: with and without .sh, on the PATH and in the folders of other images
 for script in "$here"/scripts/bin/*; do install "$script" "$root/usr/bin/"; done
+ln -s cub "$root/usr/bin/dub"
+ln -s cub "$root/usr/bin/ub"
 "$program" tools | while read -r name; do ln -s barnabas "$root/usr/bin/$name"; done
 for tool in "$root"/usr/bin/{kafka-,zookeeper-}*; do
   name=$(basename "$tool")
@@ -83,3 +93,14 @@ done
 mkdir -p "$root/opt/bitnami" "$root/kafka"
 ln -s /opt/kafka "$root/opt/bitnami/kafka"
 ln -s /opt/kafka/bin "$root/kafka/bin"
+
+# Start scripts edit these as user 1000, or as any user with group 0.
+mkdir -p "$root"/{home/appuser,var/log/kafka,opt/kafka/logs,mnt/shared/config,etc/redpanda,kafka/logs}
+for folder in etc/kafka etc/confluent opt/kafka home/appuser var/log/kafka mnt/shared/config etc/redpanda kafka; do
+  chown -hR 1000:0 "$root/$folder"
+  chmod -R g+w "$root/$folder"
+done
+# A new volume gets the owner and the mode of its folder, and containers may have any user.
+for folder in var/lib/{barnabas,kafka,kafka/data,redpanda,redpanda/data} bitnami{,/kafka,/kafka/data} kafka/data; do
+  install -d -o 1000 -g 1000 -m 777 "$root/$folder"
+done

@@ -14,6 +14,9 @@ constexpr Option kOptions[] = {
     {"barnabas.advertise.adaptive", kBoolean, "false", any_value(), kReadOnly, kActs,
      "Whether each client gets the address at which it has reached this broker, not that in "
      "advertised.listeners."},
+    {"barnabas.advertise.localhost.to", kList, "", list_of(""), kReadOnly, kActs,
+     "Addresses of clients that get localhost for listeners without an advertised host, such as Docker's "
+     "gateway."},
     {"barnabas.frame.timeout.ms", kLong, "0", at_least(0), kReadOnly, kActs,
      "Maximum time from the first to the last byte of a request; 0: only connections.max.idle.ms applies."},
     {"barnabas.request.memory.bytes", kLong, "536870912", at_least(1048576), kReadOnly, kActs,

@@ -29,8 +29,12 @@ AdminToken::~AdminToken() {
   if (!path_.empty()) (void)::unlink(path_.c_str());
 }
 
+std::string AdminToken::path_in(const std::string& directory) {
+  return concat(directory, "/admin.token");
+}
+
 Result<void, std::string> AdminToken::publish(const std::string& directory) {
-  const std::string path = concat(directory, "/admin.token");
+  const std::string path = path_in(directory);
   const std::string line = text_ + "\n";
   // A file left by a killed broker may belong to another user, so it is replaced instead of written to.
   (void)::unlink(path.c_str());

@@ -20,6 +20,7 @@ class AdminToken {
   // Writes the token to the file "admin.token" in `directory`, readable only by its owner. The error is a
   // sentence for the operator.
   Result<void, std::string> publish(const std::string& directory);
+  static std::string path_in(const std::string& directory);
 
  private:
   std::string text_;

@@ -9,7 +9,7 @@
 #include "common/host_port.h"
 #include "common/text.h"
 #include "common/uuid.h"
-#include "node/server.h"
+#include "node/machine_name.h"
 
 namespace barnabas::node {
 namespace {

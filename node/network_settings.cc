@@ -113,16 +113,6 @@ std::int64_t request_memory_bytes(const broker::ConfigLayers& layers) {
   return kafka > 0 ? kafka : layers.integer("barnabas.request.memory.bytes");
 }
 
-admin::ServerOptions admin_options(const broker::ConfigLayers& layers) {
-  admin::ServerOptions options;
-  options.listeners = layers.list("admin.listeners");
-  options.token = text_or_empty(layers, "admin.token");
-  if (!options.token.empty() || !layers.text("authorizer.class.name").empty())
-    options.readers = admin::Readers::kThisMachine;
-  options.allowed_hosts = layers.list("admin.allowed.hosts");
-  return options;
-}
-
 std::int64_t node_id(const broker::ConfigLayers& layers) {
   const auto node = layers.find("node.id");
   return node ? std::get<std::int64_t>(*node) : layers.integer("broker.id");

@@ -1,10 +1,9 @@
-// Builds the settings of threads, listeners and the HTTP server from the options.
+// Builds the settings of threads and listeners from the options.
 #pragma once
 
 #include <cstdint>
 #include <string>
 
-#include "admin/server.h"
 #include "broker/configs/config_layers.h"
 #include "broker/configs/listeners.h"
 #include "network/connection_limits.h"
@@ -20,7 +19,6 @@ network::ConnectionLimits::Limits connection_limits(const broker::ConfigLayers& 
 network::ListenerOptions listener_options(const broker::ConfigLayers& layers,
                                           const broker::ListenerEndpoint& endpoint);
 std::int64_t request_memory_bytes(const broker::ConfigLayers& layers);
-admin::ServerOptions admin_options(const broker::ConfigLayers& layers);
 // node.id, else the older broker.id.
 std::int64_t node_id(const broker::ConfigLayers& layers);
 // barnabas.cluster.id; empty if it is not set.

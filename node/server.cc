@@ -1,17 +1,18 @@
 #include "node/server.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
 
 #include "admin/api.h"
 #include "broker/cluster/peers.h"
+#include "broker/configs/component_settings.h"
 #include "broker/options/all_options.h"
 #include "common/config_providers.h"
 #include "common/logging.h"
 #include "common/process_metrics.h"
 #include "common/text.h"
+#include "node/admin_listeners.h"
 #include "node/backend.h"
 #include "node/listener_security.h"
 #include "node/network_settings.h"
@@ -57,12 +58,6 @@ std::string with_setting(std::string_view error, std::string_view key) {
 }
 
 }  // namespace
-
-std::string machine_name() {
-  char name[256] = {};
-  if (::gethostname(name, sizeof name - 1) != 0 || name[0] == '\0') return "localhost";
-  return name;
-}
 
 Server::Server(broker::ConfigTexts fixed, OtherUsers other_users, const security::OtherAcls* other_acls)
     : other_users_(std::move(other_users)),
@@ -248,7 +243,7 @@ std::optional<security::ScramKeys> Server::scram_keys(security::ScramHash hash,
 // Binds the HTTP port before the data is touched, too. Until the broker has started, requests that need it
 // get 503.
 Result<void, std::string> Server::start_admin() {
-  admin::ServerOptions options = admin_options(*configs_.layers());
+  admin::ServerOptions options = admin_options(*configs_.layers(), endpoints_);
   if (options.listeners.empty()) return {};
   if (std::ranges::any_of(options.listeners, [](const auto& one) { return one.starts_with("https://"); })) {
     auto tls = secure_admin(configs_, *threads_);
@@ -259,20 +254,33 @@ Result<void, std::string> Server::start_admin() {
       return std::shared_ptr<SSL_CTX>(std::move(context), native);
     };
   }
-  // HTTP must not show what a listener with TLS or SASL protects.
-  const auto is_secured = [](const broker::ListenerEndpoint& one) { return one.protocol != "PLAINTEXT"; };
-  if (std::ranges::any_of(is_broker() ? endpoints_.broker : endpoints_.controller, is_secured))
-    options.readers = admin::Readers::kNone;
-  if (options.token.empty()) options.token = admin_token_.emplace(*random_).text();
+  if (options.token.empty()) {
+    options.token = admin_token_.emplace(*random_).text();
+    const auto logs = broker::log_manager_config(*configs_.layers());
+    std::error_code ignored;
+    options.token_file = AdminToken::path_in(std::filesystem::absolute(
+        logs.metadata_directory.empty() ? logs.directories.front() : logs.metadata_directory, ignored));
+  }
   if (configs_.layers()->text("admin.authentication") == "basic") {
     options.check_user = [this](std::string authorization, admin::UserAnswer answer) {
       check_user(std::move(authorization), std::move(answer));
     };
   }
   router_ = std::make_unique<admin::Router>(with_start(admin::make_api(*backend_), serves_));
-  auto started = admin::Server::start(std::move(options), *router_);
+  auto started = admin::Server::start(options, *router_);
+  if (auto others =
+          started ? options.listeners : admin_listeners_on_free_ports(*configs_.layers(), endpoints_);
+      others != options.listeners) {
+    logger.warn(started.error(), ". The HTTP endpoint takes a free port; admin.listeners can name another");
+    options.listeners = std::move(others);
+    started = admin::Server::start(options, *router_);
+  }
   if (!started) return unexpected(with_setting(started.error(), "admin.listeners"));
   admin_ = std::move(*started);
+  for (std::size_t i = 0; i < options.listeners.size(); ++i) {
+    const std::string& text = options.listeners[i];
+    admin_addresses_.push_back(concat(text.substr(0, text.rfind(':') + 1), admin_->ports()[i]));
+  }
   return {};
 }
 
@@ -283,20 +291,14 @@ void Server::check_user(std::string authorization, admin::UserAnswer answer) {
 }
 
 std::string Server::admin_token() const {
-  return admin_token_ ? admin_token_->text() : admin_options(*configs_.layers()).token;
+  return admin_token_ ? admin_token_->text() : admin_options(*configs_.layers(), endpoints_).token;
 }
 
 std::vector<std::string> Server::addresses() const {
   std::vector<std::string> addresses;
   for (const auto& endpoint : endpoints_.broker) addresses.push_back(address_text(endpoint));
   for (const auto& endpoint : endpoints_.controller) addresses.push_back(address_text(endpoint));
-  if (admin_) {
-    const auto configured = configs_.layers()->list("admin.listeners");
-    for (std::size_t i = 0; i < admin_->ports().size(); ++i) {
-      const std::string& text = configured.at(i);
-      addresses.push_back(concat(text.substr(0, text.rfind(':') + 1), admin_->ports()[i]));
-    }
-  }
+  addresses.insert(addresses.end(), admin_addresses_.begin(), admin_addresses_.end());
   return addresses;
 }
 

@@ -23,6 +23,7 @@
 #include "node/changing_listeners.h"
 #include "node/http_users.h"
 #include "node/listener_metrics.h"
+#include "node/machine_name.h"
 #include "node/node.h"
 #include "node/open_files.h"
 #include "security/sasl/scram.h"
@@ -30,9 +31,6 @@
 #include "storage/file_system.h"
 
 namespace barnabas::node {
-
-// The name of this machine or container, which stands for listeners without an advertised host.
-std::string machine_name();
 
 // Created, started and stopped by one thread.
 class Server {
@@ -124,6 +122,7 @@ class Server {
   std::optional<AdminToken> admin_token_;  // none if admin.token is set
   std::unique_ptr<HttpUsers> http_users_;  // null without admin.authentication=basic
   std::unique_ptr<admin::Server> admin_;
+  std::vector<std::string> admin_addresses_;                             // with the actual ports
   std::atomic<bool> serves_ = false;                                     // read by the HTTP endpoint
   std::atomic<const api::Dispatcher*> controller_dispatcher_ = nullptr;  // null until it is served
   std::atomic<bool> serves_brokers_ = false;

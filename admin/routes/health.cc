@@ -17,6 +17,14 @@ void get_readiness(BrokerBackend& backend, RequestPtr request, Responder respond
                     }));
 }
 
+void get_status(BrokerBackend& backend, RequestPtr request, Responder responder) {
+  Call call{std::move(request), std::move(responder), backend};
+  backend.readiness({}, {}, then<Readiness>(std::move(call), [](Call asked, const Readiness& readiness) {
+                      asked.send(readiness.ready ? 200 : 503,
+                                 {{"status", readiness.ready ? "ready" : "booting"}});
+                    }));
+}
+
 void get_metrics(BrokerBackend& backend, RequestPtr request, Responder responder) {
   Call call{std::move(request), std::move(responder), backend};
   backend.metrics(then<std::string>(std::move(call), [](Call asked, std::string text) {
@@ -52,6 +60,15 @@ void add_health_routes(Router& router, BrokerBackend& backend) {
               .response_schema = "Liveness",
               .ignores_unknown_query = true});
   add_readiness_route(router, backend);
+  router.add({.method = "GET",
+              .path = "/v1/status/ready",
+              .operation_id = "getStatus",
+              .summary = "As /readyz, for health checks that were written for Redpanda.",
+              .handler =
+                  [&backend](RequestPtr request, Responder responder) {
+                    get_status(backend, std::move(request), std::move(responder));
+                  },
+              .response_schema = "Status"});
   router.add({.method = "GET",
               .path = "/metrics",
               .operation_id = "getMetrics",

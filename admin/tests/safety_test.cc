@@ -48,8 +48,8 @@ TEST_F(TokenTest, EveryChangeNeedsTheToken) {
   const auto without = ask("POST", kTopics, kNewTopic);
   expect_error(
       without, 401, 40101,
-      "This request needs a bearer token: the value of the setting admin.token or, if it is not set, the "
-      "content of the file admin.token in the broker's data directory.");
+      "This request needs the header 'Authorization: Bearer TOKEN'. The token is the value of the setting "
+      "admin.token, or of admin_token in a proxy.");
   EXPECT_EQ(without.headers.at("www-authenticate"), "Bearer");
   for (const char* wrong :
        {"Authorization: Bearer secret-tokem", "Authorization: Bearer secret-token1", "Authorization: Bearer ",
@@ -72,6 +72,33 @@ RequestHead from_elsewhere(std::string_view path, std::string_view authorization
           .authorization = authorization,
           .content_type = "",
           .peer_is_local = false};
+}
+
+TEST(Gate, AllowsNamesThatNoOtherSiteCanHave) {
+  const Gate gate("secret", Readers::kEverybody, {"<local>", "*.svc"});
+  const auto allows = [&gate](std::string_view host) {
+    RequestHead head = from_elsewhere("/v3/clusters");
+    head.host = host;
+    return !gate.check(head);
+  };
+  for (const char* host : {"kafka:9080", "Kafka", "kafka.default.SVC:9080"})
+    EXPECT_TRUE(allows(host)) << host;
+  for (const char* host : {"example.com:9080", "kafka.", "a.svc.example.com", "example.notsvc", ""})
+    EXPECT_FALSE(allows(host)) << host;
+}
+
+TEST(Gate, HidesNamesOfTopicsFromOtherMachines) {
+  const Gate gate("secret", Readers::kNone, {"*"}, {.hides_names = true, .token_file = "/data/admin.token"});
+  RequestHead metrics = from_elsewhere("/metrics"), readiness = from_elsewhere("/readyz");
+  EXPECT_TRUE(gate.check(metrics)->body.contains("cat /data/admin.token"));
+  EXPECT_FALSE(gate.check(from_elsewhere("/metrics", "Bearer secret")));
+  EXPECT_TRUE(
+      Gate("secret", Readers::kNone, {"*"}, {.has_users = true, .hides_names = true}).needs_user(metrics));
+  metrics.peer_is_local = true;
+  EXPECT_FALSE(gate.check(metrics));
+  EXPECT_FALSE(gate.check(readiness));
+  readiness.has_query = true;
+  EXPECT_EQ(gate.check(readiness)->status, 401);
 }
 
 constexpr std::string_view kOpenPaths[] = {"/", "/livez", "/readyz", "/metrics", "/openapi.json"};

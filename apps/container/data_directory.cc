@@ -1,7 +1,9 @@
 #include "apps/container/data_directory.h"
 
+#include <algorithm>
 #include <set>
 
+#include "common/file_reader.h"
 #include "common/text.h"
 
 namespace barnabas::apps {
@@ -23,10 +25,11 @@ constexpr Volume kVolumes[] = {
     {"/bitnami", "/bitnami/kafka/data"},             //
     {"/kafka/data", "/kafka/data/{id}"},             // debezium/kafka
     {"/kafka", "/kafka/data"},                       // wurstmeister/kafka
+    {"/var/lib/redpanda/data", "/var/lib/redpanda/data"},
+    {"/var/lib/redpanda", "/var/lib/redpanda/data"},
     {"/tmp/kraft-combined-logs", "/tmp/kraft-combined-logs"},
     {"/tmp/kafka-logs", "/tmp/kafka-logs"},
 };
-constexpr std::string_view kOwn = "/var/lib/barnabas/data";
 
 }  // namespace
 
@@ -44,7 +47,24 @@ std::string data_directory(std::string_view mounts, const std::string& node_id) 
       directory.replace(at, kId.size(), node_id);
     return directory;
   }
-  return std::string(kOwn);
+  return kOwnDirectory;
+}
+
+bool has_chosen_own_volume(std::string_view mounts) {
+  constexpr std::size_t kSource = 3, kDigitsOfId = 64;
+  const auto is_id = [](const std::string& name) {
+    return name.size() == kDigitsOfId && name.find_first_not_of("0123456789abcdef") == std::string::npos;
+  };
+  return std::ranges::any_of(split(mounts, '\n'), [&is_id](const std::string& line) {
+    const std::vector<std::string> fields = split(line, ' ');
+    return fields.size() > kMountPoint && fields[kMountPoint].starts_with("/var/lib/barnabas") &&
+           std::ranges::none_of(split(fields[kSource], '/'), is_id);
+  });
+}
+
+std::string read_mounts() {
+  constexpr std::size_t kMostBytes = 64 << 20;
+  return read_file_bytes("/proc/self/mountinfo", FileKind::kAny, kMostBytes).value_or("");
 }
 
 }  // namespace barnabas::apps

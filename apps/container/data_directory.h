@@ -6,8 +6,17 @@
 
 namespace barnabas::apps {
 
+inline constexpr const char* kOwnDirectory = "/var/lib/barnabas/data";
+
+// The content of /proc/self/mountinfo; empty if it cannot be read.
+std::string read_mounts();
+
 // The directory for log.dirs within the volume that is mounted, if it is one of those that images of Kafka
 // have. `mounts` is the content of /proc/self/mountinfo.
 std::string data_directory(std::string_view mounts, const std::string& node_id);
+
+// Whether the stack has mounted something at /var/lib/barnabas, where Docker otherwise puts a nameless
+// volume.
+bool has_chosen_own_volume(std::string_view mounts);
 
 }  // namespace barnabas::apps

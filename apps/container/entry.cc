@@ -3,250 +3,161 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
-#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <fstream>
-#include <future>
-#include <thread>
+#include <filesystem>
 #include <vector>
 
-#include "apps/container/data_directory.h"
-#include "apps/container/init_scripts.h"
-#include "apps/container/settings.h"
-#include "apps/container/settings_files.h"
+#include "apps/container/sample_file.h"
+#include "apps/container/start.h"
+#include "apps/container/status.h"
 #include "apps/container/user.h"
-#include "apps/container/variable_files.h"
-#include "apps/server_program.h"
-#include "broker/options/all_options.h"
-#include "common/file_reader.h"
+#include "apps/container/variables.h"
+#include "apps/proxy_program.h"
+#include "apps/proxy_settings.h"
+#include "apps/storage_tool.h"
+#include "common/joined.h"
 #include "common/logging.h"
 #include "common/text.h"
-#include "node/log_directories.h"
-#include "node/server_config.h"
-#include "security/java_properties.h"
+#include "tools/rpk/rpk.h"
 
 namespace barnabas::apps {
 namespace {
 
-const Logger logger("apps.Container");
+using Words = std::vector<std::string>;
 
 constexpr int kCannotRun = 127;  // of a shell, for a program that does not exist
-constexpr std::chrono::seconds kTimeForOtherBrokers(10);
-constexpr const char* kOwnFile = "/etc/barnabas/server.properties";
-constexpr const char* kInitScripts = "/docker-entrypoint-initdb.d";
-// The file that CUSTOM_INIT_SCRIPT of wurstmeister/kafka may change before the server reads it.
-constexpr const char* kChangeableFile = "/opt/kafka/config/server.properties";
+// Probes and scripts look for kafka.Kafka among the processes.
+constexpr const char* kNameOfServer = "barnabas-kafka.Kafka";
 
-std::string host_name() {
-  std::array<char, 256> name{};
-  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "localhost";
+Words after(const Words& words, std::size_t count) {
+  return {words.begin() + static_cast<std::ptrdiff_t>(count), words.end()};
 }
 
-std::string run_command(const std::string& command) {
-  std::string output;
-  FILE* const pipe = ::popen(command.c_str(), "r");
-  if (pipe == nullptr) return output;
-  std::array<char, 512> part{};
-  while (std::fgets(part.data(), part.size(), pipe) != nullptr) output += part.data();
-  ::pclose(pipe);
-  return std::string(trim(output));
+Words with_first(Words first, const Words& words) {
+  first.insert(first.end(), words.begin(), words.end());
+  return first;
 }
 
-// `file` may be null.
-Result<ContainerSettings, std::string> read_environment(const OwnersFile* file) {
-  ContainerFacts facts{.host_name = host_name(),
-                       .run = run_command,
-                       .read = [](const std::string& path) { return read_file_text(path); },
-                       .exists = path_exists,
-                       .of_file = file == nullptr ? broker::ConfigTexts() : file->texts};
-  std::vector<std::string> warnings;
-  const auto variables = with_file_contents(process_variables(), broker::all_options(), facts, warnings);
-  if (!variables) return unexpected(variables.error());
-  const auto id = variables->find("KAFKA_BROKER_ID");
-  constexpr std::size_t kMostMountBytes = 64 << 20;
-  facts.data_directory =
-      data_directory(read_file_bytes("/proc/self/mountinfo", FileKind::kAny, kMostMountBytes).value_or(""),
-                     id == variables->end() ? "1" : id->second);
-  auto settings = settings_of(*variables, facts, broker::all_options());
-  if (settings) settings->warnings.insert(settings->warnings.begin(), warnings.begin(), warnings.end());
-  return settings;
-}
-
-int fail(const std::string& text) {
-  logger.fatal(text);
-  return EXIT_FAILURE;
-}
-
-void log_notes(const ContainerSettings& settings) {
-  if (settings.log_level) set_log_level(*settings.log_level);
-  for (const std::string& note : settings.notes) logger.info(note);
-  for (const std::string& warning : settings.warnings) logger.warn(warning);
-}
-
-// Returns when as many brokers are there, or after some time.
-void wait_for_brokers(node::Server& server, std::int32_t count) {
-  const auto deadline = std::chrono::steady_clock::now() + kTimeForOtherBrokers;
-  const auto are_there = [&] {
-    const auto image = server.metadata().get();
-    return std::ranges::count_if(image->brokers(), [](const auto& one) { return one.second->active(); }) >=
-           count;
-  };
-  while (!are_there() && server.trouble().empty() && std::chrono::steady_clock::now() < deadline)
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
-}
-
-// Creates the topics of KAFKA_CREATE_TOPICS that do not exist yet. With `has_stack`, the brokers for their
-// replicas may still be starting.
-Result<void, std::string> create_topics(node::Server& server, const std::vector<admin::NewTopic>& topics,
-                                        bool has_stack) {
-  for (const admin::NewTopic& topic : topics) {
-    if (has_stack) wait_for_brokers(server, topic.replication_factor.value_or(1));
-    std::promise<std::string> outcome;
-    server.backend().create_topic(topic, [&outcome](Result<admin::TopicInfo, admin::BackendError> created) {
-      outcome.set_value(created ? "created" : created.error().message);
-    });
-    logger.info("Topic ", topic.name, ": ", outcome.get_future().get());
-  }
-  return {};
-}
-
-void use_mounted_jaas_file() {
-  constexpr const char* kProperty = "java.security.auth.login.config";
-  const std::string path = mounted_jaas_file(path_exists);
-  if (path.empty() || security::java_property(kProperty)) return;
-  // JAVA_TOOL_OPTIONS, because a mistake with quotes in KAFKA_OPTS must not hide it.
-  const char* const given = std::getenv("JAVA_TOOL_OPTIONS");
-  ::setenv("JAVA_TOOL_OPTIONS",
-           concat("-D", kProperty, "=", path, " ", given == nullptr ? "" : given).c_str(), 1);
-}
-
-// Ends if one of the `files` has no effect although it restricts access.
-int run(const CommandLine& line, const std::vector<admin::NewTopic>& topics,
-        const std::vector<OwnersFile>& files = {}) {
-  use_mounted_jaas_file();
-  const auto config = node::read_server_config(line.settings, broker::all_options());
-  if (!config) return fail(config.error());
-  if (std::string error = check_unused(files, line.settings.properties_file.value_or(""), config->texts);
-      !error.empty())
-    return fail(error);
-  const std::vector<std::string> directories = node::log_directory_paths(config->texts);
-  if (const auto done = become_owner_of(directories); !done) return fail(done.error());
-  if (const auto done = run_init_scripts(kInitScripts, directories.front()); !done) return fail(done.error());
-  return run_server(line, [&topics, has_stack = config->stack.has_value()](node::Server& server) {
-    return create_topics(server, topics, has_stack);
-  });
-}
-
-// Writes the settings of the variables to `path`, after those of the owner's `file`, which may be null.
-int write_settings(const std::string& path, const std::vector<OwnersFile>& files, const OwnersFile* file) {
-  const auto settings = read_environment(file);
-  if (!settings) return fail(settings.error());
-  broker::ConfigTexts all = settings->texts;
-  if (file != nullptr) all.insert(file->texts.begin(), file->texts.end());
-  if (std::string error = check_unused(files, file == nullptr ? "" : file->path, all); !error.empty())
-    return fail(error);
-  std::ofstream out(path, std::ios::trunc);
-  const bool is_owners = file != nullptr && file->path == path;
-  if (is_owners) out << file->content << (file->content.ends_with('\n') ? "" : "\n");
-  out << kGeneratedMark;
-  for (const auto& [key, value] : is_owners ? settings->texts : all)
-    out << key << '=' << node::property_text(value) << '\n';
-  out.close();
-  if (!out) return fail(concat("cannot write ", path, ": ", std::strerror(errno)));
-  return EXIT_SUCCESS;
-}
-
-// As confluentinc/cp-kafka, which reads only variables.
-int configure(const std::string& path) {
-  const auto files = find_owners_files();
-  return files ? write_settings(path, *files, nullptr) : fail(files.error());
-}
-
-int launch(const std::string& path) {
-  const auto settings = read_environment(nullptr);
-  if (!settings) return fail(settings.error());
-  log_notes(*settings);
-  return run({.command = Command::kServer, .settings = {path}}, settings->topics);
-}
-
-// Whether a variable stands for a key of server.properties. KAFKA_OPTS, for example, does not.
-bool has_server_settings(const Variables& variables) {
-  return std::ranges::any_of(variables, [](const auto& one) {
-    return meaning_of(one.first).kind == VariableMeaning::Kind::kSetting;
-  });
-}
-
-int start() {
-  const auto files = find_owners_files();
-  if (!files) return fail(files.error());
-  const Variables variables = process_variables();
-  const OwnersFile* file = choose_file(*files, has_server_settings(variables));
-  CommandLine line{.command = Command::kServer};
-  if (file != nullptr) {
-    logger.info("Reading the settings in ", file->path);
-    line.settings.properties_file = file->path;
-    if (file->use == OwnersFile::Use::kAlone) return run(line, {}, *files);
-  }
-  if (const auto command = variables.find("CUSTOM_INIT_SCRIPT"); command != variables.end()) {
-    if (const int code = write_settings(kChangeableFile, *files, file); code != EXIT_SUCCESS) return code;
-    logger.info("CUSTOM_INIT_SCRIPT: ", run_command(command->second));
-    return launch(kChangeableFile);
-  }
-  if (!has_settings(variables) && (file == nullptr || file->path == kOwnFile)) {
-    line.settings.properties_file = kOwnFile;
-    return run(line, {}, *files);
-  }
-  const auto settings = read_environment(file);
-  if (!settings) return fail(settings.error());
-  log_notes(*settings);
-  line.settings.overrides.assign(settings->texts.begin(), settings->texts.end());
-  return run(line, settings->topics, *files);
-}
-
-// Replaces this process by a program of the container, or else by a command of this one. Returns only if that
-// fails.
-int execute(std::span<const std::string> words) {
-  std::string self = "barnabas";
-  std::vector<char*> arguments{self.data()};
-  for (const std::string& word : words) arguments.push_back(const_cast<char*>(word.c_str()));
+// Returns only if that fails. `words` begin with the name of the process.
+void replace_process(const std::string& program, Words words) {
+  std::vector<char*> arguments;
+  for (std::string& word : words) arguments.push_back(word.data());
   arguments.push_back(nullptr);
-  ::execvp(arguments[1], arguments.data() + 1);
-  if (errno == ENOENT) ::execv("/proc/self/exe", arguments.data());
-  std::fprintf(stderr, "cannot run %s: %s\n", arguments[1], std::strerror(errno));
+  ::execvp(program.c_str(), arguments.data());
+}
+
+std::string own_program() {
+  std::error_code ignored;
+  return std::filesystem::read_symlink("/proc/self/exe", ignored);
+}
+
+// Runs this command again under the name of a server, unless the process has it.
+void take_name_of_server(const Words& words) {
+  if (std::strcmp(program_invocation_name, kNameOfServer) != 0)
+    replace_process(own_program(), with_first({kNameOfServer, "container"}, words));
+}
+
+// Runs a program of the container, or else a command of this one.
+int execute(const Words& words) {
+  replace_process(words[0], words);
+  if (errno == ENOENT) replace_process(own_program(), with_first({"barnabas"}, words));
+  std::fprintf(stderr, "cannot run %s: %s\n", words[0].c_str(), std::strerror(errno));
   return kCannotRun;
+}
+
+// server [server.properties] [--override KEY=VALUE]...
+int run_server_command(const Words& words) {
+  std::vector<const char*> pointers;
+  for (const std::string& word : words) pointers.push_back(word.c_str());
+  auto line = parse_command_line(pointers);
+  if (!line || line->command != Command::kServer) return execute(words);
+  take_name_of_server(words);
+  return start_with_arguments(std::move(*line));
+}
+
+int run_storage_command(const Words& words) {
+  broker::ConfigTexts overrides;
+  for (const std::string& word : words) overrides.merge(directory_of_sample(word.substr(word.find('=') + 1)));
+  return run_storage_tool(words, overrides);
+}
+
+int run_proxy_command(const Words& words) {
+  const Variables variables = process_variables();
+  std::string paths;
+  std::error_code ignored;
+  for (const std::string& word : words)
+    paths += concat(" ", std::filesystem::absolute(word, ignored).string());
+  for (const auto& [name, value] : variables) paths += concat(" ", value);
+  const auto command = read_proxy_command(words, [&variables](const std::string& name) {
+    return variables.contains(name) ? std::optional(variables.at(name)) : std::nullopt;
+  });
+  if (command && !command->only_check) Status().set_running(command->settings.admin_listeners);
+  if (const auto done = become_owner_of({}, paths); !done) {
+    Logger("apps.Container").fatal(done.error());
+    return EXIT_FAILURE;
+  }
+  return command ? run_proxy(words) : execute(with_first({"proxy"}, words));
+}
+
+// Redpanda's image passes its command to rpk, and splits words such as "--smp 1" on the way.
+bool is_for_rpk(const Words& words) {
+  const Words first = split(joined(words, " "), ' ');
+  if (first.size() > 1 && first[0] == "cluster")
+    return first[1] == "info" || first[1] == "health" || first[1] == "config";
+  return !first.empty() && (first[0] == "redpanda" || first[0] == "topic");
+}
+
+Words split_at_blanks(const Words& words) {
+  std::string text = joined(words, " ");
+  std::ranges::replace(text, '\n', ' ');
+  Words parts = split(text, ' ');
+  std::erase(parts, "");
+  return parts;
+}
+
+int run_rpk_command(const Words& words) {
+  if (!words.empty() && words[0] == "redpanda") {
+    const Words flags = split_at_blanks(words);
+    if (flags.size() > 1 && flags[1] == "start") {
+      take_name_of_server(flags);
+      return start_as_redpanda(after(flags, 2));
+    }
+  }
+  return tools::run_rpk(words, Status::broker_address());
+}
+
+bool is_of_debezium(const std::string& word) {
+  return word == "start" || word == "list-topics" || word == "create-topic" || word == "watch-topic";
 }
 
 }  // namespace
 
-int run_container(std::span<const std::string> words) {
-  while (!words.empty() && words[0].find('=') != std::string::npos && !words[0].starts_with('-')) {
-    const auto equals = words[0].find('=');
-    ::setenv(words[0].substr(0, equals).c_str(), words[0].substr(equals + 1).c_str(), 1);
-    words = words.subspan(1);
+int run_container(std::span<const std::string> given) {
+  while (!given.empty() && given[0].contains('=') && !given[0].starts_with('-') &&
+         !given[0].starts_with("redpanda ")) {
+    const auto equals = given[0].find('=');
+    ::setenv(given[0].substr(0, equals).c_str(), given[0].substr(equals + 1).c_str(), 1);
+    given = given.subspan(1);
   }
-  if (words.empty()) return start();
-  // Arguments of ubuntu/kafka: [server.properties] [--override KEY=VALUE]...
-  const bool has_file = words[0].ends_with(".properties");
-  const bool is_server = has_file || words[0] == "--override";
-  if (is_server || words[0] == "server") {
-    std::vector<const char*> line;
-    if (is_server) line.push_back("server");
-    if (is_server && !has_file) line.push_back(kOwnFile);
-    for (const std::string& word : words) line.push_back(word.c_str());
-    const auto parsed = parse_command_line(line);
-    if (is_server && !parsed) return fail(parsed.error());
-    return parsed && parsed->command == Command::kServer ? run(*parsed, {}) : execute(words);
+  const Words words(given.begin(), given.end());
+  const std::string first = words.empty() ? "" : words[0];
+  if (words.empty() || (words.size() == 2 && first == "launch")) {
+    take_name_of_server(words);
+    return words.empty() ? start_with_variables() : launch(words[1]);
   }
-  if (words[0] == "proxy") {
-    if (const auto done = become_owner_of({}); !done) return fail(done.error());
-  }
-  if (words.size() == 2 && words[0] == "configure") return configure(words[1]);
-  if (words.size() == 2 && words[0] == "launch") return launch(words[1]);
-  return execute(words);
+  if (words.size() == 2 && first == "configure") return configure(words[1]);
+  if (first == "server") return run_server_command(words);
+  // Arguments of ubuntu/kafka
+  if (first.ends_with(".properties")) return run_server_command(with_first({"server"}, words));
+  if (first == "--override") return run_server_command(with_first({"server", kOwnFile}, words));
+  if (first == "storage") return run_storage_command(after(words, 1));
+  if (first == "proxy") return run_proxy_command(after(words, 1));
+  if (first == "rpk") return run_rpk_command(after(words, 1));
+  if (is_for_rpk(words)) return run_rpk_command(split_at_blanks(words));
+  return execute(is_of_debezium(first) ? with_first({"/docker-entrypoint.sh"}, words) : words);
 }
 
 }  // namespace barnabas::apps

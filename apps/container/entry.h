@@ -8,7 +8,8 @@ namespace barnabas::apps {
 
 // Without words, or with NAME=VALUE for more variables: configures a server from the environment and runs it.
 // With `configure FILE` it only writes the settings, and with `launch FILE` it runs a server with them, as
-// the scripts of confluentinc/cp-kafka do. Anything else is a program to run in the container. Returns the
+// the scripts of confluentinc/cp-kafka do. The commands of other images, such as `redpanda start`, work
+// as there. Anything else is a program to run in the container. Returns the
 // exit code.
 int run_container(std::span<const std::string> words);
 

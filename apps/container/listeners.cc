@@ -1,5 +1,8 @@
 #include "apps/container/listeners.h"
 
+#include <arpa/inet.h>
+
+#include <nlohmann/json.hpp>
 #include <vector>
 
 #include "common/joined.h"
@@ -38,7 +41,44 @@ bool is_set(const broker::ConfigTexts& texts, std::string_view key) {
   return found != texts.end() && !trim(found->second).empty();
 }
 
+// confluentinc/confluent-local knows this listener without being told.
+void complete_listener_of_host(broker::ConfigTexts& texts) {
+  if (!texts.contains(kListeners) || !texts[kListeners].contains("PLAINTEXT_HOST://")) return;
+  texts.try_emplace("listener.security.protocol.map",
+                    "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,PLAINTEXT_HOST:PLAINTEXT");
+  if (texts.contains(kAdvertised)) return;
+  std::vector<std::string> items = items_of(texts[kListeners]);
+  std::erase_if(items, [](const std::string& item) { return item.starts_with("CONTROLLER://"); });
+  texts[kAdvertised] = with_hosts(joined(items), [](std::string& item, std::size_t at, std::size_t length) {
+    if (item.starts_with("PLAINTEXT_HOST://"))
+      item.replace(at, length, "localhost");
+    else if (item.substr(at, length) == "0.0.0.0")
+      item.erase(at, length);
+  });
+}
+
 }  // namespace
+
+std::string forwarding_addresses(std::string_view routes) {
+  std::vector<std::string> addresses{"192.168.65.1"};  // Docker Desktop's host
+  for (const std::string& line : split(routes, '\n')) {
+    const std::vector<std::string> fields = split(line, '\t');  // interface, destination, gateway, ...
+    in_addr gateway{};
+    if (fields.size() < 3 || fields[1] != "00000000") continue;
+    std::from_chars(fields[2].data(), fields[2].data() + fields[2].size(), gateway.s_addr, 16);
+    addresses.emplace_back(::inet_ntoa(gateway));
+  }
+  return joined(addresses);
+}
+
+std::string published_port(std::string_view description, const std::string& port) {
+  const auto json = nlohmann::json::parse(description, nullptr, false);
+  const auto number = parse_number<std::uint16_t>(port.empty() ? kDefaultPort : port);
+  const nlohmann::json::json_pointer place(
+      concat("/NetworkSettings/Ports/", number.value_or(0), "~1tcp/0/HostPort"));
+  return json.contains(place) && json.at(place).is_string() ? json.at(place).get<std::string>()
+                                                            : std::string();
+}
 
 void complete_listeners(broker::ConfigTexts& texts, const OldAddress& old, const std::string& host_name) {
   const auto first = [](const std::string& given, std::string_view otherwise) {
@@ -61,6 +101,7 @@ void complete_listeners(broker::ConfigTexts& texts, const OldAddress& old, const
                                                           std::size_t length) { item.erase(at, length); });
   }
   if (texts.contains(kListeners)) texts[kListeners] = joined(items_of(texts[kListeners]));
+  complete_listener_of_host(texts);
   if (texts.contains(kAdvertised)) {
     texts[kAdvertised] =
         with_hosts(texts[kAdvertised], [&host_name](std::string& item, std::size_t at, std::size_t length) {

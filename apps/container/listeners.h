@@ -19,4 +19,12 @@ struct OldAddress {
 // and replaces an empty advertised host by `host_name`.
 void complete_listeners(broker::ConfigTexts& texts, const OldAddress& old, const std::string& host_name);
 
+// The addresses from which connections to a published port arrive, for barnabas.advertise.localhost.to.
+// `routes` is the content of /proc/net/route.
+std::string forwarding_addresses(std::string_view routes);
+
+// The port of the host that leads to `port`, from Docker's description of the container; empty if there is
+// none.
+std::string published_port(std::string_view description, const std::string& port);
+
 }  // namespace barnabas::apps

@@ -29,6 +29,23 @@ bool is_link(std::string_view value) {
   return value.starts_with("tcp://");
 }
 
+// The images write variables into a properties file, where a backslash continues a line. YAML may have
+// folded the line break into a blank.
+std::string with_joined_lines(std::string_view value) {
+  constexpr std::string_view kBlanks = " \t\r\n";
+  std::string text;
+  for (std::size_t at = 0; at < value.size(); ++at) {
+    const char next = at + 1 < value.size() ? value[at + 1] : '\0';
+    if (value[at] != '\\' || !kBlanks.contains(next)) {
+      text += value[at];
+      if (value[at] == '\\' && next == '\\') text += value[++at];
+    } else if (next == '\n' || next == '\r') {
+      at = std::min(value.find_first_not_of(kBlanks, at + 1), value.size()) - 1;
+    }
+  }
+  return text;
+}
+
 // Reads the variables one by one.
 class Reader {
  public:
@@ -44,7 +61,7 @@ class Reader {
       if (meaning.kind == Kind::kIgnored) ignored_.push_back(variable);
       if (meaning.kind == Kind::kContainer && !trim(value).empty() && !is_link(value))
         given_[meaning.target] = {variable, value};
-      if (meaning.kind == Kind::kSetting) set(variable, meaning.target, value);
+      if (meaning.kind == Kind::kSetting) set(variable, meaning.target, with_joined_lines(value));
       if (meaning.kind == Kind::kZooKeeper &&
           (!trim(value).empty() || meaning.target.ends_with(".algorithm")))
         zookeeper_.emplace_back(variable, std::pair(meaning.target, value));
@@ -142,10 +159,13 @@ class Reader {
         !command.empty() && advertised_host.empty())
       advertised_host = facts_.run(command);
     complete_listeners(texts,
-                       {given("host"), given("port"), std::move(advertised_host), given("advertised port")},
+                       {given("host"), given("port"), advertised_host, advertised_port(advertised_host)},
                        facts_.host_name);
+    if (!texts.contains("listeners") && !facts_.forwarders.empty())
+      texts.try_emplace("barnabas.advertise.localhost.to", facts_.forwarders);
+    settings_.initial_controllers = given("initial controllers");
     derive_directories();
-    if (is_only_node()) complete_single_node();
+    if (is_only_node()) complete_single_node(texts);
     for (auto& [variable, setting] : std::views::reverse(zookeeper_)) {  // the first of two counts
       if (node::has_kraft_settings(texts))
         ignored_.push_back(variable);
@@ -158,6 +178,18 @@ class Reader {
                               facts_.exists, is_bitnami};
     if (std::string error = complete_security(texts, image); !error.empty()) return error;
     return derive_others();
+  }
+
+  // As wurstmeister/kafka, asks Docker for the published port if the stack has mounted its socket. The name
+  // of a service leads to the container's own port instead.
+  std::string advertised_port(const std::string& host) const {
+    const bool is_of_host = host == "localhost" || host.contains('.');
+    if (!given("advertised port").empty() || !is_of_host || settings_.texts.contains("listeners") ||
+        settings_.texts.contains("advertised.listeners") || !facts_.exists("/var/run/docker.sock"))
+      return given("advertised port");
+    return published_port(facts_.run("curl -s -m 5 --noproxy '*' --unix-socket /var/run/docker.sock "
+                                     "\"http://docker/containers/$(hostname)/json\""),
+                          given("port"));
   }
 
   // The directory of the owner's file counts unless the data is in the volume already. Most such files are
@@ -183,15 +215,6 @@ class Reader {
     const auto voters = settings_.texts.find("controller.quorum.voters");
     return (roles == settings_.texts.end() || trim(roles->second) != "broker") &&
            (voters == settings_.texts.end() || voters->second.find(',') == std::string::npos);
-  }
-
-  // Other images have these in the settings that they ship.
-  void complete_single_node() {
-    for (const char* key :
-         {"offsets.topic.replication.factor", "transaction.state.log.replication.factor",
-          "transaction.state.log.min.isr", "share.coordinator.state.topic.replication.factor",
-          "share.coordinator.state.topic.min.isr"})
-      settings_.texts.try_emplace(key, "1");
   }
 
   void derive_node_id() {
@@ -233,10 +256,17 @@ class Reader {
 
 }  // namespace
 
+void complete_single_node(broker::ConfigTexts& texts) {
+  for (const char* key : {"offsets.topic.replication.factor", "transaction.state.log.replication.factor",
+                          "transaction.state.log.min.isr", "share.coordinator.state.topic.replication.factor",
+                          "share.coordinator.state.topic.min.isr"})
+    texts.try_emplace(key, "1");
+}
+
 bool has_settings(const Variables& variables) {
   return std::ranges::any_of(variables, [](const auto& entry) {
     const Kind kind = meaning_of(entry.first).kind;
-    return kind == Kind::kSetting || kind == Kind::kContainer;
+    return kind == Kind::kSetting || kind == Kind::kContainer || kind == Kind::kZooKeeper;
   });
 }
 

@@ -20,6 +20,7 @@ namespace barnabas::apps {
 struct ContainerFacts {
   std::string host_name = {};       // the container's id, unless it was given a name
   std::string data_directory = {};  // for log.dirs
+  std::string forwarders = {};      // as from forwarding_addresses(); empty if ports are not published
   // Runs a shell command of the user and returns its output without the last line break.
   std::function<std::string(const std::string& command)> run = {};
   ReadFile read = [](const std::string& path) { return unexpected("cannot read " + path); };
@@ -30,10 +31,14 @@ struct ContainerFacts {
 struct ContainerSettings {
   broker::ConfigTexts texts = {};  // for server.properties, without what `of_file` has
   std::vector<admin::NewTopic> topics = {};
+  std::string initial_controllers = {};  // as in kafka-storage format
   std::optional<LogLevel> log_level = {};
   std::vector<std::string> notes = {};     // sentences for the log: what was derived or ignored
   std::vector<std::string> warnings = {};  // variables that mean nothing
 };
+
+// Gives internal topics one replica unless that is set, as the settings that other images ship do.
+void complete_single_node(broker::ConfigTexts& texts);
 
 // True if a variable in `variables` is about the broker.
 bool has_settings(const Variables& variables);

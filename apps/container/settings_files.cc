@@ -15,7 +15,6 @@ namespace {
 
 using Use = OwnersFile::Use;
 
-constexpr const char* kShipped = "/usr/share/barnabas/server.properties";
 constexpr const char* kTemplate = "/etc/confluent/docker/kafka.properties.template";
 
 struct Place {
@@ -68,13 +67,14 @@ bool restricts(std::string_view key, std::string_view value) {
 
 Result<std::vector<OwnersFile>, std::string> find_owners_files() {
   const std::string shipped = read_file_text(kShipped).value_or("");
+  const std::string sample = read_file_text(kShippedSample).value_or("");
   std::vector<OwnersFile> files;
   for (const Place& place : kPlaces) {
     for (std::string& path : paths_of(place.pattern)) {
       const auto text = read_file_text(path);
       if (!text) return unexpected(text.error());
       OwnersFile file{std::move(path), place.use, text->substr(0, text->find(kGeneratedMark)), {}};
-      if (file.content == shipped || text->starts_with(kGeneratedMark)) continue;
+      if (file.content == shipped || file.content == sample || text->starts_with(kGeneratedMark)) continue;
       for (auto& [key, value] : parse_properties(latin1_to_utf8(file.content)))
         file.texts[key] = std::move(value);
       files.push_back(std::move(file));

@@ -14,6 +14,10 @@ namespace barnabas::apps {
 // The line after which a file has what the container's variables say. That part is not the owner's.
 inline constexpr std::string_view kGeneratedMark = "# The rest of this file is written at each start.\n";
 
+// Copies of the image's files, to recognize changed ones: its own settings, and those in Kafka's folders.
+inline constexpr const char* kShipped = "/usr/share/barnabas/server.properties";
+inline constexpr const char* kShippedSample = "/usr/share/barnabas/sample.properties";
+
 struct OwnersFile {
   enum class Use : std::uint8_t {
     kAlone,             // the variables do not count

@@ -1,17 +1,28 @@
 #include "apps/container/user.h"
 
+#include <fcntl.h>
 #include <grp.h>
+#include <linux/capability.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <set>
 
+#include "common/file_reader.h"
+#include "common/logging.h"
 #include "common/text.h"
 
 namespace barnabas::apps {
 namespace {
+
+const Logger logger("apps.Container");
 
 constexpr uid_t kRoot = 0;
 constexpr uid_t kUser = 1000;
@@ -38,8 +49,48 @@ Result<void, std::string> check_writable(const std::vector<std::string>& directo
   return {};
 }
 
+// Adds the files that the text names, and those that they name, such as the keytab in a JAAS file.
+void add_named_files(std::string_view text, std::set<std::string>& files) {
+  constexpr std::size_t kMostFiles = 1000;
+  for (auto at = text.find('/'); at != std::string_view::npos && files.size() < kMostFiles;) {
+    const auto end = text.find_first_of(" \t\r\n\"',;:=]}", at);
+    const std::string path(text.substr(at, end - at));
+    std::error_code ignored;
+    if (std::filesystem::is_regular_file(path, ignored) && files.insert(path).second)
+      add_named_files(read_file_bytes(path, FileKind::kRegular).value_or(""), files);
+    at = text.find('/', end);
+  }
+}
+
+// Empty if the user, with the groups of this process, can read all.
+std::string first_unreadable(const std::set<std::string>& files, uid_t user) {
+  if (::seteuid(user) != 0) return {};
+  const auto found = std::ranges::find_if(files, [](const std::string& path) {
+    return ::faccessat(AT_FDCWD, path.c_str(), R_OK, AT_EACCESS) != 0;
+  });
+  return ::seteuid(kRoot) != 0 || found == files.end() ? std::string() : *found;
+}
+
+// Without the capabilities for this, the process stays root.
+void switch_user(uid_t user, gid_t group, const std::string& settings) {
+  std::set<std::string> files;
+  add_named_files(settings, files);
+  if (::setgroups(0, nullptr) != 0 || ::setgid(group) != 0) return;
+  const std::string unreadable = first_unreadable(files, user);
+  ::prctl(PR_SET_KEEPCAPS, unreadable.empty() ? 0 : 1);
+  if (::setuid(user) != 0 || unreadable.empty()) return;
+  __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
+  std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> kept{};
+  kept[0].effective = kept[0].permitted = 1U << CAP_DAC_OVERRIDE;
+  if (::syscall(SYS_capset, &header, kept.data()) != 0) kept = {};
+  if (kept[0].permitted == 0)
+    ::syscall(SYS_capset, &header, kept.data());  // gives up the others, too
+  else
+    logger.info("User ", user, " cannot read ", unreadable, ", so the process keeps root's access to files");
+}
+
 // Returns an error or an empty string.
-std::string become_owner(const std::vector<std::string>& directories) {
+std::string become_owner(const std::vector<std::string>& directories, const std::string& settings) {
   uid_t user = kUser;
   gid_t group = kUser;
   for (const std::string& path : directories) {
@@ -47,6 +98,8 @@ std::string become_owner(const std::vector<std::string>& directories) {
     std::filesystem::create_directories(path, error);
     if (error) return concat("cannot create ", path, ": ", error.message());
     struct stat info{};
+    // Root may have formatted a directory of another user.
+    if (::stat((path + "/meta.properties").c_str(), &info) == 0 && info.st_uid == kRoot) return {};
     if (::stat(path.c_str(), &info) != 0) return problem("read", path);
     const bool is_empty = std::filesystem::is_empty(path, error);
     if (info.st_uid != kRoot) {
@@ -61,16 +114,17 @@ std::string become_owner(const std::vector<std::string>& directories) {
     if (::chown(path.c_str(), user, group) == 0 || errno == EPERM) continue;
     return concat(problem("own", path), errno == EROFS ? kReadOnly : "");
   }
-  // Without the capabilities for this, the process stays root.
-  if (::setgroups(0, nullptr) != 0 || ::setgid(group) != 0 || ::setuid(user) != 0) return {};
+  switch_user(user, group, settings);
   return {};
 }
 
 }  // namespace
 
-Result<void, std::string> become_owner_of(const std::vector<std::string>& directories) {
+Result<void, std::string> become_owner_of(const std::vector<std::string>& directories,
+                                          const std::string& settings) {
   if (::geteuid() == kRoot) {
-    if (std::string error = become_owner(directories); !error.empty()) return unexpected(std::move(error));
+    if (std::string error = become_owner(directories, settings); !error.empty())
+      return unexpected(std::move(error));
   }
   return check_writable(directories);
 }

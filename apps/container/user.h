@@ -11,6 +11,11 @@ namespace barnabas::apps {
 // A process that root has started becomes the user that owns the data, so that volumes of other images keep
 // their owner. New directories belong to user 1000. Other users stay. The error is a sentence, for example if
 // no directory can be written.
-Result<void, std::string> become_owner_of(const std::vector<std::string>& directories);
+//
+// `settings` is any text with the absolute paths of the files that the process will read; these files may
+// name further ones. If the new user cannot read one, the process keeps root's access to files. Call this
+// before any thread starts.
+Result<void, std::string> become_owner_of(const std::vector<std::string>& directories,
+                                          const std::string& settings);
 
 }  // namespace barnabas::apps

@@ -71,6 +71,8 @@ constexpr Row kRows[] = {
     {"KAFKA_NODE_ID_COMMAND", Kind::kContainer, "command for the node id"},
     {"KAFKA_BROKER_ID_COMMAND", Kind::kContainer, "command for the broker id"},
     {"KAFKA_CONTROLLER_QUORUM_VOTERS_COMMAND", Kind::kContainer, "command for the voters"},
+    {"KAFKA_INITIAL_CONTROLLERS", Kind::kContainer, "initial controllers"},
+    {"KAFKA_KRAFT_BOOTSTRAP_SCRAM_USERS", Kind::kIgnored, "a new cluster always gets the users"},
     {"KAFKA_ENABLE_KRAFT", Kind::kIgnored, kOfImage},
     {"KAFKA_LOGS_DIRS", Kind::kSetting, "log.dirs"},
     {"KAFKA_SEGMENT_BYTES", Kind::kSetting, "log.segment.bytes"},

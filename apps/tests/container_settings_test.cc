@@ -5,6 +5,7 @@
 
 #include "apps/container/created_topics.h"
 #include "apps/container/data_directory.h"
+#include "apps/container/listeners.h"
 #include "apps/container/variable_files.h"
 #include "broker/options/all_options.h"
 #include "common/text.h"
@@ -188,8 +189,32 @@ TEST(ContainerSettings, ZooKeeperHasNoEffectBesideKRaft) {
       {{"KAFKA_CFG_ZOOKEEPER_CONNECT", "zookeeper:2181"}, {"KAFKA_CFG_PROCESS_ROLES", "broker,controller"}});
   EXPECT_FALSE(found.texts.contains("zookeeper.connect"));
   EXPECT_THAT(found.notes, ElementsAre("Without effect here: KAFKA_CFG_ZOOKEEPER_CONNECT"));
-  // The image's own settings apply, since this names no broker.
-  EXPECT_FALSE(has_settings({{"KAFKA_ZOOKEEPER_CONNECT", "zookeeper:2181"}}));
+}
+
+TEST(ContainerSettings, ZooKeeperAloneMakesAStack) {
+  EXPECT_TRUE(has_settings({{"KAFKA_ZOOKEEPER_CONNECT", "zookeeper:2181"}}));
+}
+
+TEST(ContainerSettings, ABackslashContinuesALine) {
+  const auto rack = [](const char* value) {
+    return settings({{"KAFKA_BROKER_RACK", value}}).texts.at("broker.rack");
+  };
+  EXPECT_EQ(rack("a \\\n  b\\\r\nc\\\n"), "a bc");
+  EXPECT_EQ(rack("a\\ b"), "a b");
+  EXPECT_EQ(rack("a\\.b\\\\ c\\"), "a\\.b\\\\ c\\");
+}
+
+TEST(ContainerSettings, DefaultsOfConfluentLocal) {
+  const auto found = settings(
+      {{"KAFKA_LISTENERS", "PLAINTEXT://0.0.0.0:29092,CONTROLLER://:29093,PLAINTEXT_HOST://0.0.0.0:9092"}});
+  EXPECT_EQ(found.texts.at("advertised.listeners"), "PLAINTEXT://f00d:29092,PLAINTEXT_HOST://localhost:9092");
+  EXPECT_THAT(found.texts.at("listener.security.protocol.map"), HasSubstr("PLAINTEXT_HOST:PLAINTEXT"));
+}
+
+TEST(ContainerSettings, PublishedPortsArriveFromTheGateway) {
+  EXPECT_EQ(forwarding_addresses("Iface\tDestination\tGateway\neth0\t00000000\t010012AC\t0003\n"
+                                 "eth0\t000012AC\t00000000\t0001\n"),
+            "192.168.65.1,172.18.0.1");
 }
 
 TEST(ContainerSettings, CommandsOfWurstmeisterImages) {
@@ -268,6 +293,14 @@ TEST(VariableFiles, SetTheVariablesThatAreKnown) {
                                   {"KAFKA_NODE_ID", "3"},
                                   {"SOME_FILE", "/etc/passwd"}}));
   EXPECT_THAT(warnings, ElementsAre("KAFKA_NODE_ID_FILE has no effect: cannot read /missing"));
+}
+
+TEST(DataDirectory, ANamelessVolumeIsNotChosen) {
+  const auto mounts = [](const std::string& name) {
+    return concat("24 1 0:21 /docker/volumes/", name, "/_data /var/lib/barnabas rw - ext4 /dev/sda rw\n");
+  };
+  EXPECT_FALSE(has_chosen_own_volume(mounts(std::string(64, 'f'))));
+  EXPECT_TRUE(has_chosen_own_volume(mounts("shop_data")));
 }
 
 TEST(DataDirectory, IsInTheMountedVolumeOfAnyImage) {

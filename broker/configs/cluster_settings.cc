@@ -50,7 +50,7 @@ bool is_own_listener(const client::Address& node, const ListenerSettings& listen
   const bool is_named = std::ranges::any_of(listeners.advertised_controller, has_host) ||
                         std::ranges::any_of(listeners.advertised, has_host);
   if (is_named || node.host == "localhost" || node.host == host_name ||
-      node.host.starts_with(host_name + "."))
+      node.host.starts_with(host_name + ".") || host_name.starts_with(node.host + "."))
     return true;
   const auto addresses = network::resolve_for_connecting(node.host, node.port);
   return addresses && std::ranges::any_of(*addresses, network::is_of_this_machine);

@@ -10,12 +10,15 @@ using enum OptionUse;
 
 constexpr Option kOptions[] = {
     {"admin.allowed.hosts", kList, "", list_of(""), kReadOnly, kActs,
-     "Host names that the HTTP API accepts in the Host header, besides IP addresses and localhost."},
+     "Host names that the HTTP API accepts besides IP addresses and localhost; also *.DOMAIN, and <local> "
+     "for "
+     "all names without a dot."},
     {"admin.authentication", kString, "token", one_of("token, basic"), kReadOnly, kActs,
      "token: admin.token gives access to the HTTP API; basic: also the broker's users, with passwords and "
      "ACLs."},
     {"admin.listeners", kList, "http://127.0.0.1:9080", list_of(""), kReadOnly, kActs,
-     "Addresses of the HTTP API, as http://host:port or https://host:port; empty disables it."},
+     "Addresses of the HTTP API, as http://host:port or https://host:port; auto or auto:PORT follows the "
+     "listeners and is the image's default; empty disables it."},
     {"admin.token", kPassword, std::nullopt, any_value(), kReadOnly, kActs,
      "Token for changes over HTTP and for remote reads; if unset, changes need the token in the file "
      "admin.token."},

@@ -15,5 +15,16 @@ TEST(AdvertisedAddresses, AdaptiveBrokerNamesTheAddressThatTheClientUsed) {
   EXPECT_EQ(AdvertisedAddresses(1, {"PLAINTEXT"}).of(1, registered, client), (Address{"172.18.0.2", 9092}));
 }
 
+TEST(AdvertisedAddresses, ClientsBehindAForwardedPortGetLocalhost) {
+  const AdvertisedAddresses addresses(1, {"PLAINTEXT"}, false, {"172.18.0.1"});
+  const controller::Endpoint registered{"PLAINTEXT", "f00d", 9092, 0};
+  api::ClientConnection client;
+  client.local_address = "172.18.0.2";
+  client.peer_address = "172.18.0.1";
+  EXPECT_EQ(addresses.of(1, registered, client), (Address{"localhost", 9092}));
+  client.peer_address = "172.18.0.3";
+  EXPECT_EQ(addresses.of(1, registered, client), (Address{"172.18.0.2", 9092}));
+}
+
 }  // namespace
 }  // namespace barnabas::broker

@@ -26,10 +26,14 @@ ClusterNodes nodes_in(const protocol::DescribeClusterResponse& response) {
 }
 
 Controllers::Controllers(network::IoThreads& threads, std::shared_ptr<network::EventLoop> loop,
-                         ClusterOptions options)
-    : loop_(std::move(loop)), options_(std::move(options)), servers_(threads, loop_, options_) {}
+                         ClusterOptions options, bool only_first)
+    : loop_(std::move(loop)),
+      options_(std::move(options)),
+      only_first_(only_first),
+      servers_(threads, loop_, options_) {}
 
 void Controllers::send(Target target, std::unique_ptr<Call> call) {
+  if (only_first_) return servers_.send(options_.bootstrap_servers.front(), std::move(call));
   protocol::DescribeClusterRequest request;
   request.endpoint_type = kControllerEndpoints;
   const RequestOptions options{.timeout = call->options().timeout};

@@ -20,7 +20,9 @@ ClusterNodes nodes_in(const protocol::DescribeClusterResponse& response);
 // for any node go to the active controller. Any thread; otherwise as Cluster.
 class Controllers final : public Sender {
  public:
-  Controllers(network::IoThreads& threads, std::shared_ptr<network::EventLoop> loop, ClusterOptions options);
+  // With `only_first`, each request goes straight to the first bootstrap server, which may also be a broker.
+  Controllers(network::IoThreads& threads, std::shared_ptr<network::EventLoop> loop, ClusterOptions options,
+              bool only_first = false);
   ~Controllers() override { stop(); }
   Controllers(const Controllers&) = delete;
 
@@ -31,6 +33,7 @@ class Controllers final : public Sender {
  private:
   const std::shared_ptr<network::EventLoop> loop_;
   const ClusterOptions options_;
+  const bool only_first_;
   std::atomic<std::size_t> bootstrap_turn_ = 0;
   const std::shared_ptr<std::atomic<bool>> stopped_ = std::make_shared<std::atomic<bool>>();  // for delays
   Servers servers_;

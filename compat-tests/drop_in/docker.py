@@ -5,7 +5,7 @@ import os
 import subprocess
 import tarfile
 import uuid
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from io import BytesIO
 from pathlib import Path
 from typing import Any
@@ -26,8 +26,17 @@ def docker(*words: str, data: bytes = b"", limit: int = 60, program: str = "dock
     return done.stdout.decode()
 
 
+def succeeds(*words: str) -> bool:
+    return subprocess.run(["docker", *words], capture_output=True, timeout=60, check=False).returncode == 0
+
+
+def log_of(name: str) -> str:
+    done = subprocess.run(["docker", "logs", name], capture_output=True, check=False)
+    return (done.stdout + done.stderr).decode()
+
+
 def engine_answers() -> bool:
-    return subprocess.run(["docker", "info"], capture_output=True, check=False).returncode == 0
+    return succeeds("info")
 
 
 @contextlib.contextmanager
@@ -55,6 +64,44 @@ def archive(files: dict[str, str]) -> bytes:
             entry.size, entry.mode = len(text.encode()), 0o755
             tar.addfile(entry, BytesIO(text.encode()))
     return out.getvalue()
+
+
+class Engine:
+    """Starts containers of the image, and removes them when `stack` ends."""
+
+    def __init__(self, image: str, stack: contextlib.ExitStack) -> None:
+        self.image, self.stack = image, stack
+
+    def start(self, *options: str, variables: Mapping[str, str] | None = None,
+              command: Sequence[str] = ()) -> str:
+        """Returns the container's name. It is in the network of the tests, unless `options` name another."""
+        name = f"drop-in-{uuid.uuid4().hex[:8]}"
+        self.stack.callback(succeeds, "rm", "-f", "-v", name)
+        self.stack.callback(lambda: print(f"== {name}\n{log_of(name)[-2500:]}"))  # shown after a failure
+        docker("run", "-d", "--name", name, *([] if "--network" in options else IN_NETWORK), *options,
+               *(f"--env={key}={value}" for key, value in (variables or {}).items()), self.image, *command)
+        return name
+
+    def start_broker(self, *options: str, variables: Mapping[str, str] | None = None,
+                     command: Sequence[str] = ()) -> str:
+        name = self.start(*options, variables=variables, command=command)
+        wait("the start", lambda: "Kafka Server started" in log_of(name), 30)
+        return name
+
+    def shell(self, script: str, *options: str) -> str:
+        """Runs the script in a container of its own, and returns its output."""
+        name = self.start(*options, command=["bash", "-ec", script])
+        assert self.exit_code(name) == 0, script
+        return log_of(name)
+
+    @staticmethod
+    def exit_code(name: str) -> int:
+        return int(docker("wait", name, limit=120))
+
+    @staticmethod
+    def address(name: str) -> str:
+        template = "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}"
+        return docker("inspect", "-f", template, name).strip()
 
 
 class Container:
@@ -98,8 +145,7 @@ class Container:
         return docker("exec", self.name, "sh", "-c", command)
 
     def log(self) -> str:
-        done = subprocess.run(["docker", "logs", self.name], capture_output=True, check=False)
-        return (done.stdout + done.stderr).decode()
+        return log_of(self.name)
 
     def state(self) -> Any:
         return json.loads(docker("inspect", self.name))[0]["State"]

@@ -57,6 +57,7 @@ BITNAMI = {
     "ALLOW_PLAINTEXT_LISTENER": "yes",
 }
 # Testcontainers starts a container first, and copies the start script when it knows the port on the host.
+# The libraries for other languages run in tests/testcontainers_test.py.
 TESTCONTAINERS = {
     **KRAFT, "KAFKA_LISTENERS": "PLAINTEXT://0.0.0.0:9092,BROKER://0.0.0.0:9093,CONTROLLER://0.0.0.0:9094",
     "KAFKA_CONTROLLER_QUORUM_VOTERS": "1@localhost:9094", "KAFKA_INTER_BROKER_LISTENER_NAME": "BROKER",
@@ -143,25 +144,6 @@ STACKS = [
         "-c ./config/server.properties && ./bin/kafka-server-start.sh ./config/server.properties "
         "--override advertised.listeners=PLAINTEXT://localhost:{port}")],
         restarts=False),  # formats its directory only once, as with strimzi's own image
-    Stack("Testcontainers for Java, apache/kafka", TESTCONTAINERS,
-        ["sh", "-c", WAIT_FOR_SCRIPT.format(script="/tmp/testcontainers_start.sh", run="")],
-        files={"/tmp/testcontainers_start.sh": (
-            "#!/bin/bash\nexport KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:{port},BROKER://{host}:9093\n"
-            "/etc/kafka/docker/run\n")},
-        inside="{host}:9093",
-        log_lines=["Transitioning from RECOVERY to RUNNING"]),
-    Stack("Testcontainers for Go, confluent-local", {**TESTCONTAINERS, "CLUSTER_ID": ""},
-        ["-c", WAIT_FOR_SCRIPT.format(script="/usr/sbin/testcontainers_start.sh", run="bash")], "sh",
-        files={"/usr/sbin/testcontainers_start.sh": (
-            "#!/bin/bash\nsource /etc/confluent/docker/bash-config\n"
-            "export KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:{port},BROKER://{host}:9093\n"
-            "sed -i '/KAFKA_ZOOKEEPER_CONNECT/d' /etc/confluent/docker/configure\n"
-            "echo 'kafka-storage format --ignore-formatted -t \"$(kafka-storage random-uuid)\" "
-            "-c /etc/kafka/kafka.properties' >> /etc/confluent/docker/configure\n"
-            "echo '' > /etc/confluent/docker/ensure\n"
-            "/etc/confluent/docker/configure\n/etc/confluent/docker/launch\n")},
-        inside="{host}:9093",
-        log_lines=["Transitioning from RECOVERY to RUNNING"]),
     Stack("Testcontainers for .NET, a comma at the end", TESTCONTAINERS,
         ["-c", WAIT_FOR_SCRIPT.format(script="/testcontainers.sh", run="")], "/bin/sh",
         files={"/testcontainers.sh": (
@@ -169,15 +151,6 @@ STACKS = [
             "BROKER://$(hostname -i):9093,\nexec /etc/kafka/docker/run\n")},
         inside="{host}:9093",
         log_lines=["Transitioning from RECOVERY to RUNNING", "[KafkaServer id=1] started"]),
-    Stack("Testcontainers for Node, cp-kafka",
-        {**TESTCONTAINERS, "KAFKA_CONFLUENT_SUPPORT_METRICS_ENABLE": "false"},
-        ["-c", "echo Waiting for script...; " + WAIT_FOR_SCRIPT.format(script="/tc_start.sh", run="")],
-        "bash",
-        files={"/tc_start.sh": (
-            "#!/bin/bash\nexport KAFKA_ADVERTISED_LISTENERS=BROKER://{host}:9093,PLAINTEXT://localhost:{port}\n"
-            "echo '' > /etc/confluent/docker/ensure\n/etc/confluent/docker/run\n")},
-        inside="{host}:9093",
-        log_lines=["Waiting for script..."]),
     Stack("Testcontainers for Rust, apache/kafka-native", {
         **{key: value for key, value in TESTCONTAINERS.items() if key != "KAFKA_NODE_ID"},
         "KAFKA_BROKER_ID": "1"},
@@ -202,25 +175,42 @@ STACKS = [
                  "--entity-name 1 --add-config advertised.listeners=[PLAINTEXT://127.0.0.1:{port},BROKER://localhost:9093]")],
         inside="localhost:9093",
         log_lines=["Creating new log file", "Checking need to trigger auto leader balancing"]),
-    Stack("Testcontainers for Python, ZooKeeper in the container", {
-        "KAFKA_LISTENERS": "PLAINTEXT://0.0.0.0:9092,BROKER://0.0.0.0:9093", "KAFKA_BROKER_ID": "1",
-        "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP": "BROKER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
-        "KAFKA_INTER_BROKER_LISTENER_NAME": "BROKER"},
-        ["sh", "-c", WAIT_FOR_SCRIPT.format(script="/tc-start.sh", run="sh")],
-        files={"/tc-start.sh": (
-            "#!/bin/bash\necho 'clientPort=2181' > zookeeper.properties\n"
-            "zookeeper-server-start zookeeper.properties &\nexport KAFKA_ZOOKEEPER_CONNECT='localhost:2181'\n"
-            "export KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:{port},BROKER://$(hostname -i):9093\n"
-            ". /etc/confluent/docker/bash-config\n/etc/confluent/docker/configure\n"
-            "/etc/confluent/docker/launch\n")},
-        inside="{host}:9093",
-        log_lines=["[KafkaServer id=1] started"]),
     Stack("a wrong advertised address",
           {**KRAFT, "KAFKA_ADVERTISED_LISTENERS": "PLAINTEXT://nowhere.invalid:9092"},
           probes=[("echo one | timeout -s KILL 13 kafka-console-producer --bootstrap-server localhost:9092 "
                    "--topic lost; true")],
           reachable=False,
           log_lines=["was told to continue at nowhere.invalid:9092, but has not arrived there"]),
+    *(Stack(f"user {user} with a new volume at {folder}", KRAFT,
+            options=["--user", user, "-v", f"new:{folder}"],
+            lasting_probe=f"find {folder} -name meta.properties | grep .")
+      for user, folder in [("1000:1000", "/var/lib/kafka/data"), ("appuser", "/var/lib/kafka"),
+                           ("1001", "/bitnami/kafka"), ("1001:1001", "/bitnami"), ("kafka", "/kafka/data")]),
+    *(Stack(f"cp-kafka, its edited start script as user {user}", KRAFT,
+            ["sh", "-ec", "sed -i /none/d /etc/confluent/docker/configure; exec /etc/confluent/docker/run"],
+            options=["--user", user]) for user in ("1000:1000", "123456:0")),
+    Stack("cp-kafka, formatted by root in a new volume", KRAFT,
+          ["sh", "-ec", ("cd /etc/confluent/docker; ./configure; kafka-storage format --ignore-formatted "
+                         "-t $(kafka-storage random-uuid) -c /etc/kafka/kafka.properties; exec ./launch")],
+          options=["-v", "new:/var/lib/kafka/data"],
+          lasting_probe=f"kafka-cluster cluster-id -b localhost:9092 | grep {KRAFT['CLUSTER_ID']}"),
+    Stack("a variable with continued lines",
+          {**KRAFT, "KAFKA_LISTENERS": "PLAINTEXT://:9092,\\\n  CONTROLLER://:9093\n"}),
+    Stack("confluent-local, only its listeners", {
+        "KAFKA_LISTENERS": "PLAINTEXT://{host}:29092,CONTROLLER://localhost:29093,PLAINTEXT_HOST://0.0.0.0:9092",
+        "KAFKA_ADVERTISED_LISTENERS": DUAL["KAFKA_ADVERTISED_LISTENERS"]}, inside="{host}:29092"),
+    Stack("strimzi/kafka, a volume of this image", {}, ["sh", "-ec", (
+        "bin/kafka-storage.sh format --ignore-formatted -t any -c config/kraft/server.properties\n"
+        "exec bin/kafka-server-start.sh config/kraft/server.properties")],
+        options=["-v", "new:/var/lib/barnabas"],
+        lasting_probe="test -f /var/lib/barnabas/data/meta.properties"),
+    Stack("redpanda", {}, [
+        "redpanda", "start", "--smp 1", "--kafka-addr internal://0.0.0.0:29092,external://0.0.0.0:9092",
+        "--advertise-kafka-addr", "internal://{host}:29092,external://localhost:{port}",
+        "--mode=dev-container"],
+        options=["--user", "redpanda", "-v", "new:/var/lib/redpanda/data"], inside="{host}:29092",
+        probes=["rpk cluster health | grep -E 'Healthy:.+true'", "curl -f localhost:9644/v1/status/ready",
+                "rpk cluster info | grep '{host} *29092'"]),
     Stack("a seed", {**KRAFT, "BARNABAS_SEED": "/seed.yaml"}, topics=["seeded"],
           files={"/seed.yaml": "topics: {seeded: {partitions: 2, records: [{key: a, value: {n: 1}}]}}\n"
                                "groups: {readers: {seeded: earliest}}\n"}),

@@ -53,5 +53,6 @@ OPTIONS: dict[str, tuple[dict[str, Any], str]] = {
     "--connections": ({**NUMBER, "default": 10_000}, "that never finish their login"),
     "--side": ({"choices": ["kafka", "barnabas"]}, "runs only one side of a comparison"),
     "--show": (FLAG, "prints every answer"),
+    "--manifest": (PATH, "of Kubernetes, in place of the project's own"),
     "--image": ({"default": "barnabas"}, "name of the Docker image"),
 }

@@ -38,7 +38,8 @@ std::string field_of(const std::string& data, const char* key) {
 
 }  // namespace
 
-std::string broker_json(const controller::BrokerRegistration& registration, std::int64_t now_ms) {
+std::string broker_json(const controller::BrokerRegistration& registration, std::int64_t now_ms,
+                        const std::string& bound_address) {
   Json protocols = Json::object();
   Json endpoints = Json::array();
   const controller::Endpoint* plain = nullptr;  // programs of before Kafka 0.9 read only this one
@@ -58,6 +59,7 @@ std::string broker_json(const controller::BrokerRegistration& registration, std:
             {"timestamp", concat(now_ms)},
             {"writer", kWriter}};
   if (registration.rack) json["rack"] = *registration.rack;
+  if (!bound_address.empty()) json["bound_address"] = bound_address;
   return json.dump();
 }
 
@@ -150,7 +152,8 @@ Result<void, Error> Publication::register_broker(const controller::MetadataImage
   // Other programs expect these, even if they are empty.
   for (const char* parent : {kBrokers, kTopics, "/config/topics", "/config/changes", "/admin/delete_topics"})
     if (auto done = put_node(nodes_, parent, ""); !done) return done;
-  return replace_ephemeral(concat(kBrokers, "/", node_id_), broker_json(*self, clock_.wall_ms()));
+  return replace_ephemeral(concat(kBrokers, "/", node_id_),
+                           broker_json(*self, clock_.wall_ms(), bound_address_));
 }
 
 Result<void, Error> Publication::register_controller(bool counts_epoch) {

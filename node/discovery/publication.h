@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "client/zookeeper/nodes.h"
 #include "common/clock.h"
@@ -23,8 +24,9 @@ namespace barnabas::node {
 // for one of theirs. Blocks; for one thread, not for I/O threads.
 class Publication {
  public:
-  Publication(const client::zookeeper::Nodes& nodes, const Clock& clock, std::int32_t node_id)
-      : nodes_(nodes), clock_(clock), node_id_(node_id) {}
+  Publication(const client::zookeeper::Nodes& nodes, const Clock& clock, std::int32_t node_id,
+              std::string bound_address)
+      : nodes_(nodes), clock_(clock), node_id_(node_id), bound_address_(std::move(bound_address)) {}
 
   // Writes what has changed since the last call. Call begin_session() first for each new session.
   Result<void, client::zookeeper::Error> update(std::shared_ptr<const controller::MetadataImage> image,
@@ -45,6 +47,7 @@ class Publication {
   const client::zookeeper::Nodes& nodes_;
   const Clock& clock_;
   const std::int32_t node_id_;
+  const std::string bound_address_;
   bool is_registered_ = false;                                // in this session
   bool is_shown_as_controller_ = false;                       // in this session
   bool told_of_kafka_ = false;                                // in the log
@@ -53,8 +56,10 @@ class Publication {
   std::shared_ptr<const controller::MetadataImage> written_;  // whose topics are all in ZooKeeper
 };
 
-// The data of /brokers/ids/N. `registration` has at least one endpoint.
-std::string broker_json(const controller::BrokerRegistration& registration, std::int64_t now_ms);
+// The data of /brokers/ids/N. `registration` has at least one endpoint. `bound_address`, which may be empty,
+// is where a PLAINTEXT listener accepts connections, for tools that cannot reach the advertised addresses.
+std::string broker_json(const controller::BrokerRegistration& registration, std::int64_t now_ms,
+                        const std::string& bound_address);
 // The data of /brokers/topics/TOPIC.
 std::string topic_json(const controller::TopicImage& topic);
 

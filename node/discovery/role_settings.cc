@@ -147,6 +147,15 @@ void share_control(broker::ConfigTexts& texts, const std::vector<client::Address
   texts["controller.quorum.bootstrap.servers"] = servers;
 }
 
+std::string plain_address(const broker::ConfigTexts& texts, const std::string& host_name) {
+  const auto settings = listeners_in(texts);
+  if (!settings) return {};
+  const auto plain = std::ranges::find(settings->broker, "PLAINTEXT", &broker::ListenerEndpoint::protocol);
+  if (plain == settings->broker.end()) return {};
+  const bool is_anywhere = plain->host.empty() || plain->host == "0.0.0.0";
+  return client::Address{is_anywhere ? host_name : plain->host, plain->port}.to_string();
+}
+
 HeldData held_data(const broker::ConfigTexts& texts) {
   HeldData held;
   bool is_joining = false;

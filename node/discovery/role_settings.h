@@ -25,6 +25,9 @@ void make_member(broker::ConfigTexts& texts, const client::Address& controller);
 // its own metadata. `texts` has gone through make_founder().
 void share_control(broker::ConfigTexts& texts, const std::vector<client::Address>& others);
 
+// "host:port" of the first PLAINTEXT listener, for other machines; empty if there is none.
+std::string plain_address(const broker::ConfigTexts& texts, const std::string& host_name);
+
 // What the log directories hold.
 struct HeldData {
   enum class Kind : std::uint8_t {

@@ -1,9 +1,5 @@
 #include "node/discovery/stack.h"
 
-#include <netinet/in.h>
-#include <sys/socket.h>
-#include <sys/time.h>
-
 #include <algorithm>
 #include <chrono>
 #include <fstream>
@@ -11,14 +7,13 @@
 #include <utility>
 
 #include "broker/configs/acl_settings.h"
+#include "client/listens.h"
 #include "common/file_reader.h"
 #include "common/joined.h"
 #include "common/logging.h"
 #include "common/random.h"
 #include "common/text.h"
 #include "common/uuid.h"
-#include "network/socket_address.h"
-#include "network/unique_socket.h"
 #include "node/log_directories.h"
 
 namespace barnabas::node {
@@ -55,17 +50,6 @@ bool offers_scram(const broker::ConfigTexts& texts) {
   return std::ranges::any_of(texts, [](const auto& setting) {
     return setting.first.ends_with("sasl.enabled.mechanisms") && setting.second.contains("SCRAM-");
   });
-}
-
-// Whether a program accepts connections at the address. Blocks for up to half a second.
-bool listens(const client::Address& address) {
-  const auto found = network::resolve_for_connecting(address.host, address.port);
-  if (!found || found->empty()) return false;
-  const network::UniqueSocket socket(
-      ::socket(found->front().family(), SOCK_STREAM | SOCK_CLOEXEC, IPPROTO_TCP));
-  const timeval patience{0, 500'000};
-  ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
-  return socket.get() >= 0 && ::connect(socket.get(), found->front().get(), found->front().size) == 0;
 }
 
 // Runs `stop`, but does not wait long: it may have to wait for the resolver of a network that is down.
@@ -122,6 +106,7 @@ void Stack::connect() {
 Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
   const HeldData held = held_data(texts);
   memory_ = concat(log_directory_paths(texts).front(), "/barnabas.founder");
+  bound_address_ = plain_address(texts, host_name_);
   broker::ConfigTexts of_founder = texts;
   auto controller = make_founder(of_founder, host_name_);
   if (!controller) return unexpected(std::move(controller.error()));
@@ -301,7 +286,7 @@ std::string Stack::look_for_founder(const HeldData& held) {
       return "no broker has published that it has founded the cluster";
     case Kind::kOrphans:
       // The other controllers have the metadata, unless they have lost theirs, too, and wait for a founder.
-      if (settings_.is_replicated && std::ranges::any_of(controllers_, listens)) return {};
+      if (settings_.is_replicated && std::ranges::any_of(controllers_, client::listens)) return {};
       return orphans_text(*outcome);
     case Kind::kJoins:
       break;
@@ -333,7 +318,7 @@ void Stack::publish(Running running) {
   running_ = std::make_unique<Running>(std::move(running));
   self_.cluster_id = running_->cluster_id;
   if (running_->controller_port != 0) self_.controller.port = running_->controller_port;
-  publication_ = std::make_unique<Publication>(*nodes_, clock_, node_id_);
+  publication_ = std::make_unique<Publication>(*nodes_, clock_, node_id_, bound_address_);
   publisher_ = std::thread([this] { keep_published(); });
 }
 

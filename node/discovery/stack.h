@@ -92,8 +92,9 @@ class Stack {
   std::int32_t node_id_;
   const std::string host_name_;
   const SystemClock clock_;
-  std::string memory_;  // the file with the founder that a member has followed last
-  Founder self_;        // as if this broker were the founder
+  std::string bound_address_;  // as from plain_address()
+  std::string memory_;         // the file with the founder that a member has followed last
+  Founder self_;               // as if this broker were the founder
   Founder founder_;
   std::vector<client::Address> controllers_;  // of the cluster that this broker joins
   bool founds_ = true;

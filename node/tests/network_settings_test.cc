@@ -1,6 +1,7 @@
 #include "node/network_settings.h"
 
 #include "broker/options/all_options.h"
+#include "node/admin_listeners.h"
 
 namespace barnabas::node {
 namespace {
@@ -87,12 +88,39 @@ TEST(NodeId, FallsBackOnBrokerId) {
   EXPECT_EQ(node_id(Layers(broker::ConfigTexts{{"node.id", "5"}}).layers), 5);
 }
 
+admin::ServerOptions http_of(broker::ConfigTexts texts, const std::string& host = "127.0.0.2",
+                             const std::string& protocol = "PLAINTEXT") {
+  broker::ListenerSettings listeners;
+  listeners.broker = {{"CLIENTS", protocol, host, 9092}};
+  listeners.advertised = {{"CLIENTS", protocol, "kafka.example.com", 9092}};
+  return admin_options(Layers(std::move(texts)).layers, listeners);
+}
+
 TEST(AdminOptions, TakeListsAndToken) {
-  const auto options = admin_options(
-      Layers({{"admin.listeners", ""}, {"admin.token", "secret"}, {"admin.allowed.hosts", "a,b"}}).layers);
+  const auto options =
+      http_of({{"admin.listeners", ""}, {"admin.token", "secret"}, {"admin.allowed.hosts", "a,b"}});
   EXPECT_TRUE(options.listeners.empty());
   EXPECT_EQ(options.token, "secret");
   EXPECT_THAT(options.allowed_hosts, testing::ElementsAre("a", "b"));
+}
+
+TEST(AdminOptions, AutoFollowsTheListeners) {
+  const auto options = http_of({{"admin.listeners", "auto"}});
+  EXPECT_THAT(options.listeners, testing::ElementsAre("http://127.0.0.1:9080", "http://127.0.0.2:9080"));
+  EXPECT_THAT(options.allowed_hosts, testing::IsSupersetOf({"<local>", "kafka.example.com"}));
+  EXPECT_EQ(options.readers, admin::Readers::kEverybody);
+  EXPECT_FALSE(options.hides_names);
+  EXPECT_THAT(http_of({{"admin.listeners", "auto:81"}}, "0.0.0.0").listeners,
+              testing::ElementsAre("http://0.0.0.0:81"));
+}
+
+TEST(AdminOptions, AutoIsNeverMoreOpenThanTheListeners) {
+  for (const auto& options : {http_of({{"admin.listeners", "auto"}}, "", "SASL_PLAINTEXT"),
+                              http_of({{"admin.listeners", "auto"}, {"authorizer.class.name", "A"}}),
+                              http_of({{"admin.listeners", "auto"}, {"max.connections.per.ip", "0"}})}) {
+    EXPECT_NE(options.readers, admin::Readers::kEverybody);
+    EXPECT_TRUE(options.hides_names);
+  }
 }
 
 }  // namespace

@@ -38,9 +38,9 @@ AdminClient::AdminClient(AdminSettings settings) : settings_(std::move(settings)
   options.metadata_timeout = settings_.request_timeout;
   options.security = settings_.security;
   options.on_nodes_changed = [this](const client::ClusterNodes&) { has_nodes_ = true; };
-  if (settings_.of_controllers)
-    controllers_ =
-        std::make_unique<client::Controllers>(threads_, threads_.shared_loop(0), std::move(options));
+  if (settings_.of_controllers || settings_.has_one_server)
+    controllers_ = std::make_unique<client::Controllers>(threads_, threads_.shared_loop(0),
+                                                         std::move(options), settings_.has_one_server);
   else
     cluster_ = std::make_unique<client::Cluster>(threads_, threads_.shared_loop(0), std::move(options));
 }
@@ -74,7 +74,7 @@ void AdminClient::fail(std::string_view call, const Error& error) const {
 
 const client::ClusterNodes& AdminClient::nodes() {
   if (!nodes_.nodes.empty()) return nodes_;
-  if (cluster_)
+  if (!uses_controllers())
     return nodes_ = client::nodes_in(
                ask<protocol::MetadataResponse>("listNodes", kAnyNode, protocol::MetadataRequest()));
   protocol::DescribeClusterRequest request;

@@ -86,7 +86,7 @@ class AdminClient {
   // The nodes and the id of the cluster.
   const client::ClusterNodes& nodes();
   // Then the nodes are the controllers, and requests for any node go to the active one.
-  bool uses_controllers() const { return controllers_ != nullptr; }
+  bool uses_controllers() const { return settings_.of_controllers; }
 
   // Changes default.api.timeout.ms and request.timeout.ms for the next requests.
   void limit_time(std::chrono::milliseconds timeout);

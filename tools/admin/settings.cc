@@ -6,6 +6,7 @@
 #include "common/logging.h"
 #include "network/socket_address.h"
 #include "security/settings.h"
+#include "tools/admin/zookeeper_brokers.h"
 #include "tools/framework/print.h"
 #include "tools/framework/property_options.h"
 
@@ -96,9 +97,10 @@ std::optional<std::string> bootstrap_servers(const Options& options) {
 std::optional<std::string> broker_instead_of_zookeeper(const Options& options) {
   if (!options.has("zookeeper")) return std::nullopt;
   const char* configured = std::getenv("BARNABAS_TOOLS_BOOTSTRAP");
-  std::string servers = configured != nullptr && *configured != '\0' ? configured : "localhost:9092";
-  print_error_line("There is no ZooKeeper: --zookeeper ", options.value("zookeeper"), " stands for ",
-                   "--bootstrap-server ", servers);
+  std::string servers =
+      configured != nullptr && *configured != '\0' ? configured : find_brokers(options.value("zookeeper"));
+  print_error_line("--zookeeper ", options.value("zookeeper"), " stands for ", "--bootstrap-server ",
+                   servers);
   return servers;
 }
 
@@ -137,6 +139,7 @@ AdminSettings connection_settings(const Properties& properties, std::optional<st
         concat("The specified value of default.api.timeout.ms must be no smaller than the value of ",
                "request.timeout.ms."));
   }
+  settings.has_one_server = bootstrap_servers && bootstrap_servers->starts_with(kOnlyServer);
   settings.security = security_of(properties, client);
   settings.bootstrap_servers = parse_servers(bootstrap_servers.value_or(""), client);
   return settings;

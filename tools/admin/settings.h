@@ -17,10 +17,14 @@
 
 namespace barnabas::tools {
 
+// Before a bootstrap server: sets AdminSettings::has_one_server.
+inline constexpr std::string_view kOnlyServer = "only://";
+
 // Names in comments are those of Kafka's admin client.
 struct AdminSettings {
   std::vector<client::Address> bootstrap_servers;
   bool of_controllers = false;  // bootstrap.controllers: those addresses are of controllers (KIP-919)
+  bool has_one_server = false;  // all requests go to the first of them, whatever the metadata says
   std::string client_id = "adminclient-1";
   std::chrono::milliseconds api_timeout{60'000};      // default.api.timeout.ms: for all attempts together
   std::chrono::milliseconds request_timeout{30'000};  // request.timeout.ms: for one attempt
@@ -38,8 +42,8 @@ void require_servers(const Options& options);
 
 // The value of --bootstrap-server or --broker-list, or broker_instead_of_zookeeper().
 std::optional<std::string> bootstrap_servers(const Options& options);
-// With --zookeeper, the address in the environment variable BARNABAS_TOOLS_BOOTSTRAP or localhost:9092, and a
-// line on standard error names it.
+// With --zookeeper, the address in the environment variable BARNABAS_TOOLS_BOOTSTRAP or else that of a broker
+// which is registered there. A line on standard error names it.
 std::optional<std::string> broker_instead_of_zookeeper(const Options& options);
 
 enum class ClientKind : std::uint8_t { kAdmin, kProducer, kConsumer, kShareConsumer };

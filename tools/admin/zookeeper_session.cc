@@ -9,8 +9,8 @@
 
 namespace barnabas::tools {
 
-std::unique_ptr<ZooKeeperSession> ZooKeeperSession::open(const std::string& servers,
-                                                         const Properties& settings) {
+std::unique_ptr<ZooKeeperSession> ZooKeeperSession::begin(const std::string& servers,
+                                                          const Properties& settings) {
   auto ensemble = client::zookeeper::parse_ensemble(servers);
   if (!ensemble)
     throw Failure(std::string(kIllegalArgument), concat("The address of ZooKeeper: ", ensemble.error()));
@@ -21,10 +21,15 @@ std::unique_ptr<ZooKeeperSession> ZooKeeperSession::open(const std::string& serv
       },
       true);
   if (!access) throw Failure(std::string(kIllegalArgument), access.error());
+  return std::make_unique<ZooKeeperSession>(std::move(*ensemble), std::move(*access));
+}
+
+std::unique_ptr<ZooKeeperSession> ZooKeeperSession::open(const std::string& servers,
+                                                         const Properties& settings) {
+  auto session = begin(servers, settings);
   // Another container may still be starting. In the broker's own one, there is no ZooKeeper.
-  const std::chrono::seconds patience(ensemble->servers.front().host == "localhost" ? 2 : 30);
+  const std::chrono::seconds patience(servers.starts_with("localhost") ? 2 : 30);
   const auto deadline = std::chrono::steady_clock::now() + patience;
-  auto session = std::make_unique<ZooKeeperSession>(std::move(*ensemble), std::move(*access));
   while (!session->nodes().exists("/config").has_value()) {
     if (std::chrono::steady_clock::now() > deadline) return nullptr;
     std::this_thread::sleep_for(std::chrono::milliseconds(20));

@@ -16,6 +16,8 @@ class ZooKeeperSession {
   // `servers` is as in zookeeper.connect. Waits for up to 30 s, or 2 s for localhost; null without an answer.
   // `settings` are those of client/zookeeper/access.h. Throws Failure if they are invalid.
   static std::unique_ptr<ZooKeeperSession> open(const std::string& servers, const Properties& settings);
+  // The same without waiting. Requests fail until there is a connection.
+  static std::unique_ptr<ZooKeeperSession> begin(const std::string& servers, const Properties& settings);
 
   ZooKeeperSession(client::zookeeper::Ensemble ensemble, client::zookeeper::Access access);
   ~ZooKeeperSession();

@@ -3,7 +3,7 @@ import subprocess
 import pytest
 
 from drop_in.chroot import Chroot
-from drop_in.docker import NETWORK, Container, docker, engine
+from drop_in.docker import NETWORK, Container, Engine, docker, engine
 from harness.broker import ROOT
 
 
@@ -23,14 +23,19 @@ def image(options, tmp_path_factory):
 
 
 @pytest.fixture
-def new_container(image, options, stack):
-    """Creates the container of a stack. Only --quick-part may do without Docker: it also has chroots."""
+def containers(image, options, stack):
+    """Only --quick-part may do without Docker: it also has chroots."""
     if not image and options.quick_part:
         pytest.skip("no Docker engine runs or starts")
     assert image, "no Docker engine runs or starts"
+    return Engine(image, stack)
 
+
+@pytest.fixture
+def new_container(containers, stack):
+    """Creates the container of a stack."""
     def make(described):
-        container = Container(described, image)
+        container = Container(described, containers.image)
         stack.callback(container.remove)
         stack.callback(lambda: print(container.log()[-2500:]))  # shown after a failure
         container.create()

@@ -1,0 +1,17 @@
+// The settings of a broker from the flags and files of `redpanda start`.
+#pragma once
+
+#include <span>
+#include <string>
+
+#include "apps/container/settings.h"
+
+namespace barnabas::apps {
+
+// `words` follow "start". Reads the files in /etc/redpanda through `facts`. The error is a sentence; settings
+// that restrict access are always one, since they have no equivalent here.
+Result<ContainerSettings, std::string> redpanda_settings(std::span<const std::string> words,
+                                                         const Variables& variables,
+                                                         const ContainerFacts& facts);
+
+}  // namespace barnabas::apps

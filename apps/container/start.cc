@@ -1,0 +1,274 @@
+#include "apps/container/start.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <future>
+#include <thread>
+#include <vector>
+
+#include "apps/container/data_directory.h"
+#include "apps/container/init_scripts.h"
+#include "apps/container/listeners.h"
+#include "apps/container/redpanda.h"
+#include "apps/container/sample_file.h"
+#include "apps/container/settings.h"
+#include "apps/container/settings_files.h"
+#include "apps/container/status.h"
+#include "apps/container/user.h"
+#include "apps/container/variable_files.h"
+#include "apps/server_program.h"
+#include "apps/storage_tool.h"
+#include "broker/options/all_options.h"
+#include "common/file_reader.h"
+#include "common/logging.h"
+#include "common/text.h"
+#include "node/log_directories.h"
+#include "node/server_config.h"
+#include "security/java_properties.h"
+
+namespace barnabas::apps {
+namespace {
+
+const Logger logger("apps.Container");
+
+constexpr std::chrono::seconds kTimeForOtherBrokers(10);
+constexpr const char* kInitScripts = "/docker-entrypoint-initdb.d";
+// The file that CUSTOM_INIT_SCRIPT of wurstmeister/kafka may change before the server reads it.
+constexpr const char* kChangeableFile = "/opt/kafka/config/server.properties";
+
+std::string run_command(const std::string& command) {
+  std::string output;
+  FILE* const pipe = ::popen(command.c_str(), "r");
+  if (pipe == nullptr) return output;
+  std::array<char, 512> part{};
+  while (std::fgets(part.data(), part.size(), pipe) != nullptr) output += part.data();
+  ::pclose(pipe);
+  return std::string(trim(output));
+}
+
+// Kubernetes publishes no ports.
+std::string forwarders() {
+  if (std::getenv("KUBERNETES_SERVICE_HOST") != nullptr) return {};
+  return forwarding_addresses(read_file_bytes("/proc/net/route").value_or(""));
+}
+
+ContainerFacts find_facts() {
+  return {.host_name = node::machine_name(),
+          .data_directory = data_directory(read_mounts(), "1"),
+          .forwarders = forwarders(),
+          .run = run_command,
+          .read = [](const std::string& path) { return read_file_text(path); },
+          .exists = path_exists};
+}
+
+// `file` may be null.
+Result<ContainerSettings, std::string> read_environment(const OwnersFile* file) {
+  ContainerFacts facts = find_facts();
+  if (file != nullptr) facts.of_file = file->texts;
+  std::vector<std::string> warnings;
+  const auto variables = with_file_contents(process_variables(), broker::all_options(), facts, warnings);
+  if (!variables) return unexpected(variables.error());
+  if (const auto id = variables->find("KAFKA_BROKER_ID"); id != variables->end())
+    facts.data_directory = data_directory(read_mounts(), id->second);
+  auto settings = settings_of(*variables, facts, broker::all_options());
+  if (settings) settings->warnings.insert(settings->warnings.begin(), warnings.begin(), warnings.end());
+  return settings;
+}
+
+int fail(const std::string& text) {
+  logger.fatal(text);
+  return EXIT_FAILURE;
+}
+
+void log_notes(const ContainerSettings& settings) {
+  if (settings.log_level) set_log_level(*settings.log_level);
+  for (const std::string& note : settings.notes) logger.info(note);
+  for (const std::string& warning : settings.warnings) logger.warn(warning);
+}
+
+// Returns when as many brokers are there, or after some time.
+void wait_for_brokers(node::Server& server, std::int32_t count) {
+  const auto deadline = std::chrono::steady_clock::now() + kTimeForOtherBrokers;
+  const auto are_there = [&] {
+    const auto image = server.metadata().get();
+    return std::ranges::count_if(image->brokers(), [](const auto& one) { return one.second->active(); }) >=
+           count;
+  };
+  while (!are_there() && server.trouble().empty() && std::chrono::steady_clock::now() < deadline)
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+}
+
+// Creates the topics of KAFKA_CREATE_TOPICS that do not exist yet. With `has_stack`, the brokers for their
+// replicas may still be starting.
+Result<void, std::string> create_topics(node::Server& server, const std::vector<admin::NewTopic>& topics,
+                                        bool has_stack) {
+  for (const admin::NewTopic& topic : topics) {
+    if (has_stack) wait_for_brokers(server, topic.replication_factor.value_or(1));
+    std::promise<std::string> outcome;
+    server.backend().create_topic(topic, [&outcome](Result<admin::TopicInfo, admin::BackendError> created) {
+      outcome.set_value(created ? "created" : created.error().message);
+    });
+    logger.info("Topic ", topic.name, ": ", outcome.get_future().get());
+  }
+  return {};
+}
+
+void use_mounted_jaas_file() {
+  constexpr const char* kProperty = "java.security.auth.login.config";
+  const std::string path = mounted_jaas_file(path_exists);
+  if (path.empty() || security::java_property(kProperty)) return;
+  // JAVA_TOOL_OPTIONS, because a mistake with quotes in KAFKA_OPTS must not hide it.
+  const char* const given = std::getenv("JAVA_TOOL_OPTIONS");
+  ::setenv("JAVA_TOOL_OPTIONS",
+           concat("-D", kProperty, "=", path, " ", given == nullptr ? "" : given).c_str(), 1);
+}
+
+// All that may name files for the server.
+std::string paths_in(const CommandLine& line, const broker::ConfigTexts& texts) {
+  std::error_code ignored;
+  std::string all = std::filesystem::absolute(line.settings.properties_file.value_or("."), ignored);
+  for (const auto& [key, value] : texts) all += concat(" ", value);
+  for (const auto& [key, value] : line.settings.overrides) all += concat(" ", value);
+  for (const auto& [name, value] : process_variables()) all += concat(" ", value);
+  return all;
+}
+
+// Begins the quorum with these controllers, unless the directories are formatted.
+int format(const CommandLine& line, const broker::ConfigTexts& texts, const std::string& controllers) {
+  const auto id = texts.find("barnabas.cluster.id");
+  if (id == texts.end()) return fail("KAFKA_INITIAL_CONTROLLERS needs the cluster's id in KAFKA_CLUSTER_ID");
+  const std::vector<std::string> words{"format",
+                                       "--ignore-formatted",
+                                       "--cluster-id",
+                                       id->second,
+                                       "--config",
+                                       line.settings.properties_file.value_or("/dev/null"),
+                                       "--initial-controllers",
+                                       controllers};
+  const int code = run_storage_tool(words, texts);
+  std::fflush(stdout);
+  return code;
+}
+
+// Of `settings`, `line` has the texts already. Ends if one of the `files` has no effect although it restricts
+// access. Logs `last_words` when the server is about to serve.
+int run(CommandLine line, const ContainerSettings& settings, const std::vector<OwnersFile>& files = {},
+        std::string_view last_words = {}) {
+  Status status;
+  use_mounted_jaas_file();
+  const auto config = node::read_server_config(line.settings, broker::all_options());
+  if (!config) return fail(config.error());
+  if (std::string error = check_unused(files, line.settings.properties_file.value_or(""), config->texts);
+      !error.empty())
+    return fail(error);
+  if (!config->texts.contains("admin.listeners"))
+    line.settings.overrides.emplace_back("admin.listeners", "auto");
+  const std::vector<std::string> directories = node::log_directory_paths(config->texts);
+  if (const auto done = become_owner_of(directories, paths_in(line, config->texts)); !done)
+    return fail(done.error());
+  if (!settings.initial_controllers.empty() && config->texts.at("process.roles").contains("controller"))
+    if (const int code = format(line, config->texts, settings.initial_controllers); code != EXIT_SUCCESS)
+      return code;
+  if (const auto done = run_init_scripts(kInitScripts, directories.front()); !done) return fail(done.error());
+  return run_server(line, [&](node::Server& server) {
+    status.set_running(server.addresses());
+    if (!last_words.empty()) logger.info(last_words);
+    return create_topics(server, settings.topics, config->stack.has_value());
+  });
+}
+
+// Writes the settings of the variables to `path`, after those of the owner's `file`, which may be null.
+int write_settings(const std::string& path, const std::vector<OwnersFile>& files, const OwnersFile* file) {
+  const auto settings = read_environment(file);
+  if (!settings) return fail(settings.error());
+  broker::ConfigTexts all = settings->texts;
+  if (file != nullptr) all.insert(file->texts.begin(), file->texts.end());
+  if (std::string error = check_unused(files, file == nullptr ? "" : file->path, all); !error.empty())
+    return fail(error);
+  std::ofstream out(path, std::ios::trunc);
+  const bool is_owners = file != nullptr && file->path == path;
+  if (is_owners) out << file->content << (file->content.ends_with('\n') ? "" : "\n");
+  out << kGeneratedMark;
+  for (const auto& [key, value] : is_owners ? settings->texts : all)
+    out << key << '=' << node::property_text(value) << '\n';
+  out.close();
+  if (!out) return fail(concat("cannot write ", path, ": ", std::strerror(errno)));
+  return EXIT_SUCCESS;
+}
+
+// Whether a variable stands for a key of server.properties. KAFKA_OPTS, for example, does not.
+bool has_server_settings(const Variables& variables) {
+  return std::ranges::any_of(variables, [](const auto& one) {
+    return meaning_of(one.first).kind == VariableMeaning::Kind::kSetting;
+  });
+}
+
+}  // namespace
+
+int configure(const std::string& path) {
+  const auto files = find_owners_files();
+  return files ? write_settings(path, *files, nullptr) : fail(files.error());
+}
+
+int launch(const std::string& path) {
+  const auto settings = read_environment(nullptr);
+  if (!settings) return fail(settings.error());
+  log_notes(*settings);
+  return run({.command = Command::kServer, .settings = {path}}, *settings);
+}
+
+int start_with_arguments(CommandLine line) {
+  adapt_sample(line.settings);
+  return run(std::move(line), {});
+}
+
+int start_as_redpanda(std::span<const std::string> words) {
+  const auto settings = redpanda_settings(words, process_variables(), find_facts());
+  if (!settings) return fail(settings.error());
+  log_notes(*settings);
+  CommandLine line{.command = Command::kServer};
+  line.settings.overrides.assign(settings->texts.begin(), settings->texts.end());
+  // Testcontainers waits for these words.
+  return run(std::move(line), *settings, {}, "Started Kafka API server. Successfully started Redpanda!");
+}
+
+int start_with_variables() {
+  const auto files = find_owners_files();
+  if (!files) return fail(files.error());
+  const Variables variables = process_variables();
+  const OwnersFile* file = choose_file(*files, has_server_settings(variables));
+  CommandLine line{.command = Command::kServer};
+  if (file != nullptr) {
+    logger.info("Reading the settings in ", file->path);
+    line.settings.properties_file = file->path;
+    if (file->use == OwnersFile::Use::kAlone) return run(line, {}, *files);
+  }
+  if (const auto command = variables.find("CUSTOM_INIT_SCRIPT"); command != variables.end()) {
+    if (const int code = write_settings(kChangeableFile, *files, file); code != EXIT_SUCCESS) return code;
+    logger.info("CUSTOM_INIT_SCRIPT: ", run_command(command->second));
+    return launch(kChangeableFile);
+  }
+  if (!has_settings(variables) && (file == nullptr || file->path == kOwnFile)) {
+    line.settings.properties_file = kOwnFile;
+    // Only clients on the host can use the file's localhost.
+    if (file == nullptr) {
+      line.settings.overrides = {{"advertised.listeners", "PLAINTEXT://:9092"},
+                                 {"barnabas.advertise.localhost.to", forwarders()}};
+    }
+    return run(line, {}, *files);
+  }
+  const auto settings = read_environment(file);
+  if (!settings) return fail(settings.error());
+  log_notes(*settings);
+  line.settings.overrides.assign(settings->texts.begin(), settings->texts.end());
+  return run(line, *settings, *files);
+}
+
+}  // namespace barnabas::apps

@@ -1,0 +1,99 @@
+// rpk cluster
+#include <algorithm>
+#include <thread>
+
+#include "protocol/messages/describe_cluster_request.h"
+#include "tools/admin/topics.h"
+#include "tools/framework/print.h"
+#include "tools/rpk/call.h"
+#include "tools/rpk/properties.h"
+
+namespace barnabas::tools::rpk {
+namespace {
+
+// Prints the overview, and returns whether the cluster is healthy.
+bool print_health(AdminClient& admin) {
+  protocol::DescribeClusterRequest request;
+  request.include_fenced_brokers = true;
+  const auto cluster = admin.ask<protocol::DescribeClusterResponse>("listNodes", kAnyNode, request);
+  throw_if_error(cluster.error_code, cluster.error_message);
+  std::set<std::int32_t> all, down;
+  for (const auto& broker : cluster.brokers) {
+    all.insert(broker.broker_id);
+    if (broker.is_fenced) down.insert(broker.broker_id);
+  }
+  std::vector<std::string> leaderless, behind, reasons;
+  for (const Topic& topic : list_topics(admin, true)) {
+    for (const Partition& partition : topic.partitions) {
+      const std::string name = concat("kafka/", topic.name, "/", partition.index);
+      if (partition.leader < 0) leaderless.push_back(name);
+      if (partition.isr.size() < partition.replicas.size()) behind.push_back(name);
+    }
+  }
+  if (!leaderless.empty()) reasons.emplace_back("leaderless_partitions");
+  if (!down.empty()) reasons.emplace_back("nodes_down");
+  if (!behind.empty()) reasons.emplace_back("under_replicated_partitions");
+  const auto list = [](const auto& items) { return concat("[", joined(items, " "), "]"); };
+  print("CLUSTER HEALTH OVERVIEW\n=======================\n");
+  print_columns({{"Healthy:", concat(reasons.empty())},
+                 {"Unhealthy reasons:", list(reasons)},
+                 {"Controller ID:", concat(cluster.controller_id)},
+                 {"All nodes:", list(all)},
+                 {"Nodes down:", list(down)},
+                 {concat("Leaderless partitions (", leaderless.size(), "):"), list(leaderless)},
+                 {concat("Under-replicated partitions (", behind.size(), "):"), list(behind)}});
+  std::fflush(stdout);
+  return reasons.empty();
+}
+
+}  // namespace
+
+int cluster_info(const Call& call) {
+  AdminClient admin(call.admin());
+  const client::ClusterNodes& cluster = admin.nodes();
+  print("CLUSTER\n=======\n" + cluster.cluster_id + "\n\nBROKERS\n=======\n");
+  std::vector<Row> rows{{"ID", "HOST", "PORT"}};
+  for (const client::Node& one : cluster.nodes)
+    rows.push_back({concat(one.id, one.id == cluster.controller_id ? "*" : ""), one.address.host,
+                    concat(one.address.port)});
+  print_columns(rows);
+  if (list_topics(admin, false).empty()) return 0;
+  print("\nTOPICS\n======\n");
+  return topic_list(call);
+}
+
+int cluster_health(const Call& call) {
+  constexpr int kUnhealthy = 10;
+  AdminClient admin(call.admin());
+  const bool waits = call.is_on("exit-when-healthy"), watches = call.is_on("watch");
+  for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
+    const bool is_healthy = print_health(admin);
+    if (waits ? is_healthy : !watches) return is_healthy ? 0 : kUnhealthy;
+  }
+}
+
+int set_property(const Call& call) {
+  const std::string& first = call.arguments().front();
+  const auto equals = first.find('=');
+  if (call.arguments().size() != (equals == std::string::npos ? 2 : 1))
+    refuse("give one property and its value");
+  const std::string property = first.substr(0, equals);
+  const std::string value = equals == std::string::npos ? call.arguments()[1] : first.substr(equals + 1);
+  if (restricts_access(property, value))
+    refuse(concat(property, " restricts access, and has no effect here"));
+  const std::string setting(setting_of_property(property));
+  if (setting.empty()) {
+    print_error_line(property, " has no effect here");
+    return 0;
+  }
+  AdminClient admin(call.admin());
+  // Kafka cannot change some settings while it runs, but stacks often set them to what they are.
+  const std::string id = concat(admin.nodes().nodes.at(0).id);
+  if (std::ranges::none_of(describe_configs(admin, ConfigResource::kBroker, {id}, false).at(id),
+                           [&](const ConfigEntry& one) { return one.name == setting && one.value == value; }))
+    alter_configs(admin, ConfigResource::kBroker, "", {.set = {{setting, value}}, .removed = {}});
+  print_line("Successfully updated configuration.");
+  return 0;
+}
+
+}  // namespace barnabas::tools::rpk

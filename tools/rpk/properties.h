@@ -1,0 +1,14 @@
+// Redpanda's cluster properties.
+#pragma once
+
+#include <string_view>
+
+namespace barnabas::tools {
+
+// The broker's setting with the same meaning and values; empty if there is none.
+std::string_view setting_of_property(std::string_view property);
+
+// Whether this value switches on logins, ACLs or TLS for Kafka's clients.
+bool restricts_access(std::string_view property, std::string_view value);
+
+}  // namespace barnabas::tools
