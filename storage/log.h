@@ -321,6 +321,8 @@ class Log {
   StorageResult<void> publish_append(std::span<const records::BatchView> batches,
                                      std::optional<std::int32_t> leader_epoch, const AppendInfo& info)
       REQUIRES(writer_);
+  void keep_recent(std::span<const records::BatchView> batches, std::optional<std::int32_t> leader_epoch,
+                   const AppendInfo& info, std::int64_t position) REQUIRES(state_);
   IoResult<void> note_transactions(Segment& active) REQUIRES(writer_);
   IoResult<bool> must_roll(const Segment& active, std::int64_t bytes, const AppendInfo& info) const;
   StorageResult<void> make_room(std::int64_t bytes, const AppendInfo& info) REQUIRES(writer_);
@@ -336,9 +338,12 @@ class Log {
   StorageResult<ReadPlan> plan_read(std::int64_t offset, ReadBound bound) const;
   IoResult<void> read_segment(ReadPlan& plan, std::int64_t max_bytes, bool min_one_batch,
                               ReadResult& result) const;
+  bool read_recent(const ReadPlan& plan, std::int64_t max_bytes, ReadResult& result) const;
   IoResult<void> add_aborted(const ReadPlan& plan, ReadResult& result) const;
   std::optional<std::int64_t> hinted_position(const Segment& segment, std::int64_t offset) const;
-  void remember_position(const Segment& segment, std::int64_t offset, std::int64_t position) const;
+  void remember_position(const ReadPlan& plan, std::int64_t offset, std::int64_t position) const;
+  // Call this when batches have been removed or moved.
+  void forget_positions() REQUIRES(state_);
 
   // log_cut.cc
   StorageResult<void> remove_segments(std::span<const SegmentPtr> removed) REQUIRES(writer_);
@@ -417,6 +422,8 @@ class Log {
   ProducerChanges changes_ GUARDED_BY(writer_);  // buffer of one append
   mutable std::array<PositionHint, 4> hints_ GUARDED_BY(state_);
   mutable std::size_t next_hint_ GUARDED_BY(state_) = 0;
+  std::uint32_t forgotten_ GUARDED_BY(state_) = 0;  // calls of forget_positions
+  RecentBatches::Link newest_ GUARDED_BY(state_);   // the last batch of the active segment
 
   std::atomic<std::int64_t> log_start_offset_{0};
   std::atomic<std::int64_t> log_end_offset_{0};

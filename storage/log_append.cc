@@ -217,6 +217,7 @@ StorageResult<void> Log::add_segment(std::int64_t base_offset) {
   names_unsynced_.store(true);
   const MutexLock state(state_);
   segments_.push_back(std::move(segment));
+  newest_ = {};
   return {};
 }
 
@@ -307,6 +308,26 @@ StorageResult<void> Log::write_batches(std::span<const BatchView> batches,
   return {};
 }
 
+void Log::keep_recent(std::span<const BatchView> batches, std::optional<std::int32_t> leader_epoch,
+                      const AppendInfo& info, std::int64_t position) {
+  // This much at once is read from the file, and would only displace the batches of other logs.
+  if (bytes_of(batches) > std::int64_t{RecentBatches::kBatchBytesMax}) {
+    newest_ = {};
+    return;
+  }
+  std::int64_t next = info.first_offset;
+  for (const BatchView& batch : batches) {
+    const std::int64_t base = leader_epoch ? next : batch.base_offset();
+    next = base + batch.last_offset_delta() + 1;
+    Head head;
+    const std::size_t patched =
+        leader_epoch ? patch_head(batch, base, *leader_epoch, info.log_append_time_ms, head) : 0;
+    newest_ = environment_.recent->add(newest_, {base, next, position}, ByteView(head.data(), patched),
+                                       batch.bytes().subspan(patched));
+    position += static_cast<std::int64_t>(batch.size_in_bytes());
+  }
+}
+
 IoResult<void> Log::note_transactions(Segment& active) {
   for (const CompletedTransaction& transaction : changes_.completed) {
     if (transaction.aborted) {
@@ -352,6 +373,7 @@ StorageResult<void> Log::publish_append(std::span<const BatchView> batches,
     for (const BatchView& batch : batches)
       epochs_dirty_ |= epochs_.assign(batch.leader_epoch(), batch.base_offset());
   size_bytes_.fetch_add(position - active.size(), std::memory_order_relaxed);
+  if (environment_.recent) keep_recent(batches, leader_epoch, info, active.size());
   active.set_size(position);
   log_end_offset_.store(next, std::memory_order_release);
   update_stable_offset();

@@ -76,7 +76,7 @@ StorageResult<bool> Log::replace_segments(const CleaningView& view, std::span<co
     const auto first = std::find(segments_.begin(), segments_.end(), sources.front());
     const auto after = segments_.erase(first, first + static_cast<std::ptrdiff_t>(sources.size()));
     segments_.insert(after, cleaned.begin(), cleaned.end());
-    hints_ = {};
+    forget_positions();
   }
   size_bytes_.fetch_add(grown, std::memory_order_relaxed);
   if (auto done = finish_swap(sources, cleaned); !done) return std::unexpected(done.error());

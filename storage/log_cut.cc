@@ -116,6 +116,7 @@ StorageResult<std::size_t> Log::enforce_retention() {
 void Log::note_cut(std::int64_t offset) {
   const MutexLock state(state_);
   ++cuts_;
+  forget_positions();
   lowest_cut_ = std::min(lowest_cut_.value_or(offset), offset);
 }
 
@@ -151,7 +152,7 @@ StorageResult<void> Log::truncate_to(std::int64_t offset) {
     size_bytes_.fetch_sub(before - active.size(), std::memory_order_relaxed);
     {
       const MutexLock state(state_);
-      hints_ = {};
+      forget_positions();
       log_end_offset_.store(offset, std::memory_order_release);
       high_watermark_.store(std::min(high_watermark(), offset), std::memory_order_release);
       recovery_point_.store(std::min(recovery_point(), offset), std::memory_order_release);
@@ -181,7 +182,7 @@ StorageResult<void> Log::restart_at(std::int64_t offset) {
   if (auto done = remove_segments(copy_segments()); !done) return done;
   {
     const MutexLock state(state_);
-    hints_ = {};
+    forget_positions();
     set_offsets(offset, offset);
     high_watermark_.store(offset, std::memory_order_release);
     recovery_point_.store(offset, std::memory_order_release);

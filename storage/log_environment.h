@@ -12,6 +12,7 @@
 #include "storage/file_cache.h"
 #include "storage/file_system.h"
 #include "storage/pending_deletions.h"
+#include "storage/recent_batches.h"
 
 namespace barnabas::storage {
 
@@ -28,6 +29,8 @@ struct LogEnvironment {
   std::shared_ptr<Summary> flush_times = {};
   // Called when a write finds no space, on its thread. May be empty.
   std::function<void(const std::string& log_directory)> on_full = {};
+  // May be null; set before the first log is opened.
+  std::unique_ptr<RecentBatches> recent = {};
 };
 
 }  // namespace barnabas::storage

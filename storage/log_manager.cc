@@ -44,6 +44,8 @@ LogManager::LogManager(FileSystem& files, const Clock& clock, Random& random, Lo
   environment_.on_full = [this](const std::string& path) {
     if (LogDirectory* directory = directory_by_path(path)) set_full(*directory);
   };
+  if (config_.recent_batches_bytes > 0)
+    environment_.recent = std::make_unique<RecentBatches>(config_.recent_batches_bytes);
   if (config_.metadata_directory.empty() && !config_.directories.empty())
     config_.metadata_directory = config_.directories.front();
 }

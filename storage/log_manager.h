@@ -31,6 +31,7 @@ struct LogManagerConfig {
   std::size_t open_files_max = 8000;                 // descriptors kept open; files in use may exceed it
   int recovery_threads_per_directory = 2;            // num.recovery.threads.per.data.dir
   std::int64_t producer_expiration_ms = 86'400'000;  // producer.id.expiration.ms
+  std::size_t recent_batches_bytes = 0;              // see RecentBatches
 };
 
 // What the owner knows about the topics when logs are loaded.

@@ -123,7 +123,7 @@ StorageResult<void> Log::continue_in(Log& copy, const std::string& directory, co
     const MutexLock state(state_);
     old = std::exchange(segments_, std::move(files.segments));
     directory_ = std::make_shared<const std::string>(directory);
-    hints_ = {};
+    forget_positions();
     epochs_dirty_ = true;
     ++cuts_;  // ends a compaction of the old files
     recovery_point_.store(std::min(copy.recovery_point(), log_end_offset()), std::memory_order_release);

@@ -1,4 +1,5 @@
-// Reads: find the segment and the position, find the end, return a slice of the file.
+// Reads: find the segment and the position, find the end, return a slice of the file. Recent small
+// batches come from memory.
 #include <algorithm>
 #include <cerrno>
 
@@ -18,6 +19,8 @@ struct Log::ReadPlan {
   // For read_committed only: `segment` and all segments after it. A compaction that replaces them meanwhile
   // may write the abort entries of this segment's transactions to a segment with a lower base offset.
   std::vector<SegmentPtr> from_here = {};
+  std::uint32_t forgotten = 0;
+  RecentBatches::Link newest = {};  // if `last`
 
   bool lost_a_segment() const {
     const auto is_deleted = [](const SegmentPtr& one) { return one->is_deleted(); };
@@ -42,6 +45,8 @@ StorageResult<Log::ReadPlan> Log::plan_read(std::int64_t offset, ReadBound bound
   plan.segment = *std::prev(above);
   plan.segment_end = plan.segment->size();
   plan.last = above == segments_.end();
+  plan.forgotten = forgotten_;
+  if (plan.last) plan.newest = newest_;
   plan.next_base = plan.last ? log_end_offset() : (*above)->base_offset();
   if (bound == ReadBound::kLastStable) plan.from_here.assign(std::prev(above), segments_.end());
   return plan;
@@ -60,7 +65,8 @@ StorageResult<ReadResult> Log::read(std::int64_t offset, std::int64_t max_bytes,
     auto plan = plan_read(from, bound);
     if (!plan) return std::unexpected(plan.error());
     if (!plan->segment) return result;
-    auto done = read_segment(*plan, max_bytes, min_one_batch, result);
+    IoResult<void> done;
+    if (!read_recent(*plan, max_bytes, result)) done = read_segment(*plan, max_bytes, min_one_batch, result);
     if (done && bound == ReadBound::kLastStable && !result.records.empty()) done = add_aborted(*plan, result);
     if (!done &&
         ((done.error().is_not_found() && plan->lost_a_segment()) || moved_since(renames, done.error()))) {
@@ -78,6 +84,16 @@ StorageResult<ReadResult> Log::read(std::int64_t offset, std::int64_t max_bytes,
     if (!result.records.empty() || plan->last || result.next_offset < plan->next_base) return result;
     from = plan->next_base;
   }
+}
+
+bool Log::read_recent(const ReadPlan& plan, std::int64_t max_bytes, ReadResult& result) const {
+  if (!environment_.recent) return false;
+  auto found = environment_.recent->read(plan.newest, plan.offset, plan.bound, max_bytes);
+  if (!found) return false;
+  result.records.append(SharedBytes::own(std::move(found->bytes)));
+  result.next_offset = found->next_offset;
+  remember_position(plan, found->next_offset, found->next_position);
+  return true;
 }
 
 IoResult<void> Log::read_segment(ReadPlan& plan, std::int64_t max_bytes, bool min_one_batch,
@@ -127,7 +143,7 @@ IoResult<void> Log::read_segment(ReadPlan& plan, std::int64_t max_bytes, bool mi
     result.records.append(SharedBytes::own(std::move(bytes)));
   }
   result.next_offset = next;
-  remember_position(segment, next, stop);
+  remember_position(plan, next, stop);
   return {};
 }
 
@@ -156,8 +172,10 @@ std::optional<std::int64_t> Log::hinted_position(const Segment& segment, std::in
 }
 
 // A consumer's next read usually continues at `offset`; the stored position saves its look-up.
-void Log::remember_position(const Segment& segment, std::int64_t offset, std::int64_t position) const {
+void Log::remember_position(const ReadPlan& plan, std::int64_t offset, std::int64_t position) const {
+  const Segment& segment = *plan.segment;
   const MutexLock state(state_);
+  if (plan.forgotten != forgotten_) return;  // the position may be from before a truncation
   for (const PositionHint& hint : hints_)
     if (hint.offset == offset && hint.segment_base == segment.base_offset() && hint.segment == &segment)
       return;
@@ -165,6 +183,12 @@ void Log::remember_position(const Segment& segment, std::int64_t offset, std::in
   if (segment_of(segment.base_offset()).get() != &segment) return;
   hints_[next_hint_] = {offset, segment.base_offset(), &segment, position};
   next_hint_ = (next_hint_ + 1) % hints_.size();
+}
+
+void Log::forget_positions() {
+  hints_ = {};
+  newest_ = {};
+  ++forgotten_;
 }
 
 }  // namespace barnabas::storage

@@ -62,6 +62,7 @@ std::optional<controller::Voter> parse_voter(std::string_view text, std::string_
 storage::LogManagerConfig log_manager_config(const ConfigLayers& layers, std::size_t open_files_max) {
   storage::LogManagerConfig config;
   config.open_files_max = open_files_max;
+  config.recent_batches_bytes = 2 << 20;  // a tenth of a second at 20 MB/s
   config.directories = log_directories(layers);
   config.metadata_directory = text_if_set(layers, "metadata.log.dir").value_or("");
   strip_slashes(config.metadata_directory);
