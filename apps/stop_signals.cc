@@ -1,5 +1,7 @@
 #include "apps/stop_signals.h"
 
+#include <unistd.h>
+
 #include <atomic>
 #include <chrono>
 #include <cstdlib>
@@ -41,11 +43,12 @@ sigset_t signals_to_take() {
 
 struct StopSignals::Shared {
   // Returns at the next signal that asks to stop.
-  void wait_for_one(const sigset_t& signals) const {
+  void wait_for_one(const sigset_t& signals) {
     for (int number = 0;;) {
       sigwait(&signals, &number);
       if (number != SIGHUP || !on_hangup) return;
-      if (started && !stopping) on_hangup();
+      hangup_waits = true;
+      if (started && !stopping && hangup_waits.exchange(false)) on_hangup();
     }
   }
 
@@ -58,6 +61,7 @@ struct StopSignals::Shared {
   std::function<void()> on_hangup;
   std::atomic<bool> started = false;
   std::atomic<bool> stopping = false;
+  std::atomic<bool> hangup_waits = false;
   Mutex mutex;
   Condition woken;
   bool is_interrupted GUARDED_BY(mutex) = false;
@@ -86,6 +90,8 @@ void StopSignals::take(const sigset_t& signals, Shared& shared) {
 
 void StopSignals::started() {
   shared_->started = true;
+  // The start may have read the files before they were changed.
+  if (shared_->hangup_waits.exchange(false)) ::kill(::getpid(), SIGHUP);
 }
 
 void StopSignals::starts_again() {

@@ -73,6 +73,17 @@ TEST(StopSignalsDeathTest, SignalsInQuickSuccessionCountAsOne) {
   EXPECT_EXIT(stop(), testing::ExitedWithCode(kStoppedCleanly), "");
 }
 
+TEST(StopSignalsDeathTest, HangupDuringStartIsHandledAfterIt) {
+  const auto start = [] {
+    StopSignals signals([] { std::_Exit(kStoppedCleanly); });
+    ::kill(::getpid(), SIGHUP);
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    signals.started();
+    ::sleep(10);
+  };
+  EXPECT_EXIT(start(), testing::ExitedWithCode(kStoppedCleanly), "");
+}
+
 TEST(StopSignalsDeathTest, HangupCanHaveAnotherMeaning) {
   const auto reload_twice = [] {
     std::atomic<int> calls = 0;
