@@ -84,11 +84,19 @@ class SnappyDecompressor final : public Decompressor {
 
 class ZstdDecompressor final : public Decompressor {
  public:
-  explicit ZstdDecompressor(ByteView in) : in_{in.data(), in.size(), 0}, context_(ZSTD_createDCtx()) {
+  explicit ZstdDecompressor(ByteView in) : in_{in.data(), in.size(), 0}, context_(std::move(spare())) {
+    if (context_) {
+      ASSERT(!ZSTD_isError(ZSTD_DCtx_reset(context_.get(), ZSTD_reset_session_only)));
+      return;
+    }
+    context_.reset(ZSTD_createDCtx());
     ASSERT(context_ != nullptr);
-    ASSERT(!ZSTD_isError(ZSTD_DCtx_setParameter(context_, ZSTD_d_windowLogMax, kMostWindowLog)));
+    ASSERT(!ZSTD_isError(ZSTD_DCtx_setParameter(context_.get(), ZSTD_d_windowLogMax, kMostWindowLog)));
   }
-  ~ZstdDecompressor() override { ZSTD_freeDCtx(context_); }
+  ~ZstdDecompressor() override {
+    if (ended_ && given_ <= kSpareGivenBytesMax && ZSTD_sizeof_DCtx(context_.get()) <= kSpareReservedBytesMax)
+      spare() = std::move(context_);
+  }
   ZstdDecompressor(const ZstdDecompressor&) = delete;
   ZstdDecompressor& operator=(const ZstdDecompressor&) = delete;
 
@@ -96,11 +104,12 @@ class ZstdDecompressor final : public Decompressor {
     ZSTD_outBuffer to{out.data(), out.size(), 0};
     while (!ended_ && to.pos == 0) {
       const std::size_t taken = in_.pos;
-      const std::size_t wants = ZSTD_decompressStream(context_, &to, &in_);
+      const std::size_t wants = ZSTD_decompressStream(context_.get(), &to, &in_);
       if (ZSTD_isError(wants)) return unexpected(DecompressError::kCorrupt);
       ended_ = wants == 0 && in_.pos == in_.size;
       if (!ended_ && to.pos == 0 && in_.pos == taken) return unexpected(DecompressError::kCorrupt);
     }
+    given_ += to.pos;
     return to.pos;
   }
 
@@ -108,9 +117,20 @@ class ZstdDecompressor final : public Decompressor {
   // The largest window that the library writes (at level 22) and that Java clients accept. The library
   // reserves the window that a frame declares, but touches only the pages it fills.
   static constexpr int kMostWindowLog = 27;
+  // A new context costs as much as decompressing a small batch, so each thread keeps one that has filled
+  // little memory.
+  static constexpr std::size_t kSpareGivenBytesMax = 128 << 10;
+  static constexpr std::size_t kSpareReservedBytesMax = 16 << 20;
+
+  using Context = std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)>;
+  static Context& spare() {
+    thread_local Context context(nullptr, ZSTD_freeDCtx);
+    return context;
+  }
 
   ZSTD_inBuffer in_;
-  ZSTD_DCtx* context_;
+  Context context_;
+  std::size_t given_ = 0;
   bool ended_ = false;
 };
 

@@ -21,7 +21,8 @@ RecentBatches::Link RecentBatches::add(Link previous, const Place& place, ByteVi
   const Link link{ring.taken, index};
   std::uint8_t* into = ring.bytes.get() + link.at % ring_bytes_;
   std::memcpy(into, &entry, sizeof entry);
-  std::ranges::copy(rest, std::ranges::copy(head, into + sizeof entry).out);
+  // Not std::ranges::copy: with g++ 12, it copies byte by byte.
+  std::copy_n(rest.data(), rest.size(), std::copy_n(head.data(), head.size(), into + sizeof entry));
   ring.taken += needed;
   return link;
 }
