@@ -10,15 +10,14 @@ using enum OptionUse;
 
 constexpr Option kOptions[] = {
     {"admin.allowed.hosts", kList, "", list_of(""), kReadOnly, kActs,
-     "Host names that the HTTP API accepts besides IP addresses and localhost; also *.DOMAIN, and <local> "
-     "for "
-     "all names without a dot."},
+     "Host names that the HTTP API accepts besides IP addresses and localhost; also *.DOMAIN, or <local> for "
+     "any without dots."},
     {"admin.authentication", kString, "token", one_of("token, basic"), kReadOnly, kActs,
      "token: admin.token gives access to the HTTP API; basic: also the broker's users, with passwords and "
      "ACLs."},
     {"admin.listeners", kList, "http://127.0.0.1:9080", list_of(""), kReadOnly, kActs,
-     "Addresses of the HTTP API, as http://host:port or https://host:port; auto or auto:PORT follows the "
-     "listeners and is the image's default; empty disables it."},
+     "Addresses of the HTTP API: http://host:port, https://host:port, or auto[:PORT] to follow the "
+     "listeners; empty for none."},
     {"admin.token", kPassword, std::nullopt, any_value(), kReadOnly, kActs,
      "Token for changes over HTTP and for remote reads; if unset, changes need the token in the file "
      "admin.token."},
