@@ -201,7 +201,7 @@ int format(const Options& options) {
     auto users = broker::initial_users(
         {registry, std::make_shared<const broker::ConfigTexts>(texts), nullptr, nullptr});
     if (!users) return fail(users.error());
-    request.initial_records = options.users.empty() ? std::move(*users) : options.users;
+    request.initial_records = options.users.empty() ? *users : options.users;
     request.now_ms = SystemClock().wall_ms();
     if (const auto done = controller::format_directories(*files, request); !done) return fail(done.error());
   }
