@@ -441,7 +441,6 @@ SCENARIOS = [
     application("app-4000", "4,000 partitions, 5,000", applications(4000, 5000)),
     application("app-1-of-4", "1 of 4 partitions active, 1,000, no linger", applications(4, 1000, 1, 0)),
     application("app-1-of-4000", "the same with 1 of 4,000", applications(4000, 1000, 1, 0)),
-    application("app-1-of-30000", "the same with 1 of 30,000", applications(30_000, 1000, 1, 0)),
     application("app-cluster-100", "three replicas: 100 partitions, 5,000", applications(100, 5000), True),
     application("app-cluster-3", "three replicas: 3 partitions, 500, no linger", applications(3, 500, 3, 0),
                 True),
