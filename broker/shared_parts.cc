@@ -13,7 +13,7 @@ std::set<std::string> listeners_without_host(const ListenerSettings& listeners) 
   std::set<std::string> names;
   for (const auto& endpoint : listeners.advertised)
     if (endpoint.host.empty()) names.insert(endpoint.name);
-  // Other nodes compare the host that they are told with the certificate, which has the machine's name.
+  // Other nodes check the advertised host against the certificate, which has the machine's name.
   for (const auto& endpoint : listeners.advertised_controller)
     if (endpoint.host.empty() && !endpoint.protocol.contains("SSL")) names.insert(endpoint.name);
   return names;

@@ -49,8 +49,8 @@ class FetchSessionRoom {
 // after a read that found nothing to tell. It is due again when the client changes it or when its replica
 // wakes its watchers, so idle partitions cost a request nothing.
 //
-// Some changes wake nobody: retention, ACLs, a directory that fails. A follower must also show now and then
-// that it is alive. So all partitions are due at the first request after `sweep_ms`.
+// Retention, changed ACLs and a failed directory do not notify sessions, and the leader must regularly note
+// a follower's fetch for each partition. So all partitions are due at the first request after `sweep_ms`.
 //
 // Guarded by its mutex, because a faulty client can use one session from two connections. Create it with
 // make_shared.
