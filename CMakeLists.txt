@@ -20,8 +20,8 @@ enable_testing()
 
 # A folder comes after those that it includes. cmake/floors.txt lists what each may include, and a
 # test checks every #include.
-foreach(folder common records protocol network http storage simulation controller security api client coordinators
-        broker coordinators/simulation admin proxy proxy/http tools node apps)
+foreach(folder common records protocol network http schemas storage simulation controller security api client
+        client/registry coordinators broker coordinators/simulation admin registry proxy proxy/http tools node apps)
   if(EXISTS ${CMAKE_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()
@@ -34,8 +34,8 @@ if(BARNABAS_COMPAT)
   endforeach()
 endif()
 if(BARNABAS_UNITY)
-  foreach(library common records protocol network http storage simulation controller security api client coordinators
-          broker coordinators_simulation admin proxy proxy_http tools node apps)
+  foreach(library common records protocol network http schemas storage simulation controller security api client
+          client_registry coordinators broker coordinators_simulation admin registry proxy proxy_http tools node apps)
     foreach(target ${library} ${library}_tests)
       if(TARGET ${target})
         barnabas_unity(${target})

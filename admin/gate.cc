@@ -28,6 +28,12 @@ bool same_origin(std::string_view origin, std::string_view host) {
   return lower_case(origin) == lower_case(host);
 }
 
+Response wrong_type(const RequestHead& head) {
+  const std::string sent = head.content_type.empty() ? "is missing" : concat("is '", head.content_type, "'");
+  return error_response(415, concat("The content type must be application/json, but ", sent,
+                                    ". curl sends it with -H 'Content-Type: application/json'."));
+}
+
 }  // namespace
 
 std::string_view host_name_of(std::string_view host) {
@@ -90,6 +96,15 @@ bool Gate::host_allowed(std::string_view host) const {
 }
 
 std::optional<Response> Gate::check(const RequestHead& head) const {
+  if (options_.is_foreign_api) {
+    // Browsers send these types to another site only if its CORS headers allow that.
+    const bool is_bytes = head.content_type.starts_with("application/octet-stream") ||
+                          (head.content_type.empty() && head.origin.empty());
+    const bool has_type =
+        changes_something(head.method) && head.method != "DELETE" && (head.has_body || !head.origin.empty());
+    if (has_type && !is_json(head.content_type) && !is_bytes) return wrong_type(head);
+    return std::nullopt;
+  }
   if (!host_allowed(head.host)) {
     return error_response(403, concat("The host '", head.host,
                                       "' is not allowed. Add it to "
@@ -105,16 +120,13 @@ std::optional<Response> Gate::check(const RequestHead& head) const {
     if (auto refusal = check_token(head)) return refusal;
   }
   const bool needs_type = head.has_body || !head.content_type.empty();
-  if (changes && needs_type && head.method != "DELETE" && !is_json(head.content_type)) {
-    const std::string sent =
-        head.content_type.empty() ? "is missing" : concat("is '", head.content_type, "'");
-    return error_response(415, concat("The content type must be application/json, but ", sent,
-                                      ". curl sends it with -H 'Content-Type: application/json'."));
-  }
+  if (changes && needs_type && head.method != "DELETE" && !is_json(head.content_type))
+    return wrong_type(head);
   return std::nullopt;
 }
 
 bool Gate::needs_user(const RequestHead& head) const {
+  if (options_.is_foreign_api && head.method == "OPTIONS") return false;  // browsers send it without a login
   return options_.has_users && (!is_open(head) || changes_something(head.method)) && !has_token(head);
 }
 

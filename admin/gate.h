@@ -32,6 +32,7 @@ struct GateOptions {
   // Other machines need the token also for what names topics and groups: /metrics, and /readyz with a query.
   bool hides_names = false;
   std::string token_file = {};  // for refusals; empty: the token is a setting
+  bool is_foreign_api = false;  // see ServerOptions::foreign_api
 };
 
 // Protects the operator's browser from foreign web pages: they must not reach the endpoint through a host

@@ -29,6 +29,7 @@ struct Request {
   std::string address = {};                   // of the client
   std::shared_ptr<const JsonBody> json = {};  // of routes that declare a body; see check_request()
   std::string last_event_id = {};             // the header
+  std::string content_type = {};              // the header
 
   const std::string& parameter(std::string_view name) const;            // must be in the route's pattern
   std::optional<std::string> query_value(std::string_view name) const;  // the first of that name

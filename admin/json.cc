@@ -2,27 +2,22 @@
 
 #include <algorithm>
 
+#include "common/json.h"
 #include "common/text.h"
 
 namespace barnabas::admin {
-namespace {
-
-bool has_binary(const Json& json) {
-  return json.is_structured() ? std::any_of(json.begin(), json.end(), has_binary) : json.is_binary();
-}
-
-}  // namespace
 
 std::string to_text(const Json& json) {
-  if (!has_binary(json)) return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-  if (json.is_binary()) return {json.get_binary().begin(), json.get_binary().end()};
-  std::string text = json.is_object() ? "{" : "[";
-  for (auto item = json.begin(); item != json.end(); ++item) {
-    if (json.is_object()) text += to_text(item.key()) + ':';
-    text += to_text(*item) + ',';
-  }
-  text.back() = json.is_object() ? '}' : ']';
-  return text;
+  return json::print(json);
+}
+
+Result<std::vector<Json>, std::string> parse_json_stream(std::string_view text) {
+  return json::parse_stream(text, {.what = "The body"});
+}
+
+Result<Json, std::string> parse_json(std::string_view text, DuplicateFields duplicates) {
+  return json::parse(text,
+                     {.what = "The body", .refuses_duplicates = duplicates == DuplicateFields::kRefused});
 }
 
 Json integer_or_null(std::optional<std::int64_t> number) {
@@ -41,11 +36,7 @@ Response json_response(int status, const Json& json) {
 }
 
 std::optional<std::int64_t> integer_of(const Json& value, std::int64_t min, std::int64_t max) {
-  if (!value.is_number_integer()) return std::nullopt;
-  if (value.is_number_unsigned() && value.get<std::uint64_t>() > std::uint64_t{INT64_MAX})
-    return std::nullopt;
-  const auto number = value.get<std::int64_t>();
-  return number >= min && number <= max ? std::optional(number) : std::nullopt;
+  return json::integer_in(value, min, max);
 }
 
 JsonFields::JsonFields(const Json& object) : object_(object) {

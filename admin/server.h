@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,13 @@ class Router;
 // request.
 using UserAnswer = std::move_only_function<void(Result<std::string, Response>)>;
 
+// The web pages of other sites that may use an API (CORS), as Confluent's access.control.allow.* settings.
+struct CrossOrigin {
+  std::vector<std::string> origins = {};  // "*" for all; empty: none
+  std::string methods = "GET,POST,HEAD";
+  std::string headers = "X-Requested-With,Content-Type,Accept,Origin";
+};
+
 struct ServerOptions {
   // admin.listeners, each "http://host:port" or "https://host:port"; port 0 lets the system choose.
   std::vector<std::string> listeners = {"http://127.0.0.1:9080"};
@@ -36,6 +44,9 @@ struct ServerOptions {
   // are open to all. Called on the server's thread; must not block.
   std::function<void(std::string authorization, UserAnswer answer)> check_user = {};
   std::vector<std::string> allowed_hosts = {};  // admin.allowed.hosts, besides localhost and IP addresses
+  // Set for the API of another product, such as a schema registry. Then nothing needs the token, any Host is
+  // accepted, a path may end with a slash, and any method may have a body. `check_user` still applies.
+  std::optional<CrossOrigin> foreign_api = {};
   std::size_t header_bytes_max = 16 * 1024;
   std::size_t body_bytes_max = 8 * 1024 * 1024;
   std::size_t connections_max = 256;  // at this limit, a new connection replaces the longest-idle one

@@ -157,6 +157,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
                             .has_body = !parser_->is_done(),
                             .peer_is_local = peer_is_local_,
                             .has_query = target.contains('?')};
+    origin_ = facts.origin;
     if (auto refusal = core_->gate().check(facts)) return refuse_head(std::move(*refusal));
     user_.clear();
     if (!core_->gate().needs_user(facts)) return accept_head();
@@ -189,7 +190,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   std::optional<Response> check_body(http::verb method) {
     const std::uint64_t length =
         parser_->chunked() ? core_->options().body_bytes_max : parser_->content_length().value_or(0);
-    if (length > 0 && !takes_body(method))
+    if (length > 0 && !takes_body(method) && !core_->options().foreign_api)
       return error_response(400, concat("A ", view(http::to_string(method)), " request has no body."));
     if (!hold(length)) return overloaded();
     return std::nullopt;
@@ -233,6 +234,8 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     const std::string_view target = view(message.target());
     const auto question = target.find('?');
     request->path = target.substr(0, question);
+    if (core_->options().foreign_api && request->path.size() > 1 && request->path.ends_with('/'))
+      request->path.pop_back();
     request->base_url =
         concat(stream_.is_encrypted() ? "https://" : "http://", view(message[http::field::host]));
     request->body = std::move(message.body());
@@ -258,7 +261,9 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     request->parameters = std::move(match.parameters);
     request->accept = view(message[http::field::accept]);
     request->last_event_id = view(message["Last-Event-ID"]);
-    if (auto refusal = check_request(*match.route, *request)) return write(std::move(*refusal));
+    request->content_type = view(message[http::field::content_type]);
+    if (auto refusal = match.route->checks_itself ? std::nullopt : check_request(*match.route, *request))
+      return write(std::move(*refusal));
     ask(*match.route, std::move(request));
   }
 
@@ -317,6 +322,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     response_->set(http::field::cache_control, "no-store");
     response_->set("X-Content-Type-Options", "nosniff");
     for (const auto& [name, value] : response.headers) response_->insert(name, value);
+    if (const auto& foreign = core_->options().foreign_api) allow_origin(*foreign);
     response_->keep_alive(keep_alive_);
     if (response.status != 204) {
       response_->set(http::field::content_type, response.content_type);
@@ -337,6 +343,14 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     };
     if (is_head_ || more_) return http::async_write_header(stream_, *serializer_, done);
     http::async_write(stream_, *serializer_, done);
+  }
+
+  void allow_origin(const CrossOrigin& allowed) {
+    const auto is_allowed = [this](const std::string& one) { return one == "*" || one == origin_; };
+    if (origin_.empty() || std::ranges::none_of(allowed.origins, is_allowed)) return;
+    response_->set(http::field::access_control_allow_origin, origin_);
+    response_->set(http::field::access_control_allow_methods, allowed.methods);
+    response_->set(http::field::access_control_allow_headers, allowed.headers);
   }
 
   // The client sends nothing more, so this read ends when it leaves. That frees its place at once.
@@ -417,7 +431,8 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   std::string part_;                    // that is being written
   std::string address_;                 // of the client
   bool peer_is_local_ = false;
-  std::string user_;  // of the current request
+  std::string user_;    // of the current request
+  std::string origin_;  // likewise
   bool keep_alive_ = false;
   bool takes_chunks_ = true;  // false for HTTP/1.0, where a streamed body ends with the connection
   bool is_head_ = false;

@@ -32,7 +32,8 @@ class SessionCore {
       : options_(options),
         router_(router),
         gate_(options.token, options.readers, options.allowed_hosts,
-              {options.check_user != nullptr, options.hides_names, options.token_file}),
+              {options.check_user != nullptr, options.hides_names, options.token_file,
+               options.foreign_api.has_value()}),
         context_(std::make_unique<boost::asio::io_context>(1)) {}
 
   boost::asio::io_context& context() { return *context_; }

@@ -5,17 +5,19 @@ find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS url)
 find_package(nlohmann_json REQUIRED)
 find_package(PkgConfig REQUIRED)
 find_path(XXHASH_HEADERS xxhash.h REQUIRED)
+find_path(PROTOBUF_PARSER_HEADERS google/protobuf/compiler/parser.h REQUIRED) # in libprotoc-dev
+find_path(VALIJSON_HEADERS valijson/validator.hpp REQUIRED)
 find_path(GSSAPI_HEADERS gssapi/gssapi_krb5.h REQUIRED) # the program loads the library when it needs it
 
 # The released program links small libraries statically. RE2's file name, for example, differs between Debian
 # releases, so a package that depends on it installs on only one of them. OpenSSL stays shared, for its security
 # updates.
-option(BARNABAS_STATIC "Link the codecs, RE2, PCRE2 and yaml-cpp statically" OFF)
+option(BARNABAS_STATIC "Link the codecs, RE2, PCRE2, yaml-cpp and libprotobuf statically" OFF)
 if(NOT "${BARNABAS_FOUND_STATIC}" STREQUAL "${BARNABAS_STATIC}")
   # The build directory caches the libraries of the previous kind.
   get_cmake_property(remembered CACHE_VARIABLES)
   list(FILTER remembered INCLUDE REGEX
-       "^(ZLIB_LIBRARY|pkgcfg_lib_|__pkg_config_checked_|SNAPPY_LIBRARY|YAML_CPP_LIBRARY)")
+       "^(ZLIB_LIBRARY|pkgcfg_lib_|__pkg_config_checked_|SNAPPY_LIBRARY|YAML_CPP_LIBRARY|PROTOBUF_LIBRARY)")
   foreach(variable ${remembered})
     unset(${variable} CACHE)
   endforeach()
@@ -32,6 +34,7 @@ pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 find_library(SNAPPY_LIBRARY NAMES snappy REQUIRED)
 find_library(YAML_CPP_LIBRARY NAMES yaml-cpp REQUIRED)
+find_library(PROTOBUF_LIBRARY NAMES protobuf REQUIRED)
 set(CMAKE_FIND_LIBRARY_SUFFIXES ${shared_suffixes})
 
 # With tcmalloc, a thousand groups of ten members settle with four fifths of the CPU time that they need with glibc's

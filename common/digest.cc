@@ -34,6 +34,10 @@ Buffer sha512(ByteView data) {
   return digest_with(EVP_sha512(), data);
 }
 
+Buffer md5(ByteView data) {
+  return digest_with(EVP_md5(), data);
+}
+
 Buffer hmac_sha256(ByteView key, ByteView message) {
   return hmac_with(EVP_sha256(), key, message);
 }

@@ -125,6 +125,10 @@ Result<bool, std::string> JavaRegex::matches(std::string_view text) const {
   return Search(*code_, text).find(0, PCRE2_ANCHORED | PCRE2_ENDANCHORED);
 }
 
+Result<bool, std::string> JavaRegex::occurs_in(std::string_view text) const {
+  return Search(*code_, text).find(0, 0);
+}
+
 Result<std::string, std::string> JavaRegex::replace(std::string_view text, std::string_view replacement,
                                                     Replace which) const {
   Search search(*code_, text);

@@ -21,6 +21,8 @@ class JavaRegex {
 
   // Whether the whole text matches.
   Result<bool, std::string> matches(std::string_view text) const;
+  // Whether a part of the text matches.
+  Result<bool, std::string> occurs_in(std::string_view text) const;
 
   enum class Replace : std::uint8_t { kFirst, kAll };
   // As Java's replaceFirst and replaceAll: `replacement` has $1 and ${name}, and a backslash quotes the next

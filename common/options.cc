@@ -7,6 +7,7 @@
 
 #include "common/assert.h"
 #include "common/edit_distance.h"
+#include "common/java_number.h"
 #include "common/letter_case.h"
 #include "common/text.h"
 
@@ -238,26 +239,6 @@ Result<OptionValue, std::string> parse_option(const Option& option, std::string_
   if (auto wrong = parse_typed(option, text, *value)) return std::unexpected(std::move(*wrong));
   if (auto wrong = check_value(option, *value, trim(text))) return std::unexpected(std::move(*wrong));
   return value;
-}
-
-std::string java_double(double value) {
-  if (std::isnan(value)) return "NaN";
-  if (std::isinf(value)) return value > 0 ? "Infinity" : "-Infinity";
-  if (value == 0) return std::signbit(value) ? "-0.0" : "0.0";
-  char digits[64];
-  const double size = std::abs(value);
-  const bool plain = size >= 1e-3 && size < 1e7;
-  const auto end = std::to_chars(digits, digits + sizeof digits, value,
-                                 plain ? std::chars_format::fixed : std::chars_format::scientific)
-                       .ptr;
-  std::string text(digits, end);
-  if (plain) return text.contains('.') ? text : text + ".0";
-  const std::size_t at = text.find('e');
-  std::string mantissa = text.substr(0, at);
-  if (!mantissa.contains('.')) mantissa += ".0";
-  const auto exponent = parse_number<int>(without_plus(std::string_view(text).substr(at + 1)));
-  ASSERT(exponent.has_value());
-  return concat(mantissa, "E", *exponent);
 }
 
 std::string option_text(const OptionValue& value) {

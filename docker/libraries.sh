@@ -14,6 +14,7 @@ objdump -p "$1" | sed -n 's/^ *NEEDED *//p' | while read -r library; do
     libsnappy.so.1) echo libsnappy1v5 ;;
     libre2.so.9) echo libre2-9 ;;
     libpcre2-8.so.0) echo libpcre2-8-0 ;;
+    libprotobuf.so.32) echo libprotobuf32 ;;
     libxxhash.so.0) echo libxxhash0 ;;
     libstdc++.so.6) echo libstdc++6 ;;
     libgcc_s.so.1) echo libgcc-s1 ;;

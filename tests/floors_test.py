@@ -20,7 +20,7 @@ HEAVY = re.compile(r"^(regex|iostream|nlohmann/json\.hpp|boost/beast(/|\.hpp).*)
 def read_floors(text):
     """Returns the table as {folder: the folders it may include, including itself}."""
     floors = {}
-    for text_line in text.splitlines():
+    for text_line in text.replace("\n  ", " ").splitlines():  # an indented line continues a row
         line = text_line.split("#")[0].strip()
         if line:
             folder, _, allowed = line.partition(":")

@@ -1,12 +1,12 @@
 // The quotas of users, clients and addresses.
 #include <algorithm>
 
+#include "common/java_number.h"
 #include "protocol/messages/alter_client_quotas_request.h"
 #include "protocol/messages/alter_client_quotas_response.h"
 #include "protocol/messages/describe_client_quotas_request.h"
 #include "protocol/messages/describe_client_quotas_response.h"
 #include "tools/commands/configs.h"
-#include "tools/framework/java_number.h"
 #include "tools/framework/print.h"
 
 namespace barnabas::tools {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <thread>
 
+#include "common/java_number.h"
 #include "common/random.h"
 #include "protocol/messages/create_topics_request.h"
 #include "protocol/messages/create_topics_response.h"
@@ -11,7 +12,6 @@
 #include "tools/clients/producer.h"
 #include "tools/clients/producer_settings.h"
 #include "tools/commands/commands.h"
-#include "tools/framework/java_number.h"
 #include "tools/framework/print.h"
 
 namespace barnabas::tools {

@@ -2,11 +2,11 @@
 #include <algorithm>
 
 #include "common/clock.h"
+#include "common/java_number.h"
 #include "tools/clients/producer.h"
 #include "tools/clients/producer_settings.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/events.h"
-#include "tools/framework/java_number.h"
 #include "tools/framework/json_text.h"
 #include "tools/framework/pace.h"
 #include "tools/framework/stop_signal.h"

@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "common/base64.h"
+#include "common/java_number.h"
 #include "common/text.h"
 #include "protocol/json/consumer_protocol.h"
 #include "protocol/json/records.h"
 #include "protocol/wire/reader.h"
 #include "tools/framework/failure.h"
-#include "tools/framework/java_number.h"
 #include "tools/framework/json_text.h"
 
 namespace barnabas::tools {

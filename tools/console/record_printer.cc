@@ -2,11 +2,11 @@
 
 #include <bit>
 
+#include "common/java_number.h"
 #include "common/logging.h"
 #include "common/text.h"
 #include "common/uuid.h"
 #include "tools/framework/failure.h"
-#include "tools/framework/java_number.h"
 #include "tools/framework/property_options.h"
 
 namespace barnabas::tools {

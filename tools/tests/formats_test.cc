@@ -2,9 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "common/java_number.h"
 #include "tools/framework/csv.h"
 #include "tools/framework/failure.h"
-#include "tools/framework/java_number.h"
 #include "tools/framework/java_time.h"
 #include "tools/framework/print.h"
 #include "tools/framework/topic_filter.h"

@@ -1,11 +1,11 @@
-#include "tools/framework/java_number.h"
+#include "common/java_number.h"
 
 #include <charconv>
 #include <cmath>
 
 #include "common/text.h"
 
-namespace barnabas::tools {
+namespace barnabas {
 namespace {
 
 template <class Number>
@@ -38,4 +38,4 @@ std::string java_float(float value) {
   return java_text(value);
 }
 
-}  // namespace barnabas::tools
+}  // namespace barnabas

@@ -1,15 +1,16 @@
-// parse_json and parse_json_stream, on nlohmann's parser.
+#include "common/json.h"
+
 #include <algorithm>
 #include <map>
+#include <nlohmann/json.hpp>
 #include <spanstream>
 
-#include "admin/json.h"
 #include "common/text.h"
+#include "common/text_encoding.h"
 
-namespace barnabas::admin {
+namespace barnabas::json {
 namespace {
 
-constexpr std::size_t kDepthMax = 64;         // serializing JSON is recursive
 constexpr std::size_t kShownFieldBytes = 80;  // of a field's name in a message
 
 std::string place_of(std::string_view text, std::size_t at) {
@@ -20,29 +21,29 @@ std::string place_of(std::string_view text, std::size_t at) {
 
 // Builds a value from the parser's events. The library's own builder accepts duplicate fields and any depth,
 // and its time is quadratic in the number of fields.
-struct JsonBuilder final : Json::json_sax_t {
+struct JsonBuilder final : Value::json_sax_t {
   struct Level {
-    Json::array_t values;
+    Value::array_t values;
     std::vector<std::pair<std::string, std::size_t>> names;  // of an object, with the offset after each name
   };
-  JsonBuilder(std::string_view body, DuplicateFields allowed) : text(body), in(body), duplicates(allowed) {}
+  JsonBuilder(std::string_view body, const Rules& given) : text(body), in(body), rules(given) {}
 
   const std::string_view text;
   std::ispanstream in;
-  const DuplicateFields duplicates;
+  const Rules& rules;
   std::size_t start = 0;  // of the value
   std::vector<Level> open;
-  Json value;
+  Value value;
   std::string error;
 
   std::size_t bytes_read() {
     return static_cast<std::size_t>(in.rdbuf()->pubseekoff(0, std::ios::cur, std::ios::in));
   }
   bool fail(std::size_t at, std::string_view why) {
-    error = concat("The body is not valid JSON at ", place_of(text, at), ": ", why, ".");
+    error = concat(rules.what, " is not valid JSON at ", place_of(text, at), ": ", why, ".");
     return false;
   }
-  bool add(Json&& added) {
+  bool add(Value&& added) {
     (open.empty() ? value : open.back().values.emplace_back()) = std::move(added);
     return true;
   }
@@ -51,19 +52,19 @@ struct JsonBuilder final : Json::json_sax_t {
   bool number_integer(std::int64_t number) override { return add(number); }
   bool number_unsigned(std::uint64_t number) override { return add(number); }
   bool number_float(double number, const std::string& written) override {
-    return add(Json(number).dump() == written ? Json(number)
-                                              : Json::binary({written.begin(), written.end()}));
+    return add(Value(number).dump() == written ? Value(number)
+                                               : Value::binary({written.begin(), written.end()}));
   }
   bool string(std::string& content) override { return add(std::move(content)); }
-  bool binary(Json::binary_t&) override { return false; }  // not in JSON text
+  bool binary(Value::binary_t&) override { return false; }  // not in JSON text
   bool start_object(std::size_t size) override { return start_array(size); }
   bool start_array(std::size_t) override {
     open.emplace_back();
-    return open.size() <= kDepthMax ||
-           fail(bytes_read() - 1, concat("nested deeper than ", kDepthMax, " levels"));
+    return open.size() <= rules.depth_max ||
+           fail(bytes_read() - 1, concat("nested deeper than ", rules.depth_max, " levels"));
   }
   bool end_array() override {
-    Json array = std::move(open.back().values);
+    Value array = std::move(open.back().values);
     open.pop_back();
     return add(std::move(array));
   }
@@ -74,14 +75,14 @@ struct JsonBuilder final : Json::json_sax_t {
   bool end_object() override {
     Level level = std::move(open.back());
     open.pop_back();
-    Json::object_t object;
+    Value::object_t object;
     object.reserve(level.names.size());  // reallocation would copy all nested values
     std::map<std::string_view, std::size_t> indexes;
     for (std::size_t at = 0; at < level.names.size(); ++at) {
       const auto& [name, name_end] = level.names[at];
       const auto [known, is_new] = indexes.try_emplace(name, object.size());
       if (is_new) object.emplace_back(name, nullptr);
-      if (!is_new && duplicates == DuplicateFields::kRefused) {
+      if (!is_new && rules.refuses_duplicates) {
         std::size_t quote = text.rfind('"', name_end - 2);
         while (text[quote - 1] == '\\') quote = text.rfind('"', quote - 1);
         error = concat("Duplicate field '", name.substr(0, kShownFieldBytes), "' at ", place_of(text, quote),
@@ -93,7 +94,7 @@ struct JsonBuilder final : Json::json_sax_t {
     return add(std::move(object));
   }
   // `position` is the number of bytes from `start` to the last byte read.
-  bool parse_error(std::size_t position, const std::string& token, const Json::exception& fault) override {
+  bool parse_error(std::size_t position, const std::string& token, const Value::exception& fault) override {
     // "[json.exception.parse_error.101] parse error at line 1, column 2: syntax error while parsing value -
     // invalid literal; last read: 'TOKEN'; expected ']'". The token may be as long as the text.
     constexpr std::string_view kLastRead = "; last read: '";
@@ -111,15 +112,15 @@ struct JsonBuilder final : Json::json_sax_t {
   }
 };
 
-Result<std::vector<Json>, std::string> parse_values(std::string_view text, DuplicateFields duplicates,
-                                                    bool is_stream) {
-  JsonBuilder builder(text, duplicates);
-  std::vector<Json> values;
+Result<std::vector<Value>, std::string> parse_values(std::string_view text, const Rules& rules,
+                                                     bool is_stream) {
+  JsonBuilder builder(text, rules);
+  std::vector<Value> values;
   do {
     if (!values.empty() && !is_stream)
-      return unexpected(concat("The body must be one JSON value, but another begins at ",
+      return unexpected(concat(rules.what, " must be one JSON value, but another begins at ",
                                place_of(text, builder.start), "."));
-    if (!Json::sax_parse(builder.in, &builder, Json::input_format_t::json, false))
+    if (!Value::sax_parse(builder.in, &builder, Value::input_format_t::json, false, rules.allows_comments))
       return unexpected(std::move(builder.error));
     std::size_t end = builder.bytes_read();
     // After a number the parser has read one character too many.
@@ -133,16 +134,59 @@ Result<std::vector<Json>, std::string> parse_values(std::string_view text, Dupli
   return values;
 }
 
-}  // namespace
-
-Result<std::vector<Json>, std::string> parse_json_stream(std::string_view text) {
-  return parse_values(text, DuplicateFields::kRefused, true);
+bool has_binary(const Value& value) {
+  return value.is_structured() ? std::any_of(value.begin(), value.end(), has_binary) : value.is_binary();
 }
 
-Result<Json, std::string> parse_json(std::string_view text, DuplicateFields duplicates) {
-  auto values = parse_values(text, duplicates, false);
+}  // namespace
+
+Result<std::vector<Value>, std::string> parse_stream(std::string_view text, const Rules& rules) {
+  return parse_values(text, rules, true);
+}
+
+Result<Value, std::string> parse(std::string_view text, const Rules& rules) {
+  auto values = parse_values(text, rules, false);
   if (!values) return unexpected(std::move(values.error()));
   return std::move(values->front());
 }
 
-}  // namespace barnabas::admin
+std::string print(const Value& value) {
+  if (!has_binary(value)) return value.dump(-1, ' ', false, Value::error_handler_t::replace);
+  if (value.is_binary()) return {value.get_binary().begin(), value.get_binary().end()};
+  std::string text = value.is_object() ? "{" : "[";
+  for (auto item = value.begin(); item != value.end(); ++item) {
+    if (value.is_object()) text += print(item.key()) + ':';
+    text += print(*item) + ',';
+  }
+  text.back() = value.is_object() ? '}' : ']';
+  return text;
+}
+
+const Value* member(const Value& object, std::string_view name) {
+  if (!object.is_object()) return nullptr;
+  for (const auto& [key, value] : object.get_ref<const Value::object_t&>()) {
+    if (key == name) return &value;
+  }
+  return nullptr;
+}
+
+const std::string* text_member(const Value& object, std::string_view name) {
+  const Value* value = member(object, name);
+  return value != nullptr ? value->get_ptr<const std::string*>() : nullptr;
+}
+
+std::optional<double> number_of(const Value& value) {
+  if (value.is_number()) return value.get<double>();
+  if (value.is_binary()) return parse_number<double>(print(value)).value_or(0);  // too small for a double
+  return std::nullopt;
+}
+
+std::optional<std::int64_t> integer_in(const Value& value, std::int64_t min, std::int64_t max) {
+  if (!value.is_number_integer()) return std::nullopt;
+  if (value.is_number_unsigned() && value.get<std::uint64_t>() > std::uint64_t{INT64_MAX})
+    return std::nullopt;
+  const auto number = value.get<std::int64_t>();
+  return number >= min && number <= max ? std::optional(number) : std::nullopt;
+}
+
+}  // namespace barnabas::json

@@ -3,10 +3,10 @@
 
 #include <string>
 
-namespace barnabas::tools {
+namespace barnabas {
 
 // "1024.0", "1.0E7", "NaN"
 std::string java_double(double value);
 std::string java_float(float value);
 
-}  // namespace barnabas::tools
+}  // namespace barnabas

@@ -1,0 +1,1 @@
+barnabas_folder(NAME client_registry NEEDS schemas security http)

@@ -1,0 +1,181 @@
+#include "client/registry/registry_client.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "http/urls.h"
+
+namespace barnabas::client {
+namespace {
+
+using json::Value;
+
+constexpr std::size_t kEntryBytes = 1024;  // counted for each entry, beside its texts
+
+std::string subject_path(std::string_view subject) {
+  return "/subjects/" + http::form_encoded(subject);
+}
+
+std::string version_path(std::string_view subject, std::int32_t version) {
+  // A schema may refer to a version that is deleted softly.
+  return concat(subject_path(subject), "/versions/",
+                version == schemas::kLatestVersion ? "latest" : concat(version, "?deleted=true"));
+}
+
+std::string context_query(std::string_view subject) {
+  return schemas::context_of(subject) == "." ? "" : "?subject=" + http::form_encoded(subject);
+}
+
+FromRegistry<Value> parsed(const FromRegistry<std::string>& body) {
+  if (!body) return unexpected(body.error());
+  auto value = json::parse(*body, {.what = "The registry's answer"});
+  if (!value) return unexpected(RegistryError{.message = std::move(value.error())});
+  return std::move(*value);
+}
+
+FromRegistry<schemas::Source> source_in(const FromRegistry<Value>& answer) {
+  if (!answer) return unexpected(answer.error());
+  auto source = schemas::read_source(*answer);
+  if (!source) return unexpected(RegistryError{RegistryError::kInvalidSchema, std::move(source.error())});
+  return std::move(*source);
+}
+
+std::int32_t number_in(const Value& object, std::string_view name) {
+  const Value* value = json::member(object, name);
+  return value != nullptr ? static_cast<std::int32_t>(json::integer_in(*value, 0, INT32_MAX).value_or(0)) : 0;
+}
+
+}  // namespace
+
+FromRegistry<std::string> RegistryClient::ask(const std::string& method, const std::string& target,
+                                              const std::string& body) const {
+  auto response = transport_(method, target, body);
+  if (!response)
+    return unexpected(
+        RegistryError{.message = concat("The schema registry does not answer: ", response.error(), ".")});
+  if (response->status / 100 == 2) return std::move(response->body);
+  const Value error = json::parse(response->body).value_or(Value());
+  const std::string* message = json::text_member(error, "message");
+  const int code = number_in(error, "error_code");
+  return unexpected(RegistryError{
+      code / 100 == response->status ? code : response->status,
+      message != nullptr ? *message
+                         : concat("The schema registry answers with status ", response->status, ".")});
+}
+
+RegistryClient::Entry RegistryClient::cached(const std::string& target, const std::string& body,
+                                             bool is_constant) {
+  const std::string key = target + body;
+  {
+    const MutexLock lock(mutex_);
+    const auto found = cache_.find(key);
+    if (found != cache_.end() && std::chrono::steady_clock::now() < found->second.end) return found->second;
+  }
+  Entry entry{ask(body.empty() ? "GET" : "POST", target, body), Time::max()};
+  if (!is_constant || !entry.body) entry.end = std::chrono::steady_clock::now() + kFreshTime;
+  const MutexLock lock(mutex_);
+  const auto before = cache_.find(key);
+  if (before != cache_.end() && entry.body && before->second.body.value_or("") == *entry.body)
+    entry.known = before->second.known;
+  else
+    cached_bytes_ += kEntryBytes + key.size() + (entry.body ? entry.body->size() : 0);
+  if (cached_bytes_ > kMostCachedBytes) {
+    cache_.clear();
+    cached_bytes_ = 0;
+  }
+  return cache_.insert_or_assign(key, std::move(entry)).first->second;
+}
+
+FromRegistry<KnownSchema> RegistryClient::schema_at(const std::string& target, std::string_view context,
+                                                    bool is_constant, std::int32_t id) {
+  {
+    const MutexLock lock(mutex_);
+    const auto found = cache_.find(target);
+    if (found != cache_.end() && found->second.known.schema &&
+        std::chrono::steady_clock::now() < found->second.end)
+      return found->second.known;
+  }
+  const Entry entry = cached(target, {}, is_constant);
+  if (entry.known.schema) return entry.known;
+  const auto answer = parsed(entry.body);
+  const auto source = source_in(answer);
+  if (!source) return unexpected(source.error());
+  int code = RegistryError::kInvalidSchema;
+  const auto find = [&](const schemas::Reference& reference) -> Result<schemas::Source, std::string> {
+    const std::string path = version_path(reference.subject, reference.version);
+    auto found = source_in(parsed(cached(path, {}, reference.version > 0).body));
+    if (found) return std::move(*found);
+    if (!found.error().is_not_found()) code = found.error().code;
+    return unexpected(std::move(found.error().message));
+  };
+  auto schema = schemas::parse_source(*source, context, find, schemas::Origin::kStored);
+  if (!schema) return unexpected(RegistryError{code, std::move(schema.error())});
+  const KnownSchema known{id != 0 ? id : number_in(*answer, "id"), std::move(*schema)};
+  const MutexLock lock(mutex_);
+  if (const auto found = cache_.find(target); found != cache_.end() && found->second.end == entry.end)
+    found->second.known = known;
+  return known;
+}
+
+FromRegistry<KnownSchema> RegistryClient::by_id(std::int32_t id, std::string_view subject) {
+  return schema_at(concat("/schemas/ids/", id, context_query(subject)), schemas::context_of(subject), true,
+                   id);
+}
+
+FromRegistry<KnownSchema> RegistryClient::by_frame(const schemas::Frame& frame, std::string_view subject) {
+  if (frame.guid.empty()) return by_id(frame.id, subject);
+  return schema_at("/schemas/guids/" + frame.guid, schemas::context_of(subject), true);
+}
+
+FromRegistry<KnownSchema> RegistryClient::by_version(std::string_view subject, std::int32_t version) {
+  const bool is_latest = version == schemas::kLatestVersion;
+  return schema_at(version_path(subject, version), schemas::context_of(subject), !is_latest);
+}
+
+FromRegistry<KnownSchema> RegistryClient::post(const std::string& target, std::string_view subject,
+                                               const schemas::Source& source) {
+  Value request = {{"schema", source.text}};
+  if (source.format != schemas::Format::kAvro) request["schemaType"] = name_of(source.format);
+  if (!source.references.empty()) request["references"] = json_of(source.references);
+  const auto answer = parsed(cached(target, json::print(request), false).body);
+  if (!answer) return unexpected(answer.error());
+  const std::int32_t id = number_in(*answer, "id");
+  {
+    // They may date from before the registration.
+    const MutexLock lock(mutex_);
+    std::erase_if(cache_,
+                  [&](const auto& one) { return !one.second.body && one.first.starts_with("/schemas/"); });
+    cache_.erase(version_path(subject, schemas::kLatestVersion));
+  }
+  return by_id(id, subject);
+}
+
+FromRegistry<KnownSchema> RegistryClient::add(std::string_view subject, const schemas::Source& source) {
+  return post(subject_path(subject) + "/versions", subject, source);
+}
+
+FromRegistry<KnownSchema> RegistryClient::find(std::string_view subject, const schemas::Source& source) {
+  return post(subject_path(subject), subject, source);
+}
+
+FromRegistry<bool> RegistryClient::belongs_to(const schemas::Frame& frame, std::string_view subject) {
+  std::int32_t id = frame.id;
+  if (!frame.guid.empty()) {
+    const auto ids = parsed(cached(concat("/schemas/guids/", frame.guid, "/ids"), {}, false).body);
+    if (!ids) return ids.error().is_not_found() ? FromRegistry<bool>(false) : unexpected(ids.error());
+    for (const Value& one : *ids) {
+      const std::string* context = json::text_member(one, "context");
+      if (context != nullptr && *context == schemas::context_of(subject)) id = number_in(one, "id");
+    }
+  }
+  const auto versions =
+      parsed(cached(concat("/schemas/ids/", id, "/versions", context_query(subject)), {}, false).body);
+  if (!versions)
+    return versions.error().is_not_found() ? FromRegistry<bool>(false) : unexpected(versions.error());
+  return std::ranges::any_of(*versions, [subject](const Value& one) {
+    const std::string* name = json::text_member(one, "subject");
+    return name != nullptr && *name == subject;
+  });
+}
+
+}  // namespace barnabas::client

@@ -1,0 +1,95 @@
+// A client of a schema registry's HTTP API, ours or another.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "common/mutex.h"
+#include "common/text_map.h"
+#include "http/client.h"
+#include "schemas/framing.h"
+#include "schemas/source.h"
+#include "security/setting_lookup.h"
+
+namespace barnabas::client {
+
+struct RegistryError {
+  static constexpr int kUnreachable = 0;
+  static constexpr int kInvalidSchema = 42201;
+
+  int code = kUnreachable;   // the registry's error_code
+  std::string message = {};  // a sentence
+
+  int status() const { return code >= 10000 ? code / 100 : code; }
+  bool is_not_found() const { return status() == 404; }
+  // Whether another attempt may succeed.
+  bool may_pass() const { return code == kUnreachable || status() == 429 || status() >= 500; }
+};
+
+template <class T>
+using FromRegistry = Result<T, RegistryError>;
+
+// Sends a request to the registry and blocks. `target` is the path with its query. Any thread.
+using RegistryTransport = std::function<Result<http::Response, std::string>(
+    const std::string& method, const std::string& target, const std::string& body)>;
+
+// HTTP, with the settings of Confluent's serializers: schema.registry.url (a list, tried in order; an address
+// may have a user and a password), basic.auth.user.info, bearer.auth.token and schema.registry.ssl.*.
+Result<RegistryTransport, std::string> registry_transport(const security::SettingLookup& settings);
+// With only schema.registry.url.
+Result<RegistryTransport, std::string> registry_transport(const std::string& urls);
+
+struct KnownSchema {
+  std::int32_t id = 0;  // 0 if it was asked for by its GUID
+  schemas::SchemaPtr schema = {};
+};
+
+// Any thread. Calls block while they ask the registry. Schemas are cached until the cache is full; latest
+// versions, lists and errors for kFreshTime.
+class RegistryClient {
+ public:
+  static constexpr std::chrono::seconds kFreshTime{1};
+  static constexpr std::size_t kMostCachedBytes = std::size_t{16} << 20;  // of texts
+
+  explicit RegistryClient(RegistryTransport transport) : transport_(std::move(transport)) {}
+
+  // `subject` only chooses the context.
+  FromRegistry<KnownSchema> by_id(std::int32_t id, std::string_view subject = {});
+  FromRegistry<KnownSchema> by_frame(const schemas::Frame& frame, std::string_view subject = {});
+  FromRegistry<KnownSchema> by_version(std::string_view subject,
+                                       std::int32_t version = schemas::kLatestVersion);
+  // Registers the schema, unless the subject has it.
+  FromRegistry<KnownSchema> add(std::string_view subject, const schemas::Source& source);
+  // Fails with 40401 or 40403 unless the subject has the schema.
+  FromRegistry<KnownSchema> find(std::string_view subject, const schemas::Source& source);
+  // Whether the schema of the frame is a version of the subject.
+  FromRegistry<bool> belongs_to(const schemas::Frame& frame, std::string_view subject);
+
+  // The body of a successful response, without the cache.
+  FromRegistry<std::string> ask(const std::string& method, const std::string& target,
+                                const std::string& body = {}) const;
+
+ private:
+  using Time = std::chrono::steady_clock::time_point;
+  struct Entry {
+    FromRegistry<std::string> body;
+    Time end;
+    KnownSchema known = {};  // once the body is parsed
+  };
+
+  Entry cached(const std::string& target, const std::string& body, bool is_constant);
+  FromRegistry<KnownSchema> schema_at(const std::string& target, std::string_view context, bool is_constant,
+                                      std::int32_t id = 0);
+  FromRegistry<KnownSchema> post(const std::string& target, std::string_view subject,
+                                 const schemas::Source& source);
+
+  const RegistryTransport transport_;
+  Mutex mutex_;
+  TextMap<Entry> cache_ GUARDED_BY(mutex_);  // by target and body
+  std::size_t cached_bytes_ GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace barnabas::client

@@ -1,0 +1,43 @@
+// Parses and prints JSON, on nlohmann/json. A file that uses the values includes <nlohmann/json.hpp>, too.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/result.h"
+
+namespace barnabas::json {
+
+// Members keep their order. A number that a double would change, such as 1.50 or one of 30 digits, is a
+// binary value with its text.
+using Value = nlohmann::ordered_json;
+
+struct Rules {
+  std::string_view what = "The text";  // the subject of error messages
+  std::size_t depth_max = 64;          // printing is recursive
+  bool refuses_duplicates = true;      // otherwise the last member of a name counts
+  bool allows_comments = false;
+};
+
+// Exactly one value. The error is a sentence with line and column, both counted in characters from 1.
+Result<Value, std::string> parse(std::string_view text, const Rules& rules = {});
+// Consecutive values, with or without white space between them; at least one.
+Result<std::vector<Value>, std::string> parse_stream(std::string_view text, const Rules& rules = {});
+// Compact text; invalid UTF-8 is replaced.
+std::string print(const Value& value);
+
+// Null if the value is no object or lacks the member. The search is linear.
+const Value* member(const Value& object, std::string_view name);
+// Null also if the member is no string.
+const std::string* text_member(const Value& object, std::string_view name);
+std::optional<double> number_of(const Value& value);
+// Nothing if the value is not an integer or is out of range.
+std::optional<std::int64_t> integer_in(const Value& value, std::int64_t min = INT64_MIN,
+                                       std::int64_t max = INT64_MAX);
+
+}  // namespace barnabas::json

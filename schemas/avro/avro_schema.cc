@@ -1,0 +1,50 @@
+// Avro as a Schema.
+#include "schemas/avro/types.h"
+
+namespace barnabas::schemas {
+namespace {
+
+class AvroSchema final : public Schema {
+ public:
+  Format format() const override { return Format::kAvro; }
+  std::string text(Style style) const override { return avro::print_type(*types.root, style); }
+  std::string name() const override { return types.root->label(); }
+
+  Result<Buffer, std::string> encode(std::string_view text, std::string_view) const override {
+    const auto value = json::parse(text, kRecordRules);
+    if (!value) return unexpected(value.error());
+    return avro::encode_value(*types.root, *value);
+  }
+
+  Result<std::string, std::string> decode(ByteView payload) const override {
+    return avro::decode_value(*types.root, payload);
+  }
+
+  Result<void, std::string> validate(ByteView payload) const override {
+    if (auto decoded = decode(payload); !decoded) return unexpected(std::move(decoded.error()));
+    return {};
+  }
+
+  avro::Types types;
+
+ private:
+  Problems compare(const Schema& writer, Policy) const override {
+    return avro::resolution_problems(*types.root, *static_cast<const AvroSchema&>(writer).types.root);
+  }
+};
+
+}  // namespace
+
+Parsed parse_avro(std::string_view text, const std::vector<Referenced>& references, Origin origin) {
+  auto schema = std::make_shared<AvroSchema>();
+  for (const Referenced& reference : references) {
+    if (const auto added = avro::add_types(schema->types, reference.text, Origin::kStored); !added)
+      return unexpected(concat("The reference ", shown(reference.name), " is invalid. ", added.error()));
+  }
+  for (avro::Type& type : schema->types.all) type.is_referenced = true;
+  if (auto added = avro::add_types(schema->types, text, origin); !added)
+    return unexpected(std::move(added.error()));
+  return schema;
+}
+
+}  // namespace barnabas::schemas

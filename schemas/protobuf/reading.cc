@@ -1,0 +1,138 @@
+// Parses and links Protobuf files, with libprotobuf.
+#include <google/protobuf/compiler/parser.h>
+#include <google/protobuf/io/tokenizer.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+
+#include <algorithm>
+#include <set>
+
+#include "common/base64.h"
+#include "schemas/protobuf/files.h"
+
+namespace barnabas::schemas::protobuf {
+namespace {
+
+// libprotobuf's parsers recurse without a limit.
+constexpr int kMostBrackets = 64;
+
+// Keeps the first error of the parser or of the pool.
+struct FirstError final : pb::io::ErrorCollector, pb::DescriptorPool::ErrorCollector {
+  using pb::DescriptorPool::ErrorCollector::AddWarning;
+  using pb::io::ErrorCollector::AddWarning;
+
+  void AddError(int line, int column, const std::string& message) override {
+    keep(concat("Line ", line + 1, ", column ", column + 1, ": ", message));
+  }
+  void AddError(const std::string&, const std::string& element, const pb::Message*, ErrorLocation,
+                const std::string& message) override {
+    keep(concat(shown(element), ": ", message));
+  }
+  void keep(const std::string& error) {
+    if (text.empty()) text = error.substr(0, 1000);
+  }
+
+  std::string text;
+};
+
+bool is_too_deep(std::string_view text) {
+  FirstError ignored;
+  pb::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));
+  pb::io::Tokenizer tokens(&input, &ignored);
+  // Each kind is counted alone: the value of an option may have a '>' without its '<'.
+  for (int braces = 0, angles = 0; tokens.Next();) {
+    const std::string& token = tokens.current().text;
+    braces = std::max(0, braces + (token == "{") - (token == "}"));
+    angles = std::max(0, angles + (token == "<") - (token == ">"));
+    if (braces + angles > kMostBrackets) return true;
+  }
+  return false;
+}
+
+void move_entries_to_end(pb::DescriptorProto& message) {
+  auto& nested = *message.mutable_nested_type();
+  std::stable_partition(nested.pointer_begin(), nested.pointer_end(),
+                        [](const pb::DescriptorProto* type) { return !type->options().map_entry(); });
+  for (pb::DescriptorProto& type : nested) move_entries_to_end(type);
+}
+
+class Linker {
+ public:
+  Linker(pb::DescriptorPool& pool, const std::vector<Referenced>& references)
+      : pool_(pool), references_(references) {}
+
+  Result<const pb::FileDescriptor*, std::string> add(File file) {
+    begun_.insert(file.name());
+    for (const std::string& name : file.dependency()) {
+      if (pool_.FindFileByName(name) != nullptr) continue;
+      if (begun_.contains(name)) return unexpected(concat("The file ", shown(name), " imports itself."));
+      auto imported = find(name);
+      if (!imported) return unexpected(std::move(imported.error()));
+      imported->set_name(name);
+      if (auto added = add(std::move(*imported)); !added) return added;
+    }
+    FirstError error, second_error;
+    const pb::FileDescriptor* linked = pool_.BuildFileCollectingErrors(file, &error);
+    if (linked != nullptr) return linked;
+    // Confluent's registry accepts options that nothing defines. Few options change the data.
+    change_options(file, [](pb::Message&, std::vector<Option>& options) {
+      std::erase_if(options, [](const Option& option) {
+        const std::string name = option_name(option);
+        return name != "packed" && name != "map_entry" && name != "allow_alias";
+      });
+    });
+    linked = pool_.BuildFileCollectingErrors(file, &second_error);
+    if (linked == nullptr) return unexpected(std::move(second_error.text));
+    return linked;
+  }
+
+ private:
+  Result<File, std::string> find(const std::string& name) const {
+    const auto reference = std::ranges::find(references_, name, &Referenced::name);
+    auto file = reference == references_.end() ? common_file(name) : parse_base64(reference->text);
+    if (file) return std::move(*file);
+    if (reference == references_.end())
+      return unexpected(concat("The import ", shown(name), " is not among the references."));
+    auto parsed = parse_text(reference->text);
+    if (!parsed) return unexpected(concat("The reference ", shown(name), " is invalid. ", parsed.error()));
+    return parsed;
+  }
+
+  pb::DescriptorPool& pool_;
+  const std::vector<Referenced>& references_;
+  std::set<std::string> begun_;
+};
+
+}  // namespace
+
+Result<File, std::string> parse_text(std::string_view text) {
+  if (is_too_deep(text))
+    return unexpected(concat("The schema is nested deeper than ", kMostBrackets, " levels."));
+  FirstError error;
+  pb::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));
+  pb::io::Tokenizer tokens(&input, &error);
+  pb::compiler::Parser parser;
+  parser.RecordErrorsTo(&error);
+  File file;
+  if (!parser.Parse(&tokens, &file) || !error.text.empty()) return unexpected(std::move(error.text));
+  file.clear_source_code_info();
+  for (pb::DescriptorProto& message : *file.mutable_message_type()) move_entries_to_end(message);
+  return file;
+}
+
+std::optional<File> parse_base64(std::string_view text) {
+  const auto bytes = base64_decode(trim(text), Base64::kStandard);
+  File file;
+  if (!bytes || !file.ParseFromArray(bytes->data(), static_cast<int>(bytes->size()))) return std::nullopt;
+  file.clear_source_code_info();
+  // No compiler leaves them there, and their values would be parsed without a limit of depth.
+  change_options(file, [](pb::Message&, std::vector<Option>& options) { options.clear(); });
+  return file;
+}
+
+Result<const pb::FileDescriptor*, std::string> link_file(pb::DescriptorPool& pool, File file,
+                                                         const std::vector<Referenced>& references) {
+  file.set_name("default");  // as in Confluent's registry
+  return Linker(pool, references).add(std::move(file));
+}
+
+}  // namespace barnabas::schemas::protobuf
