@@ -18,10 +18,11 @@ void add_resource_routes(Router& router, Backend& backend) {
   add_record_routes(router, backend);
   add_operation_routes(router, backend);
   add_tail_route(router, backend);
+  add_wait_routes(router, backend);
 }
 
-Router make_api(BrokerBackend& backend) {
-  Router router;
+Router make_api(BrokerBackend& backend, const Router& more) {
+  Router router = more;
   add_entry_point_route(router);
   add_resource_routes(router, backend);
   add_health_routes(router, backend);

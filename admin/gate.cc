@@ -67,6 +67,11 @@ bool is_open_to_all(std::string_view path) {
          path == "/openapi.json" || path == "/v1/status/ready";
 }
 
+bool is_test_control(std::string_view path) {
+  if (path.starts_with('/')) path.remove_prefix(1);  // the router takes a path without it, too
+  return path == "barnabas/v1/test" || path.starts_with("barnabas/v1/test/");
+}
+
 bool equal_in_constant_time(std::string_view left, std::string_view right) {
   // May reveal the length of the token, but not its content.
   unsigned difference = left.size() == right.size() ? 0 : 1;
@@ -116,7 +121,7 @@ std::optional<Response> Gate::check(const RequestHead& head) const {
   const bool may_read =
       readers_ == Readers::kEverybody || (readers_ == Readers::kThisMachine && head.peer_is_local);
   const bool is_guarded = !may_read && !is_open(head);
-  if (!options_.has_users && (changes || is_guarded)) {
+  if (is_test_control(head.path) || (!options_.has_users && (changes || is_guarded))) {
     if (auto refusal = check_token(head)) return refusal;
   }
   const bool needs_type = head.has_body || !head.content_type.empty();

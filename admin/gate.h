@@ -71,6 +71,8 @@ bool changes_something(std::string_view method);
 // Health, metrics, the API description and the page that links to them: read by probes and scrapers, contains
 // no user data.
 bool is_open_to_all(std::string_view path);
+// The controls for tests always need the token; no user has a right to them.
+bool is_test_control(std::string_view path);
 // Takes the same time wherever the strings differ.
 bool equal_in_constant_time(std::string_view left, std::string_view right);
 

@@ -222,6 +222,7 @@ constexpr SchemaRow kSchemas[] = {
      "kind:string! metadata:ResourceMetadata! openapi:Relationship! metrics:Relationship! "
      "readiness:Relationship! clusters:Relationship!"},
     {"Status", "Whether clients can be served: ready or booting.", "status:string!"},
+    {"Wait", "A condition that holds.", "waited_ms:int64!"},
     {"Liveness", "The process responds.", "alive:boolean!"},
     {"Readiness", "Whether clients can be served.", "ready:boolean! reason:string!"},
 };

@@ -1,5 +1,6 @@
 #include "api/kafka_frames.h"
 
+#include "api/faults/injector.h"
 #include "api/login.h"
 #include "common/text.h"
 
@@ -92,6 +93,9 @@ void KafkaFrames::on_frame(network::Connection& connection, SharedBytes frame, n
   if (dispatcher == nullptr) {
     if (dispatcher_ == nullptr && hold(connection, frame, slot)) return;
     dispatcher = dispatcher_;
+    if (injector_ != nullptr &&
+        injector_->take(*dispatcher, std::static_pointer_cast<ListedClient>(client), client_id, frame, slot))
+      return;
   }
   dispatcher->dispatch(std::move(client), std::move(frame), std::move(slot), &connection);
 }

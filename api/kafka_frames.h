@@ -16,6 +16,8 @@
 
 namespace barnabas::api {
 
+class FaultInjector;
+
 // One instance for all listeners that serve the same APIs; called on the connections' threads. Listeners are
 // bound before the dispatcher exists, because the broker registers their ports. Requests that arrive
 // before serve() wait for it. The dispatcher outlives the listeners.
@@ -29,6 +31,8 @@ class KafkaFrames final : public network::FrameHandler {
   void divert(Choose choose) { choose_ = std::move(choose); }
   // Keeps the connections in `open`, which outlives the listeners. Call before they accept connections.
   void list_in(OpenConnections& open) { open_ = &open; }
+  // `injector` outlives the listeners. Call before they accept connections.
+  void inject(const FaultInjector& injector) { injector_ = &injector; }
   // Clients of this listener must authenticate. Call before it accepts connections; its initial limit of
   // frames should be that of the login. `clock` and `scheduler` outlive the listeners.
   void require_login(std::string listener, std::shared_ptr<const security::ListenerLogin> rules,
@@ -49,6 +53,7 @@ class KafkaFrames final : public network::FrameHandler {
   std::atomic<const Dispatcher*> dispatcher_ = nullptr;
   Choose choose_;
   OpenConnections* open_ = nullptr;
+  const FaultInjector* injector_ = nullptr;
   Mutex mutex_;
   using Held = std::map<network::Connection*, network::Request>;  // a connection delivers one at a time
   Held held_ GUARDED_BY(mutex_);

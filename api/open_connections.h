@@ -16,10 +16,11 @@
 
 namespace barnabas::api {
 
-// The state of a connection with what only the list needs. Used by the connection's thread.
+// The state of a connection with what no handler needs. Used by the connection's thread.
 struct ListedClient : ClientConnection {
   std::int64_t opened_ms = 0;
   std::optional<std::string> client_id;  // of the last request, at most kClientIdBytes
+  bool is_dropped = false;               // by an injected fault: no request is answered any more
 
   static constexpr std::size_t kClientIdBytes = 255;
   void has_sent(std::string_view id) {

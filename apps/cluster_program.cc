@@ -8,6 +8,7 @@
 #include <optional>
 #include <string_view>
 
+#include "apps/local_run.h"
 #include "apps/stop_signals.h"
 #include "broker/configs/static_checks.h"
 #include "broker/options/all_options.h"
@@ -101,7 +102,10 @@ std::string cluster_usage() {
          "do.\n"
          "Node 1 is the controller, too. Its port is PORT (9092), that of node N is PORT + N. Each keeps "
          "its\n"
-         "data in DIR/node-N (./data). BARNABAS_SEED may name a file with topics and records.\n";
+         "data in DIR/node-N (./data). BARNABAS_SEED may name a file with topics and records.\n"
+         "Port 0 takes free ports; --override barnabas.addresses.file=stderr prints them as JSON.\n"
+         "--override barnabas.test.controls=true lets tests reset the cluster and stop its nodes over "
+         "HTTP.\n";
 }
 
 int run_cluster(const std::vector<std::string>& arguments) {
@@ -129,17 +133,16 @@ int run_cluster(const std::vector<std::string>& arguments) {
   StopSignals signals;
   node::raise_open_files_limit();
   node::LocalCluster cluster(*settings);
-  if (const auto started = cluster.start(); !started) {
-    logger.fatal("The cluster cannot start: ", started.error());
+  const auto ran = run_until_signal(cluster, signals, [&cluster] {
+    std::string servers;
+    for (std::size_t id = 1; id <= cluster.size(); ++id)
+      servers += concat(id == 1 ? "" : ",", "127.0.0.1:", cluster.port(id));
+    logger.info("The cluster is ready: bootstrap.servers=", servers);
+  });
+  if (!ran) {
+    logger.fatal("The cluster cannot start: ", ran.error());
     return EXIT_FAILURE;
   }
-  signals.started();
-  std::string servers;
-  for (std::size_t id = 1; id <= settings->nodes; ++id)
-    servers += concat(id == 1 ? "" : ",", "127.0.0.1:", cluster.port(id));
-  logger.info("The cluster is ready: bootstrap.servers=", servers);
-  signals.wait();
-  cluster.stop();
   return EXIT_SUCCESS;
 }
 

@@ -7,11 +7,13 @@
 #include <string>
 #include <vector>
 
+#include "apps/local_run.h"
 #include "apps/stop_signals.h"
 #include "broker/options/all_options.h"
 #include "common/joined.h"
 #include "common/logging.h"
 #include "common/text.h"
+#include "node/address_report.h"
 #include "node/discovery/stack.h"
 #include "node/first_use.h"
 #include "node/log_directories.h"
@@ -52,6 +54,7 @@ Result<End, std::string> run_node(node::ServerConfig config, const node::Server:
   const auto find_user = [&stack](security::ScramHash hash, const std::string& user) {
     return stack ? stack->users().find(hash, user) : std::nullopt;
   };
+  const node::AddressReport report(config.texts);
   std::optional<node::FirstUse> use;
   std::atomic<bool> is_misplaced = false;
   node::Server server(config.texts, find_user, stack ? &stack->acls() : nullptr);
@@ -78,6 +81,10 @@ Result<End, std::string> run_node(node::ServerConfig config, const node::Server:
   }
   signals.started();
   log_start(server, config.texts.at("node.id"), (SystemClock().monotonic_ns() - began_ns) / 1'000'000);
+  if (auto published = report.publish({&server}); !published) {
+    if (stack) stack->withdraw();
+    return unexpected(published.error());
+  }
   bool leaves = false;
   while (!leaves && !signals.wait()) {
     if (!is_misplaced) continue;
@@ -94,6 +101,32 @@ Result<End, std::string> run_node(node::ServerConfig config, const node::Server:
     if (auto erased = node::erase_cluster(node::log_directory_paths(config.texts)); !erased)
       return unexpected(erased.error());
   return leaves ? End::kLeftCluster : End::kSignal;
+}
+
+// A reset must erase the whole cluster, so this node must be all of it.
+Result<End, std::string> run_with_controls(const node::ServerConfig& config, node::Seed seed,
+                                           const node::Server::Prepare& prepare, StopSignals& signals,
+                                           std::int64_t began_ns) {
+  const auto items = [&config](const char* key) {
+    const auto found = config.texts.find(key);
+    return found == config.texts.end() ? 0 : split(found->second, ',').size();
+  };
+  if (config.stack || items("process.roles") < 2 || items("controller.quorum.voters") > 1 ||
+      items("controller.quorum.bootstrap.servers") > 1)
+    return unexpected(
+        std::string("barnabas.test.controls needs one node that is broker and controller, "
+                    "without ZooKeeper. For several nodes, use barnabas cluster"));
+  node::LocalCluster cluster(config.texts, std::move(seed), [&prepare](node::Server& server) {
+    if (server.node().has_other_controllers())
+      return Result<void, std::string>(unexpected("barnabas.test.controls: this node has other controllers"));
+    return prepare ? prepare(server) : Result<void, std::string>();
+  });
+  const auto ran = run_until_signal(cluster, signals, [&] {
+    log_start(cluster.node(1), config.texts.at("node.id"),
+              (SystemClock().monotonic_ns() - began_ns) / 1'000'000);
+  });
+  if (!ran) return unexpected(ran.error());
+  return End::kSignal;
 }
 
 }  // namespace
@@ -124,7 +157,9 @@ int run_server(const CommandLine& line, const node::Server::Prepare& prepare) {
     return node::apply_seed(*seed, *started.node().own_client(),
                             config->stack || started.node().has_other_controllers());
   };
-  auto end = run_node(*config, fill, signals, began_ns);
+  auto end = wants_test_controls(config->texts)
+                 ? run_with_controls(*config, *seed, prepare, signals, began_ns)
+                 : run_node(*config, fill, signals, began_ns);
   while (end == End::kLeftCluster) {
     signals.starts_again();
     if (config->stack) config->stack->expects_others = true;

@@ -68,11 +68,13 @@ HostedCoordinators::Controller Broker::controller_of_coordinators() {
                                                            const TopicCreator::Outcome&) mutable { done(); });
           },
           [this](std::move_only_function<void(ProducerIds::BlockResult)> done) {
+            const std::int64_t offset = shared_.configs.layers()->integer("barnabas.producer.id.offset");
             controller().allocate_producer_ids(
                 node_id_, broker_epoch(),
-                [done = std::move(done)](controller::ApiResult<controller::ProducerIdBlock> block) mutable {
+                [offset,
+                 done = std::move(done)](controller::ApiResult<controller::ProducerIdBlock> block) mutable {
                   if (!block) return done(unexpected(block.error().code));
-                  done(ProducerIds::Block{block->first, block->count});
+                  done(ProducerIds::Block{block->first + offset, block->count});
                 });
           }};
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <utility>
 
 #include "common/random.h"
 #include "common/result.h"
@@ -13,6 +14,8 @@ namespace barnabas::node {
 class AdminToken {
  public:
   explicit AdminToken(Random& random);
+  // With the text of an earlier start in this process.
+  explicit AdminToken(std::string text) : text_(std::move(text)) {}
   ~AdminToken();
   AdminToken(const AdminToken&) = delete;
 

@@ -2,23 +2,13 @@
 
 #include <algorithm>
 
+#include "common/host_port.h"
 #include "common/text.h"
 #include "node/seed/apply.h"
 #include "node/server_config.h"
 
 namespace barnabas::node {
 namespace {
-
-constexpr std::string_view kController = "CONTROLLER://127.0.0.1:";
-
-// The port behind `start` in one of the addresses.
-std::uint16_t port_in(const std::vector<std::string>& addresses, std::string_view start) {
-  for (const std::string& address : addresses)
-    if (address.starts_with(start))
-      return parse_number<std::uint16_t>(std::string_view(address).substr(address.rfind(':') + 1))
-          .value_or(0);
-  return 0;
-}
 
 // Everything has a replica on three nodes, if there are as many, so that a test can stop one of them.
 void replicate(broker::ConfigTexts& texts, std::size_t nodes) {
@@ -31,64 +21,91 @@ void replicate(broker::ConfigTexts& texts, std::size_t nodes) {
     texts[key] = nodes >= 3 ? "2" : "1";
 }
 
-}  // namespace
-
-broker::ConfigTexts LocalCluster::texts_of(std::size_t id) const {
+broker::ConfigTexts texts_of(const LocalCluster::Settings& settings, std::size_t id) {
   broker::ConfigTexts texts = embedded_defaults();
-  replicate(texts, settings_.nodes);
-  for (const auto& [key, value] : settings_.more) texts[key] = value;
-  // Node 1 takes two ports.
-  const auto offset = static_cast<std::uint16_t>(id == 1 ? 0 : id);
-  const std::uint16_t port = ports_[id - 1] != 0   ? ports_[id - 1]
-                             : settings_.port == 0 ? std::uint16_t{0}
-                                                   : static_cast<std::uint16_t>(settings_.port + offset);
+  replicate(texts, settings.nodes);
+  for (const auto& [key, value] : settings.more) texts[key] = value;
+  const auto address = [](std::uint16_t first, std::size_t offset) {
+    return concat("://127.0.0.1:", first == 0 ? 0 : first + offset);
+  };
   texts["node.id"] = texts["broker.id"] = concat(id);
-  texts["log.dirs"] = concat(settings_.directory, "/node-", id);
+  texts["log.dirs"] = concat(settings.directory, "/node-", id);
   texts["controller.listener.names"] = "CONTROLLER";
-  texts["listeners"] = concat("PLAINTEXT://127.0.0.1:", port);
-  texts["admin.listeners"] =
-      concat("http://127.0.0.1:", settings_.http_port == 0 ? std::size_t{0} : settings_.http_port + id - 1);
-  if (id == 1) {
-    texts["process.roles"] = "broker,controller";
-    const std::uint16_t controller = controller_port_ != 0 || settings_.port == 0
-                                         ? controller_port_
-                                         : static_cast<std::uint16_t>(settings_.port + 1);
-    texts["listeners"] += concat(',', kController, controller);
-  } else {
-    texts["process.roles"] = "broker";
-    texts["controller.quorum.bootstrap.servers"] = concat("127.0.0.1:", controller_port_);
-  }
+  texts["admin.listeners"] = "http" + address(settings.http_port, id - 1);
+  texts["process.roles"] = id == 1 ? "broker,controller" : "broker";
+  // Node 1 takes two ports.
+  texts["listeners"] =
+      id == 1 ? concat("PLAINTEXT", address(settings.port, 0), ",CONTROLLER", address(settings.port, 1))
+              : "PLAINTEXT" + address(settings.port, id);
   return texts;
 }
 
-Result<void, std::string> LocalCluster::start() {
-  servers_.resize(settings_.nodes);
-  ports_.resize(settings_.nodes);
+std::uint16_t port_of(std::string_view listener) {
+  return parse_host_port(listener).value_or(HostPort()).port;
+}
+
+}  // namespace
+
+LocalCluster::LocalCluster(const Settings& settings) : seed_(settings.seed), servers_(settings.nodes) {
+  for (std::size_t id = 1; id <= settings.nodes; ++id) texts_.push_back(texts_of(settings, id));
+}
+
+LocalCluster::LocalCluster(broker::ConfigTexts texts, Seed seed, Server::Prepare prepare)
+    : texts_{std::move(texts)}, seed_(std::move(seed)), prepare_(std::move(prepare)), servers_(1) {}
+
+Result<void, std::string> LocalCluster::choose_ports() {
+  for (std::size_t place = 1; place <= size(); ++place) {
+    broker::ConfigTexts& own = texts_[place - 1];
+    if (auto chosen = ports_.choose(own); !chosen) return chosen;
+    if (place > 1)
+      own["controller.quorum.bootstrap.servers"] = concat("127.0.0.1:", port_of(texts(1).at("listeners")));
+  }
+  return {};
+}
+
+Result<void, std::string> LocalCluster::start(bool fills) {
+  if (auto chosen = choose_ports(); !chosen) return chosen;
+  const auto fill = [&](Server& server) -> Result<void, std::string> {
+    if (fills && prepare_)
+      if (auto prepared = prepare_(server); !prepared) return prepared;
+    if (!fills || seed_.empty()) return {};
+    return apply_seed(seed_, *server.node().own_client(), false);
+  };
+  if (size() == 1) return start_node(1, fill);  // before its first client
   const auto hold = [](Server& server) -> Result<void, std::string> {
     server.set_trouble("The cluster is starting.");
     return {};
   };
-  for (std::size_t id = 1; id <= settings_.nodes; ++id)
-    if (auto started = start_node(id, hold); !started)
-      return unexpected(concat("node ", id, ": ", started.error()));
-  if (!settings_.seed.empty())
-    if (auto applied = apply_seed(settings_.seed, *node(1).node().own_client(), false); !applied)
-      return applied;
+  for (std::size_t place = 1; place <= size(); ++place)
+    if (auto started = start_node(place, hold); !started)
+      return unexpected(concat("node ", place, ": ", started.error()));
+  if (auto filled = fill(node(1)); !filled) return filled;
   for (const auto& server : servers_) server->set_trouble({});
   return {};
 }
 
-Result<void, std::string> LocalCluster::start_node(std::size_t id, const Server::Prepare& prepare) {
-  auto server = std::make_unique<Server>(texts_of(id));
+Result<void, std::string> LocalCluster::start_node(std::size_t place, const Server::Prepare& prepare) {
+  auto server = std::make_unique<Server>(texts(place));
+  if (equip_) equip_(place, *server);
   if (auto started = server->start(prepare); !started) return started;
-  ports_[id - 1] = port_in(server->addresses(), "PLAINTEXT://");
-  if (id == 1) controller_port_ = port_in(server->addresses(), kController);
-  servers_[id - 1] = std::move(server);
+  servers_[place - 1] = std::move(server);
   return {};
 }
 
 void LocalCluster::stop() {
-  while (!servers_.empty()) servers_.pop_back();
+  for (std::size_t place = size(); place >= 1; --place) stop_node(place);
+}
+
+std::int32_t LocalCluster::node_id(std::size_t place) const {
+  return parse_number<std::int32_t>(trim(texts(place).at("node.id"))).value_or(-1);
+}
+
+std::uint16_t LocalCluster::port(std::size_t place) const {
+  return port_of(split(texts(place).at("listeners"), ',').front());
+}
+
+void LocalCluster::set(const std::string& key, const std::string& value) {
+  for (broker::ConfigTexts& own : texts_) own[key] = value;
 }
 
 }  // namespace barnabas::node

@@ -3,10 +3,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "node/reserved_ports.h"
 #include "node/seed/seed.h"
 #include "node/server.h"
 
@@ -24,28 +26,41 @@ class LocalCluster {
     broker::ConfigTexts more;          // for every node
     Seed seed = {};
   };
-  explicit LocalCluster(Settings settings) : settings_(std::move(settings)) {}
+  explicit LocalCluster(const Settings& settings);
+  // One node with a configuration of its own. `prepare` is called before the seed is applied.
+  LocalCluster(broker::ConfigTexts texts, Seed seed, Server::Prepare prepare);
   ~LocalCluster() { stop(); }
 
-  // The error is a sentence for the operator.
-  Result<void, std::string> start();
+  // Starts all nodes, also again after stop(), on the same ports. Only with `fills` does it prepare them and
+  // apply the seed. The error is a sentence for the operator.
+  Result<void, std::string> start(bool fills = true);
   // The controller ends last.
   void stop();
 
-  // These three take the id of a node; the first node has id 1.
-  Result<void, std::string> start_node(std::size_t id, const Server::Prepare& prepare = {});
-  void stop_node(std::size_t id) { servers_.at(id - 1).reset(); }
-  Server& node(std::size_t id) { return *servers_.at(id - 1); }
-  // The port for clients, also while the node is stopped.
-  std::uint16_t port(std::size_t id) const { return ports_.at(id - 1); }
+  std::size_t size() const { return texts_.size(); }
+  // These take the place of a node; the first one has place 1.
+  Result<void, std::string> start_node(std::size_t place, const Server::Prepare& prepare = {});
+  void stop_node(std::size_t place) { servers_.at(place - 1).reset(); }
+  bool runs(std::size_t place) const { return servers_.at(place - 1) != nullptr; }
+  Server& node(std::size_t place) { return *servers_.at(place - 1); }
+  // These three also while the node is stopped. The port is that of its first listener.
+  const broker::ConfigTexts& texts(std::size_t place) const { return texts_.at(place - 1); }
+  std::int32_t node_id(std::size_t place) const;
+  std::uint16_t port(std::size_t place) const;
+
+  // Both apply to later starts of all nodes. `equip` gets each new server before its start.
+  void set(const std::string& key, const std::string& value);
+  void equip(std::function<void(std::size_t place, Server&)> equip) { equip_ = std::move(equip); }
 
  private:
-  broker::ConfigTexts texts_of(std::size_t id) const;
+  Result<void, std::string> choose_ports();
 
-  const Settings settings_;
+  std::vector<broker::ConfigTexts> texts_;
+  const Seed seed_;
+  const Server::Prepare prepare_;
+  std::function<void(std::size_t, Server&)> equip_;
+  ReservedPorts ports_;
   std::vector<std::unique_ptr<Server>> servers_;
-  std::vector<std::uint16_t> ports_;
-  std::uint16_t controller_port_ = 0;
 };
 
 }  // namespace barnabas::node

@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "admin/api.h"
+#include "api/faults/injector.h"
 #include "broker/cluster/peers.h"
 #include "broker/configs/component_settings.h"
 #include "broker/options/all_options.h"
@@ -17,6 +18,7 @@
 #include "node/listener_security.h"
 #include "node/network_settings.h"
 #include "node/starting_api.h"
+#include "node/testing/kept_endpoint.h"
 #include "storage/posix_file_system.h"
 
 namespace barnabas::node {
@@ -74,6 +76,12 @@ Server::Server(broker::ConfigTexts fixed, OtherUsers other_users, const security
 
 Server::~Server() {
   stop();
+}
+
+void Server::use_test_controls(KeptEndpoint& endpoint, api::Faults& faults) {
+  kept_endpoint_ = &endpoint;
+  faults_ = &faults;
+  files_ = storage::unsynced_file_system();
 }
 
 Result<void, std::string> Server::start(const Prepare& prepare) {
@@ -185,6 +193,11 @@ void Server::accept(std::size_t first, std::size_t end) {
 }
 
 Result<void, std::string> Server::open_listeners() {
+  if (faults_ != nullptr) {
+    injector_ = std::make_unique<api::FaultInjector>(
+        *faults_, *threads_, [](std::string_view id) { return !broker::Peers::purpose_in(id).empty(); });
+    broker_frames_.inject(*injector_);
+  }
   for (auto& endpoint : endpoints_.broker) {
     if (auto opened = open_listener(endpoint, endpoints_.advertised, broker_frames_); !opened) return opened;
   }
@@ -255,7 +268,8 @@ Result<void, std::string> Server::start_admin() {
     };
   }
   if (options.token.empty()) {
-    options.token = admin_token_.emplace(*random_).text();
+    const std::string kept = kept_endpoint_ ? kept_endpoint_->token() : "";
+    options.token = (kept.empty() ? admin_token_.emplace(*random_) : admin_token_.emplace(kept)).text();
     const auto logs = broker::log_manager_config(*configs_.layers());
     std::error_code ignored;
     options.token_file = AdminToken::path_in(std::filesystem::absolute(
@@ -266,22 +280,30 @@ Result<void, std::string> Server::start_admin() {
       check_user(std::move(authorization), std::move(answer));
     };
   }
-  router_ = std::make_unique<admin::Router>(with_start(admin::make_api(*backend_), serves_));
-  auto started = admin::Server::start(options, *router_);
+  const admin::Router controls = kept_endpoint_ ? kept_endpoint_->controls() : admin::Router();
+  router_ = std::make_unique<admin::Router>(with_start(admin::make_api(*backend_, controls), serves_));
+  auto started = open_admin(options);
   if (auto others =
           started ? options.listeners : admin_listeners_on_free_ports(*configs_.layers(), endpoints_);
       others != options.listeners) {
     logger.warn(started.error(), ". The HTTP endpoint takes a free port; admin.listeners can name another");
     options.listeners = std::move(others);
-    started = admin::Server::start(options, *router_);
+    started = open_admin(options);
   }
   if (!started) return unexpected(with_setting(started.error(), "admin.listeners"));
-  admin_ = std::move(*started);
   for (std::size_t i = 0; i < options.listeners.size(); ++i) {
     const std::string& text = options.listeners[i];
-    admin_addresses_.push_back(concat(text.substr(0, text.rfind(':') + 1), admin_->ports()[i]));
+    admin_addresses_.push_back(concat(text.substr(0, text.rfind(':') + 1), (*started)[i]));
   }
   return {};
+}
+
+Result<std::vector<std::uint16_t>, std::string> Server::open_admin(const admin::ServerOptions& options) {
+  if (kept_endpoint_) return kept_endpoint_->attach(options, *router_);
+  auto started = admin::Server::start(options, *router_);
+  if (!started) return unexpected(std::move(started.error()));
+  admin_ = std::move(*started);
+  return admin_->ports();
 }
 
 // The users are known when the broker has started.
@@ -306,6 +328,7 @@ void Server::stop() {
   if (std::exchange(stopped_, true)) return;
   if (node_) node_->leave();
   if (admin_) admin_->stop();
+  if (kept_endpoint_) kept_endpoint_->detach();
   admin_token_.reset();
   listener_metrics_.reset();
   if (changing_) {
@@ -313,7 +336,8 @@ void Server::stop() {
     listeners_ = changing_->all();
   }
   for (const auto& listener : listeners_) listener->stop_accepting();
-  for (const auto& listener : listeners_) listener->stop(kGraceForRequests);
+  for (const auto& listener : listeners_)
+    listener->stop(has_test_controls() ? std::chrono::milliseconds(0) : kGraceForRequests);
   if (node_) node_->stop();
   waiting_.stop();
   // No callback runs after the threads have stopped. Only then destroy what callbacks refer to.

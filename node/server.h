@@ -30,7 +30,13 @@
 #include "security/settings.h"
 #include "storage/file_system.h"
 
+namespace barnabas::api {
+class Faults;
+}
+
 namespace barnabas::node {
+
+class KeptEndpoint;
 
 // Created, started and stopped by one thread.
 class Server {
@@ -50,6 +56,9 @@ class Server {
   void on_other_cluster(std::function<void(const std::string&)> found) {
     found_other_cluster_ = std::move(found);
   }
+  // Call before start(). Both outlive the server, which then syncs no file and stops without a grace period.
+  void use_test_controls(KeptEndpoint& endpoint, api::Faults& faults);
+  bool has_test_controls() const { return kept_endpoint_ != nullptr; }
   // As Node::trouble and Node::set_trouble.
   std::string trouble() const { return node_->trouble(); }
   bool set_trouble(std::string reason) { return node_->set_trouble(std::move(reason)); }
@@ -65,6 +74,7 @@ class Server {
 
   // The listener addresses with the actual ports: "PLAINTEXT://0.0.0.0:9092", "http://...".
   std::vector<std::string> addresses() const;
+  const std::vector<std::string>& admin_addresses() const { return admin_addresses_; }
   // The token that changes over HTTP need.
   std::string admin_token() const;
   // For the program itself, once the broker has started: the operations of the HTTP endpoint, and the node.
@@ -88,6 +98,7 @@ class Server {
   // Has the listeners from `first` to before `end` accept connections, unless they do.
   void accept(std::size_t first, std::size_t end);
   Result<void, std::string> start_admin();
+  Result<std::vector<std::uint16_t>, std::string> open_admin(const admin::ServerOptions& options);
   void check_user(std::string authorization, admin::UserAnswer answer);
   Result<void, std::string> open_listener(broker::ListenerEndpoint& endpoint,
                                           std::vector<broker::ListenerEndpoint>& advertised,
@@ -131,6 +142,9 @@ class Server {
   std::optional<std::size_t> shared_listener_;
   controller::Arbiter* arbiter_ = nullptr;
   std::function<void(const std::string&)> found_other_cluster_;
+  KeptEndpoint* kept_endpoint_ = nullptr;  // in place of `admin_`
+  api::Faults* faults_ = nullptr;
+  std::unique_ptr<api::FaultInjector> injector_;
   bool stopped_ = false;
 };
 

@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "api/faults/faults.h"
 #include "network/dialing.h"
 #include "proxy/address.h"
 #include "proxy/broker_names.h"
-#include "proxy/filters/faults.h"
 #include "proxy/filters/filter_settings.h"
 #include "proxy/login/identity_rule.h"
 #include "proxy/relay/proxy_header.h"
@@ -46,7 +46,7 @@ struct ClusterSettings {
   network::Dialing dialing = {};  // the way to the brokers
   // Which files the proxy uses instead of upstream_security for which clients; empty: that one for all.
   std::vector<IdentityRule> upstream_identities = {};
-  std::vector<FaultRule> faults = {};
+  std::vector<api::FaultRule> faults = {};
   FilterSettings filters = {};  // what clients see of the cluster, and what they may do with it
   bool trace = false;           // logs each request
   std::vector<Address> compare_with =

@@ -24,7 +24,7 @@ std::unexpected<IoError> failed(std::string_view what, const std::string& path, 
 
 class PosixFile final : public File {
  public:
-  PosixFile(int fd, std::string path) : fd_(fd), path_(std::move(path)) {}
+  PosixFile(int fd, std::string path, bool syncs) : fd_(fd), path_(std::move(path)), syncs_(syncs) {}
   ~PosixFile() override { ::close(fd_); }
 
   int descriptor() const override { return fd_; }
@@ -63,15 +63,15 @@ class PosixFile final : public File {
     return {};
   }
   IoResult<void> sync() override {
-    if (::fsync(fd_) != 0) return failed("syncing", path_);
+    if (syncs_ && ::fsync(fd_) != 0) return failed("syncing", path_);
     return {};
   }
   IoResult<void> sync_data() override {
-    if (::fdatasync(fd_) != 0) return failed("syncing", path_);
+    if (syncs_ && ::fdatasync(fd_) != 0) return failed("syncing", path_);
     return {};
   }
   void begin_sync(std::int64_t position, std::int64_t length) override {
-    (void)::sync_file_range(fd_, position, length, SYNC_FILE_RANGE_WRITE);
+    if (syncs_) (void)::sync_file_range(fd_, position, length, SYNC_FILE_RANGE_WRITE);
   }
   IoResult<std::int64_t> size() override {
     struct stat state;
@@ -103,6 +103,7 @@ class PosixFile final : public File {
 
   const int fd_;
   const std::string path_;
+  const bool syncs_;
 };
 
 // A POSIX record lock on the whole file, as Java's FileChannel takes it. Closing any descriptor of the file
@@ -118,6 +119,8 @@ class PosixLock final : public FileLock {
 
 class PosixFileSystem final : public FileSystem {
  public:
+  explicit PosixFileSystem(bool syncs) : syncs_(syncs) {}
+
   IoResult<std::shared_ptr<File>> open(const std::string& path, OpenMode mode) override {
     int flags = O_CLOEXEC;
     if (mode == OpenMode::kRead)
@@ -130,7 +133,7 @@ class PosixFileSystem final : public FileSystem {
     do fd = ::open(path.c_str(), flags, 0666);
     while (fd < 0 && errno == EINTR);
     if (fd < 0) return failed("opening", path);
-    return std::make_shared<PosixFile>(fd, path);
+    return std::make_shared<PosixFile>(fd, path, syncs_);
   }
 
   IoResult<FileInfo> info(const std::string& path) override {
@@ -228,6 +231,7 @@ class PosixFileSystem final : public FileSystem {
  private:
   template <class Act>
   IoResult<void> with_directory(const std::string& directory, Act act) {
+    if (!syncs_) return {};
     const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) return failed("opening", directory);
     const int outcome = act(fd);
@@ -236,12 +240,18 @@ class PosixFileSystem final : public FileSystem {
     if (outcome != 0) return failed("syncing", directory, code);
     return {};
   }
+
+  const bool syncs_;
 };
 
 }  // namespace
 
 std::unique_ptr<FileSystem> posix_file_system() {
-  return std::make_unique<PosixFileSystem>();
+  return std::make_unique<PosixFileSystem>(true);
+}
+
+std::unique_ptr<FileSystem> unsynced_file_system() {
+  return std::make_unique<PosixFileSystem>(false);
 }
 
 }  // namespace barnabas::storage

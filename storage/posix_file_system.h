@@ -8,5 +8,7 @@
 namespace barnabas::storage {
 
 std::unique_ptr<FileSystem> posix_file_system();
+// The same, but its syncs do nothing: data survives the end of the process, not that of the machine.
+std::unique_ptr<FileSystem> unsynced_file_system();
 
 }  // namespace barnabas::storage

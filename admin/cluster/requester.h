@@ -91,6 +91,7 @@ class Requester {
     return pending;
   }
 
+  client::Sender& sender() const { return *sender_; }
   // The time until the requests time out, at least 1 ms.
   std::chrono::milliseconds time_left() const;
   // Sleeps before the next look at something that changes soon. Returns false at the deadline.

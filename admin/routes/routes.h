@@ -19,6 +19,7 @@ void add_produce_routes(Router& router, Backend& backend);        // records in
 void add_record_routes(Router& router, Backend& backend);         // records out
 void add_operation_routes(Router& router, Backend& backend);      // see admin/operations
 void add_tail_route(Router& router, Backend& backend);            // records as they arrive
+void add_wait_routes(Router& router, Backend& backend);           // see admin/waits
 void add_health_routes(Router& router, BrokerBackend& backend);   // livez, readyz, metrics
 
 }  // namespace barnabas::admin

@@ -23,6 +23,8 @@ PARTS = {
     "harness": Part("report/tests", "", "the rules of this suite"),
     "behavior": Part("behavior/tests", "barnabas kafka",
                      "records, groups, transactions, topics and HTTP on every layout", jobs=2),
+    "testing": Part("testing/tests", "barnabas languages", "the controls for tests, and the Python wheel",
+                    jobs=2),
     # Clients and tools.
     "clients": Part("clients/tests", "clients", "librdkafka's C and C++ API", jobs=2),
     "tools": Part("tools/tests", "barnabas kafka", "Kafka's tools, and ours compared with them", jobs=3,

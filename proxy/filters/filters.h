@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "api/faults/faults.h"
 #include "common/clock.h"
-#include "proxy/filters/faults.h"
 #include "proxy/filters/filter.h"
 #include "proxy/filters/limits.h"
 #include "proxy/filters/policies.h"
@@ -22,7 +22,7 @@ using AccessRules = std::vector<AccessRule>;
 
 // Observers: they see requests as clients send them, and responses as clients get them.
 FilterPtr make_trace_filter(std::string cluster, const std::atomic<bool>& is_on, const Clock& clock);
-FilterPtr make_fault_filter(Faults& faults);
+FilterPtr make_fault_filter(api::Faults& faults);
 FilterPtr make_limit_filter(const std::vector<LimitRule>& rules, const Clock& clock);
 
 // Guards: they decide what reaches the upstream.
@@ -41,7 +41,5 @@ std::optional<Refusal> access_refusal(const AccessRules& rules, const Passage& p
                                       std::string_view name);
 // Requests of group members: a member with fewer topics than it has asked for would be another member.
 bool is_heartbeat_with_topics(protocol::ApiKey api);
-// Makes a response ask its client for a pause of at least this time.
-void name_throttle(Message& response, std::chrono::milliseconds time);
 
 }  // namespace barnabas::proxy

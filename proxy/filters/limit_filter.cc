@@ -153,10 +153,4 @@ FilterPtr make_limit_filter(const std::vector<LimitRule>& rules, const Clock& cl
   return std::make_unique<LimitFilter>(rules, clock);
 }
 
-void name_throttle(Message& response, milliseconds time) {
-  const Field throttle = response["throttle_time_ms"];
-  throttle.set(std::clamp<std::int64_t>(time.count(), throttle.number(), INT32_MAX));
-  response.is_changed = true;
-}
-
 }  // namespace barnabas::proxy

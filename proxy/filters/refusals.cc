@@ -151,11 +151,4 @@ void merge_refused_items(Message& refused, Message& response) {
   });
 }
 
-void for_each_error(const Field& field, FunctionRef<void(const Field&)> visit) {
-  field.for_each([&](const Field& inner) {
-    if (is_error_code(inner.name())) visit(inner);
-    if (inner.shape().has_errors) for_each_error(inner, visit);
-  });
-}
-
 }  // namespace barnabas::proxy

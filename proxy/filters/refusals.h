@@ -30,7 +30,4 @@ void refuse_whole(Message& response, Message& request, const Refusal& why);
 // Moves the items of `refused` into the broker's response.
 void merge_refused_items(Message& refused, Message& response);
 
-// Visits all error codes within `field`.
-void for_each_error(const Field& field, FunctionRef<void(const Field&)> visit);
-
 }  // namespace barnabas::proxy

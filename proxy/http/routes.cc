@@ -140,18 +140,14 @@ std::shared_ptr<VirtualCluster> find_cluster(const Proxy& proxy, const RequestPt
 
 // Replaces the fault rules of a cluster.
 void set_faults(const Proxy& proxy, const RequestPtr& request, Responder responder) {
-  std::vector<FaultRule> rules;
-  for (const std::string& text : request->query_values("rule")) {
-    auto rule = parse_fault(text);
-    if (!rule) return responder.send(admin::error_response(400, rule.error()));
-    rules.push_back(std::move(*rule));
-  }
+  auto rules = api::parse_faults(request->query_values("rule"));
+  if (!rules) return responder.send(admin::error_response(400, rules.error()));
   const auto seed = parse_number<std::uint64_t>(request->query_value("seed").value_or("1"));
   if (!seed) return responder.send(admin::error_response(400, "seed is not a number"));
   const auto cluster = find_cluster(proxy, request);
   if (!cluster) return responder.send(admin::error_response(404, "No such cluster"));
   audit_change(*cluster, *request);
-  cluster->faults().set(std::move(rules), *seed);
+  cluster->faults().set(std::move(*rules), *seed);
   responder.send(json_response({{"faults", cluster->faults().rules()}}));
 }
 

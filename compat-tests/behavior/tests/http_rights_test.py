@@ -89,6 +89,17 @@ def test_rights_of_a_route(url, bob, method, path, body, rights, status):
     assert answer[0] == status, answer
 
 
+@pytest.mark.parametrize(("path", "rights"), [
+    ("topics/t/records?count=0", ["READ TOPIC"]),
+    ("groups/g/assigned?topic=t", ["DESCRIBE GROUP", "DESCRIBE TOPIC"]),
+    ("groups/g/caught-up?topic=t", ["DESCRIBE GROUP", "DESCRIBE TOPIC"])])
+def test_rights_of_a_wait(service, bob, path, rights):
+    url = f"{service.endpoints[0]}/barnabas/v1/wait/{path}&timeout_ms=0"
+    for missing in [*rights, None]:
+        status, _ = ask("GET", url, None, bob([(right, "ALLOW") for right in rights if right != missing]))
+        assert status in ((403,) if missing else (200, 504))
+
+
 def test_every_route_has_its_rights_tested(service):
     root = "/barnabas/v1/clusters/{cluster_id}"
     for pattern, methods in call("GET", f"{service.endpoints[0]}/openapi.json")["paths"].items():

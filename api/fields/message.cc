@@ -1,6 +1,8 @@
-#include "proxy/filters/message.h"
+#include "api/fields/message.h"
 
-namespace barnabas::proxy {
+#include <algorithm>
+
+namespace barnabas::api {
 namespace {
 
 using Kind = Shape::Kind;
@@ -135,4 +137,17 @@ Field Message::operator[](std::string_view name) {
   return root()[name];
 }
 
-}  // namespace barnabas::proxy
+void for_each_error(const Field& field, FunctionRef<void(const Field&)> visit) {
+  field.for_each([&](const Field& inner) {
+    if (is_error_code(inner.name())) visit(inner);
+    if (inner.shape().has_errors) for_each_error(inner, visit);
+  });
+}
+
+void name_throttle(Message& response, std::chrono::milliseconds time) {
+  const Field throttle = response["throttle_time_ms"];
+  throttle.set(std::clamp<std::int64_t>(time.count(), throttle.number(), INT32_MAX));
+  response.is_changed = true;
+}
+
+}  // namespace barnabas::api

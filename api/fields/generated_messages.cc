@@ -1,13 +1,13 @@
-// The shapes of all messages. The only file of the filters that has templates over them: it is slow to
+// The shapes of all messages. The only file of this folder that has templates over them: it is slow to
 // compile.
 #include <type_traits>
 #include <utility>
 
+#include "api/fields/message.h"
 #include "protocol/api_list.h"
 #include "protocol/fields/apis.h"
-#include "proxy/filters/message.h"
 
-namespace barnabas::proxy {
+namespace barnabas::api {
 namespace {
 
 template <class T>
@@ -106,4 +106,4 @@ std::unique_ptr<Message> Message::make_response(protocol::ApiKey api, std::int16
   return make_generated(api, version, false);
 }
 
-}  // namespace barnabas::proxy
+}  // namespace barnabas::api

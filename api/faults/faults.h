@@ -1,4 +1,4 @@
-// Faults that the proxy injects on demand, to test how clients deal with them.
+// Faults that a proxy or a broker injects on demand, to test how clients deal with them.
 #pragma once
 
 #include <atomic>
@@ -15,7 +15,9 @@
 #include "common/random.h"
 #include "common/result.h"
 
-namespace barnabas::proxy {
+namespace barnabas::api {
+
+class Message;
 
 // What happens to one request.
 struct Fault {
@@ -23,7 +25,11 @@ struct Fault {
   bool drops = false;  // neither this request nor a later one of the connection is passed on or answered
   std::chrono::milliseconds delay{0};     // before the request is passed on; later ones wait, too
   std::chrono::milliseconds throttle{0};  // named in the response; the next request is not read for that time
-  std::int16_t error_code = 0;  // replaces those of the response; the upstream has handled the request
+  std::int16_t error_code = 0;  // replaces those of the response; the broker has handled the request
+
+  bool changes_response() const { return error_code != 0 || throttle.count() > 0; }
+  // Puts the error and the throttle time into the response.
+  void apply(Message& response) const;
   bool operator==(const Fault&) const = default;
 };
 
@@ -40,6 +46,7 @@ struct FaultRule {
 // Reads "[API] [client=ID] [rate=0.1] [count=N] disconnect | drop | delay=MS | throttle=MS |
 // error=NAME". The error is a sentence.
 Result<FaultRule, std::string> parse_fault(std::string_view text);
+Result<std::vector<FaultRule>, std::string> parse_faults(const std::vector<std::string>& texts);
 
 // Any thread.
 class Faults {
@@ -62,4 +69,4 @@ class Faults {
   std::atomic<bool> active_{false};
 };
 
-}  // namespace barnabas::proxy
+}  // namespace barnabas::api

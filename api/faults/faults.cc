@@ -1,14 +1,15 @@
-#include "proxy/filters/faults.h"
+#include "api/faults/faults.h"
 
 #include <algorithm>
 
+#include "api/faults/rule_words.h"
+#include "api/fields/message.h"
 #include "common/name_hint.h"
 #include "common/text.h"
 #include "protocol/api_list.h"
 #include "protocol/error_code.h"
-#include "proxy/filters/rule_text.h"
 
-namespace barnabas::proxy {
+namespace barnabas::api {
 namespace {
 
 constexpr std::int16_t kErrorCodesMax = 200;  // beyond Kafka's last code
@@ -73,7 +74,25 @@ std::string read_word(FaultRule& rule, const RuleWord& next) {
   return {};
 }
 
+// Those of the items, or that of the response itself if it has none.
+void override_errors(Message& response, std::int16_t code) {
+  bool has_items = false;
+  response.root().for_each([&](const Field& field) {
+    for_each_error(field, [&](const Field& error) {
+      error.set(code);
+      has_items = true;
+    });
+  });
+  if (!has_items) response["error_code"].set(code);
+  response.is_changed = true;
+}
+
 }  // namespace
+
+void Fault::apply(Message& response) const {
+  if (error_code != 0) override_errors(response, error_code);
+  if (throttle.count() > 0) name_throttle(response, throttle);
+}
 
 Result<FaultRule, std::string> parse_fault(std::string_view text) {
   FaultRule rule{.text = std::string(text), .api = {}, .client_id = {}, .fault = {}};
@@ -86,6 +105,16 @@ Result<FaultRule, std::string> parse_fault(std::string_view text) {
   if (rule.fault == Fault())
     return unexpected(concat("'", text, "' needs disconnect, drop, delay=MS, throttle=MS or error=NAME"));
   return rule;
+}
+
+Result<std::vector<FaultRule>, std::string> parse_faults(const std::vector<std::string>& texts) {
+  std::vector<FaultRule> rules;
+  for (const std::string& text : texts) {
+    auto rule = parse_fault(text);
+    if (!rule) return unexpected(std::move(rule.error()));
+    rules.push_back(std::move(*rule));
+  }
+  return rules;
 }
 
 void Faults::set(std::vector<FaultRule> rules, std::uint64_t seed) {
@@ -116,4 +145,4 @@ Fault Faults::next(std::int16_t api, std::string_view client_id) {
   return {};
 }
 
-}  // namespace barnabas::proxy
+}  // namespace barnabas::api

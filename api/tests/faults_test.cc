@@ -1,8 +1,8 @@
-#include "proxy/filters/faults.h"
+#include "api/faults/faults.h"
 
 #include <gtest/gtest.h>
 
-namespace barnabas::proxy {
+namespace barnabas::api {
 namespace {
 
 constexpr std::int16_t kProduce = 0;
@@ -59,4 +59,4 @@ TEST(Faults, ExplainsWhatIsWrong) {
 }
 
 }  // namespace
-}  // namespace barnabas::proxy
+}  // namespace barnabas::api

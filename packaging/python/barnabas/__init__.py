@@ -1,0 +1,4 @@
+"""Barnabas, a broker for Apache Kafka's protocol, as a child process of your tests."""
+from barnabas.kafka import Kafka, KafkaError
+
+__all__ = ["Kafka", "KafkaError"]
