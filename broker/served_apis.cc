@@ -84,7 +84,7 @@ void add_log_apis(api::ApiTable& apis, const LogServices& services) {
   serve<handle_fetch>(apis, services.fetch);
   serve<handle_share_fetch>(apis, services.share);
   serve<handle_share_acknowledge>(apis, services.share);
-  serve<handle_list_offsets>(apis, services.partitions, services.produce.clock);
+  serve<dispatch_list_offsets>(apis, services.partitions, services.produce.clock, services.fetch.scheduler);
   serve<handle_offset_for_leader_epoch>(apis, services.partitions);
   serve<handle_delete_records>(apis, services.partitions);
   serve<handle_describe_producers>(apis, services.partitions);

@@ -13,7 +13,7 @@ namespace barnabas::network {
 namespace {
 
 constexpr std::size_t kPiecesPerCall = 64;
-// Bytes probed and sent at a time. Only the ends are probed: the page cache rarely evicts just the middle.
+// Bytes probed and sent at a time.
 constexpr std::size_t kProbeBytes = 1024 * 1024;
 
 bool page_in_cache(int file, std::int64_t position) {
@@ -27,7 +27,10 @@ bool page_in_cache(int file, std::int64_t position) {
 bool in_page_cache(int file, std::int64_t position, std::size_t bytes) {
   constexpr std::int64_t kPageBytes = 4096;
   const std::int64_t last = position + static_cast<std::int64_t>(bytes) - 1;
-  if (!page_in_cache(file, position)) return false;
+  // The ends are not enough: the search for the slice has read the headers of batches there.
+  constexpr std::int64_t kStepBytes = 256 * 1024;
+  for (std::int64_t at = position; at <= last; at += kStepBytes)
+    if (!page_in_cache(file, at)) return false;
   return last / kPageBytes == position / kPageBytes || page_in_cache(file, last);
 }
 

@@ -88,7 +88,7 @@ class SendQueue {
   bool peer_gone_ = false;
 };
 
-// True if the first and last page of this range are in the page cache, or if the file system cannot tell.
+// True if a few sample pages of this range are in the page cache, or if the file system cannot tell.
 bool in_page_cache(int file, std::int64_t position, std::size_t bytes);
 
 }  // namespace barnabas::network

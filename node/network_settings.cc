@@ -4,6 +4,7 @@
 #include <map>
 
 #include "common/letter_case.h"
+#include "common/machine_limits.h"
 #include "common/text.h"
 #include "network/socket_address.h"
 
@@ -110,7 +111,9 @@ network::ListenerOptions listener_options(const broker::ConfigLayers& layers,
 
 std::int64_t request_memory_bytes(const broker::ConfigLayers& layers) {
   const std::int64_t kafka = layers.integer("queued.max.request.bytes");
-  return kafka > 0 ? kafka : layers.integer("barnabas.request.memory.bytes");
+  if (kafka > 0) return kafka;
+  const std::int64_t own = layers.integer("barnabas.request.memory.bytes");
+  return layers.is_set("barnabas.request.memory.bytes") ? own : within_memory_limit(own, 4);
 }
 
 std::int64_t node_id(const broker::ConfigLayers& layers) {

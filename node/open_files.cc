@@ -1,6 +1,8 @@
 #include "node/open_files.h"
 
+#include <fcntl.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <limits>
@@ -10,6 +12,7 @@ namespace {
 
 constexpr std::int64_t kLogsMost = 8000;
 constexpr std::int64_t kRestMost = 1000;
+constexpr rlim_t kTableSize = 16'384;
 
 }  // namespace
 
@@ -18,6 +21,13 @@ void raise_open_files_limit() {
   if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return;
   files.rlim_cur = files.rlim_max;
   (void)::setrlimit(RLIMIT_NOFILE, &files);
+  // When a process with several threads doubles its table of descriptors, the kernel makes the caller wait
+  // for tens of milliseconds. With one thread it costs nothing.
+  const int any = ::open("/", O_PATH | O_CLOEXEC);
+  if (any < 0) return;
+  const int high = ::fcntl(any, F_DUPFD_CLOEXEC, static_cast<int>(std::min(files.rlim_cur, kTableSize) - 1));
+  if (high >= 0) ::close(high);
+  ::close(any);
 }
 
 OpenFilesShares share_open_files(std::int64_t limit) {

@@ -6,7 +6,8 @@
 
 namespace barnabas::node {
 
-// Raises the soft limit of open files to the hard one, as a JVM does for Kafka.
+// Raises the soft limit of open files to the hard one, as a JVM does for Kafka, and has the kernel make room
+// for them. Call it before threads start.
 void raise_open_files_limit();
 
 // Connections must leave enough descriptors for log files. Otherwise many clients could stop all writes.

@@ -94,6 +94,7 @@ StorageResult<void> Log::check_open() const {
 std::unexpected<StorageError> Log::io_failure(const IoError& error) const {
   if (error.is_no_space() && environment_.on_full) environment_.on_full(parent_path(directory()));
   if (error.is_no_space() || error.is_too_many_files()) return std::unexpected(to_storage_error(error));
+  if (error.code == EAGAIN) return fail(StorageErrorCode::kNoSpace, error.to_string());  // cached_reads.h
   // Damaged records affect only their partition, not the disk.
   if (error.code == EBADMSG) return fail(StorageErrorCode::kCorruptRecord, error.to_string());
   // The files of a deleted partition are removed while late reads still refer to them.

@@ -261,8 +261,8 @@ class Log {
 
   // --- lifecycle ---
 
-  // Flushes if flush.ms has passed since the first unflushed append, or if a segment was closed since the
-  // last flush.
+  // Flushes if flush.ms has passed since the first unflushed append. Otherwise flushes the segments that were
+  // closed since the last flush.
   StorageResult<void> flush_if_due();
   // Makes partition.metadata and the directory's file names durable, which creation does not sync.
   StorageResult<void> sync_metadata();
@@ -373,8 +373,10 @@ class Log {
                                            const std::string& retired) REQUIRES(swap_, writer_, flusher_);
 
   // log_flush.cc
-  StorageResult<void> flush_locked(bool with_active_indexes) REQUIRES(flusher_);
-  StorageResult<void> sync_everything(bool with_active_indexes) REQUIRES(flusher_);
+  // Each includes the one before it.
+  enum class Extent : std::uint8_t { kClosedSegments, kRecords, kActiveIndexes };
+  StorageResult<void> flush_locked(Extent extent) REQUIRES(flusher_);
+  StorageResult<void> sync_files(Extent extent) REQUIRES(flusher_);
   StorageResult<void> sync_metadata_locked() REQUIRES(flusher_);
   StorageResult<void> write_epochs(bool sync) REQUIRES(flusher_);
 

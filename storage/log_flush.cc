@@ -29,7 +29,7 @@ StorageResult<void> Log::flush() {
   if (is_offline()) return fail(StorageErrorCode::kDirectoryOffline, partition_.to_string());
   const MutexLock flusher(flusher_);
   const FlushTimer timer(environment_);
-  return flush_locked(false);
+  return flush_locked(Extent::kRecords);
 }
 
 StorageResult<void> Log::flush_to(std::int64_t offset) {
@@ -39,15 +39,19 @@ StorageResult<void> Log::flush_to(std::int64_t offset) {
   const MutexLock flusher(flusher_);
   if (recovery_point() >= offset) return {};
   const FlushTimer timer(environment_);
-  return flush_locked(false);
+  return flush_locked(Extent::kRecords);
 }
 
 StorageResult<void> Log::flush_if_due() {
   const std::int64_t since = unflushed_since_ms_.load();
   const auto config = this->config();
   const bool due = since >= 0 && environment_.clock.monotonic_ms() - since >= config->flush_ms;
-  if (!due && !rolled_.load()) return {};
-  return flush();
+  if (due) return flush();
+  if (!rolled_.load()) return {};
+  // A sync of the active segment would lock its last page, and the next append would wait for the disk.
+  const MutexLock flusher(flusher_);
+  const FlushTimer timer(environment_);
+  return flush_locked(Extent::kClosedSegments);
 }
 
 bool Log::has_unsynced_data() const {
@@ -70,19 +74,20 @@ std::int64_t Log::recovery_start() const {
 }
 
 // Appends continue meanwhile; the next flush covers their records.
-StorageResult<void> Log::flush_locked(bool with_active_indexes) {
+StorageResult<void> Log::flush_locked(Extent extent) {
   if (is_offline()) return fail(StorageErrorCode::kDirectoryOffline, partition_.to_string());
   if (abandoned_) return fail(StorageErrorCode::kClosed, partition_.to_string());
   const bool rolled = rolled_.exchange(false);
-  const std::int64_t since = unflushed_since_ms_.exchange(-1);
-  auto done = sync_everything(with_active_indexes);
+  const std::int64_t since = extent == Extent::kClosedSegments ? -1 : unflushed_since_ms_.exchange(-1);
+  auto done = sync_files(extent);
   // Restores the flags, so that a later attempt is still due.
   if (!done && rolled) rolled_.store(true);
   if (!done && since >= 0) unflushed_since_ms_.store(since);
   return done;
 }
 
-StorageResult<void> Log::sync_everything(bool with_active_indexes) {
+StorageResult<void> Log::sync_files(Extent extent) {
+  const bool with_active_indexes = extent == Extent::kActiveIndexes;
   std::int64_t target = 0;
   std::vector<SegmentPtr> unsynced;
   SegmentPtr active;
@@ -90,6 +95,7 @@ StorageResult<void> Log::sync_everything(bool with_active_indexes) {
     const MutexLock state(state_);
     target = log_end_offset();
     if (!segments_.empty()) active = segments_.back();
+    if (active && extent == Extent::kClosedSegments) target = active->base_offset();
     for (std::size_t i = segments_.size(); i-- > 1 && !segments_[i - 1]->is_durable();)
       unsynced.push_back(segments_[i - 1]);
   }
@@ -109,7 +115,7 @@ StorageResult<void> Log::sync_everything(bool with_active_indexes) {
   // Marked only after all of them are synced, because the next flush stops its search at the newest durable
   // segment.
   for (const SegmentPtr& segment : unsynced) segment->set_durable(true);
-  if (active && (target > recovery_point() || with_active_indexes)) {
+  if (active && extent != Extent::kClosedSegments && (target > recovery_point() || with_active_indexes)) {
     if (with_active_indexes)
       if (auto done = active->store_indexes(); !done) return io_failure(done.error());
     if (auto done = active->sync_log(); !done) return sync_failure(done.error());
@@ -197,7 +203,7 @@ StorageResult<void> Log::close(bool sync) {
     // Writing the indexes may create files.
     if (touched_) names_unsynced_.store(true);
     if (touched_ || has_unsynced_data())
-      if (auto done = flush_locked(true); !done) return done;
+      if (auto done = flush_locked(Extent::kActiveIndexes); !done) return done;
   } else {
     for (std::size_t i = segments.size(); touched_ && i-- > 0 && !segments[i]->is_durable();)
       if (auto done = segments[i]->store_indexes(); !done) return io_failure(done.error());

@@ -14,6 +14,7 @@
 #include <cstring>
 
 #include "common/text.h"
+#include "storage/cached_reads.h"
 
 namespace barnabas::storage {
 namespace {
@@ -31,6 +32,19 @@ class PosixFile final : public File {
 
   IoResult<std::size_t> read_at(std::int64_t position, std::span<std::uint8_t> into) override {
     std::size_t filled = 0;
+    if (CachedReadsOnly* const only = CachedReadsOnly::current()) {
+      while (filled < into.size()) {
+        const iovec rest{into.data() + filled, into.size() - filled};
+        const auto got = ::preadv2(fd_, &rest, 1, position + static_cast<std::int64_t>(filled), RWF_NOWAIT);
+        if (got < 0 && errno == EAGAIN) {
+          only->miss();
+          return failed("reading", path_);
+        }
+        // Linux 5.9 and 5.10 may return 0 before the end, and some file systems reject the flag.
+        if (got <= 0) break;
+        filled += static_cast<std::size_t>(got);
+      }
+    }
     while (filled < into.size()) {
       const auto got = ::pread(fd_, into.data() + filled, into.size() - filled,
                                position + static_cast<std::int64_t>(filled));

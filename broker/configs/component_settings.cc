@@ -5,6 +5,7 @@
 #include "broker/configs/static_checks.h"
 #include "common/host_port.h"
 #include "common/letter_case.h"
+#include "common/machine_limits.h"
 #include "common/text.h"
 #include "coordinators/groups/consumer/assignor.h"
 
@@ -84,8 +85,10 @@ std::optional<storage::LogCleanerConfig> log_cleaner_config(const ConfigLayers& 
   if (!std::get<bool>(*layers.find("log.cleaner.enable"))) return std::nullopt;
   storage::LogCleanerConfig config;
   config.threads = integer32(layers, "log.cleaner.threads");
+  constexpr std::string_view kBuffer = "log.cleaner.dedupe.buffer.size";
+  const std::int64_t buffer = layers.integer(kBuffer);
   // Smaller values are rejected now, but an earlier version may have stored one.
-  config.dedupe_buffer_bytes = std::max(layers.integer("log.cleaner.dedupe.buffer.size"),
+  config.dedupe_buffer_bytes = std::max(layers.is_set(kBuffer) ? buffer : within_memory_limit(buffer, 8),
                                         config.threads * kLeastDedupeBytesPerCleaner);
   config.load_factor = fraction("log.cleaner.io.buffer.load.factor");
   config.io_buffer_bytes = layers.integer("log.cleaner.io.buffer.size");

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/logging.h"
+#include "storage/cached_reads.h"
 
 namespace barnabas::broker {
 namespace {
@@ -65,11 +66,29 @@ bool ParkedFetch::is_early(const FetchPass& pass) const {
          std::ranges::count(pass.partitions, ErrorCode::kUnknownLeaderEpoch, &FetchedPartition::error) > 0;
 }
 
+std::optional<FetchPass> ParkedFetch::read_first() {
+  std::optional<storage::CachedReadsOnly> cached;
+  if (!may_block_) cached.emplace();
+  FetchPass pass = read_partitions(service_.partitions, plan_.partitions(), wants_.limits);
+  if (cached && cached->has_missed()) return std::nullopt;
+  return pass;
+}
+
+void ParkedFetch::begin_on_pool() {
+  may_block_ = true;
+  service_.scheduler.run_blocking([self = shared_from_this(), wanted = plan_.partitions()] {
+    read_partitions(self->service_.partitions, wanted, self->wants_.limits);
+    self->begin();
+  });
+}
+
 void ParkedFetch::begin() {
   const MutexLock lock(mutex_);
   const bool is_repeated = left_ms_ != wants_.max_wait_ms;
   if (is_repeated) plan_.refresh(service_.partitions, is_follower());
-  FetchPass pass = read_partitions(service_.partitions, plan_.partitions(), wants_.limits);
+  std::optional<FetchPass> first = read_first();
+  if (!first) return begin_on_pool();
+  FetchPass& pass = *first;
   if (!is_repeated) plan_.rest(pass);
   if (is_early(pass)) {
     left_ms_ -= kEarlyFetchStepMs;

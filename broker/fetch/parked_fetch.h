@@ -39,6 +39,10 @@ class ParkedFetch final : public DataWatcher, public std::enable_shared_from_thi
   void data_changed(WatchList& list) override;
 
  private:
+  // Returns nullopt if the first read would wait for the disk.
+  std::optional<FetchPass> read_first() REQUIRES(mutex_);
+  // Reads the partitions on the pool for blocking work, which fills the page cache, and begins again there.
+  void begin_on_pool() REQUIRES(mutex_);
   bool enough(const FetchPass& pass) const REQUIRES(mutex_);
   // Whether a follower knows a leader epoch that this broker will probably learn in a moment.
   bool is_early(const FetchPass& pass) const REQUIRES(mutex_);
@@ -67,6 +71,7 @@ class ParkedFetch final : public DataWatcher, public std::enable_shared_from_thi
   std::int32_t left_ms_ GUARDED_BY(mutex_);  // remaining wait time after the current timer expires
   std::optional<api::Reply<protocol::FetchResponse>> reply_ GUARDED_BY(mutex_);  // empty after the response
   TimerId timer_ GUARDED_BY(mutex_) = 0;
+  bool may_block_ GUARDED_BY(mutex_) = false;
   bool waits_ GUARDED_BY(mutex_) = false;
   std::vector<std::shared_ptr<Partition>> watched_ GUARDED_BY(mutex_);
 };

@@ -247,4 +247,19 @@ void handle_list_offsets(const api::RequestContext& context, const PartitionMana
   reply.send(response);
 }
 
+void dispatch_list_offsets(const api::RequestContext& context, const PartitionManager& partitions,
+                           const Clock& clock, Scheduler& pool, ListOffsetsRequest&& request,
+                           api::Reply<ListOffsetsResponse> reply) {
+  const bool searches = std::ranges::any_of(request.topics, [](const auto& topic) {
+    return std::ranges::any_of(topic.partitions, [](const auto& wanted) {
+      return wanted.timestamp >= 0 || wanted.timestamp == kMaxTimestamp;
+    });
+  });
+  if (!searches) return handle_list_offsets(context, partitions, clock, std::move(request), std::move(reply));
+  pool.run_blocking(
+      [context, &partitions, &clock, request = std::move(request), reply = std::move(reply)]() mutable {
+        handle_list_offsets(context, partitions, clock, std::move(request), std::move(reply));
+      });
+}
+
 }  // namespace barnabas::broker

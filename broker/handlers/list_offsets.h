@@ -6,6 +6,7 @@
 #include "api/request_context.h"
 #include "broker/partition/partition_manager.h"
 #include "common/clock.h"
+#include "common/scheduler.h"
 #include "protocol/messages/list_offsets_request.h"
 #include "protocol/messages/list_offsets_response.h"
 
@@ -14,5 +15,10 @@ namespace barnabas::broker {
 void handle_list_offsets(const api::RequestContext& context, const PartitionManager& partitions,
                          const Clock& clock, protocol::ListOffsetsRequest&& request,
                          api::Reply<protocol::ListOffsetsResponse> reply);
+
+// The same, but on the pool for blocking work if the request searches by time, which reads files.
+void dispatch_list_offsets(const api::RequestContext& context, const PartitionManager& partitions,
+                           const Clock& clock, Scheduler& pool, protocol::ListOffsetsRequest&& request,
+                           api::Reply<protocol::ListOffsetsResponse> reply);
 
 }  // namespace barnabas::broker

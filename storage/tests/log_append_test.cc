@@ -218,6 +218,19 @@ TEST_F(LogAppend, FlushTimeIsCountedFromTheFirstUnflushedAppend) {
   EXPECT_EQ(log->recovery_point(), 1);
 }
 
+TEST_F(LogAppend, ANewSegmentMakesOnlyTheClosedOnesDue) {
+  harness.config->flush_ms = 100;
+  const auto log = open();
+  ASSERT_TRUE(append(*log, make_batch({.count = 2})));
+  ASSERT_TRUE(log->roll());
+  ASSERT_TRUE(append(*log, make_batch({})));
+  ASSERT_TRUE(log->flush_if_due());
+  EXPECT_EQ(log->recovery_point(), 2);
+  harness.clock.advance_ms(100);
+  ASSERT_TRUE(log->flush_if_due());
+  EXPECT_EQ(log->recovery_point(), 3);
+}
+
 TEST_F(LogAppend, ConcurrentFlushesShareOneSync) {
   const auto log = open();
   ASSERT_TRUE(append(*log, make_batch({.count = 5})));

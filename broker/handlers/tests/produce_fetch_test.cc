@@ -1,11 +1,15 @@
 #include "broker/handlers/fetch.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <limits>
 
 #include "api/tests/support/call.h"
 #include "broker/handlers/produce.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
+#include "network/send_queue.h"
 #include "records/batch_builder.h"
 
 namespace barnabas::broker {
@@ -100,6 +104,37 @@ TEST_F(ProduceAndFetch, FetchesProducedRecordsAtEveryVersion) {
     ASSERT_TRUE(partition.records);
     EXPECT_EQ(values_in(partition.records->contiguous()), (std::vector<std::string>{"a", "b"})) << version;
   }
+}
+
+// A file system in memory never misses, and a fast disk may answer before the kernel looks.
+TEST_F(ProduceAndFetch, AFetchThatWouldWaitForTheDiskContinuesOnThePool) {
+  const std::string value(20'000, 'v');
+  for (int count = 0; count < 3; ++count) ASSERT_EQ(produce(batch_of({value})).error_code, 0);
+  storage::Log& log = (*world.partitions->find("orders", 0))->log();
+  ASSERT_TRUE(log.flush());
+  const int file = ::open((log.directory() + "/00000000000000000000.log").c_str(), O_RDONLY | O_CLOEXEC);
+  ASSERT_GE(file, 0);
+  int misses = 0, deferred = 0;
+  for (int round = 0; round < 40; ++round) {
+    std::ignore = ::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
+    if (round % 2 == 0) {
+      misses += network::in_page_cache(file, 0, 1) ? 0 : 1;
+      char byte = 0;
+      ASSERT_EQ(::pread(file, &byte, 1, 0), 1);
+      continue;
+    }
+    FetchRequest request = fetch_request(1);
+    request.topics[0].partitions[0].partition_max_bytes = 30'000;
+    const auto outcome = caller.send(request, 12);
+    deferred += outcome->answered() ? 0 : 1;
+    world.scheduler.run_pending();
+    const auto response = api::testing::Caller::decode<FetchResponse>(*outcome, 12);
+    ASSERT_EQ(only(response).error_code, 0);
+    EXPECT_EQ(values_in(only(response).records->contiguous()), std::vector{value});
+  }
+  ::close(file);
+  EXPECT_GE(deferred, misses / 10);
+  EXPECT_FALSE(log.is_offline());
 }
 
 TEST_F(ProduceAndFetch, AcksZeroHasNoResponse) {
