@@ -1,4 +1,5 @@
 """Starts the two measured brokers as child processes and reads their cost from /proc."""
+import contextlib
 import os
 import shutil
 import signal
@@ -63,6 +64,7 @@ class Broker:
             # The pages of a deleted topic are free for the next run, which then does not measure the first
             # touch of new memory.
             "log.segment.delete.delay.ms": 1000,
+            "log.retention.check.interval.ms": 10_000,
             **self.own_settings(),
         }
         if controller:
@@ -125,6 +127,14 @@ class Broker:
             if path.is_file():
                 with path.open("rb") as file:
                     os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+    def drop_old_segments(self) -> None:
+        """Removes the clean pages of closed segments from the page cache."""
+        for log in (self.folder / "data").iterdir():
+            for base in sorted(log.glob("*.log"))[:-1]:
+                for path in log.glob(f"{base.stem}.*"):
+                    with contextlib.suppress(FileNotFoundError), path.open("rb") as file:
+                        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
     def __enter__(self) -> Self:
         return self.start()

@@ -53,9 +53,8 @@ def table(scenario: Scenario, samples: Samples) -> list[str]:
     lines = [f"{scenario.name}: {scenario.what}"]
     columns = names + [f"{names[0]} / {other}" for other in names[1:]]
     lines.append("  " + f"{'':24}" + "".join(f"{column:32}" for column in columns).rstrip())
-    figures = next((list(one) for runs in samples.values() for one in runs), [])
-    for figure in figures:
-        values = [[one[figure] for one in samples[name]] for name in names]
+    for figure in dict.fromkeys(figure for runs in samples.values() for one in runs for figure in one):
+        values = [[one[figure] for one in samples[name] if figure in one] for name in names]
         cells = [spread(column) for column in values]
         cells += [spread(ratios(values[0], theirs)) for theirs in values[1:]]
         lines.append("  " + f"{figure:24}" + "".join(f"{cell:32}" for cell in cells).rstrip())

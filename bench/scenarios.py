@@ -3,16 +3,16 @@ import json
 import subprocess
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from brokers import ROOT, Broker, Failure
+from application_loads import MOST_P99_MS, RATES, ROLLING, Application
+from brokers import Broker, Failure
 from counted import Counted
 from http_lists import measure_lists
 from proxies import MOST_CONNECTIONS, SILENT_CONNECTIONS, Proxy
 
-APPLICATIONS = ROOT / "build/bench-applications"
 KIB = 1024
 MB = 1_000_000
 Options = Mapping[str, object]  # of the load program; a list is an option given several times
@@ -114,26 +114,30 @@ def latency(rate: int, linger_ms: int, seconds: int) -> Sample:
     return sample
 
 
-def applications(partitions: int, rate: int, active: int = 0, linger: int = 5, codec: str = "none") -> Sample:
-    """`active` of the partitions get records; 0: all."""
+def applications(wanted: Application) -> Sample:
     def sample(load: Load, broker: Broker) -> Figures:
         topic = load.fresh_topic()
-        options = {"bootstrap": broker.address, "topic": topic, "partitions": partitions, "rate": rate,
-                   "active": active or partitions, "linger": linger, "codec": codec,
-                   "seconds": max(1, int(8 * load.scale))}
-        command = [str(APPLICATIONS), *(f"-{name}={value}" for name, value in options.items())]
-        with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True) as child:
-            assert child.stdout is not None
-            child.stdout.readline()
-            before = broker.cpu_seconds()
-            result = child.stdout.readline()
-            cpu = broker.cpu_seconds() - before
-        if child.returncode:
-            raise Failure(f"{broker.address}: the load has failed")
+        figures = wanted.scaled(load.scale).run(broker, topic)
         load.delete(broker, topic)
-        figures = json.loads(result)
-        return {"broker CPU us/record": cpu * 1e6 / figures["records"], "p50 ms": figures["p50_ms"],
-                "p99 ms": figures["p99_ms"]}
+        return figures
+    return sample
+
+
+def highest_rate(wanted: Application) -> Sample:
+    """Raises the rate until the p99 is too high twice at the same rate."""
+    def sample(load: Load, broker: Broker) -> Figures:
+        figures = {"highest records/s": 0.0}
+        applications(replace(wanted, seconds=20))(load, broker)  # warm-up
+        for rate in RATES:
+            step = applications(replace(wanted, rate=rate))
+            got = step(load, broker)
+            if got["p99 ms"] >= MOST_P99_MS:
+                got = min(got, step(load, broker), key=lambda one: one["p99 ms"])
+            figures[f"p99 ms at {rate}"] = got["p99 ms"]
+            if got["p99 ms"] >= MOST_P99_MS:
+                break
+            figures["highest records/s"] = rate
+        return figures
     return sample
 
 
@@ -373,9 +377,14 @@ class Scenario:
     counted: bool = False  # Barnabas runs under Valgrind; runs only when it is named
 
 
-def application(name: str, what: str, sample: Sample, replicated: bool = False) -> Scenario:
-    return Scenario(name, what, sample, rounds=1, warm=True, writes=False, family="applications",
-                    replicated=replicated)
+def application(name: str, what: str, wanted: Application, replicated: bool = False) -> Scenario:
+    return Scenario(name, what, applications(wanted), rounds=1, warm=True, writes=False,
+                    family="applications", replicated=replicated)
+
+
+def once(name: str, what: str, sample: Sample, family: str, replicated: bool = False) -> Scenario:
+    """A long run that includes its warm-up."""
+    return Scenario(name, what, sample, rounds=0, writes=False, family=family, replicated=replicated)
 
 
 SCENARIOS = [
@@ -433,18 +442,37 @@ SCENARIOS = [
              produce(KIB, 16_384, 250_000), warm=True, family="cluster", replicated=True),
     Scenario("cluster-latency", "three replicas: 5,000 records of 1 KiB a second, no linger, acks=all",
              latency(5000, 0, 4), warm=True, family="cluster", replicated=True),
-    application("app-100", "100 partitions, 20,000 records a second", applications(100, 20_000)),
-    application("app-100-zstd", "the same with zstd, 10,000", applications(100, 10_000, codec="zstd")),
+    application("app-100", "100 partitions, 20,000 records a second", Application(100, 20_000)),
+    application("app-100-zstd", "the same with zstd, 10,000", Application(100, 10_000, codec="zstd")),
     application("app-4-lz4", "4 partitions, lz4, 40,000, linger 20 ms",
-                applications(4, 40_000, linger=20, codec="lz4")),
-    application("app-100-slow", "100 partitions, 5,000", applications(100, 5000)),
-    application("app-4000", "4,000 partitions, 5,000", applications(4000, 5000)),
-    application("app-1-of-4", "1 of 4 partitions active, 1,000, no linger", applications(4, 1000, 1, 0)),
-    application("app-1-of-4000", "the same with 1 of 4,000", applications(4000, 1000, 1, 0)),
-    application("app-cluster-100", "three replicas: 100 partitions, 5,000", applications(100, 5000), True),
-    application("app-cluster-3", "three replicas: 3 partitions, 500, no linger", applications(3, 500, 3, 0),
+                Application(4, 40_000, linger=20, codec="lz4")),
+    application("app-100-slow", "100 partitions, 5,000", Application(100, 5000)),
+    application("app-4000", "4,000 partitions, 5,000", Application(4000, 5000)),
+    application("app-1-of-4", "1 of 4 partitions active, 1,000, no linger", Application(4, 1000, 1, 0)),
+    application("app-1-of-4000", "the same with 1 of 4,000", Application(4000, 1000, 1, 0)),
+    once("app-java", "Kafka's Java clients: 100 partitions, 5,000",
+         applications(Application(100, 5000, warm_up=20, java=True)), "applications"),
+    once("app-java-1-of-4000", "Kafka's Java clients: 1 of 4,000 active, 500, no linger",
+         applications(Application(4000, 500, 1, 0, warm_up=20, java=True)), "applications"),
+    *(once(f"app-partitions-{count}", f"{count:,} partitions, 2,000 records a second",
+           applications(Application(count, 2000, warm_up=15 if count > 1000 else 8)), "app-partitions")
+      for count in (10, 100, 1000, 10_000)),
+    # Kafka keeps a file open for each partition, and many machines allow 20,000.
+    Scenario("app-partitions-30000", "30,000 partitions, 2,000 records a second",
+             applications(Application(30_000, 2000, warm_up=20)), rounds=0, writes=False,
+             family="app-partitions", alone=True),
+    once("app-rates", f"100 partitions: the highest rate with a p99 under {MOST_P99_MS} ms",
+         highest_rate(Application(100, 5000, warm_up=2, seconds=4)), "app-highest"),
+    once("app-ten-minutes", "100 partitions, 20,000: rolling segments, retention, 10,000 read from the disk",
+         applications(Application(100, 20_000, seconds=600, configs=ROLLING, old_rate=10_000)), "app-long"),
+    application("app-cluster-100", "three replicas: 100 partitions, 5,000", Application(100, 5000), True),
+    application("app-cluster-3", "three replicas: 3 partitions, 500, no linger", Application(3, 500, 3, 0),
                 True),
-    application("app-cluster-3-of-3000", "the same with 3 of 3,000", applications(3000, 500, 3, 0), True),
+    application("app-cluster-3-of-3000", "the same with 3 of 3,000", Application(3000, 500, 3, 0), True),
+    once("app-cluster-java", "three replicas, Kafka's Java clients: 100 partitions, 2,000",
+         applications(Application(100, 2000, warm_up=20, java=True)), "applications", True),
+    once("app-cluster-rates", "three replicas, 100 partitions: the highest rate",
+         highest_rate(Application(100, 2000, warm_up=2, seconds=4)), "app-highest", True),
     Scenario("proxy-produce-1mb", "through a proxy: 1 KiB records in 1 MB batches",
              produce(KIB, MB, 1_000_000), warm=True, family="proxy", proxied=True),
     Scenario("proxy-produce-16k", "through a proxy: 1 KiB records in 16 KiB batches",
