@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from application_loads import MOST_P99_MS, RATES, ROLLING, Application
-from brokers import Broker, Failure
+from brokers import Broker, Failure, Kafka
 from counted import Counted
 from http_lists import measure_lists
 from proxies import MOST_CONNECTIONS, SILENT_CONNECTIONS, Proxy
@@ -127,7 +127,7 @@ def highest_rate(wanted: Application) -> Sample:
     """Raises the rate until the p99 is too high twice at the same rate."""
     def sample(load: Load, broker: Broker) -> Figures:
         figures = {"highest records/s": 0.0}
-        applications(replace(wanted, seconds=20))(load, broker)  # warm-up
+        applications(replace(wanted, seconds=60 if isinstance(broker, Kafka) else 5))(load, broker)  # warm-up
         for rate in RATES:
             step = applications(replace(wanted, rate=rate))
             got = step(load, broker)
