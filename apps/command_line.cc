@@ -51,8 +51,9 @@ Result<CommandLine, std::string> parse_command_line(std::span<const char* const>
     }
   }
   for (const auto& [name, command] :
-       {std::pair("proxy", Command::kProxy), std::pair("storage", Command::kStorage),
-        std::pair("cluster", Command::kCluster), std::pair("container", Command::kContainer)}) {
+       {std::pair("proxy", Command::kProxy), std::pair("registry", Command::kRegistry),
+        std::pair("storage", Command::kStorage), std::pair("cluster", Command::kCluster),
+        std::pair("container", Command::kContainer)}) {
     if (first == name) return CommandLine{.command = command, .arguments = {words.begin() + 1, words.end()}};
   }
   return unexpected(concat("unknown command '", first, "'"));
@@ -63,6 +64,7 @@ std::string usage() {
       "usage: barnabas server [server.properties] [--override KEY=VALUE]...\n"
       "       barnabas proxy --bootstrap-server HOST:PORT --listen HOST:PORT [OPTION VALUE]...\n"
       "       barnabas proxy [--check] proxy.yaml\n"
+      "       barnabas registry --bootstrap-server HOST:PORT [--listen HOST:PORT]     a schema registry\n"
       "       barnabas cluster --nodes N [OPTION VALUE]...     several brokers in one process\n"
       "       barnabas storage random-uuid | format --cluster-id ID --config FILE | info --config FILE\n"
       "       barnabas TOOL --help\n"
@@ -75,7 +77,7 @@ std::string usage() {
       "\n"
       "Tools, with the options and the output of Apache Kafka's:\n";
   for (const tools::Tool& tool : tools::all_tools()) {
-    const std::string indent(28 - tool.name.size(), ' ');
+    const std::string indent(30 - tool.name.size(), ' ');
     text += concat("  ", tool.name, indent, tool.summary, "\n");
   }
   return text;

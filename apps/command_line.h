@@ -19,6 +19,7 @@ enum class Command {
   kServer,
   kProxy,
   kProxyHelp,
+  kRegistry,
   kStorage,
   kCluster,
   kContainer,

@@ -155,7 +155,7 @@ int run_server(const CommandLine& line, const node::Server::Prepare& prepare) {
     if (seed->empty() || !started.is_broker()) return {};
     started.serve_brokers();
     return node::apply_seed(*seed, *started.node().own_client(),
-                            config->stack || started.node().has_other_controllers());
+                            config->stack || started.node().has_other_controllers(), started.schemas());
   };
   auto end = wants_test_controls(config->texts)
                  ? run_with_controls(*config, *seed, prepare, signals, began_ns)

@@ -1,4 +1,4 @@
-barnabas_folder(NAME node NEEDS broker admin security client controller storage network protocol records common
+barnabas_folder(NAME node NEEDS registry broker admin security client controller storage network protocol records common
                 ${YAML_CPP_LIBRARY})
 if(TARGET node_tests)
   target_sources(node_tests PRIVATE ${CMAKE_SOURCE_DIR}/client/tests/support.cc

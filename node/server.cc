@@ -17,6 +17,7 @@
 #include "node/backend.h"
 #include "node/listener_security.h"
 #include "node/network_settings.h"
+#include "node/own_registry.h"
 #include "node/starting_api.h"
 #include "node/testing/kept_endpoint.h"
 #include "storage/posix_file_system.h"
@@ -125,11 +126,13 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
       return other_users_ && other_users_(hash, key.first);
     });
   resources_.limits->set_address_rates(node_->parts().client_quotas.address_rates());
+  if (auto chosen = choose_schemas(); !chosen) return chosen;
   backend_ = make_node_backend(*node_, metrics_, connections_, waiting_);
   if (auto started = start_admin(); !started) return started;
   if (auto started = node_->start(); !started) return started;
   if (auto applied = apply_stored_logins(); !applied) return applied;
-  if (layers->text("admin.authentication") == "basic") {
+  if (has_registry()) registry_ = std::make_unique<OwnRegistry>(*node_, *layers);
+  if (layers->text("admin.authentication") == "basic" || (registry_ && needs_login(*layers, endpoints_))) {
     std::vector<std::shared_ptr<const security::ListenerLogin>> logins;
     for (const auto& endpoint : endpoints_.broker)
       if (auto login = broker_frames_.login_of(endpoint.name)) logins.push_back(std::move(login));
@@ -140,6 +143,7 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
       logger.warn("Changes over HTTP are not possible until the next start: ", published.error());
   if (prepare)
     if (auto prepared = prepare(*this); !prepared) return prepared;
+  if (auto opened = open_registry(); !opened) return opened;
   broker_frames_.serve(node_->dispatcher());
   listener_metrics_ = std::make_unique<ListenerMetrics>(metrics_, *changing_, *threads_, clock_);
   // Before the first client, which may ask HTTP next. The open ports already hold new connections.
@@ -258,15 +262,7 @@ std::optional<security::ScramKeys> Server::scram_keys(security::ScramHash hash,
 Result<void, std::string> Server::start_admin() {
   admin::ServerOptions options = admin_options(*configs_.layers(), endpoints_);
   if (options.listeners.empty()) return {};
-  if (std::ranges::any_of(options.listeners, [](const auto& one) { return one.starts_with("https://"); })) {
-    auto tls = secure_admin(configs_, *threads_);
-    if (!tls) return unexpected(std::move(tls.error()));
-    options.tls = [tls = std::move(*tls)] {
-      auto context = tls->current();
-      SSL_CTX* const native = context->native();
-      return std::shared_ptr<SSL_CTX>(std::move(context), native);
-    };
-  }
+  if (auto added = add_certificate(options); !added) return added;
   if (options.token.empty()) {
     const std::string kept = kept_endpoint_ ? kept_endpoint_->token() : "";
     options.token = (kept.empty() ? admin_token_.emplace(*random_) : admin_token_.emplace(kept)).text();
@@ -306,6 +302,49 @@ Result<std::vector<std::uint16_t>, std::string> Server::open_admin(const admin::
   return admin_->ports();
 }
 
+Result<void, std::string> Server::add_certificate(admin::ServerOptions& options) {
+  if (std::ranges::any_of(options.listeners, [](const auto& one) { return one.starts_with("https://"); })) {
+    auto tls = secure_admin(configs_, *threads_);
+    if (!tls) return unexpected(std::move(tls.error()));
+    options.tls = [tls = std::move(*tls)] {
+      auto context = tls->current();
+      SSL_CTX* const native = context->native();
+      return std::shared_ptr<SSL_CTX>(std::move(context), native);
+    };
+  }
+  return {};
+}
+
+bool Server::has_registry() const {
+  const auto layers = configs_.layers();
+  return !layers->list("barnabas.registry.listeners").empty() &&
+         std::ranges::count(layers->list("process.roles"), "broker") > 0;
+}
+
+Result<void, std::string> Server::choose_schemas() {
+  client::RegistryTransport transport;
+  if (const auto url = configs_.layers()->find("admin.schema.registry.url")) {
+    auto remote = client::registry_transport(std::get<std::string>(*url));
+    if (!remote) return unexpected("admin.schema.registry.url: " + remote.error());
+    transport = std::move(*remote);
+  } else if (has_registry()) {
+    // Nothing asks before the registry exists.
+    transport = [this](const auto&... request) { return registry_->service().transport()(request...); };
+  }
+  if (transport) schemas_ = std::make_shared<client::RegistryClient>(std::move(transport));
+  return {};
+}
+
+Result<void, std::string> Server::open_registry() {
+  if (!registry_) return {};
+  const auto layers = configs_.layers();
+  admin::ServerOptions options{.listeners = layers->list("barnabas.registry.listeners"),
+                               .token = admin_token()};
+  if (auto added = add_certificate(options); !added) return added;
+  if (needs_login(*layers, endpoints_)) options.check_user = std::bind_front(&Server::check_user, this);
+  return registry_->listen(std::move(options), *layers);
+}
+
 // The users are known when the broker has started.
 void Server::check_user(std::string authorization, admin::UserAnswer answer) {
   if (!serves_) return answer(unexpected(broker_is_starting()));
@@ -316,16 +355,22 @@ std::string Server::admin_token() const {
   return admin_token_ ? admin_token_->text() : admin_options(*configs_.layers(), endpoints_).token;
 }
 
+std::vector<std::string> Server::registry_addresses() const {
+  return registry_ ? registry_->addresses() : std::vector<std::string>();
+}
+
 std::vector<std::string> Server::addresses() const {
   std::vector<std::string> addresses;
   for (const auto& endpoint : endpoints_.broker) addresses.push_back(address_text(endpoint));
   for (const auto& endpoint : endpoints_.controller) addresses.push_back(address_text(endpoint));
   addresses.insert(addresses.end(), admin_addresses_.begin(), admin_addresses_.end());
+  std::ranges::move(registry_addresses(), std::back_inserter(addresses));
   return addresses;
 }
 
 void Server::stop() {
   if (std::exchange(stopped_, true)) return;
+  if (registry_) registry_->stop();
   if (node_) node_->leave();
   if (admin_) admin_->stop();
   if (kept_endpoint_) kept_endpoint_->detach();

@@ -33,10 +33,14 @@
 namespace barnabas::api {
 class Faults;
 }
+namespace barnabas::client {
+class RegistryClient;
+}
 
 namespace barnabas::node {
 
 class KeptEndpoint;
+class OwnRegistry;
 
 // Created, started and stopped by one thread.
 class Server {
@@ -79,6 +83,10 @@ class Server {
   std::string admin_token() const;
   // For the program itself, once the broker has started: the operations of the HTTP endpoint, and the node.
   admin::BrokerBackend& backend() { return *backend_; }
+  // Of the registry in this broker, or of admin.schema.registry.url; null without both.
+  client::RegistryClient* schemas() const { return schemas_.get(); }
+  // Of the registry in this broker; none without one.
+  std::vector<std::string> registry_addresses() const;
   const Node& node() const { return *node_; }
   const std::string& cluster_id() const { return node_->cluster_id(); }
   bool is_broker() const { return node_->is_broker(); }
@@ -99,6 +107,10 @@ class Server {
   void accept(std::size_t first, std::size_t end);
   Result<void, std::string> start_admin();
   Result<std::vector<std::uint16_t>, std::string> open_admin(const admin::ServerOptions& options);
+  Result<void, std::string> add_certificate(admin::ServerOptions& options);
+  bool has_registry() const;
+  Result<void, std::string> choose_schemas();
+  Result<void, std::string> open_registry();
   void check_user(std::string authorization, admin::UserAnswer answer);
   Result<void, std::string> open_listener(broker::ListenerEndpoint& endpoint,
                                           std::vector<broker::ListenerEndpoint>& advertised,
@@ -131,8 +143,10 @@ class Server {
   std::unique_ptr<admin::BrokerBackend> backend_;
   std::unique_ptr<admin::Router> router_;
   std::optional<AdminToken> admin_token_;  // none if admin.token is set
-  std::unique_ptr<HttpUsers> http_users_;  // null without admin.authentication=basic
+  std::unique_ptr<HttpUsers> http_users_;  // null if no HTTP request needs a user
   std::unique_ptr<admin::Server> admin_;
+  std::unique_ptr<OwnRegistry> registry_;
+  std::shared_ptr<client::RegistryClient> schemas_;
   std::vector<std::string> admin_addresses_;                             // with the actual ports
   std::atomic<bool> serves_ = false;                                     // read by the HTTP endpoint
   std::atomic<const api::Dispatcher*> controller_dispatcher_ = nullptr;  // null until it is served

@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "client/registry/registry_client.h"
 #include "common/name_hint.h"
 #include "common/text.h"
 #include "proxy/connection_settings.h"
@@ -66,6 +67,16 @@ std::string set_limits(ProxySettings&, ClusterSettings* cluster, std::string_vie
 
 std::string set_topic_configs(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
   return set_rules(cluster->filters.policies.configs, text, parse_config_range);
+}
+
+std::string set_validate(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
+  return set_rules(cluster->filters.validation, text, parse_validation_rule);
+}
+
+std::string set_schema_registry(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
+  cluster->filters.schema_registry = text;
+  const auto transport = client::registry_transport(cluster->filters.schema_registry);
+  return transport ? std::string() : transport.error();
 }
 
 std::string set_report_only(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
@@ -195,6 +206,12 @@ constexpr std::array kSettings{
     Setting{"producer_compression", "--producer-compression", "TYPE,...",
             "Allowed compression of records, with none for uncompressed ones. Default: any.", true, true,
             set_producer_compression},
+    Setting{"validate", "--validate", "RULE,...",
+            "What keys and values must be, such as 'topic=orders value=payload'. Default: anything.", true,
+            true, set_validate},
+    Setting{"schema_registry", "--schema-registry", "URL,...",
+            "The schema registry for --validate and for records over HTTP. Default: none.", true, true,
+            set_schema_registry},
     Setting{"report_only", "--report-only", "KEY,...",
             "Policies that only write to the audit log, such as topic_names. Default: none.", true, true,
             set_report_only},
@@ -270,6 +287,9 @@ std::string check(const ClusterSettings& cluster) {
   if (cluster.newer_requests == NewerRequests::kTransparent && filters.reads_requests())
     return "newer_requests: transparent would pass on requests that name_prefix, access and policies cannot "
            "check, nor tenants and audit: all";
+  if (filters.schema_registry.empty() &&
+      std::ranges::any_of(filters.validation, &ValidationRule::needs_registry))
+    return "validate with subject or payload needs schema_registry";
   if (std::string error = check_apart(filters.prefixes(), filters.prefixes()); !error.empty()) return error;
   if (const std::string rule = rule_for_logins(filters); !rule.empty() && cluster.client_security.empty())
     return concat("'", rule, "' never applies: without client_security, all clients are ", kAnonymous);

@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "common/logging.h"
+#include "schemas/schema.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/failure.h"
 #include "tools/framework/print.h"
@@ -14,6 +15,18 @@ namespace barnabas::tools {
 namespace {
 
 int run_class(Arguments arguments);
+
+// Confluent's tools for schemas are Kafka's console tools with another class for their lines.
+template <schemas::Format kFormat, bool kProduces>
+int run_with_schemas(Arguments arguments) {
+  constexpr const char* kClasses[] = {"Avro", "Protobuf", "JsonSchema"};
+  std::vector<std::string> all(arguments.begin(), arguments.end());
+  if (!all.empty())
+    all.insert(all.begin(),
+               concat(kProduces ? "--line-reader=" : "--formatter=", kClasses[static_cast<int>(kFormat)],
+                      kProduces ? "MessageReader" : "MessageFormatter"));
+  return kProduces ? run_console_producer(all) : run_console_consumer(all);
+}
 
 constexpr std::array kTools{
     Tool{"topics", "TopicCommand", "create, describe, change and delete topics", run_topics},
@@ -61,6 +74,30 @@ constexpr std::array kTools{
     Tool{"reassign-partitions", "ReassignPartitionsCommand", "move replicas to other brokers",
          run_reassign_partitions},
     Tool{"cluster", "ClusterTool", "print the cluster's id and endpoints, unregister brokers", run_cluster},
+    Tool{"avro-console-producer",
+         {},
+         "write lines of JSON as records with Avro",
+         run_with_schemas<schemas::Format::kAvro, true>},
+    Tool{"avro-console-consumer",
+         {},
+         "print records with Avro as JSON",
+         run_with_schemas<schemas::Format::kAvro, false>},
+    Tool{"protobuf-console-producer",
+         {},
+         "write lines of JSON as records with Protobuf",
+         run_with_schemas<schemas::Format::kProtobuf, true>},
+    Tool{"protobuf-console-consumer",
+         {},
+         "print records with Protobuf as JSON",
+         run_with_schemas<schemas::Format::kProtobuf, false>},
+    Tool{"json-schema-console-producer",
+         {},
+         "write lines of JSON as records with JSON Schema",
+         run_with_schemas<schemas::Format::kJson, true>},
+    Tool{"json-schema-console-consumer",
+         {},
+         "print records with JSON Schema as JSON",
+         run_with_schemas<schemas::Format::kJson, false>},
     Tool{"run-class", {}, "run the tool that belongs to one of Kafka's Java classes", run_class},
 };
 

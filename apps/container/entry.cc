@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <vector>
 
+#include "apps/container/registry.h"
 #include "apps/container/sample_file.h"
 #include "apps/container/start.h"
 #include "apps/container/status.h"
@@ -144,6 +145,11 @@ int run_container(std::span<const std::string> given) {
   }
   const Words words(given.begin(), given.end());
   const std::string first = words.empty() ? "" : words[0];
+  if (first == "registry") return start_registry(after(words, 1));
+  if (describes_registry(process_variables())) {
+    if (first == "configure") return EXIT_SUCCESS;  // the variables need no file
+    if (words.empty() || first == "launch") return start_registry({});
+  }
   if (words.empty() || (words.size() == 2 && first == "launch")) {
     take_name_of_server(words);
     return words.empty() ? start_with_variables() : launch(words[1]);

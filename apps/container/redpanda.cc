@@ -16,7 +16,8 @@
 namespace barnabas::apps {
 namespace {
 
-constexpr std::uint16_t kKafkaPort = 9092, kRpcPort = 33145;
+constexpr std::uint16_t kKafkaPort = 9092, kRpcPort = 33145, kRegistryPort = 8081;
+constexpr std::string_view kRegistryKey = "schema_registry.schema_registry_api";
 
 // By the names in redpanda.yaml. Lists have commas between their items.
 using Values = std::map<std::string, std::string, std::less<>>;
@@ -34,6 +35,7 @@ constexpr Flag kFlags[] = {
     {"--seeds", "REDPANDA_SEEDS", "seed_servers"},
     {"-s", "", "seed_servers"},
     {"--node-id", "", "node_id"},
+    {"--schema-registry-addr", "REDPANDA_SCHEMA_REGISTRY_ADDRESS", kRegistryKey},
 };
 
 // Addresses become "name://host:port". Other mappings only keep the keys that are switched on.
@@ -65,6 +67,12 @@ std::string without_section(std::string key) {
 // Throws YAML::Exception.
 void add_file(const std::string& text, bool has_sections, Values& values) {
   const YAML::Node file = YAML::Load(text);
+  if (const YAML::Node registry = has_sections && file.IsMap() ? file["schema_registry"] : YAML::Node();
+      registry && registry.IsMap()) {
+    values[std::string(kRegistryKey)] = "0.0.0.0";
+    for (const auto& entry : registry)
+      values["schema_registry." + entry.first.as<std::string>()] = text_of(entry.second);
+  }
   const YAML::Node section = has_sections && file.IsMap() ? file["redpanda"] : file;
   if (!section || !section.IsMap()) return;
   for (const auto& entry : section)
@@ -179,7 +187,8 @@ Result<void, std::string> add_addresses(Values& values, const ContainerFacts& fa
 // Returns an error or an empty string.
 std::string check_access(const Values& values) {
   for (const auto& [key, value] : values)
-    if (tools::restricts_access(key, value) || (key == "kafka_api" && value.contains(" with login")))
+    if (tools::restricts_access(key, value) ||
+        ((key == "kafka_api" || key == kRegistryKey) && value.contains(" with login")))
       return concat("Redpanda's setting ", key, " restricts access, and has no effect here. ",
                     "Start the container with Kafka's variables for TLS and SASL");
   return {};
@@ -197,6 +206,11 @@ Result<ContainerSettings, std::string> settings_from(Values values, std::vector<
                     {"group.initial.rebalance.delay.ms", "0"}};
   complete_single_node(settings.texts);
   if (auto added = add_addresses(values, facts, settings.texts); !added) return unexpected(added.error());
+  std::vector<std::string> registry;
+  for (const Listener& one : listeners_in(take(values, std::string(kRegistryKey)), kRegistryPort))
+    registry.push_back(concat(
+        "http://", client::Address{one.is_anywhere() ? "0.0.0.0" : one.address.host, one.address.port}));
+  if (!registry.empty()) settings.texts["barnabas.registry.listeners"] = joined(registry);
   for (const auto& [key, value] : values) {
     if (const std::string_view setting = tools::setting_of_property(key); !setting.empty())
       settings.texts[std::string(setting)] = value;

@@ -10,6 +10,7 @@
 #include "apps/container/entry.h"
 #include "apps/proxy_program.h"
 #include "apps/proxy_settings.h"
+#include "apps/registry_program.h"
 #include "apps/server_program.h"
 #include "apps/storage_tool.h"
 #include "broker/options/all_options.h"
@@ -45,6 +46,8 @@ int main(int argc, char** argv) {
     case apps::Command::kProxyHelp:
       std::fputs(apps::proxy_usage().c_str(), stdout);
       return EXIT_SUCCESS;
+    case apps::Command::kRegistry:
+      return apps::run_registry(line->arguments);
     case apps::Command::kCluster:
       return apps::run_cluster(line->arguments);
     case apps::Command::kStorage:

@@ -40,6 +40,18 @@ redpanda:
   EXPECT_EQ(found->texts.at("advertised.listeners"), "PLAINTEXT://flag:1");
 }
 
+TEST(RedpandaSettings, RegistryRunsOnlyIfItIsAskedFor) {
+  const std::string key = "barnabas.registry.listeners", file = "/etc/redpanda/redpanda.yaml";
+  EXPECT_FALSE(start("--smp 1")->texts.contains(key));
+  EXPECT_EQ(start("--schema-registry-addr in://0.0.0.0:8081,out://0.0.0.0:18081")->texts.at(key),
+            "http://0.0.0.0:8081,http://0.0.0.0:18081");
+  EXPECT_EQ(start("", {{file, "schema_registry: {}"}})->texts.at(key), "http://0.0.0.0:8081");
+  EXPECT_FALSE(start("", {{file, "schema_registry: {schema_registry_api_tls: [{enabled: true}]}"}}));
+  EXPECT_FALSE(start("", {{file,
+                           "schema_registry: {schema_registry_api: "
+                           "[{address: a, port: 1, authentication_method: http_basic}]}"}}));
+}
+
 TEST(RedpandaSettings, TheFirstSeedFoundsTheCluster) {
   const auto of = [](const char* host) {
     return start(concat("--seeds panda-1,panda-2:33145 --advertise-rpc-addr ", host))->texts;

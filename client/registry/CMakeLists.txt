@@ -1,1 +1,1 @@
-barnabas_folder(NAME client_registry NEEDS schemas security http)
+barnabas_folder(NAME client_registry NEEDS schemas records security http)

@@ -86,6 +86,21 @@ RegistryClient::Entry RegistryClient::cached(const std::string& target, const st
   return cache_.insert_or_assign(key, std::move(entry)).first->second;
 }
 
+FromRegistry<schemas::SchemaPtr> RegistryClient::parse(const schemas::Source& source,
+                                                       std::string_view context) {
+  int code = RegistryError::kInvalidSchema;
+  const auto find = [&](const schemas::Reference& reference) -> Result<schemas::Source, std::string> {
+    const std::string path = version_path(reference.subject, reference.version);
+    auto found = source_in(parsed(cached(path, {}, reference.version > 0).body));
+    if (found) return std::move(*found);
+    if (!found.error().is_not_found()) code = found.error().code;
+    return unexpected(std::move(found.error().message));
+  };
+  auto schema = schemas::parse_source(source, context, find, schemas::Origin::kStored);
+  if (!schema) return unexpected(RegistryError{code, std::move(schema.error())});
+  return std::move(*schema);
+}
+
 FromRegistry<KnownSchema> RegistryClient::schema_at(const std::string& target, std::string_view context,
                                                     bool is_constant, std::int32_t id) {
   {
@@ -100,16 +115,8 @@ FromRegistry<KnownSchema> RegistryClient::schema_at(const std::string& target, s
   const auto answer = parsed(entry.body);
   const auto source = source_in(answer);
   if (!source) return unexpected(source.error());
-  int code = RegistryError::kInvalidSchema;
-  const auto find = [&](const schemas::Reference& reference) -> Result<schemas::Source, std::string> {
-    const std::string path = version_path(reference.subject, reference.version);
-    auto found = source_in(parsed(cached(path, {}, reference.version > 0).body));
-    if (found) return std::move(*found);
-    if (!found.error().is_not_found()) code = found.error().code;
-    return unexpected(std::move(found.error().message));
-  };
-  auto schema = schemas::parse_source(*source, context, find, schemas::Origin::kStored);
-  if (!schema) return unexpected(RegistryError{code, std::move(schema.error())});
+  auto schema = parse(*source, context);
+  if (!schema) return unexpected(std::move(schema.error()));
   const KnownSchema known{id != 0 ? id : number_in(*answer, "id"), std::move(*schema)};
   const MutexLock lock(mutex_);
   if (const auto found = cache_.find(target); found != cache_.end() && found->second.end == entry.end)

@@ -65,6 +65,8 @@ class RegistryClient {
   FromRegistry<KnownSchema> add(std::string_view subject, const schemas::Source& source);
   // Fails with 40401 or 40403 unless the subject has the schema.
   FromRegistry<KnownSchema> find(std::string_view subject, const schemas::Source& source);
+  // Gets only the references from the registry.
+  FromRegistry<schemas::SchemaPtr> parse(const schemas::Source& source, std::string_view context);
   // Whether the schema of the frame is a version of the subject.
   FromRegistry<bool> belongs_to(const schemas::Frame& frame, std::string_view subject);
 

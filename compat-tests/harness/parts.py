@@ -44,6 +44,8 @@ PARTS = {
                       "a group of three clients changes its protocol and back", quick=("--layout one",)),
     "old-clients": Part("old_clients/tests", "barnabas old-clients kafka", "clients from 0.9 on",
                         quick=("", "--peer --proxy")),
+    "registry": Part("registry/tests", "barnabas kafka java chroot cluster",
+                     "the schema registry with serializers of Python, Node and Go, and with Avro's library"),
     # Clusters and data.
     "verifier": Part("verifier/tests", "workload java cluster", "transactions under faults",
                      whole=("", "--nodes 3")),

@@ -14,6 +14,7 @@
 #include "common/logging.h"
 #include "common/text.h"
 #include "node/seed/records.h"
+#include "node/seed/schemas.h"
 #include "protocol/messages/offset_commit_request.h"
 #include "protocol/messages/offset_commit_response.h"
 
@@ -126,7 +127,10 @@ std::optional<TopicPartition> offline_partition(client::Sender& cluster, const S
 
 }  // namespace
 
-Result<void, std::string> apply_seed(const Seed& seed, client::Sender& cluster, bool expects_brokers) {
+Result<void, std::string> apply_seed(const Seed& seed, client::Sender& cluster, bool expects_brokers,
+                                     client::RegistryClient* registry) {
+  if (!seed.schemas.empty() && registry == nullptr)
+    return unexpected("seed: schemas need barnabas.registry.listeners or admin.schema.registry.url");
   // Another node may have been faster, or may still be starting.
   const auto may_pass = [expects_brokers](const BackendError& error) {
     return error.kind == BackendError::Kind::kRetriable || is(error, ErrorCode::kTopicAlreadyExists) ||
@@ -151,8 +155,18 @@ Result<void, std::string> apply_seed(const Seed& seed, client::Sender& cluster, 
                 " has no leader");
     return {};
   }
+  client::FromRegistry<std::vector<SeedTopic>> encoded;
+  for (Requester patience(cluster, kLongestWait); !seed.schemas.empty();) {
+    encoded = apply_seed_schemas(seed, *registry);
+    if (encoded) break;
+    if (!encoded.error().may_pass()) return unexpected("seed: " + encoded.error().message);
+    if (patience.pause()) continue;
+    logger.warn("The seed's schemas, records and offsets are not applied at this start: ",
+                encoded.error().message);
+    return {};
+  }
   std::size_t records = 0;
-  for (const SeedTopic& topic : seed.topics) {
+  for (const SeedTopic& topic : seed.schemas.empty() ? seed.topics : *encoded) {
     if (topic.records.empty()) continue;
     if (const Step done = repeat([&](Requester&) { return write_seed_records(cluster, topic); }); !done)
       return unexpected(concat("seed: records of topic ", topic.topic.name, ": ", done.error().message));

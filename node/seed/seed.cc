@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/file_reader.h"
+#include "common/letter_case.h"
 #include "common/name_hint.h"
 #include "common/text.h"
 #include "common/text_encoding.h"
@@ -90,7 +91,8 @@ class SeedParser {
     if (document.IsNull()) return;
     read_map(document, "the file",
              {{"topics", [this](const YAML::Node& node) { read_topics(node); }},
-              {"groups", [this](const YAML::Node& node) { read_groups(node); }}});
+              {"groups", [this](const YAML::Node& node) { read_groups(node); }},
+              {"schemas", [this](const YAML::Node& node) { read_subjects(node); }}});
   }
 
   void fail(const YAML::Mark& mark, std::string_view text) {
@@ -199,6 +201,41 @@ class SeedParser {
     topic.records.push_back(std::move(record));
   }
 
+  void read_subjects(const YAML::Node& node) {
+    read_names(node, "schemas", [this](const std::string& subject, const YAML::Node& versions) {
+      if (!versions.IsSequence()) return read_schema(subject, versions);
+      for (const YAML::Node& version : versions) read_schema(subject, version);
+    });
+  }
+
+  void read_schema(const std::string& subject, const YAML::Node& node) {
+    schemas::Source source;
+    const auto read_type = [&](const YAML::Node& type) {
+      const auto format = schemas::format_named(upper_case(type.IsScalar() ? type.Scalar() : ""));
+      if (!format) return fail(type.Mark(), "type must be avro, protobuf or json");
+      source.format = *format;
+    };
+    const auto read_file = [&](const YAML::Node& name) {
+      const auto text = read_file_text(std::filesystem::path(file_).parent_path() / name.as<std::string>(),
+                                       FileKind::kAny, schemas::kMostSchemaBytes);
+      if (!text) fail(name.Mark(), text.error());
+      source.text = text.value_or("unread");
+    };
+    const auto read_references = [&](const YAML::Node& references) {
+      read_names(references, "references", [&](const std::string& name, const YAML::Node& other) {
+        source.references.push_back({name, other.as<std::string>()});
+      });
+    };
+    read_map(node, subject,
+             {{"type", read_type},
+              {"schema",
+               [&](const YAML::Node& text) { source.text = as_text(bytes_in(text).value_or(Buffer())); }},
+              {"file", read_file},
+              {"references", read_references}});
+    if (node.IsMap() && source.text.empty()) fail(node.Mark(), concat(subject, " needs schema or file"));
+    seed.schemas.emplace_back(subject, std::move(source));
+  }
+
   void read_groups(const YAML::Node& node) {
     read_names(node, "groups", [this](const std::string& id, const YAML::Node& topics) {
       SeedGroup group{.id = id};
@@ -262,6 +299,7 @@ Result<Seed, std::string> read_seed(const std::string& path) {
     auto seed = parse_seed(*text, file);
     if (!seed) return seed;
     std::ranges::move(seed->topics, std::back_inserter(all.topics));
+    std::ranges::move(seed->schemas, std::back_inserter(all.schemas));
     std::ranges::move(seed->groups, std::back_inserter(all.groups));
   }
   return all;

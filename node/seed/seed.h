@@ -1,5 +1,7 @@
 // What a new broker contains from the start: topics with records, and the offsets of groups.
 //
+//   schemas:
+//     events-value: {type: protobuf, file: event.proto, references: {common.proto: common}}
 //   topics:
 //     orders:
 //       partitions: 3
@@ -19,6 +21,7 @@
 
 #include "admin/model.h"
 #include "common/result.h"
+#include "schemas/source.h"
 
 namespace barnabas::node {
 
@@ -43,8 +46,9 @@ struct SeedGroup {
 struct Seed {
   std::vector<SeedTopic> topics = {};
   std::vector<SeedGroup> groups = {};
+  std::vector<std::pair<std::string, schemas::Source>> schemas = {};  // with their subjects
 
-  bool empty() const { return topics.empty() && groups.empty(); }
+  bool empty() const { return topics.empty() && groups.empty() && schemas.empty(); }
 };
 
 // Parses YAML with any number of documents, and thus JSON. `file` is for the errors: "seed.yaml:3: ...", a

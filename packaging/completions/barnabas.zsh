@@ -7,7 +7,8 @@ _barnabas_override() {
 }
 
 if (( CURRENT == 2 )); then
-  _values 'command' 'server[run a broker]' 'proxy[run a proxy]' ${${(f)"$(_call_program tools barnabas tools)"}#kafka-} \
+  _values 'command' 'server[run a broker]' 'proxy[run a proxy]' 'registry[run a schema registry]' \
+    ${${(f)"$(_call_program tools barnabas tools)"}#kafka-} \
     '--print-configuration[print every setting]' '--version[print the version]' '--help[print a summary]'
 elif [[ $words[2] == server ]]; then
   shift words

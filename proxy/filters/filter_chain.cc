@@ -64,9 +64,11 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, ap
   filters_.push_back(make_fault_filter(faults));
   if (!settings_.limits.empty()) filters_.push_back(make_limit_filter(settings_.limits, clock));
   observers_ = filters_.size();
-  if (has_rules || settings_.has_tenants()) filters_.push_back(make_topic_id_filter(*topics_));
+  const bool validates = !settings_.validation.empty();
+  if (has_rules || validates || settings_.has_tenants()) filters_.push_back(make_topic_id_filter(*topics_));
   if (has_rules) filters_.push_back(make_access_filter(settings_.access, *topics_));
   if (has_policies) filters_.push_back(make_policy_filter(settings_.policies));
+  if (validates) filters_.push_back(make_validation_filter(settings_, *topics_));
   if (has_rules || has_policies)
     filters_.push_back(make_creation_filter(settings_.access, settings_.policies, *topics_));
   if (has_rules || settings_.has_tenants()) filters_.push_back(make_session_filter());

@@ -9,6 +9,7 @@
 #include "proxy/filters/limits.h"
 #include "proxy/filters/policies.h"
 #include "proxy/filters/tenants.h"
+#include "proxy/filters/validation_rules.h"
 
 namespace barnabas::proxy {
 
@@ -18,13 +19,16 @@ struct FilterSettings {
   std::vector<TenantRule> tenants = {};  // other prefixes for some principals
   std::vector<AccessRule> access = {};
   Policies policies = {};
+  std::vector<ValidationRule> validation = {};
+  std::string schema_registry = {};  // valid for client::registry_transport(), or empty
   std::vector<LimitRule> limits = {};
   AuditLevel audit = AuditLevel::kRefusals;
 
   bool has_tenants() const { return !prefix.empty() || !tenants.empty(); }
   // Whether the proxy must understand each request.
   bool reads_requests() const {
-    return has_tenants() || !access.empty() || policies.is_active() || audit == AuditLevel::kAll;
+    return has_tenants() || !access.empty() || policies.is_active() || !validation.empty() ||
+           audit == AuditLevel::kAll;
   }
   bool uses_principals() const;
   // All prefixes and patterns for prefixes.

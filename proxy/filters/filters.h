@@ -11,6 +11,7 @@
 #include "api/faults/faults.h"
 #include "common/clock.h"
 #include "proxy/filters/filter.h"
+#include "proxy/filters/filter_settings.h"
 #include "proxy/filters/limits.h"
 #include "proxy/filters/policies.h"
 #include "proxy/filters/topic_lookup.h"
@@ -29,6 +30,7 @@ FilterPtr make_limit_filter(const std::vector<LimitRule>& rules, const Clock& cl
 FilterPtr make_topic_id_filter(TopicLookup& topics);
 FilterPtr make_access_filter(const AccessRules& rules, TopicLookup& topics);
 FilterPtr make_policy_filter(const Policies& policies);
+FilterPtr make_validation_filter(const FilterSettings& settings, TopicLookup& topics);
 FilterPtr make_creation_filter(const AccessRules& rules, const Policies& policies, TopicLookup& topics);
 FilterPtr make_session_filter();
 FilterPtr make_fetch_size_filter();

@@ -101,6 +101,21 @@ Field answers_in(Message& response) {
   return found;
 }
 
+// Some producers read only one entry for each topic of a Produce response.
+void merge_partitions(const Field& topics, const Field& refused) {
+  // The refusals of one topic follow each other, and a request has few topics that pass.
+  constexpr std::size_t kSearchedMax = 1000;
+  for (std::size_t back = 1; back <= std::min(topics.size(), kSearchedMax); ++back) {
+    const Field topic = topics.item(topics.size() - back);
+    if (topic["name"].view() != refused["name"].view() ||
+        *topic["topic_id"].id() != *refused["topic_id"].id())
+      continue;
+    return refused["partition_responses"].for_each(
+        [&](const Field& one) { topic["partition_responses"].take(one); });
+  }
+  topics.take(refused);
+}
+
 }  // namespace
 
 Field add_refused_item(Message& response, const Name& name, const Refusal& why) {
@@ -144,6 +159,7 @@ void merge_refused_items(Message& refused, Message& response) {
   for (std::size_t index = 0; answers.name() == "groups" && index < answers.size(); ++index)
     groups.emplace(answers.item(index)["group_id"].view(), index);
   answers_in(refused).for_each([&](const Field& item) {
+    if (response.api == ApiKey::kProduce) return merge_partitions(answers, item);
     if (answers.name() != "groups" || item["error_code"].number() != 0) return answers.take(item);
     const auto found = groups.find(std::string(item["group_id"].view()));
     const Field group = found == groups.end() ? Field() : answers.item(found->second);

@@ -6,6 +6,7 @@
 #include "tools/clients/producer_settings.h"
 #include "tools/commands/commands.h"
 #include "tools/console/line_reader.h"
+#include "tools/console/schema_records.h"
 #include "tools/framework/print.h"
 #include "tools/framework/property_options.h"
 #include "tools/framework/stop_signal.h"
@@ -23,7 +24,9 @@ Syntax producer_syntax() {
        {"property", "key=value",
         "How a line becomes a record: parse.key=false, key.separator=\\t, "
         "parse.headers=false, headers.delimiter=\\t, headers.separator=\",\", "
-        "headers.key.separator=:, null.marker, ignore.error=false."},
+        "headers.key.separator=:, null.marker, ignore.error=false. In the tools for schemas also "
+        "schema.registry.url, value.schema, value.schema.file, value.schema.id, value.refs, the same for "
+        "key, and auto.register=true."},
        {"reader-property", "key=value", "The same as --property."},
        {"reader-config", "file", "A file with such properties; those on the command line win."},
        {"compression-codec", "codec", "none, gzip, snappy, lz4 or zstd; gzip without a value.", true},
@@ -69,7 +72,8 @@ Properties producer_properties(const Options& options) {
                                          std::pair("metadata-expiry-ms", "metadata.max.age.ms"),
                                          std::pair("socket-buffer-size", "send.buffer.bytes")})
     if (options.has(option)) properties.emplace_back(property, options.value(option));
-  if (options.has("line-reader") && !options.value("line-reader").ends_with("LineMessageReader"))
+  if (options.has("line-reader") && !options.value("line-reader").ends_with("LineMessageReader") &&
+      !format_of_class(options.value("line-reader"), "Reader"))
     logger.warn("The option --line-reader has no effect in this tool");
   if (options.has("compression-codec")) {
     const std::string codec = options.optional("compression-codec").value_or("");
@@ -90,8 +94,18 @@ void log_lost(const std::string& topic, const Delivery& record, const Failure& f
 }
 
 // Writes all lines. With --sync, throws the error of the first record that is lost.
-void write_lines(const Options& options, LineParser& parser) {
+void write_lines(const Options& options, const Properties& reading) {
   const std::string topic = options.value("topic");
+  LineParser parser(reading);
+  std::optional<SchemaEncoder> keys, values;
+  if (const auto format = format_of_class(options.value("line-reader"), "Reader")) {
+    values.emplace(*format, reading, topic, "value");
+    const std::string serializer = text_property(reading, "key.serializer", "");
+    if (!serializer.empty() && !serializer.ends_with(".StringSerializer"))
+      throw Failure(std::string(kIllegalArgument), "key.serializer can only be Kafka's StringSerializer");
+    if (flag_property(reading, "parse.key", false) && serializer.empty())
+      keys.emplace(*format, reading, topic, "key");
+  }
   const bool waits = options.has("sync");
   const bool prompts = ::isatty(STDIN_FILENO) != 0 && ::isatty(STDOUT_FILENO) != 0;
   std::optional<Failure> lost;  // with --sync; used by this thread after flush()
@@ -111,7 +125,9 @@ void write_lines(const Options& options, LineParser& parser) {
     }
     const auto line = lines.next();
     if (!line) return;
-    const OutgoingRecord record = parser.parse(*line);
+    OutgoingRecord record = parser.parse(*line);
+    if (keys && record.key) record.key = keys->encode(*record.key);
+    if (values && record.value) record.value = values->encode(*record.value);
     try {
       producer.add(record);
     } catch (const Failure& failure) {
@@ -133,8 +149,7 @@ int run_console_producer(Arguments arguments) {
     options.refuse("Error while validating the bootstrap address\n");
   catch_stop_signals();
   try {
-    LineParser parser(property_options(options, {"reader-config"}, {"property", "reader-property"}));
-    write_lines(options, parser);
+    write_lines(options, property_options(options, {"reader-config"}, {"property", "reader-property"}));
   } catch (const Failure& failure) {
     print_error_line(failure.to_string());
     return stop_signal() == 0 ? 1 : stop_code();

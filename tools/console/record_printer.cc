@@ -86,7 +86,8 @@ RecordPrinter::RecordPrinter(std::string_view formatter, const Properties& prope
   silent_ = name == "NoOpMessageFormatter";
   for (const InternalFormatter& each : kInternalFormatters)
     if (name == each.name) internal_ = &each;
-  if (!silent_ && internal_ == nullptr && name != "DefaultMessageFormatter" &&
+  if (format_of_class(name, "Formatter")) schemas_.emplace(properties);
+  if (!silent_ && !schemas_ && internal_ == nullptr && name != "DefaultMessageFormatter" &&
       name != "LoggingMessageFormatter")
     throw Failure("java.lang.ClassNotFoundException", std::string(formatter));
   timestamp_ = flag_property(properties, "print.timestamp", timestamp_);
@@ -123,6 +124,15 @@ void RecordPrinter::append(std::string& out, const std::optional<ByteView>& byte
     out += deserializer(shown);
   else
     out += as_text(shown);
+}
+
+void RecordPrinter::append_part(std::string& out, const ReceivedRecord& received, bool is_key) const {
+  const std::optional<ByteView>& bytes = is_key ? received.record->key : received.record->value;
+  const Deserializer& deserializer = is_key ? key_deserializer_ : value_deserializer_;
+  if (schemas_ && bytes && !deserializer)
+    out += schemas_->decode(received, is_key);
+  else
+    append(out, bytes, deserializer);
 }
 
 void RecordPrinter::append_headers(std::string& out, const records::HeaderList& headers) const {
@@ -175,12 +185,12 @@ void RecordPrinter::print(const ReceivedRecord& received, std::string& out) cons
   bool has_columns = out.size() > before;
   if (key_) {
     begin_column();
-    append(out, received.record->key, key_deserializer_);
+    append_part(out, received, true);
     has_columns = true;
   }
   if (value_) {
     if (has_columns) out += key_separator_;
-    append(out, received.record->value, value_deserializer_);
+    append_part(out, received, false);
     has_columns = true;
   }
   if (has_columns) out += line_separator_;
@@ -192,7 +202,8 @@ void add_printer_options(Syntax& syntax) {
        "How records are printed: print.timestamp=false, print.partition=false, print.offset=false, "
        "print.delivery=false, print.headers=false, print.key=false, print.value=true, key.separator=\\t, "
        "line.separator=\\n, headers.separator=\",\", null.literal=null, key.deserializer, "
-       "value.deserializer, headers.deserializer."},
+       "value.deserializer, headers.deserializer. In the tools for schemas also schema.registry.url and "
+       "print.schema.ids=false."},
       {"formatter-property", "key=value", "The same as --property."},
       {"formatter-config", "file", "A file with such properties; those on the command line win."},
       {"formatter", "class",

@@ -8,6 +8,7 @@
 #include "common/bytes.h"
 #include "common/properties.h"
 #include "tools/console/coordinator_record.h"
+#include "tools/console/schema_records.h"
 #include "tools/framework/options.h"
 
 namespace barnabas::tools {
@@ -36,10 +37,12 @@ class RecordPrinter {
 
   static Deserializer find_deserializer(const Properties& properties, std::string_view name);
   void append(std::string& out, const std::optional<ByteView>& bytes, const Deserializer& deserializer) const;
+  void append_part(std::string& out, const ReceivedRecord& received, bool is_key) const;
   void append_headers(std::string& out, const records::HeaderList& headers) const;
 
   bool silent_ = false;  // NoOpMessageFormatter
   const InternalFormatter* internal_ = nullptr;
+  std::optional<SchemaDecoder> schemas_;  // with one of Confluent's formatters
   bool timestamp_ = false;
   bool partition_ = false;
   bool offset_ = false;

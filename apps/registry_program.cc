@@ -1,0 +1,141 @@
+#include "apps/registry_program.h"
+
+#include <signal.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <thread>
+
+#include "apps/rest_settings.h"
+#include "common/host_port.h"
+#include "common/joined.h"
+#include "common/letter_case.h"
+#include "common/logging.h"
+#include "network/socket_address.h"
+#include "registry/service.h"
+#include "tools/admin/client.h"
+#include "tools/admin/zookeeper_brokers.h"
+#include "tools/framework/property_options.h"
+
+namespace barnabas::apps {
+namespace {
+
+using tools::text_property;
+
+const Logger logger("registry.Main");
+
+constexpr std::chrono::milliseconds kSignalInterval(100), kRetryInterval(50);
+
+tools::Failure invalid_setting(std::string message) {
+  return {std::string(tools::kIllegalArgument), std::move(message)};
+}
+
+bool names_cluster(const Properties& properties) {
+  return find_property(properties, "kafkastore.bootstrap.servers") != nullptr ||
+         find_property(properties, "kafkastore.connection.url") != nullptr;
+}
+
+void add_arguments(tools::Arguments arguments, Properties& properties) {
+  if (arguments.empty() && names_cluster(properties)) return;  // otherwise the help is printed
+  const tools::Options options = tools::options_or_help(
+      tools::connecting(
+          "Serves the API of Confluent's Schema Registry, with the schemas in a topic of a Kafka cluster.",
+          {{"listen", "host:port", "The address of the registry. Default: 127.0.0.1:8081."},
+           {"config", "file", "A properties file with the settings of Confluent's registry."},
+           {"property", "key=value", "One of those settings."}}),
+      arguments);
+  std::ranges::move(tools::property_options(options, {"config"}, {"property"}),
+                    std::back_inserter(properties));
+  for (const auto& [key, value] : tools::read_command_config(options.optional("command-config")))
+    properties.emplace_back("kafkastore." + key, value);
+  if (const auto servers = tools::bootstrap_servers(options))
+    properties.emplace_back("kafkastore.bootstrap.servers", *servers);
+  if (const auto address = options.optional("listen"))
+    properties.emplace_back("listeners", address->contains("://") ? *address : "http://" + *address);
+  if (!names_cluster(properties)) options.require({"bootstrap-server"});
+}
+
+registry::Options registry_options(const Properties& properties) {
+  const auto count = [&properties](std::string_view name, std::int16_t otherwise) {
+    return static_cast<std::int16_t>(
+        std::min(tools::int_property(properties, name, otherwise, 1), INT16_MAX));
+  };
+  registry::Options options;
+  options.topic = text_property(properties, "kafkastore.topic", options.topic);
+  options.replication_factor = count("kafkastore.topic.replication.factor", options.replication_factor);
+  options.awaited_brokers = count("cub.kafka.min.brokers", options.awaited_brokers);
+  options.compatibility =
+      upper_case(text_property(properties, "schema.compatibility.level",
+                               text_property(properties, "avro.compatibility.level", "BACKWARD")));
+  if (std::ranges::count(split(registry::kLevels, ','), options.compatibility) == 0)
+    throw invalid_setting(concat("schema.compatibility.level must be one of ", registry::kLevels));
+  options.modes_change = tools::flag_property(properties, "mode.mutability", true);
+  options.group_id = text_property(properties, "schema.registry.group.id", options.group_id);
+  return options;
+}
+
+// Waits until the name of a broker resolves, since its container may start later.
+tools::AdminSettings cluster_settings(const Properties& properties) {
+  Properties own = properties_below(properties, "kafkastore.");
+  own.insert(own.begin(), {"client.id", "barnabas-registry"});
+  std::vector<std::string> servers = split(text_property(own, "bootstrap.servers", ""), ',');
+  if (servers.empty()) servers = split(tools::find_brokers(text_property(own, "connection.url", "")), ',');
+  for (std::string& server : servers) {
+    if (server.contains("://")) server.erase(0, server.find("://") + 3);
+  }
+  const auto resolves = [](const std::string& server) {
+    const auto address = parse_host_port(server);
+    return !address || network::resolve_for_connecting(address->host, address->port);
+  };
+  const auto deadline = std::chrono::steady_clock::now() +
+                        std::chrono::seconds(tools::int_property(properties, "cub.kafka.timeout", 40));
+  while (std::ranges::none_of(servers, resolves) && tools::stop_signal() == 0 &&
+         std::chrono::steady_clock::now() < deadline)
+    std::this_thread::sleep_for(kSignalInterval);
+  tools::AdminSettings settings = tools::admin_settings(own, joined(servers));
+  // So that the registry is ready soon after the broker.
+  settings.cluster.refresh = settings.cluster.reconnect = {kRetryInterval, kRetryInterval};
+  return settings;
+}
+
+void serve_registry(const Properties& properties,
+                    const std::function<void(const std::vector<std::string>&)>& on_ready) {
+  const registry::Options options = registry_options(properties);
+  network::IoThreads timers({.threads = 1, .blocking_threads = 1, .name = "tls"});
+  const auto http = rest_server_options(properties, timers);
+  if (!http) throw invalid_setting(http.error());
+  const tools::AdminClient cluster(cluster_settings(properties));
+  registry::Service service(cluster.sender(), options);
+  // Stacks take the open port as the sign that the registry is ready.
+  while (!service.wait_until_ready(kSignalInterval)) {
+    if (tools::stop_signal() != 0) return;
+  }
+  const auto server = admin::Server::start(*http, service.router());
+  if (!server) throw invalid_setting(server.error());
+  const std::vector<std::string> addresses = bound_addresses(*http, **server);
+  if (on_ready) on_ready(addresses);
+  // Scripts wait for the first words.
+  logger.info("Server started, listening for requests on ", joined(addresses, ", "));
+  while (tools::stop_signal() == 0) std::this_thread::sleep_for(kSignalInterval);
+}
+
+}  // namespace
+
+int run_registry(std::span<const std::string> arguments, Properties defaults,
+                 const std::function<void(const std::vector<std::string>&)>& on_ready) {
+  signal(SIGPIPE, SIG_IGN);
+  try {
+    defaults.insert(defaults.begin(), {"listeners", "http://127.0.0.1:8081"});
+    add_arguments(arguments, defaults);
+    tools::catch_stop_signals();
+    serve_registry(defaults, on_ready);
+    return EXIT_SUCCESS;
+  } catch (const tools::Exit& exit) {
+    return exit.code;
+  } catch (const tools::Failure& failure) {
+    logger.fatal("The registry cannot start: ", failure.message());
+    return EXIT_FAILURE;
+  }
+}
+
+}  // namespace barnabas::apps

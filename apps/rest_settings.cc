@@ -1,0 +1,142 @@
+#include "apps/rest_settings.h"
+
+#include <algorithm>
+#include <map>
+
+#include "common/base64.h"
+#include "common/digest.h"
+#include "common/file_reader.h"
+#include "common/letter_case.h"
+#include "schemas/framing.h"
+#include "security/sasl/jaas.h"
+#include "security/tls/renewed_tls.h"
+#include "tools/framework/property_options.h"
+
+namespace barnabas::apps {
+namespace {
+
+using tools::text_property;
+using Passwords = std::map<std::string, std::string, std::less<>>;  // by user
+
+// The users with one of the roles in the file of Jetty's PropertyFileLoginModule: "alice: secret,admin".
+Result<Passwords, std::string> read_passwords(const Properties& properties) {
+  const std::string realm = text_property(properties, "authentication.realm", "");
+  const auto contexts = security::jaas_contexts_of_environment();
+  if (!contexts) return unexpected(contexts.error());
+  const security::JaasEntries entries = security::find_context(*contexts, {realm});
+  if (entries.size() != 1 || !entries[0].module.ends_with(".PropertyFileLoginModule"))
+    return unexpected(concat("authentication.method=BASIC needs a JAAS file whose context '", realm,
+                             "' has one PropertyFileLoginModule"));
+  const auto text = read_file_text(entries[0].option("file"));
+  if (!text) return unexpected(text.error());
+  const std::vector<std::string> roles = split(text_property(properties, "authentication.roles", "*"), ',');
+  Passwords passwords;
+  for (const auto& [user, line] : parse_properties(*text)) {
+    const std::vector<std::string> words = split(line, ',');
+    if (line.starts_with("OBF:") || line.starts_with("CRYPT:") || line.starts_with("MD:"))
+      return unexpected(concat("The password of the user ", user, " must be plain text or MD5:"));
+    const bool is_admitted = std::ranges::any_of(roles, [&words](const std::string& role) {
+      return !words.empty() && (role == "**" || (words.size() > 1 && role == "*") ||
+                                std::count(words.begin() + 1, words.end(), role) > 0);
+    });
+    passwords.erase(user);
+    if (is_admitted) passwords[user] = words[0];
+  }
+  return passwords;
+}
+
+Result<std::string, admin::Response> user_of(const Passwords& passwords, const std::string& authorization) {
+  constexpr std::string_view kBasic = "basic ", kHashed = "MD5:";
+  const auto decoded = lower_case(authorization).starts_with(kBasic)
+                           ? base64_decode(trim(authorization.substr(kBasic.size())), Base64::kStandard)
+                           : std::nullopt;
+  const std::string_view login = decoded ? as_text(*decoded) : "";
+  const auto user = passwords.find(login.substr(0, login.find(':')));
+  if (login.contains(':') && user != passwords.end()) {
+    std::string given(login.substr(login.find(':') + 1)), wanted = user->second;
+    if (wanted.starts_with(kHashed)) {
+      wanted = lower_case(wanted.substr(kHashed.size()));
+      given = schemas::guid_text(md5(as_bytes(given)));
+      std::erase(given, '-');
+    }
+    if (admin::equal_in_constant_time(wanted, given)) return "User:" + user->first;
+  }
+  admin::Response refusal =
+      admin::error_response(401, "This request needs the name and the password of a user.");
+  refusal.headers.emplace_back("WWW-Authenticate", R"(Basic realm="Barnabas", charset="UTF-8")");
+  return unexpected(std::move(refusal));
+}
+
+Result<void, std::string> add_tls(const Properties& properties, Scheduler& scheduler,
+                                  admin::ServerOptions& options) {
+  const auto lookup = [properties](std::string_view name) -> std::optional<std::string> {
+    const std::string* value = find_property(properties, name);
+    if (name != "ssl.client.auth") return value != nullptr ? std::optional(*value) : std::nullopt;
+    const std::string old = value != nullptr ? lower_case(*value) : "false";
+    return lower_case(text_property(properties, "ssl.client.authentication",
+                                    old == "true"    ? "required"
+                                    : old == "false" ? "none"
+                                                     : old));
+  };
+  auto tls = security::RenewedTls::for_server(
+      "https", [lookup] { return security::read_tls_settings(lookup); }, scheduler);
+  if (!tls) return unexpected(std::move(tls.error()));
+  options.tls = [tls = std::move(*tls)] {
+    const auto context = tls->current();
+    return std::shared_ptr<ssl_ctx_st>(context, context->native());
+  };
+  return {};
+}
+
+}  // namespace
+
+Properties properties_below(const Properties& properties, std::string_view prefix) {
+  Properties below;
+  for (const auto& [key, value] : properties) {
+    if (key.starts_with(prefix)) below.emplace_back(key.substr(prefix.size()), value);
+  }
+  return below;
+}
+
+Result<admin::ServerOptions, std::string> rest_server_options(const Properties& properties,
+                                                              Scheduler& scheduler) {
+  for (const auto& [key, value] : properties) {
+    if (!value.empty() &&
+        (key.ends_with("resource.extension.class") || key.ends_with("resource.extension.classes") ||
+         key == "rest.servlet.initializor.classes"))
+      return unexpected(concat(key, " names Java classes, which may restrict access and cannot be loaded"));
+  }
+  admin::ServerOptions options{.listeners = split(text_property(properties, "listeners", ""), ',')};
+  for (std::string& listener : options.listeners) {
+    if (const std::size_t host = listener.find("://:"); host != std::string::npos)
+      listener.insert(host + 3, "0.0.0.0");
+  }
+  admin::CrossOrigin& allowed = options.foreign_api.emplace();
+  allowed.origins = split(text_property(properties, "access.control.allow.origin", ""), ',');
+  allowed.methods = text_property(properties, "access.control.allow.methods", allowed.methods);
+  allowed.headers = text_property(properties, "access.control.allow.headers", allowed.headers);
+  if (std::ranges::any_of(options.listeners,
+                          [](const std::string& one) { return one.starts_with("https://"); })) {
+    if (auto added = add_tls(properties, scheduler, options); !added)
+      return unexpected(std::move(added.error()));
+  }
+  const std::string method = upper_case(text_property(properties, "authentication.method", "NONE"));
+  if (method == "NONE") return options;
+  if (method != "BASIC") return unexpected("authentication.method must be NONE or BASIC");
+  auto passwords = read_passwords(properties);
+  if (!passwords) return unexpected(std::move(passwords.error()));
+  options.check_user = [passwords = std::move(*passwords)](std::string authorization,
+                                                           admin::UserAnswer answer) {
+    answer(user_of(passwords, authorization));
+  };
+  return options;
+}
+
+std::vector<std::string> bound_addresses(const admin::ServerOptions& options, const admin::Server& server) {
+  std::vector<std::string> addresses;
+  for (const std::string& text : options.listeners)
+    addresses.push_back(concat(text.substr(0, text.rfind(':') + 1), server.ports()[addresses.size()]));
+  return addresses;
+}
+
+}  // namespace barnabas::apps

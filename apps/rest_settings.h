@@ -1,0 +1,21 @@
+// The settings that Confluent's HTTP services have in common: listeners, TLS, logins and CORS.
+#pragma once
+
+#include "admin/server.h"
+#include "common/properties.h"
+#include "common/scheduler.h"
+
+namespace barnabas::apps {
+
+// The properties that begin with `prefix`, without it.
+Properties properties_below(const Properties& properties, std::string_view prefix);
+
+// From listeners, ssl.*, authentication.* and access.control.*. A setting that restricts access and cannot
+// take effect is an error. `scheduler` outlives the server.
+Result<admin::ServerOptions, std::string> rest_server_options(const Properties& properties,
+                                                              Scheduler& scheduler);
+
+// The listeners with their actual ports.
+std::vector<std::string> bound_addresses(const admin::ServerOptions& options, const admin::Server& server);
+
+}  // namespace barnabas::apps

@@ -1,0 +1,24 @@
+// Finds the schema of a record's key or value.
+#pragma once
+
+#include "client/registry/registry_client.h"
+#include "common/text.h"
+#include "records/record.h"
+
+namespace barnabas::client {
+
+// By the usual strategy of serializers.
+inline std::string subject_of(std::string_view topic, bool is_key) {
+  return concat(topic, is_key ? "-key" : "-value");
+}
+
+// As schemas::read_frame(), with the record's last header for that part. The part is not null.
+inline Result<schemas::Frame, std::string> frame_in(const records::RecordView& record, bool is_key) {
+  std::optional<ByteView> header;
+  record.headers.for_each([&](const records::HeaderView& one) {
+    if (one.key == (is_key ? schemas::kKeySchemaHeader : schemas::kValueSchemaHeader)) header = one.value;
+  });
+  return schemas::read_frame(is_key ? *record.key : *record.value, header);
+}
+
+}  // namespace barnabas::client

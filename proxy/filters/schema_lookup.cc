@@ -1,0 +1,43 @@
+#include "proxy/filters/schema_lookup.h"
+
+#include "common/text.h"
+
+namespace barnabas::proxy {
+
+schemas::SchemaPtr SchemaLookup::known(const SchemaName& name) const {
+  const SharedLock lock(mutex_);
+  const auto found = known_.find(name);
+  return found != known_.end() ? found->second : nullptr;
+}
+
+client::FromRegistry<schemas::SchemaPtr> SchemaLookup::ask(const SchemaName& name) {
+  constexpr int kNoSchema = 40403;
+  const schemas::Frame frame{name.id, name.guid};
+  const auto belongs = registry_.belongs_to(frame, name.subject);
+  if (!belongs) return unexpected(belongs.error());
+  if (!*belongs)
+    return unexpected(client::RegistryError{
+        kNoSchema, concat("The schema ", name.guid.empty() ? concat(name.id) : name.guid,
+                          " is no version of the subject ", name.subject, ".")});
+  const auto found = registry_.by_frame(frame, name.subject);
+  if (!found) return unexpected(found.error());
+  const ExclusiveLock lock(mutex_);
+  if (known_.size() >= kKnownMax) known_.clear();
+  return known_[name] = found->schema;
+}
+
+void SchemaLookup::find(Passage& passage, std::set<SchemaName> names, std::shared_ptr<FoundSchemas> found,
+                        Resume resume) {
+  passage.is_waiting = true;
+  threads_.run([this, waiting = passage.shared_from_this(), names = std::move(names),
+                found = std::move(found), resume = std::move(resume)] {
+    for (auto name = names.begin(); name != names.end() && !is_stopping_; ++name) {
+      const auto& schema = found->emplace(*name, ask(*name)).first->second;
+      if (!schema && schema.error().may_pass()) break;
+    }
+    waiting->is_waiting = false;
+    resume();
+  });
+}
+
+}  // namespace barnabas::proxy

@@ -1,0 +1,49 @@
+// What the filters know about the schemas of a registry, and how they find out more.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "client/registry/registry_client.h"
+#include "network/blocking_pool.h"
+#include "proxy/filters/filter.h"
+
+namespace barnabas::proxy {
+
+// A schema as a record of a subject names it.
+struct SchemaName {
+  std::string subject;
+  std::int32_t id = 0;
+  std::string guid = {};
+
+  auto operator<=>(const SchemaName&) const = default;
+};
+// The schema, if it is a version of the subject.
+using FoundSchemas = std::map<SchemaName, client::FromRegistry<schemas::SchemaPtr>>;
+
+// Any thread. Only its own threads wait for the registry.
+class SchemaLookup {
+ public:
+  explicit SchemaLookup(client::RegistryTransport transport) : registry_(std::move(transport)) {}
+  ~SchemaLookup() { is_stopping_ = true; }
+
+  // Null unless an earlier lookup has found it.
+  schemas::SchemaPtr known(const SchemaName& name) const;
+  // Begins a lookup, as Filter::waits() does. `found` is complete before `resume` is called; it lacks the
+  // names after one for which the registry did not answer.
+  void find(Passage& passage, std::set<SchemaName> names, std::shared_ptr<FoundSchemas> found, Resume resume);
+
+ private:
+  // Beyond this, all are forgotten and looked up again.
+  static constexpr std::size_t kKnownMax = 10'000;
+
+  client::FromRegistry<schemas::SchemaPtr> ask(const SchemaName& name);
+
+  client::RegistryClient registry_;
+  mutable SharedMutex mutex_;
+  std::map<SchemaName, schemas::SchemaPtr> known_ GUARDED_BY(mutex_);
+  std::atomic<bool> is_stopping_ = false;
+  network::BlockingPool threads_{4, "schemas"};  // last, so that its tasks end first
+};
+
+}  // namespace barnabas::proxy

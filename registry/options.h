@@ -1,0 +1,26 @@
+// The settings of a registry.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "security/authorizer.h"
+
+namespace barnabas::registry {
+
+inline constexpr std::string_view kLevels =
+    "NONE, BACKWARD, BACKWARD_TRANSITIVE, FORWARD, FORWARD_TRANSITIVE, FULL, FULL_TRANSITIVE";
+
+// Names in comments are those of Confluent's registry.
+struct Options {
+  std::string topic = "_schemas";            // kafkastore.topic
+  std::int16_t replication_factor = 3;       // kafkastore.topic.replication.factor; fewer with fewer brokers
+  std::int16_t awaited_brokers = 1;          // the creation of the topic waits for them, for up to 20 s
+  std::string compatibility = "BACKWARD";    // schema.compatibility.level; one of kLevels
+  bool modes_change = true;                  // mode.mutability
+  std::string group_id = "schema-registry";  // schema.registry.group.id; only shown
+  const security::Authorizer* authorizer = nullptr;  // null: every user may do everything
+};
+
+}  // namespace barnabas::registry

@@ -1,0 +1,103 @@
+#include "tools/console/schema_records.h"
+
+#include <nlohmann/json.hpp>
+
+#include "client/registry/record_frame.h"
+#include "tools/framework/property_options.h"
+#include "tools/framework/text_file.h"
+
+namespace barnabas::tools {
+namespace {
+
+Failure serialization_failure(std::string message) {
+  return {"org.apache.kafka.common.errors.SerializationException", std::move(message)};
+}
+
+template <class T>
+T or_throw(Result<T, std::string> result) {
+  if (!result) throw serialization_failure(std::move(result.error()));
+  return std::move(*result);
+}
+
+template <class T>
+T or_throw(client::FromRegistry<T> result) {
+  if (!result)
+    throw serialization_failure(concat(result.error().message, " (error code ", result.error().code, ")"));
+  return std::move(*result);
+}
+
+client::RegistryTransport transport_of(const Properties& properties) {
+  return or_throw(
+      client::registry_transport([&properties](std::string_view name) -> std::optional<std::string> {
+        if (const std::string* value = find_property(properties, name)) return *value;
+        return name == "schema.registry.url" ? std::optional("http://localhost:8081") : std::nullopt;
+      }));
+}
+
+std::string subject_for(const schemas::Source& source, client::RegistryClient& registry,
+                        const std::string& strategy, const std::string& topic, const std::string& part) {
+  if (strategy.ends_with("TopicNameStrategy")) return concat(topic, "-", part);
+  if (!strategy.ends_with("RecordNameStrategy") || source.text.empty())
+    throw serialization_failure(concat(part, ".subject.name.strategy must be TopicNameStrategy, or with ",
+                                       part, ".schema also RecordNameStrategy or TopicRecordNameStrategy."));
+  const std::string name = or_throw(registry.parse(source, "."))->name();
+  return strategy.ends_with("TopicRecordNameStrategy") ? concat(topic, "-", name) : name;
+}
+
+}  // namespace
+
+std::optional<schemas::Format> format_of_class(std::string_view name, std::string_view kind) {
+  using schemas::Format;
+  for (const auto& [start, format] :
+       {std::pair("Avro", Format::kAvro), std::pair("Protobuf", Format::kProtobuf),
+        std::pair("JsonSchema", Format::kJson)}) {
+    if (name.substr(name.rfind('.') + 1) == concat(start, "Message", kind)) return format;
+  }
+  return std::nullopt;
+}
+
+SchemaEncoder::SchemaEncoder(schemas::Format format, const Properties& properties, const std::string& topic,
+                             const std::string& part)
+    : message_(text_property(properties, part + ".schema.full.name", "")) {
+  client::RegistryClient registry(transport_of(properties));
+  const json::Value references = or_throw(
+      json::parse(text_property(properties, part + ".refs", "[]"), {.what = "The list of references"}));
+  schemas::Source source = or_throw(schemas::read_source({{"references", references}}));
+  source.format = format;
+  const std::string* file = find_property(properties, part + ".schema.file");
+  source.text = file != nullptr ? read_text_file(*file) : text_property(properties, part + ".schema", "");
+  const std::string subject = subject_for(
+      source, registry, text_property(properties, part + ".subject.name.strategy", "TopicNameStrategy"),
+      topic, part);
+  const std::int32_t id = int_property(properties, part + ".schema.id", 0);
+  const bool registers =
+      flag_property(properties, "auto.register", flag_property(properties, "auto.register.schemas", true));
+  const bool takes_latest =
+      source.text.empty() || (!registers && flag_property(properties, "use.latest.version", false));
+  const client::KnownSchema known = or_throw(id != 0        ? registry.by_id(id, subject)
+                                             : takes_latest ? registry.by_version(subject)
+                                             : registers    ? registry.add(subject, source)
+                                                            : registry.find(subject, source));
+  id_ = known.id;
+  schema_ = known.schema;
+}
+
+std::string SchemaEncoder::encode(std::string_view text) const {
+  return std::string(as_text(schemas::framed(id_, or_throw(schema_->encode(text, message_)))));
+}
+
+SchemaDecoder::SchemaDecoder(const Properties& properties)
+    : registry_(std::make_shared<client::RegistryClient>(transport_of(properties))),
+      prints_ids_(flag_property(properties, "print.schema.ids", false)),
+      id_separator_(text_property(properties, "schema.id.separator", "\t")) {}
+
+std::string SchemaDecoder::decode(const client::ReceivedRecord& received, bool is_key) const {
+  const schemas::Frame frame = or_throw(client::frame_in(*received.record, is_key));
+  const client::KnownSchema known =
+      or_throw(registry_->by_frame(frame, client::subject_of(received.topic, is_key)));
+  std::string text = or_throw(known.schema->decode(frame.payload.view));
+  if (prints_ids_) text += id_separator_ + (frame.guid.empty() ? concat(frame.id) : frame.guid);
+  return text;
+}
+
+}  // namespace barnabas::tools

@@ -1,0 +1,51 @@
+// Keys and values with schemas, as Confluent's console tools write and print them: one JSON value each.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "client/consumer/fetched_records.h"
+#include "common/properties.h"
+#include "schemas/schema.h"
+
+namespace barnabas::client {
+class RegistryClient;
+}
+
+namespace barnabas::tools {
+
+// The format of a class of Confluent's such as AvroMessageReader; `kind` is "Reader" or "Formatter".
+std::optional<schemas::Format> format_of_class(std::string_view name, std::string_view kind);
+
+// Encodes the keys or the values of a topic. `part` is "key" or "value". Properties: PART.schema,
+// .schema.file, .schema.id, .schema.full.name, .refs, .subject.name.strategy; auto.register; and those of
+// the registry. Without a schema, it takes the latest version of the subject.
+class SchemaEncoder {
+ public:
+  // Throws Failure if the registry refuses the schema.
+  SchemaEncoder(schemas::Format format, const Properties& properties, const std::string& topic,
+                const std::string& part);
+  // Throws Failure for a text that does not fit.
+  std::string encode(std::string_view text) const;
+
+ private:
+  std::int32_t id_ = 0;
+  schemas::SchemaPtr schema_;
+  const std::string message_;
+};
+
+// Properties: print.schema.ids, schema.id.separator, and those of the registry. Copies share their cache.
+class SchemaDecoder {
+ public:
+  explicit SchemaDecoder(const Properties& properties);
+  // The part is not null. Throws Failure.
+  std::string decode(const client::ReceivedRecord& received, bool is_key) const;
+
+ private:
+  std::shared_ptr<client::RegistryClient> registry_;
+  bool prints_ids_;
+  std::string id_separator_;
+};
+
+}  // namespace barnabas::tools
