@@ -1,2 +1,10 @@
 barnabas_folder(NAME admin NEEDS client security network protocol records common OpenSSL::SSL OpenSSL::Crypto)
 barnabas_fuzzers(admin)
+
+# The console's files are a unit of their own, so that a changed page compiles nothing else.
+set(pages ${CMAKE_CURRENT_SOURCE_DIR}/console/pages)
+file(GLOB_RECURSE page_files CONFIGURE_DEPENDS ${pages}/*)
+add_custom_command(OUTPUT console_files.cc DEPENDS ${page_files} console/embed.cmake VERBATIM
+  COMMAND ${CMAKE_COMMAND} -DPAGES=${pages} -DOUTPUT=console_files.cc
+          -P ${CMAKE_CURRENT_SOURCE_DIR}/console/embed.cmake)
+target_sources(admin PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/console_files.cc)

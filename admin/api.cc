@@ -1,5 +1,6 @@
 #include "admin/api.h"
 
+#include "admin/console/routes.h"
 #include "admin/openapi.h"
 #include "admin/routes/routes.h"
 
@@ -24,6 +25,7 @@ void add_resource_routes(Router& router, Backend& backend) {
 Router make_api(BrokerBackend& backend, const Router& more) {
   Router router = more;
   add_entry_point_route(router);
+  console::add_routes(router);
   add_resource_routes(router, backend);
   add_health_routes(router, backend);
   add_openapi_route(router);

@@ -16,7 +16,8 @@ void add_resource_routes(Router& router, Backend& backend);
 void add_readiness_route(Router& router, BrokerBackend& backend);
 
 // Confluent REST v3 under /v3, Barnabas's additions under /barnabas/v1, /livez, /readyz, /metrics,
-// /openapi.json and "/", which links to them. Also the routes of `more`. The backend must outlive the router.
+// /openapi.json, /console/ and "/", which links to them. Also the routes of `more`. The backend must outlive
+// the router.
 Router make_api(BrokerBackend& backend, const Router& more = {});
 
 }  // namespace barnabas::admin

@@ -109,6 +109,8 @@ class BrokerBackend : public Backend {
                          Answer<Readiness> answer) = 0;
   // In Prometheus' text format.
   virtual void metrics(Answer<std::string> answer) = 0;
+  // Samples the cluster from now on; otherwise, that begins with the first request for its history.
+  virtual void begin_history() {}
 };
 
 }  // namespace barnabas::admin

@@ -64,7 +64,8 @@ bool changes_something(std::string_view method) {
 
 bool is_open_to_all(std::string_view path) {
   return path == "/" || path == "/livez" || path == "/readyz" || path == "/metrics" ||
-         path == "/openapi.json" || path == "/v1/status/ready";
+         path == "/openapi.json" || path == "/v1/status/ready" || path == "/console" ||
+         path.starts_with("/console/");
 }
 
 bool is_test_control(std::string_view path) {
@@ -118,6 +119,7 @@ std::optional<Response> Gate::check(const RequestHead& head) const {
   if (!head.origin.empty() && !same_origin(head.origin, head.host))
     return error_response(403, concat("Requests from the origin '", head.origin, "' are not allowed."));
   const bool changes = changes_something(head.method);
+  if (changes && options_.is_read_only) return error_response(403, "This endpoint is read-only.");
   const bool may_read =
       readers_ == Readers::kEverybody || (readers_ == Readers::kThisMachine && head.peer_is_local);
   const bool is_guarded = !may_read && !is_open(head);

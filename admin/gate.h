@@ -33,6 +33,7 @@ struct GateOptions {
   bool hides_names = false;
   std::string token_file = {};  // for refusals; empty: the token is a setting
   bool is_foreign_api = false;  // see ServerOptions::foreign_api
+  bool is_read_only = false;    // refuses every change
 };
 
 // Protects the operator's browser from foreign web pages: they must not reach the endpoint through a host
@@ -68,8 +69,7 @@ std::string_view host_name_of(std::string_view host_and_port);
 bool is_ip_address(std::string_view host);
 bool is_loopback_address(std::string_view address);
 bool changes_something(std::string_view method);
-// Health, metrics, the API description and the page that links to them: read by probes and scrapers, contains
-// no user data.
+// Health, metrics, the API description, the links to them and the files of the console: no user data.
 bool is_open_to_all(std::string_view path);
 // The controls for tests always need the token; no user has a right to them.
 bool is_test_control(std::string_view path);

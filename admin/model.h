@@ -198,6 +198,7 @@ struct StreamsMember {
   std::string member_id;
   std::optional<std::string> instance_id = {};
   std::string client_id = {};
+  std::string client_host = {};
   std::string process_id = {};
   std::int32_t member_epoch = 0;
   std::int32_t topology_epoch = -1;
@@ -231,6 +232,7 @@ struct Record {
   std::optional<Buffer> value = {};
   std::vector<RecordHeader> headers = {};
   std::int32_t partition = 0;
+  bool is_aborted = false;
 };
 
 struct FromOffsets {
@@ -275,7 +277,10 @@ struct RecordQuery {
   // With a search, the offsets of the page's partitions are the range that is searched, and the position in
   // it.
   std::optional<RecordSearch> search = {};
-  bool is_poll = false;  // repeated by a live tail; may wait behind other polls
+  bool is_poll = false;       // repeated by a live tail; may wait behind other polls
+  bool with_aborted = false;  // also the records of aborted transactions
+  // The logs end before these offsets, in the order of the partitions read. Missing ones: at their ends.
+  std::vector<std::int64_t> end_offsets = {};
 };
 
 struct PartitionOffsets {

@@ -123,7 +123,6 @@ Json operation_json(const Route& route) {
   Json success{{"description", route.success_status == 204 ? "Done." : "The answer."}};
   if (!route.response_schema.empty()) {
     success["content"] = content(route.content_type, reference(route.response_schema));
-    if (route.also_html) success["content"].update(content("text/html", type_json("string")));
   } else if (route.success_status != 204) {
     const bool document = route.content_type == "application/json";
     success["content"] =

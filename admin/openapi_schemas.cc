@@ -199,8 +199,8 @@ constexpr SchemaRow kSchemas[] = {
     {"RecordHeaderData", "A header; its value as text, or in base64 if it is not text.",
      "name:string! value:string!? value_format:string!?"},
     {"RecordData", "A record; the formats say how key and value are shown: text, json or base64.",
-     "partition_id:integer! offset:int64! timestamp:datetime! timestamp_type:string! key:any! "
-     "key_format:string!? "
+     "partition_id:integer! offset:int64! timestamp:datetime! timestamp_type:string! is_aborted:boolean "
+     "key:any! key_format:string!? "
      "value:any! value_format:string!? headers:RecordHeaderData[]!"},
     {"RecordPartitionData", "The offsets of a partition that was read; next_offset is where to continue.",
      "partition_id:integer! earliest_offset:int64! latest_offset:int64! next_offset:int64!"},
@@ -220,7 +220,7 @@ constexpr SchemaRow kSchemas[] = {
      "lag:int64! deleted_offsets:int64! data:RecordData[]!"},
     {"EntryPoint", "Links to the parts of the API.",
      "kind:string! metadata:ResourceMetadata! openapi:Relationship! metrics:Relationship! "
-     "readiness:Relationship! clusters:Relationship!"},
+     "readiness:Relationship! clusters:Relationship! console:Relationship!"},
     {"Status", "Whether clients can be served: ready or booting.", "status:string!"},
     {"Wait", "A condition that holds.", "waited_ms:int64!"},
     {"Liveness", "The process responds.", "alive:boolean!"},

@@ -37,7 +37,6 @@ struct Route {
   std::string_view content_type = "application/json";  // of the response
   bool body_is_stream = false;                         // accepts several consecutive objects
   bool ignores_unknown_query = false;                  // probes and scrapers may add parameters of their own
-  bool also_html = false;                              // browsers get text/html
   bool checks_itself = false;                          // the handler gets query and body as they were sent
 };
 

@@ -163,4 +163,11 @@ void Server::stop() {
   impl_->core->end();
 }
 
+std::string console_url(std::string_view listener) {
+  std::string url = concat(listener, "/console/");
+  for (const std::string_view any : {"//0.0.0.0:", "//[::]:", "//:"})
+    if (const auto at = url.find(any); at != std::string::npos) url.replace(at, any.size(), "//localhost:");
+  return url;
+}
+
 }  // namespace barnabas::admin

@@ -39,7 +39,8 @@ struct ServerOptions {
   std::string token = {};       // required for every change; empty: no changes are possible
   std::string token_file = {};  // as in GateOptions
   Readers readers = Readers::kEverybody;
-  bool hides_names = false;  // as in GateOptions
+  bool hides_names = false;   // as in GateOptions
+  bool is_read_only = false;  // likewise
   // Checks the Authorization header. If this is set, all requests need a user or the token, except those that
   // are open to all. Called on the server's thread; must not block.
   std::function<void(std::string authorization, UserAnswer answer)> check_user = {};
@@ -57,6 +58,9 @@ struct ServerOptions {
   std::chrono::milliseconds request_timeout{30'000};  // from a request's first byte to its last
   std::chrono::milliseconds answer_timeout{60'000};   // for the backend, then 504; and for each write
 };
+
+// The address of the console for that of a listener; a wildcard address becomes localhost.
+std::string console_url(std::string_view listener);
 
 // Runs on a thread of its own, so that slow requests and large documents do not delay the Kafka listeners.
 // Thread-safe. The router and everything its routes refer to must outlive the server.

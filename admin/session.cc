@@ -169,6 +169,10 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   }
 
   void take_user(Result<std::string, Response> user) {
+    // A page with a login form of its own sends this header. Browsers open their dialog only for "Basic".
+    if (!user && parser_->get().count("X-Requested-With") > 0)
+      for (auto& [name, value] : user.error().headers)
+        if (name == "WWW-Authenticate" && value.starts_with("Basic")) value.insert(0, "X-");
     if (!user) return refuse_head(std::move(user.error()));
     user_ = std::move(*user);
     tcp_stream().expires_after(core_->options().request_timeout);
@@ -246,6 +250,8 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     auto match = core_->router().match(request->method, request->path);
     if (!query || match.broken_path) return write(error_response(400, "The URL has an invalid escape."));
     if (match.allowed.empty()) return write(error_response(404, "HTTP 404 Not Found"));
+    if (core_->options().is_read_only)
+      match.allowed = match.allowed.contains("GET") ? "GET, HEAD, OPTIONS" : "OPTIONS";
     if (request->method == "OPTIONS") {
       Response options;
       options.status = 204;

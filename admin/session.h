@@ -33,7 +33,7 @@ class SessionCore {
         router_(router),
         gate_(options.token, options.readers, options.allowed_hosts,
               {options.check_user != nullptr, options.hides_names, options.token_file,
-               options.foreign_api.has_value()}),
+               options.foreign_api.has_value(), options.is_read_only}),
         context_(std::make_unique<boost::asio::io_context>(1)) {}
 
   boost::asio::io_context& context() { return *context_; }

@@ -23,6 +23,8 @@ enum class Command {
   kStorage,
   kCluster,
   kContainer,
+  kConsole,
+  kDoctor,
   kTools,  // prints the names of the tools
   kHelp,
   kVersion,
@@ -32,7 +34,7 @@ enum class Command {
 struct CommandLine {
   Command command = Command::kHelp;
   node::ConfigSources settings = {};
-  std::vector<std::string> arguments = {};  // all after "proxy", "storage", "cluster" or "container"
+  std::vector<std::string> arguments = {};  // all after the command, unless that is "server"
 };
 
 // Accepts the arguments of Kafka's start script: `server [server.properties] [--override KEY=VALUE]...`. The

@@ -98,13 +98,17 @@ int run_proxy(std::span<const std::string> words) {
   if (!command->settings.admin_listeners.empty()) {
     auto started = admin::Server::start({.listeners = command->settings.admin_listeners,
                                          .token = command->settings.admin_token,
-                                         .readers = readers_of(command->settings)},
+                                         .readers = readers_of(command->settings),
+                                         .is_read_only = command->settings.admin_read_only},
                                         router);
     if (!started) {
       logger.fatal("The proxy cannot start: ", started.error(), ". The address is from admin_listeners");
       return EXIT_FAILURE;
     }
     admin = std::move(*started);
+    const std::string& first = command->settings.admin_listeners.front();
+    logger.info("The console is at ",
+                admin::console_url(concat(first.substr(0, first.rfind(':') + 1), admin->ports().front())));
   }
   signals.started();
   log_start(proxy, (clock.monotonic_ns() - began_ns) / 1'000'000);

@@ -34,6 +34,7 @@ void log_start(const node::Server& server, const std::string& node_id, std::int6
   if (server.is_broker())
     lifecycle_logger.info("[BrokerLifecycleManager id=", node_id,
                           "] The broker has been unfenced. Transitioning from RECOVERY to RUNNING.");
+  if (!server.console_url().empty()) logger.info("The console is at ", server.console_url());
   logger.info("Kafka Server started: cluster ", server.cluster_id(), ", ready on ",
               joined(server.addresses(), ", "), " after ", ms, " ms");
   server_logger.info("[KafkaServer id=", node_id, "] started");

@@ -64,6 +64,7 @@ class Broker {
   // For requests of the node itself to its cluster; see OwnClient. Also before start(), but not to send.
   std::shared_ptr<client::Sender> own_client() const;
   const PartitionManager& partitions() const { return partitions_; }
+  const groups::GroupCoordinator& groups() const { return coordinators_.groups; }
 
  private:
   void make_replication();

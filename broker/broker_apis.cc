@@ -75,9 +75,10 @@ void Broker::add_coordinator_apis() {
 void Broker::add_apis() {
   add_record_apis();
   add_coordinator_apis();
-  auto& topics =
-      keep<MetadataService>(metadata_, *topic_creator_, shared_.addresses, shared_.unreached,
-                            [this] { return configs_.layers()->flag("auto.create.topics.enable"); });
+  auto& topics = keep<MetadataService>(
+      metadata_, *topic_creator_, shared_.addresses, shared_.unreached,
+      [this] { return configs_.layers()->flag("auto.create.topics.enable"); },
+      std::bind_front(&SharedParts::note, &shared_));
   auto& settings =
       keep<ConfigService>(metadata_, configs_, shared_.is_broker() ? node_id_ : -1,
                           [this](controller::AlterConfigsCommand command, ConfigService::Altered done) {

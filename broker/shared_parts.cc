@@ -42,7 +42,7 @@ SharedParts::SharedParts(const NodeEnvironment& given, LiveConfigs& live, NodeId
       addresses(identity.node_id, listeners_without_host(listeners),
                 live.layers()->flag("barnabas.advertise.adaptive"),
                 live.layers()->list("barnabas.advertise.localhost.to")),
-      unreached(given.scheduler),
+      unreached(given.scheduler, std::bind_front(&SharedParts::note, this)),
       authorization(*live.layers()),
       request_log(given.clock, [this](const Uuid& id) { return topic_name(*metadata.get(), id); }),
       request_metrics(given.metrics, given.clock),
@@ -53,6 +53,11 @@ SharedParts::SharedParts(const NodeEnvironment& given, LiveConfigs& live, NodeId
 controller::Endpoint SharedParts::registered(const ListenerEndpoint& endpoint) const {
   return {endpoint.name, endpoint.host.empty() ? identity.host_name : endpoint.host, endpoint.port,
           protocol_number(endpoint.protocol)};
+}
+
+void SharedParts::note(ClientEvent event) {
+  event.time_ms = environment.clock.wall_ms();
+  client_events.add(std::move(event));
 }
 
 void SharedParts::add_connection_apis(api::ApiTable& apis, const MetadataCache& features) {

@@ -63,12 +63,15 @@ struct SharedParts {
   controller::Endpoint registered(const ListenerEndpoint& endpoint) const;
   // Adds the APIs that every listener has: logins, and ApiVersions with the features of `features`.
   void add_connection_apis(api::ApiTable& apis, const MetadataCache& features);
+  // Adds the event to `client_events`, with the current time.
+  void note(ClientEvent event);
 
   const NodeEnvironment environment;
   LiveConfigs& configs;
   NodeIdentity identity;
   const ListenerSettings listeners;
   AdvertisedAddresses addresses;
+  ClientEvents client_events{1000};  // except those of groups
   UnreachedAddresses unreached;
   MetadataCache metadata;  // as the broker role has applied it
   controller::OtherEntries other_entries;

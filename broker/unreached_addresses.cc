@@ -22,6 +22,23 @@ std::string sentence(const std::string& client_id, const api::ClientConnection& 
                 " in advertised.listeners, or set barnabas.advertise.adaptive=true");
 }
 
+ClientEvent event_of(const std::string& client_id, const api::ClientConnection& client,
+                     const Address& advertised) {
+  return {
+      .kind = ClientEvent::Kind::kMissedAddress,
+      .subject = client.listener,
+      .client_id = client_id,
+      .host = client.peer_address,
+      .detail = concat("It connected to ", client.local_address, ":", client.local_port,
+                       ", was told to continue at ", advertised.host, ":", advertised.port,
+                       ", and did not arrive there within ", UnreachedAddresses::kPatience.count(),
+                       " seconds.", client.gone ? " This is normal only if it has ended meanwhile." : "")};
+}
+
+bool is_librdkafka(const api::ClientConnection& client) {
+  return client.software_name.contains("rdkafka") || client.software_name.starts_with("confluent-kafka");
+}
+
 }  // namespace
 
 void UnreachedAddresses::told(const api::RequestContext& context, const Address& advertised) {
@@ -40,7 +57,17 @@ void UnreachedAddresses::told(const api::RequestContext& context, const Address&
         {number, context.client, context.client_id_or_empty(), client.peer_address, advertised});
     count_ = missing_.size();
   }
-  scheduler_.after(kPatience, [this, number] { check(number); });
+  // Recent versions of librdkafka close their first connection as soon as they have the metadata. That looks
+  // like a tool that has ended, so it gives an event but no warning.
+  auto closing = note_ && is_librdkafka(client) ? context.client : nullptr;
+  scheduler_.after(kPatience, [this, number, closing = std::move(closing)] {
+    if (closing && closing->gone && !closing->works) {
+      const MutexLock lock(mutex_);
+      const auto found = std::ranges::find(missing_, number, &Missing::number);
+      if (found != missing_.end()) note_(event_of(found->client_id, *closing, found->advertised));
+    }
+    check(number);
+  });
 }
 
 // The client id does not count: a proxy introduces itself under its own.
@@ -66,6 +93,7 @@ void UnreachedAddresses::check(std::uint64_t number) {
     if (!reported_.insert({client->listener, client->peer_address}).second) return;
   }
   logger.warn(sentence(missing->client_id, *client, missing->advertised));
+  if (note_) note_(event_of(missing->client_id, *client, missing->advertised));
 }
 
 }  // namespace barnabas::broker

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -13,6 +14,7 @@
 
 #include "api/request_context.h"
 #include "broker/advertised_addresses.h"
+#include "common/client_events.h"
 #include "common/mutex.h"
 #include "common/scheduler.h"
 
@@ -25,8 +27,10 @@ class UnreachedAddresses {
  public:
   static constexpr std::chrono::seconds kPatience{10};
 
-  // `scheduler` must outlive this object, which must outlive the scheduler's last callback.
-  explicit UnreachedAddresses(Scheduler& scheduler) : scheduler_(scheduler) {}
+  // `scheduler` must outlive this object, which must outlive the scheduler's last callback. `note` gets an
+  // event with each warning.
+  explicit UnreachedAddresses(Scheduler& scheduler, std::function<void(ClientEvent)> note = {})
+      : scheduler_(scheduler), note_(std::move(note)) {}
 
   // Called when a response with the metadata of named topics sends a client to `advertised`, the only broker.
   void told(const api::RequestContext& context, const Address& advertised);
@@ -44,6 +48,7 @@ class UnreachedAddresses {
   void check(std::uint64_t number);
 
   Scheduler& scheduler_;
+  const std::function<void(ClientEvent)> note_;
   std::atomic<std::size_t> count_ = 0;  // size of missing_
   Mutex mutex_;
   std::uint64_t last_number_ GUARDED_BY(mutex_) = 0;

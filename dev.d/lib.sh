@@ -75,6 +75,20 @@ python_tools() {
   echo "$*" >"$home/stamp"
 }
 
+# npm_tools FOLDER PACKAGE...: the same for packages of npm, in FOLDER/node_modules.
+npm_tools() {
+  local home=$1
+  shift
+  [ "$(cat "$home/stamp" 2>/dev/null)" != "$*" ] || return 0
+  need npm
+  rm -rf "$home"
+  mkdir -p "$home"
+  say "installing $*"
+  npm install --prefix "$home" --ignore-scripts --no-audit --no-fund "$@" >"$home.log" 2>&1 </dev/null ||
+    { tail -20 "$home.log" >&2; die "the installation failed"; }
+  echo "$*" >"$home/stamp"
+}
+
 # go_build FOLDER PROGRAM: uses the machine's Go if it is new enough, and otherwise Go from a wheel.
 go_build() {
   local minor path=$PATH

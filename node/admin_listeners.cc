@@ -71,6 +71,7 @@ admin::ServerOptions admin_options(const broker::ConfigLayers& layers,
   admin::ServerOptions options;
   options.listeners = http_addresses(layers, listeners, false);
   options.allowed_hosts = layers.list("admin.allowed.hosts");
+  options.is_read_only = layers.flag("admin.read.only");
   if (const auto token = layers.find("admin.token")) options.token = std::get<std::string>(*token);
   const bool has_acls = !layers.text("authorizer.class.name").empty();
   const bool is_secured = std::ranges::any_of(

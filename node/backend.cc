@@ -2,6 +2,7 @@
 
 #include "admin/cluster/backend.h"
 #include "common/text.h"
+#include "coordinators/groups/group_coordinator.h"
 
 namespace barnabas::node {
 namespace {
@@ -27,6 +28,21 @@ class OwnNode final : public admin::cluster::Node {
     return image->broker_active(id) || is_only_controller ? "" : concat("Broker ", id, " is fenced.");
   }
   std::future<std::vector<OpenConnection>> connections() const override { return connections_.list(); }
+  std::vector<ClientEvent> client_events() const override {
+    std::vector<ClientEvent> all;
+    node_.parts().client_events.copy_to(all);
+    node_.groups().copy_causes_to(all);
+    return all;
+  }
+  // The other brokers have about as many groups as this one.
+  bool is_small() const override {
+    constexpr std::size_t kPartitionsMax = 2000, kGroupsMax = 500, kOffsetsMax = 5000;
+    const auto image = node_.metadata().get();
+    const groups::GroupCounts own = node_.groups().counts();
+    const std::size_t brokers = image->brokers().size();
+    return image->partition_count() <= kPartitionsMax && own.groups * brokers <= kGroupsMax &&
+           own.offsets * brokers <= kOffsetsMax;
+  }
   void metrics(admin::Answer<std::string> answer) const override {
     scrapes_.run([this, answer = std::move(answer)]() mutable { answer(metrics_.text()); });
   }
@@ -57,7 +73,9 @@ std::unique_ptr<admin::BrokerBackend> make_node_backend(const Node& node, Metric
        .run_blocking = [&waiting](Task task) { waiting.run(std::move(task)); },
        .address_of = [&node](std::int32_t id,
                              const client::Address&) { return first_address(*node.metadata().get(), id); },
-       .node = std::make_unique<OwnNode>(node, metrics, connections)});
+       .node = std::make_unique<OwnNode>(node, metrics, connections),
+       .history_interval =
+           std::chrono::milliseconds(node.parts().configs.layers()->integer("admin.history.interval.ms"))});
 }
 
 }  // namespace barnabas::node

@@ -119,6 +119,10 @@ std::shared_ptr<client::Sender> Node::own_client() const {
   return broker_->own_client();
 }
 
+const groups::GroupCoordinator& Node::groups() const {
+  return broker_->groups();
+}
+
 const broker::PartitionManager& Node::partitions() const {
   return broker_->partitions();
 }

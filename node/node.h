@@ -21,6 +21,10 @@ class Broker;
 class PartitionManager;
 }  // namespace barnabas::broker
 
+namespace barnabas::groups {
+class GroupCoordinator;
+}
+
 namespace barnabas::node {
 
 class ControllerRole;
@@ -67,10 +71,11 @@ class Node {
   // Null: every user may do everything.
   const security::Authorizer* authorizer() const { return shared_.authorization.authorizer(); }
 
-  // These three as in Broker.
+  // These as in Broker.
   const api::Dispatcher& dispatcher() const;
   std::shared_ptr<client::Sender> own_client() const;
   const broker::PartitionManager& partitions() const;
+  const groups::GroupCoordinator& groups() const;
 
   // What is known of a user's password for SCRAM.
   std::optional<controller::ScramCredential> scram_credential(const controller::ScramKey& key) const;

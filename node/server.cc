@@ -148,6 +148,7 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
   listener_metrics_ = std::make_unique<ListenerMetrics>(metrics_, *changing_, *threads_, clock_);
   // Before the first client, which may ask HTTP next. The open ports already hold new connections.
   serves_ = true;
+  if (!admin_addresses_.empty() && is_broker()) backend_->begin_history();
   changing_->start(node_->dispatcher(), [this] { accept(0, endpoints_.broker.size()); });
   return {};
 }
@@ -357,6 +358,10 @@ std::string Server::admin_token() const {
 
 std::vector<std::string> Server::registry_addresses() const {
   return registry_ ? registry_->addresses() : std::vector<std::string>();
+}
+
+std::string Server::console_url() const {
+  return admin_addresses_.empty() ? "" : admin::console_url(admin_addresses_.front());
 }
 
 std::vector<std::string> Server::addresses() const {

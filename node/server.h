@@ -79,6 +79,7 @@ class Server {
   // The listener addresses with the actual ports: "PLAINTEXT://0.0.0.0:9092", "http://...".
   std::vector<std::string> addresses() const;
   const std::vector<std::string>& admin_addresses() const { return admin_addresses_; }
+  std::string console_url() const;  // empty without an HTTP endpoint
   // The token that changes over HTTP need.
   std::string admin_token() const;
   // For the program itself, once the broker has started: the operations of the HTTP endpoint, and the node.

@@ -22,7 +22,8 @@ admin::Response broker_is_starting() {
 admin::Router with_start(const admin::Router& api, const std::atomic<bool>& serves) {
   admin::Router router;
   for (admin::Route route : api.routes()) {
-    const bool needs_broker = route.path != "/" && route.path != "/livez" && route.path != "/openapi.json";
+    const bool needs_broker = route.path != "/" && route.path != "/livez" && route.path != "/openapi.json" &&
+                              !route.path.starts_with("/console");
     if (needs_broker) {
       route.handler = [&serves, path = route.path, handler = std::move(route.handler)](
                           admin::RequestPtr request, admin::Responder responder) {

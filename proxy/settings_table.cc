@@ -157,6 +157,12 @@ std::string set_admin_token(ProxySettings& proxy, ClusterSettings*, std::string_
   return {};
 }
 
+std::string set_admin_read_only(ProxySettings& proxy, ClusterSettings*, std::string_view text) {
+  if (text != "true" && text != "false") return concat("'", text, "' is neither true nor false");
+  proxy.admin_read_only = text == "true";
+  return {};
+}
+
 std::string set_state_file(ProxySettings& proxy, ClusterSettings*, std::string_view text) {
   proxy.state_file = text;
   return {};
@@ -230,6 +236,9 @@ constexpr std::array kSettings{
             true, false, set_admin_listeners},
     Setting{"admin_token", "--admin-token", "TEXT",
             "Needed for changes over HTTP. Default: none are possible.", false, false, set_admin_token},
+    Setting{"admin_read_only", "--admin-read-only", "true | false",
+            "Refuses changes over HTTP, also with the token. Default: false.", false, false,
+            set_admin_read_only},
     Setting{"state_file", "--state-file", "FILE",
             "Remembers the brokers' ports across restarts. Default: none.", false, false, set_state_file},
     Setting{"threads", "--threads", "N", "I/O threads. Default: one for each processor.", false, false,

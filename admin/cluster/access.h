@@ -6,11 +6,14 @@
 
 namespace barnabas::admin::cluster {
 
+class Watch;
+
 // Valid until the answer of Backend::with_access returns.
 struct Access {
   Requester& requester;  // has the rights of the node or the proxy
   const Node* node;      // null in a proxy
   const AddressOf& address_of;
+  Watch* watch = nullptr;  // set by the backend
 
   const security::Authorizer* authorizer() const { return node == nullptr ? nullptr : node->authorizer(); }
 };

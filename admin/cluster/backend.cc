@@ -15,6 +15,7 @@
 #include "admin/cluster/records.h"
 #include "admin/cluster/share_groups.h"
 #include "admin/cluster/streams_groups.h"
+#include "admin/cluster/survey/watch.h"
 #include "admin/cluster/thread_share.h"
 #include "admin/cluster/topics.h"
 #include "admin/cluster/user_backend.h"
@@ -162,12 +163,13 @@ class ClusterBackend final : public BrokerBackend {
 
   void with_access(Answer<const Access*> work) override {
     if (!parts_.sender) return work(unexpected(no_client()));
-    parts_.run_blocking(
-        [kept = parts_.sender, requester = Requester(*parts_.sender, kTimeout, parts_.unfiltered),
-         node = parts_.node, address_of = parts_.address_of, work = std::move(work)]() mutable {
-          const Access access{requester, node.get(), address_of};
-          work(&access);
-        });
+    parts_.run_blocking([kept = parts_.sender,
+                         requester = Requester(*parts_.sender, kTimeout, parts_.unfiltered),
+                         node = parts_.node, address_of = parts_.address_of, watch = watch_,
+                         work = std::move(work)]() mutable {
+      const Access access{requester, node.get(), address_of, watch.get()};
+      work(&access);
+    });
   }
 
   std::unique_ptr<Backend> limited_to(User user) override {
@@ -190,6 +192,7 @@ class ClusterBackend final : public BrokerBackend {
     if (!parts_.node) return answer(std::string());
     parts_.node->metrics(std::move(answer));
   }
+  void begin_history() override { watch_->begin(); }
 
  private:
   const security::Authorizer* authorizer() const { return parts_.node ? parts_.node->authorizer() : nullptr; }
@@ -225,6 +228,7 @@ class ClusterBackend final : public BrokerBackend {
   const BackendParts parts_;
   const std::shared_ptr<ThreadShare> polls_ =
       std::make_shared<ThreadShare>(parts_.run_blocking, kPollThreads);
+  const std::shared_ptr<Watch> watch_ = std::make_shared<Watch>(parts_);
   std::shared_ptr<client::Producer> producer_;  // null without a client
 };
 

@@ -1,6 +1,7 @@
 // The backend of the HTTP endpoint, for a node and for a proxy. It speaks Kafka's protocol to a cluster.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <future>
 #include <memory>
@@ -10,6 +11,7 @@
 #include "admin/backend.h"
 #include "admin/cluster/cluster.h"
 #include "client/sender.h"
+#include "common/client_events.h"
 #include "common/open_connection.h"
 #include "common/scheduler.h"
 #include "security/authorizer.h"
@@ -26,6 +28,10 @@ class Node {
   // Why the node is not ready, as a sentence; empty if it is.
   virtual std::string trouble() const = 0;
   virtual std::future<std::vector<OpenConnection>> connections() const = 0;
+  // The latest ones of each kind, the oldest first.
+  virtual std::vector<ClientEvent> client_events() const = 0;
+  // Whether samples of the cluster are cheap enough to take although nobody looks at them.
+  virtual bool is_small() const = 0;
   virtual void metrics(Answer<std::string> answer) const = 0;
   // Null if every user may do everything.
   virtual const security::Authorizer* authorizer() const = 0;
@@ -47,6 +53,7 @@ struct BackendParts {
   // Only in a proxy: the name of this virtual cluster, and the list of all.
   std::string name = {};
   ListClusters clusters = {};
+  std::chrono::milliseconds history_interval{10'000};
 };
 
 // Answers come after at most 10 s; for records, 30 s.

@@ -6,6 +6,7 @@
 
 #include "admin/cluster/errors.h"
 #include "admin/cluster/offsets.h"
+#include "admin/cluster/paging/committed_records.h"
 #include "admin/cluster/paging/record_reader.h"
 #include "admin/cluster/topics.h"
 #include "protocol/messages/fetch_request.h"
@@ -19,11 +20,17 @@ using protocol::ErrorCode;
 // A partition that is read from its leader.
 class FetchedLog final : public ReadableLog {
  public:
-  FetchedLog(Requester& requester, TopicPartition partition, std::int32_t leader, OffsetRange range)
-      : requester_(requester), partition_(std::move(partition)), leader_(leader), range_(range) {}
+  FetchedLog(Requester& requester, TopicPartition partition, std::int32_t leader, OffsetRange range,
+             bool shows_aborted)
+      : requester_(requester),
+        partition_(std::move(partition)),
+        leader_(leader),
+        range_(range),
+        shows_aborted_(shows_aborted) {}
 
   std::int64_t start_offset() const override { return range_.earliest_offset; }
   std::int64_t last_stable_offset() const override { return range_.latest_offset; }
+  bool shows_aborted() const override { return shows_aborted_; }
   Outcome<Part> read(std::int64_t offset, std::int64_t bytes) const override;
   Outcome<std::optional<std::int64_t>> offset_at(std::int64_t timestamp_ms) const override;
 
@@ -32,6 +39,7 @@ class FetchedLog final : public ReadableLog {
   const TopicPartition partition_;
   const std::int32_t leader_;
   const OffsetRange range_;
+  const bool shows_aborted_;
 };
 
 Outcome<ReadableLog::Part> FetchedLog::read(std::int64_t offset, std::int64_t bytes) const {
@@ -123,12 +131,28 @@ Outcome<RecordPage> read_records(Requester& requester, const RecordQuery& query)
       latest = offsets_at(requester, *partitions, *query.search->end_time_ms, *latest);
     if (!earliest || !latest) return unexpected(earliest ? latest.error() : earliest.error());
   }
+  if (query.end_offsets.size() > partitions->size())
+    return refuse(ErrorCode::kInvalidRequest, "There are more 'end_offsets' than partitions.");
   std::vector<ReadablePartition> logs;
   for (const auto& [partition, leader] : *partitions) {
-    const OffsetRange range{(*earliest)[partition], (*latest)[partition]};
-    logs.push_back({partition.partition, std::make_unique<FetchedLog>(requester, partition, leader, range)});
+    OffsetRange range{(*earliest)[partition], (*latest)[partition]};
+    if (logs.size() < query.end_offsets.size())
+      range.latest_offset =
+          std::min(range.latest_offset, std::max(query.end_offsets[logs.size()], range.earliest_offset));
+    logs.push_back({partition.partition,
+                    std::make_unique<FetchedLog>(requester, partition, leader, range, query.with_aborted)});
   }
   return query.search ? search_page(logs, query) : read_page(logs, query);
+}
+
+Outcome<bool> has_records(Requester& requester, const TopicPartition& partition, std::int32_t leader,
+                          OffsetRange range) {
+  std::int64_t bytes_left = 1 << 20;
+  const auto reached = walk_committed(FetchedLog(requester, partition, leader, range, false),
+                                      range.earliest_offset, range.latest_offset, bytes_left,
+                                      [](const CommittedRecord&) { return WalkOn::kEndBefore; });
+  if (!reached) return unexpected(reached.error());
+  return *reached < range.latest_offset;
 }
 
 }  // namespace barnabas::admin::cluster

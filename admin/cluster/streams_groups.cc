@@ -53,6 +53,7 @@ StreamsGroupInfo info_of(StreamsGroupDescribeResponse::DescribedGroup&& group, s
     shown.member_id = std::move(member.member_id);
     shown.instance_id = std::move(member.instance_id);
     shown.client_id = std::move(member.client_id);
+    shown.client_host = std::move(member.client_host);
     shown.process_id = std::move(member.process_id);
     shown.member_epoch = member.member_epoch;
     shown.topology_epoch = member.topology_epoch;

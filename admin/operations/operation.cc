@@ -21,6 +21,8 @@ constexpr std::pair<std::string_view, std::string_view> kListKeys[] = {
     {"PlacementList", "topic_name partition_id"},
     {"TransactionList", "transactional_id"},
     {"ProducerList", "partition_id producer_id"},
+    {"TopicSummaryList", "topic_name"},
+    {"GroupSummaryList", "group_id"},
     {"QuotaList", "entity"},
     {"UserList", "user_name"},
     {"GroupConfigList", "name"},
@@ -109,7 +111,8 @@ void add_row(Router& router, Backend& backend, const Row& row) {
 
 void add_operation_routes(Router& router, Backend& backend) {
   using namespace operations;
-  for (const auto rows : {cluster_rows, partition_rows, offset_rows, transaction_rows, setting_rows})
+  for (const auto rows :
+       {cluster_rows, partition_rows, offset_rows, transaction_rows, setting_rows, summary_rows, doctor_rows})
     for (const Row& row : rows()) add_row(router, backend, row);
 }
 

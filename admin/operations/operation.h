@@ -31,9 +31,11 @@ struct Row {
 using Rows = std::vector<Row>;
 
 Rows cluster_rows();
+Rows doctor_rows();  // in admin/doctor
 Rows offset_rows();
 Rows partition_rows();
 Rows setting_rows();
+Rows summary_rows();
 Rows transaction_rows();
 
 }  // namespace barnabas::admin::operations

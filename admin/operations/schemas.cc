@@ -10,6 +10,12 @@ constexpr std::string_view kOfTransaction =
 constexpr std::string_view kOfList = "kind:string! metadata:CollectionMetadata! cluster_id:string!";
 constexpr std::string_view kOfQuota = "entity:map! values:map!";
 constexpr std::string_view kOfUser = "user_name:string! credentials:Credential[]!";
+constexpr std::string_view kOfTopicSummary =
+    "topic_name:string! is_internal:boolean! partitions_count:integer! replication_factor:integer! "
+    "offline_count:integer! under_replicated_count:integer! offsets_count:int64!? size_bytes:int64!? "
+    "groups:ReadingGroup[]!?";
+constexpr std::string_view kOfGroupSummary =
+    "group_id:string! type:string! state:string! members_count:integer! lag:int64!?";
 
 constexpr SchemaRow kOperationSchemas[] = {
     {"QuorumMember", "A node that has the metadata log. Null: the leader does not know.",
@@ -103,6 +109,43 @@ constexpr SchemaRow kOperationSchemas[] = {
     {"LogLevel", "A logger.", "name:string! level:string!"},
     {"LogLevelList", "The loggers of a broker.", "data:LogLevel[]!", false, kOfList},
     {"AlterLogLevelsRequest", "Levels by logger; null restores that of the logger root.", "levels:map!"},
+
+    {"ReadingGroup", "A group with its lag in one topic.", kOfGroupSummary},
+    {"TopicSummary",
+     "A topic. Offsets include markers and compacted records; the size is that of the leaders. Null: not "
+     "known.",
+     kOfTopicSummary},
+    {"TopicSummaryList", "Topics. total_count is for all pages.", "total_count:integer! data:TopicSummary[]!",
+     false, kOfList},
+    {"PartitionSummary", "A partition. Null: not known.",
+     "partition_id:integer! leader_id:integer!? replicas:integer[]! in_sync_replicas:integer[]! "
+     "earliest_offset:int64!? last_stable_offset:int64!? latest_offset:int64!? size_bytes:int64!?"},
+    {"TopicDetails", "A topic with its partitions.", kOfTopicSummary, true, "partitions:PartitionSummary[]!"},
+    {"GroupSummary", "A group. Its lag is null without offsets, or while a partition has no leader.",
+     kOfGroupSummary, false, "coordinator_id:integer! topics:string[]!"},
+    {"GroupSummaryList", "Groups. total_count is for all pages.", "total_count:integer! data:GroupSummary[]!",
+     false, kOfList},
+    {"MemberSummary", "A member of a group.",
+     "member_id:string! instance_id:string!? client_id:string! host:string! assignment:PartitionName[]!"},
+    {"GroupPosition", "The offset of a group. The lag is 0 if only markers and aborted records are left.",
+     kOfPartition, false, "offset:int64!? latest_offset:int64!? lag:int64!?"},
+    {"RebalanceCause", "Why a group has rebalanced.",
+     "time:datetime! client_id:string!? host:string!? reason:string!"},
+    {"GroupDetails", "A group. Its rebalances, the newest first, are from its COORDINATOR or from SAMPLES.",
+     kOfGroupSummary, true,
+     "coordinator_id:integer! topics:string[]! assignor:string!? members:MemberSummary[]! "
+     "offsets:GroupPosition[]! rebalances_from:string! rebalances:RebalanceCause[]!"},
+    {"HistoryPoint", "A sample; the rates count offsets. Null: not known.",
+     "time:datetime! written_per_second:number!? read_per_second:number!? lag:int64!?"},
+    {"History", "Samples, the oldest first.", "interval_ms:integer! data:HistoryPoint[]!", true},
+    {"Finding", "A problem. Its severity is ERROR or WARNING.",
+     "check:string! severity:string! summary:string! client:string!? evidence:string! cure:string! "
+     "topic_name:string!? group_id:string!? transactional_id:string!? broker_id:integer!?"},
+    {"FailedCheck", "What the doctor could not check.", "subject:string! reason:string!"},
+    {"Findings", "Problems, errors first. node_id names the node whose clients were observed.",
+     "node_id:integer!? observed_seconds:integer! omitted_count:integer! unchecked:FailedCheck[]! "
+     "data:Finding[]!",
+     true},
 };
 
 }  // namespace

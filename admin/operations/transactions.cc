@@ -1,4 +1,6 @@
 // Transactions as their coordinators know them, and producers as partitions know them (KIP-664).
+#include "admin/operations/transactions.h"
+
 #include <algorithm>
 
 #include "admin/cluster/cluster.h"
@@ -19,16 +21,6 @@
 
 namespace barnabas::admin::operations {
 namespace {
-
-using ActiveProducer = protocol::DescribeProducersResponse::ProducerState;
-
-struct Transaction {
-  std::int32_t coordinator = -1;
-  protocol::DescribeTransactionsResponse::TransactionState state = {};
-
-  bool is_open() const { return state.transaction_state == "Ongoing"; }
-  bool is_ending() const { return state.transaction_state.starts_with("Prepare"); }
-};
 
 Json transaction_json(const Job& job, const Transaction& transaction) {
   const auto& state = transaction.state;
@@ -55,32 +47,6 @@ std::optional<std::vector<TopicInfo>> transaction_storage(Job& job) {
   auto found = cluster::find_topics(unfiltered, {"__transaction_state"});
   if (!found && found.error().kind == BackendError::Kind::kUnauthorized) return std::nullopt;
   return job.take(std::move(found));
-}
-
-// Sorted by id. Brokers omit without an error what has no coordinator, and what they may not show.
-std::vector<Transaction> all_transactions(Job& job, const protocol::ListTransactionsRequest& filter) {
-  const auto storage = transaction_storage(job);
-  if (const auto offline = storage ? cluster::first_offline(*storage) : std::nullopt)
-    job.check(protocol::wire(ErrorCode::kLeaderNotAvailable),
-              concat("Not all transactions are known: partition ", *offline, " has no leader."));
-  if (job.access.authorizer() != nullptr) job.call(cluster::check_rights);
-  std::map<std::int32_t, protocol::DescribeTransactionsRequest> requests;
-  for (auto& [broker, response] :
-       job.ask_each<protocol::ListTransactionsResponse>(for_all_brokers(job, filter))) {
-    const auto listed = job.take(std::move(response));
-    job.check(listed.error_code);
-    for (const auto& one : listed.transaction_states)
-      requests[broker].transactional_ids.push_back(one.transactional_id);
-  }
-  std::vector<Transaction> all;
-  for (auto& [broker, response] : job.ask_each<protocol::DescribeTransactionsResponse>(std::move(requests)))
-    for (auto& state : job.take(std::move(response)).transaction_states)
-      if (state.error_code != protocol::wire(ErrorCode::kTransactionalIdNotFound) &&
-          job.check(state.error_code))
-        all.push_back({broker, std::move(state)});
-  std::ranges::sort(all, {},
-                    [](const Transaction& one) -> const auto& { return one.state.transactional_id; });
-  return all;
 }
 
 Json list_transactions(Job& job) {
@@ -150,26 +116,6 @@ Json abort_transaction(Job& job) {
   return transaction_json(job, now);
 }
 
-using ActiveProducers = std::map<std::pair<TopicPartition, std::int64_t>, ActiveProducer>;  // with its id
-
-ActiveProducers active_producers(Job& job, const cluster::Leaders& leaders) {
-  std::map<std::int32_t, protocol::DescribeProducersRequest> requests;
-  for (const auto& [name, leader] : leaders)
-    topic_entry(requests[leader].topics, name).partition_indexes.push_back(name.partition);
-  ActiveProducers producers;
-  for (auto& [broker, response] : job.ask_each<protocol::DescribeProducersResponse>(std::move(requests))) {
-    for (const auto& topic : job.take(std::move(response)).topics) {
-      for (const auto& one : topic.partitions) {
-        const TopicPartition name{topic.name, one.partition_index};
-        job.check(name, one.error_code, one.error_message);
-        for (const ActiveProducer& producer : one.active_producers)
-          producers[{name, producer.producer_id}] = producer;
-      }
-    }
-  }
-  return producers;
-}
-
 Json producer_list(const ActiveProducers& producers) {
   Json list = Json::array();
   for (const auto& [key, producer] : producers) {
@@ -229,6 +175,50 @@ Json abort_hanging(Job& job) {
 }
 
 }  // namespace
+
+// Brokers omit without an error what has no coordinator, and what they may not show.
+std::vector<Transaction> all_transactions(Job& job, const protocol::ListTransactionsRequest& filter) {
+  const auto storage = transaction_storage(job);
+  if (const auto offline = storage ? cluster::first_offline(*storage) : std::nullopt)
+    job.check(protocol::wire(ErrorCode::kLeaderNotAvailable),
+              concat("Not all transactions are known: partition ", *offline, " has no leader."));
+  if (job.access.authorizer() != nullptr) job.call(cluster::check_rights);
+  std::map<std::int32_t, protocol::DescribeTransactionsRequest> requests;
+  for (auto& [broker, response] :
+       job.ask_each<protocol::ListTransactionsResponse>(for_all_brokers(job, filter))) {
+    const auto listed = job.take(std::move(response));
+    job.check(listed.error_code);
+    for (const auto& one : listed.transaction_states)
+      requests[broker].transactional_ids.push_back(one.transactional_id);
+  }
+  std::vector<Transaction> all;
+  for (auto& [broker, response] : job.ask_each<protocol::DescribeTransactionsResponse>(std::move(requests)))
+    for (auto& state : job.take(std::move(response)).transaction_states)
+      if (state.error_code != protocol::wire(ErrorCode::kTransactionalIdNotFound) &&
+          job.check(state.error_code))
+        all.push_back({broker, std::move(state)});
+  std::ranges::sort(all, {},
+                    [](const Transaction& one) -> const auto& { return one.state.transactional_id; });
+  return all;
+}
+
+ActiveProducers active_producers(Job& job, const cluster::Leaders& leaders) {
+  std::map<std::int32_t, protocol::DescribeProducersRequest> requests;
+  for (const auto& [name, leader] : leaders)
+    topic_entry(requests[leader].topics, name).partition_indexes.push_back(name.partition);
+  ActiveProducers producers;
+  for (auto& [broker, response] : job.ask_each<protocol::DescribeProducersResponse>(std::move(requests))) {
+    for (const auto& topic : job.take(std::move(response)).topics) {
+      for (const auto& one : topic.partitions) {
+        const TopicPartition name{topic.name, one.partition_index};
+        job.check(name, one.error_code, one.error_message);
+        for (const ActiveProducer& producer : one.active_producers)
+          producers[{name, producer.producer_id}] = producer;
+      }
+    }
+  }
+  return producers;
+}
 
 Rows transaction_rows() {
   return {

@@ -135,6 +135,19 @@ std::string detail::key_part(const TopicPartition& partition) {
   return list_key(partition.topic, partition.partition);
 }
 
+// The list reports invalid parameters when it is sent.
+detail::Page detail::page_of(const Request& request, const std::vector<std::string>& keys) {
+  Page page;
+  const auto selection = read_list_selection(request);
+  for (std::size_t index = 0; selection && index < keys.size(); ++index) {
+    if (!lower_case(keys[index]).contains(selection->filter)) continue;
+    ++page.matches;
+    if (keys[index] > selection->after && page.indexes.size() <= selection->page_size)
+      page.indexes.push_back(index);
+  }
+  return page;
+}
+
 void send_batches(Call call, const Json& head, ListSource source) {
   auto selection = read_list_selection(*call.request);
   if (!selection) return call.bad_request(selection.error());

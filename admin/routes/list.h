@@ -14,6 +14,11 @@ namespace detail {
 std::string key_part(std::string_view name);
 std::string key_part(std::int64_t number);
 std::string key_part(const TopicPartition& partition);
+struct Page {
+  std::vector<std::size_t> indexes;  // ascending
+  std::size_t matches = 0;
+};
+Page page_of(const Request& request, const std::vector<std::string>& keys);
 }  // namespace detail
 
 // The names and numbers that identify an item in its list. Keys sort as their parts do, and the key of the
@@ -64,6 +69,20 @@ Answer<std::vector<Item>> then_list(Call call, std::string_view kind, Key key, S
   return then<std::vector<Item>>(std::move(call), [kind, key, show](Call asked, std::vector<Item> items) {
     send_list(std::move(asked), kind, std::move(items), key, show);
   });
+}
+
+// For items that are expensive to complete: drops those that the response will not have, except one that
+// shows that a page follows. `items` are sorted by their keys. Returns how many match the filter, on all
+// pages.
+template <class Item, class Key>
+std::size_t keep_page(const Request& request, std::vector<Item>& items, Key key) {
+  std::vector<std::string> keys;
+  for (const Item& item : items) keys.push_back(list_key(std::invoke(key, item)));
+  const detail::Page page = detail::page_of(request, keys);
+  std::vector<Item> kept;
+  for (const std::size_t index : page.indexes) kept.push_back(std::move(items[index]));
+  items = std::move(kept);
+  return page.matches;
 }
 
 // The parameters that these functions read.

@@ -109,6 +109,7 @@ Json record_json(const RecordQuestion& question, const Record& record) {
             {"offset", record.offset},
             {"timestamp", format_time(record.timestamp_ms)},
             {"timestamp_type", record.log_append_time ? "LOG_APPEND_TIME" : "CREATE_TIME"}};
+  if (record.is_aborted) json["is_aborted"] = true;
   add_content(json, "key", record.key, question.key);
   add_content(json, "value", record.value, question.value);
   json["headers"] = Json::array();
@@ -153,6 +154,12 @@ RecordQuestion read_record_question(const Request& request) {
     ++starts;
   }
   if (starts > 1) parameters.fail("Only one of 'offset', 'offsets', 'time' and 'tail' may be given.");
+  if (const auto offsets = request.query_value("end_offsets")) {
+    const auto ends = parse_offsets(*offsets);
+    if (!ends) parameters.fail("'end_offsets' must be offsets separated by commas.");
+    query.end_offsets = ends.value_or(FromOffsets{}).offsets;
+  }
+  query.with_aborted = parse_flag(request.query_value(kWithAborted.name).value_or("")).value_or(false);
   question.search = read_search(request, parameters);
   question.key = parameters.format("key");
   question.value = parameters.format("value");

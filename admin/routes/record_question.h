@@ -10,6 +10,8 @@ namespace barnabas::admin {
 inline constexpr QueryParameter kKeyFormat{"key", "string", "How keys are shown: text, json or base64."};
 inline constexpr QueryParameter kValueFormat{"value", "string",
                                              "How values are shown: text, json or base64."};
+inline constexpr QueryParameter kWithAborted{
+    "aborted", "boolean", "Whether records of aborted transactions are included, with is_aborted."};
 inline constexpr QueryParameter kFilterText{"text", "string",
                                             "Only records that contain this text; up to 1024 bytes."};
 inline constexpr QueryParameter kFilterParts{

@@ -125,7 +125,10 @@ void add_record_routes(Router& router, Backend& backend) {
                   "Start each partition at the first record that is not older; ISO 8601 or milliseconds."},
                  {"tail", "integer",
                   "Start this many records before the end; at most 10000 for several partitions."},
+                 {"end_offsets", "string",
+                  "End before these offsets, one for each partition read. With 'tail', pages backwards."},
                  {"limit", "integer", "The maximum number of records: 100 by default, at most 10000."},
+                 kWithAborted,
                  kKeyFormat,
                  kValueFormat},
        .response_schema = "RecordDataList"});
@@ -147,6 +150,7 @@ void add_record_routes(Router& router, Backend& backend) {
                  {"cursor", "string", "Continue here; from the previous response."},
                  {"scan_bytes", "integer", "Answer after so many bytes: 16 MiB by default, at most 256 MiB."},
                  {"limit", "integer", "Answer after so many matches: 100 by default, at most 10000."},
+                 kWithAborted,
                  kKeyFormat,
                  kValueFormat},
        .response_schema = "RecordSearchData"});

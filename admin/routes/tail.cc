@@ -149,6 +149,7 @@ void add_tail_route(Router& router, Backend& backend) {
                  kFilterText,
                  kFilterParts,
                  kFilterIgnoresCase,
+                 kWithAborted,
                  kKeyFormat,
                  kValueFormat},
        .response_schema = "RecordEventData",

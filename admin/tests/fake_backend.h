@@ -220,6 +220,7 @@ class FakeBackend : public BrokerBackend {
                                                        {{"s-1",
                                                          "static-1",
                                                          "client-1",
+                                                         "/127.0.0.1",
                                                          "process-1",
                                                          3,
                                                          2,

@@ -138,13 +138,15 @@ TEST_F(RequestBodies, EveryRouteRejectsUnknownQueryParameters) {
   for (const Route& route : router.routes()) {
     const Reply reply =
         ask(route.method, path_of(route) + "?no_such_parameter=1", route.request_schema.empty() ? "" : "{}");
-    EXPECT_EQ(reply.status, route.ignores_unknown_query ? 200 : 400) << route.method << " " << route.path;
+    const int accepted = route.path.ends_with("{file}") ? 404 : route.success_status;
+    EXPECT_EQ(reply.status, route.ignores_unknown_query ? accepted : 400)
+        << route.method << " " << route.path;
   }
   expect_nothing_changed();
   expect_error(get("/barnabas/v1/topics/orders/records?partiton=1"), 400, 400,
                "Unrecognized query parameter: partiton. Did you mean 'partition'? Known parameters: "
                "partition, offset, "
-               "offsets, time, tail, limit, key, value.");
+               "offsets, time, tail, end_offsets, limit, aborted, key, value.");
   expect_error(get(concat(kTopicsPath, "/orders/partitions/0?limit=1")), 400, 400,
                "Unrecognized query parameter: limit. This path takes none.");
   expect_error(get("/barnabas/v1/topics/orders/records?partition=1&partition=2"), 400, 400,
@@ -282,16 +284,14 @@ TEST_F(RequestBodies, RootLinksToThePartsOfTheApi) {
   for (const auto& [name, path] : {std::pair{"openapi", "/openapi.json"},
                                    {"metrics", "/metrics"},
                                    {"readiness", "/readyz"},
+                                   {"console", "/console/"},
                                    {"clusters", "/v3/clusters"}}) {
     EXPECT_EQ(links[name]["related"], url(path));
     EXPECT_EQ(get(path).status, 200);
   }
   const Reply page = ask("GET", "/", "", {"Accept: text/html,application/xhtml+xml;q=0.9,*/*;q=0.8"});
-  EXPECT_EQ(page.status, 200);
-  EXPECT_EQ(page.headers.at("content-type"), "text/html; charset=utf-8");
-  for (const char* path : {"/openapi.json", "/metrics", "/readyz", "/v3/clusters"})
-    EXPECT_NE(page.body.find(concat("href=\"", path, "\"")), std::string::npos) << path;
-  EXPECT_EQ(page.body.find("://"), std::string::npos) << "the page loads nothing from elsewhere";
+  EXPECT_EQ(page.status, 302);
+  EXPECT_EQ(page.headers.at("location"), "console/");
 }
 
 }  // namespace

@@ -7,7 +7,9 @@
 
 #include "apps/cluster_program.h"
 #include "apps/command_line.h"
+#include "apps/console_program.h"
 #include "apps/container/entry.h"
+#include "apps/doctor_program.h"
 #include "apps/proxy_program.h"
 #include "apps/proxy_settings.h"
 #include "apps/registry_program.h"
@@ -54,6 +56,10 @@ int main(int argc, char** argv) {
       return apps::run_storage_tool(line->arguments);
     case apps::Command::kContainer:
       return apps::run_container(line->arguments);
+    case apps::Command::kConsole:
+      return apps::run_console(line->arguments);
+    case apps::Command::kDoctor:
+      return apps::run_doctor(line->arguments);
     case apps::Command::kTools:
       for (const tools::Tool& tool : tools::all_tools())
         std::printf("kafka-%s\n", std::string(tool.name).c_str());

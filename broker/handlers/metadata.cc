@@ -248,6 +248,12 @@ void handle_metadata(const api::RequestContext& context, MetadataService& servic
     return reply.send(
         answer(service, *image, *context.client, access, context.api_version, request, refused));
   }
+  for (const std::string& topic : missing)
+    if (service.note && !is_internal_topic(topic))
+      service.note({.kind = ClientEvent::Kind::kCreatedTopic,
+                    .subject = topic,
+                    .client_id = context.client_id_or_empty(),
+                    .host = context.client->peer_address});
   // Another broker may not have opened its new partitions yet. It would refuse the first batch of a producer
   // and accept the second. So the client learns of the topic only when it asks again, as with Apache Kafka.
   auto before = image->brokers().size() > 1 ? image : nullptr;

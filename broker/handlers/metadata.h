@@ -20,7 +20,8 @@ struct MetadataService {
   TopicCreator& creator;
   const AdvertisedAddresses& addresses;
   UnreachedAddresses& unreached;
-  std::function<bool()> auto_create_topics;  // auto.create.topics.enable
+  std::function<bool()> auto_create_topics;    // auto.create.topics.enable
+  std::function<void(ClientEvent)> note = {};  // gets the topics that clients create by asking for them
 };
 
 // If topics are created, the response is sent after that, so that the client need not retry.

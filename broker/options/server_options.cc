@@ -15,9 +15,13 @@ constexpr Option kOptions[] = {
     {"admin.authentication", kString, "token", one_of("token, basic"), kReadOnly, kActs,
      "token: admin.token gives access to the HTTP API; basic: also the broker's users, with passwords and "
      "ACLs."},
+    {"admin.history.interval.ms", kInt, "10000", at_least(100), kReadOnly, kActs,
+     "Time between the samples for the plots of the console and for the doctor. The last 360 are kept."},
     {"admin.listeners", kList, "http://127.0.0.1:9080", list_of(""), kReadOnly, kActs,
      "Addresses of the HTTP API: http://host:port, https://host:port, or auto[:PORT] to follow the "
      "listeners; empty for none."},
+    {"admin.read.only", kBoolean, "false", any_value(), kReadOnly, kActs,
+     "Whether the HTTP API and the console refuse all changes, also with the token."},
     {"admin.schema.registry.url", kPassword, std::nullopt, any_value(), kReadOnly, kActs,
      "A schema registry elsewhere, for the HTTP API and seed files: http://[user:password@]host:port."},
     {"admin.token", kPassword, std::nullopt, any_value(), kReadOnly, kActs,

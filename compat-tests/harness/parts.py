@@ -25,6 +25,8 @@ PARTS = {
                      "records, groups, transactions, topics and HTTP on every layout", jobs=2),
     "testing": Part("testing/tests", "barnabas languages", "the controls for tests, and the Python wheel",
                     jobs=2),
+    "console": Part("console/tests", "barnabas kafka browser",
+                    "the console in Chromium; the doctor with real clients", jobs=2),
     # Clients and tools.
     "clients": Part("clients/tests", "clients", "librdkafka's C and C++ API", jobs=2),
     "tools": Part("tools/tests", "barnabas kafka", "Kafka's tools, and ours compared with them", jobs=3,

@@ -159,6 +159,7 @@ void ClassicProtocol::add_member(JoinCommand&& command, std::string member_id, J
   // The client does not know its member id yet, so it cannot send heartbeats. Without this limit, the group
   // would wait forever for a client that is gone.
   set_session(added, group, kNewMemberJoinTimeoutMs, now);
+  causes_.note(ClientEvent::Kind::kJoined, group.id(), added, "The member joined.", now);
   rebalance_or_complete_join(group, concat("adding member ", added.id, "; client reason: ", command.reason),
                              now, effects);
 }
@@ -171,6 +172,9 @@ void ClassicProtocol::update_member(JoinCommand&& command, ClassicMember& member
     // The member has joined again on another connection, so this answer is not read any more.
     refuse(std::move(earlier), ErrorCode::kRebalanceInProgress, member.id, effects);
   }
+  if (group.can_rebalance())
+    causes_.note(ClientEvent::Kind::kChanged, group.id(), member,
+                 with_reason("The member asked for a new assignment.", command.reason), now);
   rebalance_or_complete_join(
       group, concat("member ", member.id, " joins again; client reason: ", command.reason), now, effects);
 }
@@ -198,10 +202,14 @@ void ClassicProtocol::replace_static_member(JoinCommand&& command, std::string o
         return persist_replacement(command.can_skip_assignment, std::move(old_id), std::move(new_id),
                                    std::move(before), group, effects);
       }
+      causes_.note(ClientEvent::Kind::kChanged, group.id(), member,
+                   "The static member returned with another assignor.", now);
       return rebalance_or_complete_join(group, concat("static member ", new_id, " changes the protocol"), now,
                                         effects);
     case GroupState::kCompletingRebalance:
       // The leader may be computing an assignment for the old member id.
+      causes_.note(ClientEvent::Kind::kChanged, group.id(), member,
+                   "The static member returned during a rebalance.", now);
       return prepare_rebalance(group, concat("static member ", new_id, " joins again"), now, effects);
     case GroupState::kPreparingRebalance:
     case GroupState::kEmpty:

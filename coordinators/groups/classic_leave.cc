@@ -28,7 +28,7 @@ void ClassicProtocol::leave(const LeaveCommand& command, Answerer<LeaveReply> an
   std::size_t left = 0;
   for (const LeavingMember& leaving : command.members) {
     const ErrorCode error =
-        group != nullptr ? remove_leaving(leaving, *group, effects) : ErrorCode::kUnknownMemberId;
+        group != nullptr ? remove_leaving(leaving, *group, now, effects) : ErrorCode::kUnknownMemberId;
     if (error == ErrorCode::kNone) ++left;
     reply.members.push_back({leaving.member_id, leaving.instance_id, error});
   }
@@ -54,7 +54,7 @@ void ClassicProtocol::leave(const LeaveCommand& command, Answerer<LeaveReply> an
   };
 }
 
-ErrorCode ClassicProtocol::remove_leaving(const LeavingMember& leaving, ClassicGroup& group,
+ErrorCode ClassicProtocol::remove_leaving(const LeavingMember& leaving, ClassicGroup& group, Instant now,
                                           Effects& effects) {
   std::string id = leaving.member_id;
   if (id.empty()) {
@@ -68,7 +68,7 @@ ErrorCode ClassicProtocol::remove_leaving(const LeavingMember& leaving, ClassicG
   }
   logger.info("Member ", id, " has left group ", group.id(),
               "; client reason: ", leaving.reason.empty() ? "not provided" : leaving.reason);
-  remove_member(group, id, effects);
+  drop_member(group, id, with_reason("The member left.", leaving.reason), now, effects);
   return ErrorCode::kNone;
 }
 

@@ -14,6 +14,7 @@
 #include "coordinators/groups/effects.h"
 #include "coordinators/groups/group_settings.h"
 #include "coordinators/groups/group_table.h"
+#include "coordinators/groups/heartbeats/rebalance_causes.h"
 
 namespace barnabas::groups {
 
@@ -47,6 +48,8 @@ class ClassicProtocol {
   void interrupt(ClassicGroup& group, Effects& effects);
   // Removes a group and its deadlines. Fails its parked requests with UNKNOWN_MEMBER_ID.
   void erase(ClassicGroup& group, Effects& effects);
+
+  const RebalanceCauses& causes() const { return causes_; }
 
  private:
   // classic_join.cc
@@ -85,7 +88,7 @@ class ClassicProtocol {
   void reset_assignments(ClassicGroup& group, ErrorCode error, Instant now, Effects& effects);
 
   // classic_leave.cc
-  ErrorCode remove_leaving(const LeavingMember& leaving, ClassicGroup& group, Effects& effects);
+  ErrorCode remove_leaving(const LeavingMember& leaving, ClassicGroup& group, Instant now, Effects& effects);
 
   // classic_rebalance.cc
   void rebalance_or_complete_join(ClassicGroup& group, std::string_view reason, Instant now,
@@ -101,6 +104,9 @@ class ClassicProtocol {
   void set_session(ClassicMember& member, const ClassicGroup& group, std::int64_t timeout_ms, Instant now);
   // Removes a member or a pending member, and its deadline. Fails its parked requests with UNKNOWN_MEMBER_ID.
   void remove_member(ClassicGroup& group, const std::string& member_id, Effects& effects);
+  // The same for a member that leaves or fails. `reason` is a sentence.
+  void drop_member(ClassicGroup& group, const std::string& member_id, std::string reason, Instant now,
+                   Effects& effects);
   void answer_join(ClassicGroup& group, ClassicMember& member, JoinReply reply, Effects& effects);
   // Answers all parked requests of the group.
   void answer_all(ClassicGroup& group, ErrorCode error, Effects& effects);
@@ -109,6 +115,7 @@ class ClassicProtocol {
   Random& random_;
   Deadlines& deadlines_;
   GroupTable& table_;
+  RebalanceCauses causes_;
 };
 
 // The answer to a join that succeeds: the current generation, without its members.

@@ -77,7 +77,7 @@ void ClassicProtocol::complete_join(ClassicGroup& group, Instant now, Effects& e
   }
   for (const std::string& id : missing) {
     logger.info("Group ", group.id(), " removed member ", id, ", which has not rejoined in time.");
-    remove_member(group, id, effects);
+    drop_member(group, id, "The member did not join again within its rebalance timeout.", now, effects);
   }
   if (!group.elect_joined_leader() && group.size() > 0) {
     // Only static members are left and none has rejoined: wait for them or for
@@ -142,6 +142,13 @@ void ClassicProtocol::remove_member(ClassicGroup& group, const std::string& memb
   }
 }
 
+void ClassicProtocol::drop_member(ClassicGroup& group, const std::string& member_id, std::string reason,
+                                  Instant now, Effects& effects) {
+  if (const ClassicMember* member = group.find(member_id))
+    causes_.note(ClientEvent::Kind::kLeft, group.id(), *member, std::move(reason), now);
+  remove_member(group, member_id, effects);
+}
+
 void ClassicProtocol::set_session(ClassicMember& member, const ClassicGroup& group, std::int64_t timeout_ms,
                                   Instant now) {
   const std::int64_t at_ms = now.mono_ms + timeout_ms;
@@ -201,7 +208,7 @@ void ClassicProtocol::expire_session(ClassicGroup& group, const std::string& mem
   ClassicMember* member = group.find(member_id);
   if (member == nullptr || member->proves_life()) return;
   logger.info("Member ", member_id, " of group ", group.id(), " has failed, removing it.");
-  remove_member(group, member_id, effects);
+  drop_member(group, member_id, "The member sent no heartbeat within its session timeout.", now, effects);
   if (group.in(GroupState::kStable) || group.in(GroupState::kCompletingRebalance)) {
     rebalance_or_complete_join(group, concat("removing member ", member_id, " on heartbeat expiration"), now,
                                effects);
@@ -215,7 +222,8 @@ void ClassicProtocol::expire_sync(ClassicGroup& group, std::int32_t generation_i
   if (generation_id != group.generation_id() || group.pending_sync.empty()) return;
   if (!group.in(GroupState::kCompletingRebalance) && !group.in(GroupState::kStable)) return;
   const std::vector<std::string> missing(group.pending_sync.begin(), group.pending_sync.end());
-  for (const std::string& id : missing) remove_member(group, id, effects);
+  for (const std::string& id : missing)
+    drop_member(group, id, "The member did not ask for its assignment in time.", now, effects);
   prepare_rebalance(group,
                     concat("removing ", missing.size(), " members that have not sent SyncGroup in time"), now,
                     effects);

@@ -300,6 +300,11 @@ void GroupCoordinator::delete_groups(std::vector<std::string> group_ids,
   }
 }
 
+void GroupCoordinator::copy_causes_to(std::vector<ClientEvent>& all) const {
+  for (const HostPtr& host : hosts())
+    host->inspect([&all](const GroupShard& shard) { shard.copy_causes_to(all); });
+}
+
 GroupCounts GroupCoordinator::counts() const {
   GroupCounts sum;
   for (const HostPtr& host : hosts()) {

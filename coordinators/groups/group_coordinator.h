@@ -101,6 +101,8 @@ class GroupCoordinator {
   const GroupSettings& settings() const { return settings_; }
   // Summed over the shards, for metrics.
   GroupCounts counts() const;
+  // Appends the latest causes of rebalances, since this broker coordinates the groups.
+  void copy_causes_to(std::vector<ClientEvent>& all) const;
   // Milliseconds to load a partition.
   const Summary& load_times() const { return *shards_.environment().load_times; }
 

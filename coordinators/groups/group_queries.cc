@@ -175,6 +175,11 @@ void GroupShard::write_removal(std::vector<GroupRecord>&& records, share::Record
   };
 }
 
+void GroupShard::copy_causes_to(std::vector<ClientEvent>& all) const {
+  for (const auto* causes : {&classic_.causes(), &consumers_.causes(), &shares_.causes(), &streams_.causes()})
+    causes->copy_to(all);
+}
+
 GroupCounts GroupShard::counts() const {
   GroupCounts out;
   for (const auto& [id, group] : table_.groups())

@@ -123,6 +123,7 @@ class GroupShard {
                      Effects& effects);
   void topics_deleted(const std::vector<DeletedTopic>& topics, Effects& effects) const;
   GroupCounts counts() const;
+  void copy_causes_to(std::vector<ClientEvent>& all) const;
 
   // --- Transactions ---
   // Writes the marker; replay_end_transaction follows its append.

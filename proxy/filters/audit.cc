@@ -1,5 +1,6 @@
 #include "proxy/filters/audit.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -27,6 +28,7 @@ void Audit::write(const Requester& who, const AuditEvent& event) {
   {
     const MutexLock lock(mutex_);
     ++counts_[{std::string(event.event), std::string(event.result), std::string(event.rule)}];
+    if (!is_routine) remember(hash, fields);
     if (level_ < (is_routine ? AuditLevel::kAll : AuditLevel::kRefusals)) return;
     if (!is_change) {
       const std::int64_t now = clock_.monotonic_ms();
@@ -52,6 +54,24 @@ void Audit::write(const Requester& who, const AuditEvent& event) {
   if (repeats > 0) line["repeats"] = repeats;
   if (left_out > 0) line["left_out"] = left_out;
   logger.info(line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
+}
+
+void Audit::remember(std::size_t hash, std::span<const std::pair<const char*, std::string_view>> fields) {
+  if (const auto known = std::ranges::find(refusals_, hash, &Refused::hash); known != refusals_.end()) {
+    std::rotate(known, known + 1, refusals_.end());
+  } else {
+    if (refusals_.size() == kRefusalsMax) refusals_.erase(refusals_.begin());
+    Refused& added = refusals_.emplace_back();
+    added.hash = hash;
+    for (const auto& [key, text] : fields) added.fields.emplace_back(key, text.substr(0, kTextBytesMax));
+  }
+  ++refusals_.back().count;
+  refusals_.back().last_ms = clock_.wall_ms();
+}
+
+std::vector<Audit::Refused> Audit::refusals() const {
+  const MutexLock lock(mutex_);
+  return refusals_;
 }
 
 Audit::Counts Audit::counts() const {

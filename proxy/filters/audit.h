@@ -3,10 +3,13 @@
 
 #include <cstdint>
 #include <map>
+#include <span>
 #include <string>
 #include <string_view>
 #include <tuple>
 #include <unordered_map>
+#include <utility>
+#include <vector>
 
 #include "common/clock.h"
 #include "common/mutex.h"
@@ -41,6 +44,16 @@ class Audit {
   // By event, result and rule.
   Counts counts() const;
 
+  // Equal events that are no changes and no accepted logins, at any level.
+  struct Refused {
+    std::size_t hash = 0;
+    std::vector<std::pair<const char*, std::string>> fields;  // those of the line in the log
+    std::int64_t count = 0, last_ms = 0;                      // since 1970
+  };
+  static constexpr std::size_t kRefusalsMax = 100;
+  // The latest is last.
+  std::vector<Refused> refusals() const;
+
   // Equal events within this time have one line; the next line says how many there were. Changes always have
   // one.
   static constexpr std::int64_t kFoldedMs = 10'000;
@@ -55,10 +68,14 @@ class Audit {
   };
   static constexpr std::size_t kSeenMax = 10'000;
 
+  void remember(std::size_t hash, std::span<const std::pair<const char*, std::string_view>> fields)
+      REQUIRES(mutex_);
+
   const std::string cluster_;
   const AuditLevel level_;
   const Clock& clock_;
   mutable Mutex mutex_;
+  std::vector<Refused> refusals_ GUARDED_BY(mutex_);
   Counts counts_ GUARDED_BY(mutex_);
   std::unordered_map<std::size_t, Seen> seen_ GUARDED_BY(mutex_);  // by the hash of the event
   std::int64_t second_ GUARDED_BY(mutex_) = 0;

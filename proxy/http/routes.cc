@@ -3,6 +3,7 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
+#include "admin/console/routes.h"
 #include "admin/openapi.h"
 #include "admin/routes/own_list.h"
 #include "admin/time_text.h"
@@ -91,6 +92,21 @@ Items list_of_connections(const Proxy& proxy) {
     for (const auto& connection : cluster->connections().list()) {
       items.push_back({name, static_cast<std::int64_t>(connection->identity.id),
                        [name, connection] { return connection_json(name, *connection); }});
+    }
+  }
+  return items;
+}
+
+Items list_of_refusals(const Proxy& proxy) {
+  Items items;
+  for (const auto& cluster : proxy.clusters()) {
+    for (Audit::Refused& one : cluster->filters().audit().refusals()) {
+      items.push_back({cluster->settings().name, std::ssize(items), [refused = std::move(one)] {
+                         Json json{{"last_at", admin::format_time(refused.last_ms)},
+                                   {"count", refused.count}};
+                         for (const auto& [key, text] : refused.fields) json[key] = text;
+                         return json;
+                       }});
     }
   }
   return items;
@@ -186,6 +202,18 @@ Json differences_json(const VirtualCluster& cluster) {
           {"skipped", counters.skipped.value()},   {"differences", std::move(differences)}};
 }
 
+void show_links(const RequestPtr& request, Responder responder) {
+  if (admin::console::wants_page(*request)) return responder.send(admin::console::redirect());
+  responder.send(json_response({{"kind", "BarnabasProxy"},
+                                {"openapi", {{"related", "/openapi.json"}}},
+                                {"resources", {{"related", "/v3/clusters"}}},
+                                {"clusters", {{"related", "/barnabas/v1/proxy/clusters"}}},
+                                {"connections", {{"related", "/barnabas/v1/proxy/connections"}}},
+                                {"metrics", {{"related", "/metrics"}}},
+                                {"readiness", {{"related", "/readyz"}}},
+                                {"console", {{"related", "/console/"}}}}));
+}
+
 void add_lists(admin::Router& router, const Proxy& proxy) {
   add_list(router, "/barnabas/v1/proxy/clusters", "listProxyClusters",
            "The virtual clusters and their brokers.", {{"kind", "ProxyClusterList"}},
@@ -193,6 +221,9 @@ void add_lists(admin::Router& router, const Proxy& proxy) {
   add_list(router, "/barnabas/v1/proxy/connections", "listProxyConnections",
            "The open connections, with the client's id and software.", {{"kind", "ProxyConnectionList"}},
            [&proxy] { return list_of_connections(proxy); });
+  add_list(router, "/barnabas/v1/proxy/refusals", "listProxyRefusals",
+           "The last 100 different refusals of each cluster, with the fields of the audit log.",
+           {{"kind", "ProxyRefusalList"}}, [&proxy] { return list_of_refusals(proxy); });
   Json not_compared = Json::array();
   for (const compare::LeftOut& row : compare::left_out())
     not_compared.push_back({{"fields", row.fields}, {"reason", row.reason}});
@@ -210,15 +241,13 @@ void add_lists(admin::Router& router, const Proxy& proxy) {
 
 admin::Router make_proxy_api(const Proxy& proxy, Reload reload) {
   admin::Router router;
-  add(router, "/", "getEntryPoint", "Links to the other paths.", [] {
-    return Json{{"kind", "BarnabasProxy"},
-                {"openapi", {{"related", "/openapi.json"}}},
-                {"resources", {{"related", "/v3/clusters"}}},
-                {"clusters", {{"related", "/barnabas/v1/proxy/clusters"}}},
-                {"connections", {{"related", "/barnabas/v1/proxy/connections"}}},
-                {"metrics", {{"related", "/metrics"}}},
-                {"readiness", {{"related", "/readyz"}}}};
-  });
+  router.add({.method = "GET",
+              .path = "/",
+              .operation_id = "getEntryPoint",
+              .summary = "Links to the other paths. Leads browsers to the console.",
+              .handler = show_links,
+              .ignores_unknown_query = true});
+  admin::console::add_routes(router);
   add(router, "/livez", "getLiveness", "200 as long as the process responds.",
       [] { return Json{{"alive", true}}; });
   add_lists(router, proxy);

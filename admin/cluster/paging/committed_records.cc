@@ -18,8 +18,8 @@ constexpr std::int64_t kReadBytesMax = 1 << 18;
 class CommittedWalk {
  public:
   using Show = std::function<WalkOn(const CommittedRecord&)>;
-  CommittedWalk(std::int64_t from, std::int64_t end, const Show& show)
-      : next_offset_(from), end_(end), show_(show) {}
+  CommittedWalk(std::int64_t from, std::int64_t end, bool shows_aborted, const Show& show)
+      : next_offset_(from), end_(end), shows_aborted_(shows_aborted), show_(show) {}
 
   bool is_done() const { return done_ || next_offset_ >= end_; }
   std::int64_t next_offset() const { return std::min(next_offset_, end_); }
@@ -32,8 +32,9 @@ class CommittedWalk {
       if (outcome == records::SplitOutcome::kLegacy) continue;
       if (outcome != records::SplitOutcome::kBatch) break;
       if (batch.next_offset() <= next_offset_) continue;
-      if (!aborted.contains(batch)) {
-        if (auto failure = add_records(batch)) return failure;
+      const bool is_hidden = aborted.contains(batch);
+      if (!is_hidden || (shows_aborted_ && !batch.is_control())) {
+        if (auto failure = add_records(batch, is_hidden)) return failure;
       }
       if (!done_) next_offset_ = batch.next_offset();
     }
@@ -41,13 +42,13 @@ class CommittedWalk {
   }
 
  private:
-  std::optional<BackendError> add_records(const records::BatchView& batch) {
+  std::optional<BackendError> add_records(const records::BatchView& batch, bool is_aborted) {
     const bool log_append_time = batch.timestamp_type() == records::TimestampType::kLogAppendTime;
     records::BatchRecords walk(batch);
     while (const records::RecordView* view = walk.next()) {
       if (walk.offset() < next_offset_) continue;
       if (walk.offset() >= end_) return std::nullopt;
-      const WalkOn on = show_({walk.offset(), walk.timestamp(), log_append_time, *view});
+      const WalkOn on = show_({walk.offset(), walk.timestamp(), log_append_time, *view, is_aborted});
       next_offset_ = on == WalkOn::kEndBefore ? walk.offset() : walk.offset() + 1;
       done_ = on != WalkOn::kNext;
       if (done_) return std::nullopt;
@@ -60,6 +61,7 @@ class CommittedWalk {
 
   std::int64_t next_offset_;
   const std::int64_t end_;
+  const bool shows_aborted_;
   const Show& show_;
   bool done_ = false;
 };
@@ -69,7 +71,7 @@ class CommittedWalk {
 Result<std::int64_t, BackendError> walk_committed(const ReadableLog& log, std::int64_t from, std::int64_t end,
                                                   std::int64_t& bytes_left,
                                                   const std::function<WalkOn(const CommittedRecord&)>& show) {
-  CommittedWalk walk(from, end, show);
+  CommittedWalk walk(from, end, log.shows_aborted(), show);
   std::int64_t read_bytes = kFirstReadBytes;
   for (bool first = true; !walk.is_done() && (first || bytes_left > 0); first = false) {
     walk.skip_to(log.start_offset());  // retention may delete segments meanwhile

@@ -17,6 +17,7 @@ struct CommittedRecord {
   std::int64_t timestamp_ms = 0;
   bool log_append_time = false;
   const records::RecordView& content;  // valid only during the call
+  bool is_aborted = false;
 };
 
 enum class WalkOn : std::uint8_t { kNext, kEndHere, kEndBefore };

@@ -22,6 +22,7 @@ class ReadableLog {
   virtual ~ReadableLog() = default;
   virtual std::int64_t start_offset() const = 0;  // rises when retention deletes segments
   virtual std::int64_t last_stable_offset() const = 0;
+  virtual bool shows_aborted() const { return false; }  // their records, but no markers
   // Returns at least one batch, and none only if compaction has removed everything up to the last stable
   // offset.
   virtual Result<Part, BackendError> read(std::int64_t offset, std::int64_t bytes) const = 0;

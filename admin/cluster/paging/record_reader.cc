@@ -30,6 +30,7 @@ Record copy(const CommittedRecord& from) {
   record.offset = from.offset;
   record.timestamp_ms = from.timestamp_ms;
   record.log_append_time = from.log_append_time;
+  record.is_aborted = from.is_aborted;
   record.key = copy(from.content.key);
   record.value = copy(from.content.value);
   from.content.headers.for_each([&](const records::HeaderView& header) {

@@ -30,6 +30,14 @@ ROUTES = [
     ("POST", "/groups/g/offsets:reset", {**TOPICS, "to": "latest"}, ["READ GROUP", "READ TOPIC"], 200),
     ("POST", "/groups/g/offsets:reset", {"to": "latest", "dry_run": True}, ["READ GROUP", "READ TOPIC"], 200),
     ("POST", "/groups/g/offsets:delete", {"dry_run": True}, ["DELETE GROUP", "READ TOPIC"], 200),
+    ("GET", "/topics", None, [], 200),
+    ("GET", "/topics/t", None, ["DESCRIBE TOPIC"], 200),
+    ("GET", "/groups", None, [], 200),
+    ("GET", "/groups/g", None, ["DESCRIBE GROUP"], 200),
+    ("GET", "/history", None, ["DESCRIBE CLUSTER"], 200),
+    ("GET", "/history?topic=t", None, ["DESCRIBE TOPIC"], 200),
+    ("GET", "/history?group=g", None, ["DESCRIBE GROUP"], 200),
+    ("GET", "/findings", None, ["DESCRIBE CLUSTER"], 200),
     ("DELETE", "/groups/g", None, ["DELETE GROUP"], 204),
     ("GET", "/groups/g/configs", None, ["DESCRIBE_CONFIGS GROUP"], 200),
     ("PATCH", "/groups/g/configs", {"configs": {"share.auto.offset.reset": None}},
@@ -131,6 +139,9 @@ def test_lists_have_only_what_the_user_may_describe(service, url, bob, name):
     wait("it is open", lambda: call("GET", f"{url}/transactions/x")["partitions"])
     user = bob([("DESCRIBE TOPIC", "ALLOW"), ("DESCRIBE TRANSACTIONAL_ID", "ALLOW")])
     assert names("/replicas", "topic_name", user) == {"t"}
+    assert names("/topics", "topic_name", user) == {"t"}
+    assert names("/groups", "group_id", user) == set()
+    assert ask("GET", f"{url}/topics/t", None, user)[1]["groups"] == []
     assert names("/transactions", "transactional_id", user) == {"x"}
     assert ask("GET", f"{url}/transactions/x", None, user)[1]["partitions"] == []
     producer.abort_transaction(30)

@@ -144,6 +144,7 @@ LeaveReply Protocol::leave_classic(const LeaveCommand& command, const Group& gro
   }
   if (leaving.empty()) return reply;
   reply.delay_ms = kGoodbyeDelayMs;
+  for (const Member* member : leaving) note_left(group.id(), *member, now);
   fence(group, leaving, now, records);
   return reply;
 }

@@ -45,6 +45,7 @@ HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Instant now, Rec
     std::deque<std::string>& left = soft_[group.id()].left;
     left.push_back(member->id);
     if (left.size() > kRememberedLeavers) left.pop_front();
+    note_left(group.id(), *member, now);
     fence(group, {member}, now, records);
     return reply;
   }
@@ -121,6 +122,7 @@ void Protocol::resolve(const Expressions& expressions, MatchingTopics&& found, I
   if (!raise && hash == group.metadata_hash()) return;
   const std::int32_t epoch = group.epoch() + 1;
   raise_epoch<EpochRecord>(logger, group.id(), epoch, hash, records);
+  causes_.note(group.id(), "Other topics match the regular expressions of the group.", now);
   soft.set_checked(cluster->version(), epoch);
   soft.timing = cluster->timing(group.id());
 }
@@ -132,6 +134,7 @@ void Protocol::run(const TimerEvent& event, Instant now, Records& records) {
   if (member == nullptr) return;
   logger.info("[GroupId ", event.group_id, "] Member ", member->id, " fenced from the group because ",
               timeout_reason(event, *member));
+  note_timeout(event, *member, now);
   fence(*find(event.group_id), {member}, now, records);
 }
 

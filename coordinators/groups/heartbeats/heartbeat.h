@@ -47,10 +47,19 @@ class GroupHeartbeat {
     const bool raises = raise || hash != group_.metadata_hash();
     if (raises) {
       raise_epoch<EpochRecord>(logger, group_.id(), ++epoch_, hash, records_);
-      ++protocol_.rebalances_;
+      count_rebalance(raise);
     }
     soft_.set_checked(version, epoch_);
     return raises;
+  }
+  void count_rebalance(bool member_changed) {
+    using enum ClientEvent::Kind;
+    ++protocol_.rebalances_;
+    RebalanceCauses& causes = protocol_.causes_;
+    if (joins()) return causes.note(kJoined, group_.id(), updated_, "The member joined.", now_);
+    if (!member_changed || updated_ == *before_)
+      return causes.note(group_.id(), "The partitions to assign changed.", now_);
+    causes.note(kChanged, group_.id(), updated_, "The subscription of the member changed.", now_);
   }
 
   // --- Timers ---

@@ -13,6 +13,7 @@
 #include "common/logging.h"
 #include "common/text.h"
 #include "common/text_map.h"
+#include "coordinators/groups/heartbeats/rebalance_causes.h"
 #include "coordinators/groups/heartbeats/records.h"
 #include "coordinators/groups/heartbeats/refusals.h"
 #include "coordinators/runtime/answerer.h"
@@ -83,6 +84,7 @@ class ShardGroups {
   }
   // How often heartbeats raised a group epoch since this broker coordinates the groups, for metrics.
   std::uint64_t rebalances() const { return rebalances_; }
+  const RebalanceCauses& causes() const { return causes_; }
 
   std::optional<std::int64_t> next_deadline_ms() const { return deadlines_.next_ms(); }
   // Removes and returns an event that is due; nullopt if there is none.
@@ -204,7 +206,19 @@ class ShardGroups {
     }
     return member;
   }
+  template <class Member>
+  void note_left(const std::string& group_id, const Member& member, Instant now) {
+    causes_.note(ClientEvent::Kind::kLeft, group_id, member, "The member left.", now);
+  }
+  template <class Member>
+  void note_timeout(const TimerEvent& event, const Member& member, Instant now) {
+    causes_.note(ClientEvent::Kind::kLeft, event.group_id, member,
+                 event.timer == Timer::kSession ? "The member sent no heartbeat within its session timeout."
+                                                : "The member did not follow a rebalance in time.",
+                 now);
+  }
 
+  RebalanceCauses causes_;
   TextMap<Group> groups_;
   TextMap<SoftState> soft_;  // by group; may include a group whose first records are not replayed yet
   coordination::Deadlines<TimerEvent> deadlines_;

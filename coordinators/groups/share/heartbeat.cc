@@ -221,7 +221,7 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
 };
 
 HeartbeatOutcome Protocol::heartbeat(const HeartbeatCommand& command, Instant now, Records& records) {
-  if (command.member_epoch == kLeaveEpoch) return HeartbeatOutcome(leave(command, records));
+  if (command.member_epoch == kLeaveEpoch) return HeartbeatOutcome(leave(command, now, records));
   HeartbeatOutcome out;
   out.reply = join_or_stay<HeartbeatReply>(command, "Share group", [&](const Group& group) {
     return Heartbeat(*this, command, group, now, records).run(out.initialization);

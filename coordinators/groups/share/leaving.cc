@@ -11,12 +11,13 @@ const Logger logger("broker.groups.share.Protocol");
 
 }  // namespace
 
-HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Records& records) {
+HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Instant now, Records& records) {
   const Group* group = find(command.group_id);
   if (group == nullptr) return not_found("Group", command.group_id);
   const Member* member = group->find(command.member_id);
   if (member == nullptr) return unknown_member(command.member_id, group->id());
   logger.info("[GroupId ", group->id(), "] Member ", member->id, " left the share group.");
+  note_left(group->id(), *member, now);
   fence(*group, *member, records);
   return accepted<HeartbeatReply>(command.member_id, command.member_epoch);
 }
@@ -28,11 +29,12 @@ void Protocol::fence(const Group& group, const Member& member, Records& records)
   cancel(group.id(), member.id);
 }
 
-void Protocol::run(const TimerEvent& event, Instant, Records& records) {
+void Protocol::run(const TimerEvent& event, Instant now, Records& records) {
   const Member* member = overdue_member(event);
   if (member == nullptr) return;
   logger.info("[GroupId ", event.group_id, "] Member ", member->id,
               " fenced from the group because the member session expired.");
+  note_timeout(event, *member, now);
   fence(*find(event.group_id), *member, records);
 }
 

@@ -77,7 +77,7 @@ class Protocol : public ShardGroups<Group, SoftState> {
  private:
   friend class Heartbeat;
 
-  HeartbeatReply leave(const HeartbeatCommand& command, Records& records);
+  HeartbeatReply leave(const HeartbeatCommand& command, Instant now, Records& records);
   // Removes the member and raises the epoch.
   void fence(const Group& group, const Member& member, Records& records);
 

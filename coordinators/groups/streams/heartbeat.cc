@@ -173,7 +173,7 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
                        validated != group_.validated_topology_epoch() || configs_ != group_.last_configs();
     if (!raise) return;
     records_.push_back(epoch_record(group_.id(), ++epoch_, hash_, validated, configs_));
-    ++protocol_.rebalances_;
+    count_rebalance(member_changed);
     soft_.checked_epoch = epoch_;
     log(" Bumped streams group epoch to ", epoch_, " with metadata hash ", static_cast<std::int64_t>(hash_),
         " and validated topic epoch ", validated, ".");
@@ -316,7 +316,7 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
 };
 
 HeartbeatReply Protocol::heartbeat(const HeartbeatCommand& command, Instant now, Records& records) {
-  if (command.leaves()) return leave(command, records);
+  if (command.leaves()) return leave(command, now, records);
   return join_or_stay<HeartbeatReply>(command, "Streams group", [&](const Group& group) {
     return run_heartbeat(Heartbeat(*this, command, group, now, records), records);
   });

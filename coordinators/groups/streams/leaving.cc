@@ -12,7 +12,7 @@ const Logger logger("broker.groups.streams.Protocol");
 
 }  // namespace
 
-HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Records& records) {
+HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Instant now, Records& records) {
   const Group* group = find(command.group_id);
   if (group == nullptr) return not_found("Group", command.group_id);
   if (command.shuts_application_down) ask_to_shut_down(group->id(), command.member_id);
@@ -20,6 +20,7 @@ HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Records& records
   if (member == nullptr) return unknown_member(command.member_id, group->id());
   logger.info("[GroupId ", group->id(), "][MemberId ", member->id, "] Member ", member->id,
               " left the streams group.");
+  note_left(group->id(), *member, now);
   fence(*group, *member, records);
   return accepted<HeartbeatReply>(command.member_id, command.member_epoch);
 }
@@ -66,6 +67,7 @@ void Protocol::run(const TimerEvent& event, Instant now, Records& records) {
   if (member == nullptr) return;
   logger.info("[GroupId ", event.group_id, event.timer == Timer::kSession ? "] Streams member " : "] Member ",
               member->id, " fenced from the group because ", timeout_reason(event, *member));
+  note_timeout(event, *member, now);
   fence(*find(event.group_id), *member, records);
 }
 

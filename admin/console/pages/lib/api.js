@@ -1,0 +1,132 @@
+// Requests to the HTTP routes. Their paths are relative, so that a reverse proxy may add a prefix.
+import { parse, stringify } from "./json.js";
+import { authorization, signIn } from "./login.js";
+
+export class ApiError extends Error {
+  /**
+   * @param {number} status 0 without a response.
+   * @param {string} message
+   */
+  constructor(status, message) {
+    super(message);
+    this.status = status;
+  }
+}
+
+/** What `discover` has found out. `cluster` is an id or, in a proxy, a name. */
+export const endpoint = {
+  isProxy: false,
+  isReadOnly: false,
+  cluster: "",
+  clusters: /** @type {string[]} */ ([]),
+};
+
+/** @param {string[]} segments */
+function pathOf(segments) {
+  if (segments.some((one) => /^\.{0,2}$/.test(one)))
+    throw new ApiError(400, 'A URL cannot have the names "", "." and "..". Use the command-line tools for them.');
+  return segments.map((one) => `/${encodeURIComponent(one).replaceAll("%3A", ":")}`).join("");
+}
+
+/**
+ * A route of the cluster in the Confluent REST API.
+ * @param {string[]} segments
+ */
+export function v3(...segments) {
+  return `v3/clusters${pathOf([endpoint.cluster, ...segments])}`;
+}
+
+/**
+ * One of Barnabas's own routes of the cluster.
+ * @param {string[]} segments
+ */
+export function own(...segments) {
+  return `barnabas/v1/clusters${pathOf([endpoint.cluster, ...segments])}`;
+}
+
+/**
+ * Leaves out parameters that are null, undefined or empty.
+ * @param {Query} query
+ */
+export function queryText(query) {
+  const parameters = new URLSearchParams();
+  for (const [name, value] of Object.entries(query))
+    for (const one of [value ?? ""].flat()) if (one !== "") parameters.append(name, String(one));
+  const text = String(parameters);
+  return text && `?${text}`;
+}
+
+/**
+ * The query of a link to the next page. The rest of the link may be wrong behind a reverse proxy.
+ * @param {string} link
+ */
+export function queryOf(link) {
+  return Object.fromEntries(new URL(link).searchParams);
+}
+
+/** @typedef {{query?: Query, body?: unknown, signal?: AbortSignal, headers?: Record<string, string>}} Options */
+
+/**
+ * Returns a response with a status of success. Asks for a login if the endpoint needs one.
+ * @param {string} method
+ * @param {string} path
+ * @param {Options} options
+ * @returns {Promise<Response>}
+ */
+export async function send(method, path, options = {}) {
+  const { query = {}, body, signal } = options;
+  const login = authorization();
+  const headers = new Headers({ ...options.headers, "X-Requested-With": "console" });
+  if (login) headers.set("Authorization", login);
+  if (body !== undefined) headers.set("Content-Type", "application/json");
+  const content = body === undefined ? null : stringify(body);
+  const response = await fetch(`../${path}${queryText(query)}`, { method, headers, signal, body: content }).catch(
+    () => {
+      signal?.throwIfAborted();
+      throw new ApiError(0, "The endpoint does not respond.");
+    },
+  );
+  if (response.ok) return response;
+  const error = await response.json().catch(() => ({}));
+  const message = String(error.message ?? `The response has status ${response.status}.`);
+  if (error.error_code === 40403) throw new ApiError(404, "The topic or the partition does not exist.");
+  const hasUsers = response.headers.get("WWW-Authenticate")?.includes("Basic") ?? false;
+  if (response.status === 401 && (await signIn({ hasUsers, message, refused: login, insists: method !== "GET" })))
+    return send(method, path, options);
+  throw new ApiError(response.status, response.status === 401 ? "You are not signed in." : message);
+}
+
+/**
+ * @template T
+ * @param {string} method
+ * @param {string} path
+ * @param {Options} [options]
+ * @returns {Promise<T>}
+ */
+export async function call(method, path, options) {
+  const text = await (await send(method, path, options)).text();
+  return /** @type {T} */ (parse(text || "null"));
+}
+
+/**
+ * @template T
+ * @param {string} path
+ * @param {Query} [query]
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<T>}
+ */
+export function get(path, query, signal) {
+  return call("GET", path, { query, signal });
+}
+
+/** Fills `endpoint`. A proxy's cluster is that of the page's query, or the first one. */
+export async function discover() {
+  /** @type {{kind: string}} */
+  const root = await get("");
+  endpoint.isProxy = root.kind === "BarnabasProxy";
+  /** @type {List<{name?: string, cluster_id?: string}>} */
+  const list = await get(endpoint.isProxy ? "barnabas/v1/proxy/clusters" : "v3/clusters");
+  endpoint.clusters = list.data.map((one) => one.name ?? one.cluster_id ?? "");
+  endpoint.cluster = new URLSearchParams(location.search).get("cluster") ?? endpoint.clusters[0] ?? "";
+  endpoint.isReadOnly = !(await send("OPTIONS", v3("topics"))).headers.get("Allow")?.includes("POST");
+}

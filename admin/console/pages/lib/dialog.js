@@ -1,0 +1,83 @@
+// Modal forms, questions before destructive actions, and short messages.
+import { h } from "./dom.js";
+
+/**
+ * @param {string} label
+ * @param {HTMLElement} control
+ * @param {string} [hint]
+ */
+export function field(label, control, hint) {
+  control.setAttribute("aria-label", label);
+  return h("label", "field", h("span", "", label), control, hint && h("small", "", hint));
+}
+
+/** @param {unknown} error */
+export function messageOf(error) {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/**
+ * Resolves to true when `submit` has succeeded, and to false when the user has closed the dialog.
+ * @param {object} form
+ * @param {string} form.title
+ * @param {Child} form.body
+ * @param {string | HTMLButtonElement} form.action The button that submits, or its label.
+ * @param {() => unknown} form.submit The dialog shows what it throws, and stays open then or if it returns false.
+ * @param {boolean} [form.isDestructive]
+ * @param {boolean} [form.isWide]
+ * @param {string} [form.error]
+ * @returns {Promise<boolean>}
+ */
+export function formDialog({ title, body, action, submit, isDestructive, isWide, error }) {
+  const problem = h("p", { class: "problem", role: "alert" }, error);
+  const go = typeof action === "string" ? h("button", isDestructive ? "danger" : "primary", action) : action;
+  const cancel = h("button", { type: "button", autofocus: isDestructive, onclick: () => dialog.close() }, "Cancel");
+  let isBusy = false;
+  /** @param {Event} event */
+  const onsubmit = async (event) => {
+    event.preventDefault();
+    if (isBusy) return;
+    isBusy = true;
+    problem.textContent = "";
+    go.setAttribute("aria-busy", "true");
+    try {
+      if ((await submit()) !== false) dialog.close("done");
+    } catch (failure) {
+      if (dialog.open) problem.textContent = messageOf(failure);
+      else toast(messageOf(failure));
+    }
+    go.removeAttribute("aria-busy");
+    isBusy = false;
+  };
+  const form = h("form", { onsubmit }, h("h2", "", title), body, problem, h("footer", "", cancel, go));
+  /** @type {HTMLDialogElement} */
+  const dialog = h("dialog", { class: isWide && "wide", "aria-label": title }, form);
+  document.body.append(dialog);
+  dialog.showModal();
+  return new Promise((resolve) => {
+    dialog.addEventListener("close", () => {
+      dialog.remove();
+      resolve(dialog.returnValue === "done");
+    });
+  });
+}
+
+/**
+ * Asks before something that cannot be undone. The focus begins on Cancel.
+ * @param {string} action Such as "Delete topic".
+ * @param {string} name Of what it applies to.
+ * @param {string} consequence
+ * @param {() => Promise<unknown>} submit
+ */
+export function confirm(action, name, consequence, submit) {
+  const body = [h("p", "subject", name), h("p", "", consequence)];
+  return formDialog({ title: `${action}?`, body, action, submit, isDestructive: true });
+}
+
+export const toasts = h("div", { class: "toasts", role: "status" });
+
+/** @param {string} text */
+export function toast(text) {
+  const line = toasts.appendChild(h("p", "", text));
+  setTimeout(() => line.remove(), 5000);
+}

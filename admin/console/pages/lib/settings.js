@@ -1,0 +1,77 @@
+// The settings of a topic or of a broker, with the changed ones first.
+import { call, v3 } from "./api.js";
+import { confirm, field, formDialog } from "./dialog.js";
+import { h } from "./dom.js";
+import { duration, size, UNKNOWN } from "./format.js";
+import { table } from "./table.js";
+import { action, badge, filterBox, filtered, noMatch } from "./widgets.js";
+
+/** @type {Record<string, string>} In the order of the table. */
+const SOURCES = {
+  DYNAMIC_TOPIC_CONFIG: "This topic",
+  DYNAMIC_BROKER_CONFIG: "Broker",
+  DYNAMIC_DEFAULT_BROKER_CONFIG: "Cluster",
+  STATIC_BROKER_CONFIG: "Properties file",
+};
+
+/**
+ * The exact value, and beside it an easier form of a long time or size.
+ * @param {Setting} setting
+ */
+function shownValue({ name, value, is_sensitive: isSensitive }) {
+  if (isSensitive || value === null) return h("span", "muted", isSensitive ? "Hidden" : UNKNOWN);
+  const isLong = /^\d{4,15}$/.test(value);
+  const easy = isLong && (name.endsWith(".ms") ? duration(Number(value)) : name.endsWith(".bytes") && size(value));
+  return [h("code", "", value), easy && h("span", "muted aside", easy)];
+}
+
+/**
+ * @param {import("./page.js").Page} page
+ * @param {"topics" | "brokers"} kind
+ * @param {string} id
+ */
+export function settings(page, kind, id) {
+  const ownSource = kind === "topics" ? "DYNAMIC_TOPIC_CONFIG" : "DYNAMIC_BROKER_CONFIG";
+  /** @param {Setting} setting */
+  const edit = async ({ name, value, is_sensitive: isSensitive }) => {
+    const input = h("input", { class: "mono", value, type: isSensitive && "password" });
+    const submit = () => call("PUT", v3(kind, id, "configs", name), { body: { value: input.value } });
+    const deletes = /retention|cleanup/.test(name) ? "A shorter retention, or another policy, can delete records." : "";
+    if (await formDialog({ title: "Change setting", body: field(name, input, deletes), action: "Save", submit }))
+      page.refresh();
+  };
+  /** @param {Setting} setting */
+  const reset = async ({ name }) => {
+    const submit = () => call("DELETE", v3(kind, id, "configs", name));
+    if (await confirm("Reset setting", name, "The default applies again.", submit)) page.refresh();
+  };
+  /** @param {Setting} setting */
+  const rank = ({ source }) => [...Object.keys(SOURCES), source].indexOf(source);
+  /** @param {List<Setting>} list */
+  const show = ({ data }) => {
+    const rows = filtered(page, data, (row) => [row.name, row.value]);
+    rows.sort((one, other) => rank(one) - rank(other) || (one.name < other.name ? -1 : 1));
+    if (rows.length === 0) return noMatch(page);
+    return table(page, "settings", rows, [
+      { label: "Name", cell: (row) => row.name, look: "name" },
+      { label: "Value", cell: shownValue, look: "text" },
+      {
+        label: "Set by",
+        cell: ({ source }) =>
+          SOURCES[source] ? badge(SOURCES[source], source === ownSource ? "good" : "") : h("span", "muted", "Default"),
+      },
+      {
+        label: "",
+        look: "buttons",
+        cell: (row) => [
+          row.source === ownSource && action("Reset", () => reset(row), "quiet", row.name),
+          !row.is_read_only && action("Change", () => edit(row), "quiet", row.name),
+        ],
+      },
+    ]);
+  };
+  return [
+    h("div", "toolbar", filterBox(page, "Filter settings")),
+    page.part(() => page.get(v3(kind, id, "configs")), show, 30),
+  ];
+}

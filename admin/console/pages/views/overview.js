@@ -1,0 +1,120 @@
+// Health, plots, brokers and the quorum.
+import { ApiError, endpoint, own, v3 } from "../lib/api.js";
+import { h } from "../lib/dom.js";
+import { counted, integer, size, sum, UNKNOWN } from "../lib/format.js";
+import { href } from "../lib/page.js";
+import { historyPlots } from "../lib/plot.js";
+import { table } from "../lib/table.js";
+import { badge, heading, notice, section, stats, time } from "../lib/widgets.js";
+
+/** @typedef {import("../lib/page.js").Page} Page */
+
+/** @param {Findings} findings */
+function health({ data, unchecked, omitted_count: omitted }) {
+  const [first] = data;
+  const link = h("a", { href: href(["doctor"]) }, "Open the doctor");
+  if (first) {
+    const count = h("strong", "", `${counted(data.length + omitted, "problem")}.`);
+    return notice(first.severity === "ERROR" ? "bad" : "warn", count, ` ${first.summary} `, link);
+  }
+  if (unchecked[0]) return notice("warn", h("strong", "", "Health unknown."), ` ${unchecked[0].reason} `, link);
+  return notice("good", h("strong", "", "Healthy."), " All brokers respond, and the doctor has no findings.");
+}
+
+/**
+ * Null if the user may not see it, or the cluster does not know it.
+ * @template T
+ * @param {Promise<T>} request
+ */
+async function optional(request) {
+  try {
+    return await request;
+  } catch (error) {
+    if (error instanceof ApiError && error.status > 401) return null;
+    throw error;
+  }
+}
+
+/** @param {Page} page */
+async function loadNodes(page) {
+  /** @type {[List<Broker> | null, List<BrokerLogDirs> | null, Quorum | null, List<unknown> | null, List<unknown> | null]} */
+  const [registered, dirs, quorum, topics, groups] = await Promise.all([
+    optional(page.get(own("brokers"))),
+    optional(page.get(own("log-dirs"))),
+    optional(page.get(own("quorum"))),
+    optional(page.get(own("topics"), { internal: false, page_size: 1 })),
+    optional(page.get(own("groups"), { page_size: 1 })),
+  ]);
+  /** @type {List<Broker>} Brokers before Kafka 4.0 list only the active ones. */
+  const { data } = registered ?? (await page.get(v3("brokers")));
+  const brokers = data.map((broker) => {
+    const known = dirs?.data.find((one) => one.broker_id === broker.broker_id)?.log_dirs;
+    return {
+      ...broker,
+      replicas: known ? sum(known.map((one) => one.replicas?.length ?? null)) : null,
+      bytes: known ? sum(known.map((one) => one.size_bytes)) : null,
+      free: known ? sum(known.map((one) => one.usable_bytes)) : null,
+    };
+  });
+  return { brokers, quorum, topics: topics?.total_count ?? null, groups: groups?.total_count ?? null };
+}
+
+/**
+ * @param {Page} page
+ * @param {Quorum} quorum
+ */
+function quorumTable(page, quorum) {
+  const rows = [
+    ...quorum.voters.map((one) => ({ ...one, role: one.node_id === quorum.leader_id ? "Leader" : "Voter" })),
+    ...quorum.observers.map((one) => ({ ...one, role: "Observer" })),
+  ];
+  return table(page, "quorum", rows, [
+    { label: "Node", cell: (row) => String(row.node_id) },
+    { label: "Role", cell: (row) => badge(row.role, row.role === "Leader" ? "good" : "") },
+    { label: "Last fetch", cell: (row) => time(row.last_fetch_at) },
+    { label: "End offset", cell: (row) => integer(row.log_end_offset), look: "number" },
+    { label: "Lag", cell: (row) => integer(row.lag), look: "number" },
+  ]);
+}
+
+/** @param {Page} page */
+export function view(page) {
+  const figures = h("div", { hidden: true });
+  /** @param {Awaited<ReturnType<typeof loadNodes>>} nodes */
+  const show = ({ brokers, quorum, topics, groups }) => {
+    const active = brokers.filter((one) => !one.is_fenced);
+    figures.hidden = false;
+    figures.replaceChildren(
+      stats(
+        ["Active brokers", `${active.length} of ${brokers.length}`],
+        ["Topics", integer(topics)],
+        ["Groups", integer(groups)],
+        ["Replicas", integer(sum(active.map((one) => one.replicas)))],
+        ["Size of logs", size(sum(active.map((one) => one.bytes)))],
+      ),
+    );
+    const list = table(page, "brokers", brokers, [
+      {
+        label: "Broker",
+        cell: (row) => h("a", { href: href(["brokers", String(row.broker_id)]) }, `Broker ${row.broker_id}`),
+      },
+      { label: "State", cell: (row) => (row.is_fenced ? badge("Fenced", "bad") : badge("Active", "good")) },
+      { label: "Address", cell: (row) => (row.host === null ? UNKNOWN : h("code", "", `${row.host}:${row.port}`)) },
+      { label: "Rack", cell: (row) => row.rack ?? UNKNOWN },
+      { label: "Replicas", cell: (row) => integer(row.replicas), look: "number" },
+      { label: "Size", cell: (row) => size(row.bytes), look: "number" },
+      { label: "Free space", cell: (row) => size(row.free), look: "number" },
+    ]);
+    return [
+      section("Brokers", list),
+      quorum && section(`Quorum, epoch ${quorum.leader_epoch}`, quorumTable(page, quorum)),
+    ];
+  };
+  return [
+    heading("Overview", { actions: h("span", "muted", "Cluster ", h("code", "", endpoint.cluster)) }),
+    page.part(() => page.get(own("findings")), health, 10),
+    figures,
+    historyPlots(page, {}),
+    page.part(() => loadNodes(page), show, 10),
+  ];
+}

@@ -1,0 +1,167 @@
+// One topic: its records, partitions, groups and settings.
+import { call, own, v3 } from "../lib/api.js";
+import { confirm, field, formDialog, toast } from "../lib/dialog.js";
+import { h } from "../lib/dom.js";
+import { counted, integer, size, words } from "../lib/format.js";
+import { href, redraw } from "../lib/page.js";
+import { historyPlots } from "../lib/plot.js";
+import { settings } from "../lib/settings.js";
+import { table } from "../lib/table.js";
+import { action, badge, emptyState, heading, lag, notice, stateBadge, stats, tabs } from "../lib/widgets.js";
+import { RecordBrowser } from "../records/browser.js";
+
+/** @typedef {import("../lib/page.js").Page} Page */
+
+/**
+ * @param {Page} page
+ * @param {TopicDetails} topic
+ */
+async function addPartitions(page, { topic_name: name, partitions_count: count }) {
+  const input = h("input", { type: "number", required: true, min: count + 1, value: count + 1 });
+  const hint =
+    "Partitions cannot be removed. Afterwards, records with the same key may go to another partition than before.";
+  const submit = () => call("PATCH", v3("topics", name), { body: { partitions_count: input.valueAsNumber } });
+  if (
+    await formDialog({
+      title: "Add partitions",
+      body: field("New number of partitions", input, hint),
+      action: "Add",
+      submit,
+    })
+  )
+    page.refresh();
+}
+
+/**
+ * @param {Page} page
+ * @param {TopicDetails} topic
+ */
+function partitions(page, topic) {
+  /** @param {PartitionSummary} row */
+  const replicas = (row) =>
+    row.replicas.map((id) =>
+      row.in_sync_replicas.includes(id) ? badge(String(id)) : badge(`${id} not in sync`, "warn"),
+    );
+  /** @param {PartitionSummary} row */
+  const link = ({ partition_id: partition }) =>
+    h("a", { href: href(["topics", topic.topic_name], { partition }) }, `Partition ${partition}`);
+  return [
+    table(page, "partitions", topic.partitions, [
+      { label: "Partition", cell: link },
+      { label: "Leader", cell: (row) => (row.leader_id === null ? badge("None", "bad") : `Broker ${row.leader_id}`) },
+      { label: "Replicas", cell: replicas },
+      { label: "Start offset", cell: (row) => integer(row.earliest_offset), look: "number" },
+      {
+        label: "End offset",
+        cell: (row) => integer(row.latest_offset),
+        sort: (row) => row.latest_offset,
+        look: "number",
+      },
+      { label: "Size", cell: (row) => size(row.size_bytes), sort: (row) => row.size_bytes, look: "number" },
+    ]),
+    h(
+      "div",
+      "toolbar",
+      action("Add partitions", () => addPartitions(page, topic)),
+    ),
+  ];
+}
+
+/**
+ * @param {Page} page
+ * @param {TopicDetails} topic
+ */
+function groups(page, { groups: rows }) {
+  if (rows === null)
+    return emptyState("The groups are not known", "A coordinator does not respond. The doctor may know why.");
+  if (rows.length === 0)
+    return emptyState("No group reads this topic", "A group shows here when it has a partition or an offset.");
+  return table(page, "groups", rows, [
+    { label: "Group", cell: (row) => h("a", { href: href(["groups", row.group_id]) }, row.group_id), look: "name" },
+    { label: "Type", cell: (row) => words(row.type) },
+    { label: "State", cell: (row) => stateBadge(row.state) },
+    { label: "Members", cell: (row) => integer(row.members_count), look: "number" },
+    { label: "Lag in this topic", cell: (row) => lag(row.lag), sort: (row) => row.lag, look: "number" },
+  ]);
+}
+
+/** @param {TopicDetails} topic */
+function summary(topic) {
+  const held = topic.partitions.filter(
+    ({ last_stable_offset: stable, latest_offset: end }) =>
+      stable !== null && end !== null && BigInt(stable) < BigInt(end),
+  );
+  const open = h("a", { href: href(["transactions"], { open: 1 }) }, "Show open transactions");
+  return [
+    stats(
+      ["Partitions", integer(topic.partitions_count)],
+      ["Replicas", integer(topic.replication_factor)],
+      ["Offsets", integer(topic.offsets_count)],
+      ["Size", size(topic.size_bytes)],
+      ["Groups", integer(topic.groups?.length ?? null)],
+    ),
+    held.length > 0 &&
+      notice("", `An open transaction hides the newest records of ${counted(held.length, "partition")}. `, open),
+  ];
+}
+
+/** @param {Page} page */
+export function view(page) {
+  const [, name = "", tab = "records"] = page.path;
+  const browser = tab === "records" ? new RecordBrowser(page, name) : null;
+  const empty = async () => {
+    const submit = () => call("DELETE", own("topics", name, "records"));
+    if (!(await confirm("Empty topic", name, "All its records are deleted. The topic and its settings stay.", submit)))
+      return;
+    toast("The topic is empty.");
+    page.refresh();
+    browser?.restart();
+  };
+  const remove = async () => {
+    const submit = () => call("DELETE", v3("topics", name));
+    if (
+      await confirm(
+        "Delete topic",
+        name,
+        "Its records, its settings and the offsets of its groups are deleted.",
+        submit,
+      )
+    )
+      location.hash = href(["topics"]);
+  };
+  const details = h("div", "stack");
+  const rest = h(
+    "div",
+    "stack",
+    tabs(
+      tab,
+      ["Records", "Partitions", "Groups", "Settings"].map((label) => [
+        label.toLowerCase(),
+        label,
+        href(["topics", name, label.toLowerCase()]),
+      ]),
+    ),
+    browser?.element,
+    tab === "settings" && settings(page, "topics", name),
+    tab === "partitions" && historyPlots(page, { topic: name }),
+    (tab === "partitions" || tab === "groups") && details,
+  );
+  const actions = h("div", "actions", action("Empty", empty, "risky"), action("Delete", remove, "risky"));
+  const load = async () => {
+    /** @type {TopicDetails} */
+    const topic = await page.get(own("topics", name)).catch((error) => {
+      rest.hidden = actions.hidden = error.status === 404 || error.status === 403;
+      throw error;
+    });
+    rest.hidden = actions.hidden = false;
+    return topic;
+  };
+  /** @param {TopicDetails} topic */
+  const show = (topic) => {
+    browser?.setPartitions(topic.partitions_count);
+    if (tab === "partitions" || tab === "groups")
+      redraw(details, (tab === "groups" ? groups : partitions)(page, topic));
+    return summary(topic);
+  };
+  return [heading(name, { parent: ["Topics", href(["topics"])], actions }), page.part(load, show), rest];
+}

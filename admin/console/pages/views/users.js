@@ -1,0 +1,51 @@
+// Users with SCRAM credentials.
+import { call, own } from "../lib/api.js";
+import { confirm, field, formDialog, toast } from "../lib/dialog.js";
+import { h } from "../lib/dom.js";
+import { table } from "../lib/table.js";
+import { action, badge, emptyState, filterBox, heading, noMatch } from "../lib/widgets.js";
+
+/** @param {import("../lib/page.js").Page} page */
+export function view(page) {
+  /** @param {string} [known] The name of a user that exists. */
+  const setPassword = async (known) => {
+    const name = h("input", { required: true, value: known, disabled: known !== undefined, autocomplete: "off" });
+    const password = h("input", { type: "password", required: true, autocomplete: "new-password" });
+    const body = [
+      field("Name", name),
+      field("Password", password, "For SCRAM-SHA-256 and SCRAM-SHA-512. It replaces an earlier password of this user."),
+    ];
+    const submit = () => call("PUT", own("users", name.value), { body: { password: password.value } });
+    if (!(await formDialog({ title: known ? "Change password" : "Create user", body, action: "Save", submit }))) return;
+    toast("The password is set.");
+    page.refresh();
+  };
+  /** @param {string} name */
+  const remove = async (name) => {
+    const submit = () => call("DELETE", own("users", name));
+    if (await confirm("Delete user", name, "The user can no longer log in. Its ACLs and quotas stay.", submit))
+      page.refresh();
+  };
+  /** @param {List<User>} list */
+  const show = ({ data }) => {
+    if (data.length === 0)
+      return noMatch(page) || emptyState("No users", "Create one to let a client log in at a listener with SCRAM.");
+    return table(page, "users", data, [
+      { label: "Name", cell: (row) => row.user_name, look: "name" },
+      { label: "Mechanisms", cell: (row) => row.credentials.map((one) => badge(one.mechanism)) },
+      {
+        label: "",
+        look: "buttons",
+        cell: ({ user_name: name }) => [
+          action("Change password", () => setPassword(name), "quiet", name),
+          action("Delete", () => remove(name), "quiet risky", name),
+        ],
+      },
+    ]);
+  };
+  return [
+    heading("Users", { actions: action("Create user", () => setPassword(), "primary") }),
+    h("div", "toolbar", filterBox(page, "Filter users")),
+    page.part(() => page.get(own("users"), { filter: page.query.get("filter") }), show, 30),
+  ];
+}

@@ -1,0 +1,243 @@
+// What the pages read of the HTTP routes; /openapi.json has all fields.
+
+/** A 64-bit integer. From 16 digits on it is a string; calculate with BigInt. */
+type Int = number | string;
+type Child = Node | string | null | undefined | false | Child[];
+type Query = Record<string, string | number | boolean | string[] | null | undefined>;
+
+interface List<Item> {
+  data: Item[];
+  metadata: { next: string | null };
+  total_count: number;
+}
+
+interface PartitionName {
+  topic_name: string;
+  partition_id: number;
+}
+
+interface ReadingGroup {
+  group_id: string;
+  type: string;
+  state: string;
+  members_count: number;
+  lag: Int | null;
+}
+
+interface TopicSummary {
+  topic_name: string;
+  is_internal: boolean;
+  partitions_count: number;
+  replication_factor: number;
+  offline_count: number;
+  under_replicated_count: number;
+  offsets_count: Int | null;
+  size_bytes: Int | null;
+  groups: ReadingGroup[] | null;
+}
+
+interface PartitionSummary {
+  partition_id: number;
+  leader_id: number | null;
+  replicas: number[];
+  in_sync_replicas: number[];
+  earliest_offset: Int | null;
+  last_stable_offset: Int | null;
+  latest_offset: Int | null;
+  size_bytes: Int | null;
+}
+
+interface TopicDetails extends TopicSummary {
+  partitions: PartitionSummary[];
+}
+
+interface GroupSummary extends ReadingGroup {
+  coordinator_id: number;
+  topics: string[];
+}
+
+interface GroupDetails extends GroupSummary {
+  assignor: string | null;
+  members: {
+    member_id: string;
+    instance_id: string | null;
+    client_id: string;
+    host: string;
+    assignment: PartitionName[];
+  }[];
+  offsets: (PartitionName & { offset: Int | null; latest_offset: Int | null; lag: Int | null })[];
+  rebalances_from: string;
+  rebalances: { time: string; client_id: string | null; host: string | null; reason: string }[];
+}
+
+interface OffsetChange extends PartitionName {
+  previous_offset: Int | null;
+  offset: Int | null;
+}
+
+interface HistoryPoint {
+  time: string;
+  written_per_second: number | null;
+  read_per_second: number | null;
+  lag: Int | null;
+}
+
+interface Samples {
+  interval_ms: number;
+  data: HistoryPoint[];
+}
+
+interface Finding {
+  check: string;
+  severity: "ERROR" | "WARNING";
+  summary: string;
+  client: string | null;
+  evidence: string;
+  cure: string;
+  topic_name: string | null;
+  group_id: string | null;
+  transactional_id: string | null;
+  broker_id: number | null;
+}
+
+interface Findings {
+  node_id: number | null;
+  observed_seconds: number;
+  omitted_count: number;
+  unchecked: { subject: string; reason: string }[];
+  data: Finding[];
+}
+
+interface Broker {
+  broker_id: number;
+  host: string | null;
+  port: number | null;
+  rack: string | null;
+  is_fenced?: boolean;
+}
+
+interface BrokerLogDirs {
+  broker_id: number;
+  log_dirs: { usable_bytes: Int | null; size_bytes: Int | null; replicas: unknown[] | null }[] | null;
+}
+
+interface QuorumMember {
+  node_id: number;
+  log_end_offset: Int | null;
+  lag: Int | null;
+  last_fetch_at: string | null;
+}
+
+interface Quorum {
+  leader_id: number;
+  leader_epoch: number;
+  voters: QuorumMember[];
+  observers: QuorumMember[];
+}
+
+interface Setting {
+  name: string;
+  value: string | null;
+  source: string;
+  is_read_only: boolean;
+  is_sensitive: boolean;
+}
+
+/** A key, a value, or the value of a header. Both fields are null if the record has none. */
+interface Content {
+  data: string | null;
+  format: string | null;
+}
+
+interface KafkaRecord {
+  partition_id: number;
+  offset: Int;
+  timestamp: string;
+  is_aborted?: boolean;
+  key: string | null;
+  key_format: string | null;
+  value: string | null;
+  value_format: string | null;
+  headers: { name: string; value: string | null; value_format: string | null }[];
+}
+
+interface RecordList extends List<KafkaRecord> {
+  partitions: { partition_id: number; earliest_offset: Int; latest_offset: Int; next_offset: Int }[];
+}
+
+interface RecordSearch {
+  cursor: string | null;
+  searched_offsets: Int;
+  total_offsets: Int;
+  data: KafkaRecord[];
+}
+
+interface Transaction {
+  transactional_id: string;
+  state: string;
+  producer_id: Int;
+  producer_epoch: number;
+  timeout_ms: number;
+  started_at: string | null;
+  partitions: PartitionName[];
+}
+
+/** Of a broker, with host and listener, or of a proxy, with client and cluster. */
+interface Connection {
+  host?: string;
+  listener?: string;
+  client?: string;
+  cluster?: string;
+  opened_at: string;
+  principal: string | null;
+  client_id: string | null;
+  software_name: string | null;
+  software_version: string | null;
+  received_bytes: Int;
+  sent_bytes: Int;
+}
+
+interface Acl {
+  resource_type: string;
+  resource_name: string;
+  pattern_type: string;
+  principal: string;
+  host: string;
+  operation: string;
+  permission: string;
+}
+
+interface User {
+  user_name: string;
+  credentials: { mechanism: string; iterations: number }[];
+}
+
+interface Quota {
+  entity: Record<string, string | null>;
+  values: Record<string, Int>;
+}
+
+interface ProxyCluster {
+  name: string;
+  listen: string;
+  bootstrap_servers: string[];
+  connections: number;
+  faults: string[];
+  brokers: { broker_id: number; upstream: string; port: number }[];
+}
+
+type Refusal = { count: Int } & Record<
+  | "last_at"
+  | "cluster"
+  | "result"
+  | "principal"
+  | "address"
+  | "client_id"
+  | "event"
+  | "api"
+  | "resource"
+  | "name"
+  | "rule"
+  | "detail",
+  string
+>;

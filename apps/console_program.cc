@@ -1,0 +1,70 @@
+#include "apps/console_program.h"
+
+#include <signal.h>
+
+#include <cstdio>
+#include <cstdlib>
+#include <thread>
+
+#include "admin/server.h"
+#include "apps/foreign_cluster.h"
+#include "node/admin_token.h"
+#include "tools/framework/print.h"
+#include "tools/tools.h"
+
+namespace barnabas::apps {
+namespace {
+
+tools::Syntax console_syntax() {
+  return tools::connecting(
+      "Serves the console and the HTTP routes for a Kafka cluster. The environment variable BARNABAS_TOKEN "
+      "sets the "
+      "token; without it, the program makes one and prints it.",
+      {{"listen", "host:port", "The address of the console. Default: 127.0.0.1:9080."},
+       {"allowed-hosts", "name,...", "Host names of the console besides localhost and IP addresses."},
+       {"read-only", {}, "Refuses all changes."}});
+}
+
+int serve_console(tools::Arguments arguments) {
+  const tools::Options options = tools::options_or_help(console_syntax(), arguments);
+  tools::require_servers(options);
+  const char* const given = std::getenv("BARNABAS_TOKEN");
+  const bool is_given = given != nullptr && *given != 0;
+  const std::string token = is_given ? given : node::AdminToken(*system_random()).text();
+  const std::string listen = options.optional("listen").value_or("127.0.0.1:9080");
+  signal(SIGPIPE, SIG_IGN);
+  tools::catch_stop_signals();
+  ForeignCluster cluster(options, "barnabas-console", std::chrono::seconds(10));
+  // The console must not show what the cluster's login protects.
+  const bool logs_in = options.has("command-config");
+  const auto server =
+      admin::Server::start({.listeners = {"http://" + listen},
+                            .token = token,
+                            .readers = logs_in ? admin::Readers::kNone : admin::Readers::kThisMachine,
+                            .is_read_only = options.has("read-only"),
+                            .allowed_hosts = split(options.value("allowed-hosts"), ',')},
+                           cluster.router());
+  if (!server) {
+    tools::print_error_line("The console cannot start: ", server.error(),
+                            ". --listen names another address.");
+    return EXIT_FAILURE;
+  }
+  cluster.backend().begin_history();
+  // Browsers do not send the fragment to the server.
+  tools::print_line("The console is at ",
+                    admin::console_url(concat("http://", listen.substr(0, listen.rfind(':') + 1),
+                                              (*server)->ports().front())),
+                    is_given ? "" : "#token=" + token);
+  std::fflush(stdout);
+  while (tools::stop_signal() == 0) std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  return EXIT_SUCCESS;
+}
+
+}  // namespace
+
+int run_console(const std::vector<std::string>& arguments) {
+  const tools::Tool tool{"console", {}, {}, serve_console};
+  return tools::run({&tool, arguments});
+}
+
+}  // namespace barnabas::apps

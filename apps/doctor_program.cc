@@ -1,0 +1,124 @@
+#include "apps/doctor_program.h"
+
+#include <cstdlib>
+#include <future>
+#include <thread>
+
+#include "admin/doctor/report.h"
+#include "apps/foreign_cluster.h"
+#include "http/client.h"
+#include "security/tls/renewed_tls.h"
+#include "tools/framework/print.h"
+#include "tools/tools.h"
+
+namespace barnabas::apps {
+namespace {
+
+using admin::doctor::Report;
+using DoctorReply = Result<admin::doctor::Reply, std::string>;
+
+constexpr const char* kOwnEndpoint = "http://127.0.0.1:9080";
+
+tools::Syntax doctor_syntax() {
+  return tools::connecting(
+      "Finds problems of a cluster and of its clients. Asks the HTTP endpoint of a broker or proxy, with the "
+      "token in "
+      "the environment variable BARNABAS_TOKEN; with --bootstrap-server, examines any Kafka cluster itself. "
+      "Exits with 1 "
+      "if there is a finding or a check has failed.",
+      {{"url", "url", "The HTTP endpoint. Default: http://127.0.0.1:9080."},
+       {"watch", "seconds", "With --bootstrap-server: how long the cluster is observed. Default: 5."},
+       {"patience", "seconds",
+        "How long a consumer may make no progress; a transaction may be open for a quarter of it. Default: "
+        "120."},
+       {"json", {}, "Prints the findings as JSON."}});
+}
+
+DoctorReply ask_endpoint(std::string url, const std::string& target) {
+  if (url.ends_with('/')) url.pop_back();
+  http::Request request{
+      .url = url + target, .timeout = std::chrono::seconds(30), .most_body_bytes = 16 << 20};
+  if (const char* token = std::getenv("BARNABAS_TOKEN"))
+    request.headers.emplace_back("Authorization", concat("Bearer ", token));
+  const auto tls = security::RenewedTls::for_client([] {
+    return security::read_tls_settings([](std::string_view) { return std::optional<std::string>(); });
+  });
+  if (tls)
+    request.secure = [&tls](int socket, const std::string& host) { return (*tls)->connect(socket, host); };
+  auto response = http::fetch(std::move(request));
+  if (!response)
+    return unexpected(
+        concat(response.error(), ". --url names another endpoint, --bootstrap-server a Kafka cluster."));
+  if (response->status == 401)
+    return unexpected(
+        std::string("The endpoint needs its token in the environment variable BARNABAS_TOKEN."));
+  return admin::doctor::Reply{response->status, std::move(response->body)};
+}
+
+DoctorReply ask_router(const admin::Router& router, const std::string& target) {
+  const std::size_t end = std::min(target.find('?'), target.size());
+  admin::Request request{.method = "GET", .path = target.substr(0, end)};
+  auto match = router.match(request.method, request.path);
+  request.parameters = std::move(match.parameters);
+  if (end < target.size()) request.query = admin::parse_query(target.substr(end + 1)).value();
+  std::promise<admin::Response> answered;
+  auto answer = answered.get_future();
+  match.route->handler(std::make_shared<const admin::Request>(std::move(request)),
+                       admin::Responder([answered = std::move(answered)](admin::Response response) mutable {
+                         answered.set_value(std::move(response));
+                       }));
+  admin::Response response = answer.get();
+  return admin::doctor::Reply{response.status, std::move(response.body)};
+}
+
+std::int32_t seconds_of(const tools::Options& options, std::string_view name, std::int32_t otherwise) {
+  constexpr std::int32_t kMost = 3600;
+  const std::int32_t seconds = options.number<std::int32_t>(name).value_or(otherwise);
+  if (seconds < 1 || seconds > kMost)
+    options.refuse(concat("--", name, " must be from 1 to ", kMost, " seconds."));
+  return seconds;
+}
+
+Result<Report, std::string> examine_cluster(const tools::Options& options, const std::string& query) {
+  constexpr int kSamples = 10;
+  const std::chrono::milliseconds watch = std::chrono::seconds(seconds_of(options, "watch", 5));
+  ForeignCluster cluster(options, "barnabas-doctor",
+                         std::min<std::chrono::milliseconds>(watch / kSamples, std::chrono::seconds(10)));
+  const auto get = [&cluster](const std::string& target) { return ask_router(cluster.router(), target); };
+  // The first look starts the samples, and shows whether the cluster responds at all.
+  if (auto first = admin::doctor::make_report(get, query); !first) return first;
+  std::this_thread::sleep_for(watch + watch / kSamples);
+  return admin::doctor::make_report(get, query);
+}
+
+int print_findings(tools::Arguments arguments) {
+  const tools::Options options = tools::options_or_help(doctor_syntax(), arguments);
+  const bool is_direct = options.has_any({"bootstrap-server", "broker-list", "zookeeper"});
+  if (is_direct && options.has("url")) options.refuse("Give either --url or --bootstrap-server.");
+  if (!is_direct && options.has_any({"watch", "command-config"}))
+    options.refuse("--watch and --command-config need --bootstrap-server.");
+  const std::int32_t patience = seconds_of(options, "patience", 120);
+  const std::string query = concat("?patience_seconds=", patience);
+  const std::string url = options.optional("url").value_or(kOwnEndpoint);
+  const auto report = is_direct ? examine_cluster(options, query)
+                                : admin::doctor::make_report(std::bind_front(ask_endpoint, url), query);
+  if (!report) {
+    tools::print_error_line("The doctor cannot examine the cluster: ", report.error());
+    return EXIT_FAILURE;
+  }
+  tools::print(options.has("json") ? report->json : report->text);
+  if (is_direct && !options.has("json") && seconds_of(options, "watch", 5) <= patience)
+    tools::print_line("A stuck consumer shows only if --watch is longer than --patience, which is ", patience,
+                      " s.");
+  return report->is_healthy ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+}  // namespace
+
+int run_doctor(const std::vector<std::string>& arguments) {
+  const tools::Tool tool{"doctor", {}, {}, print_findings};
+  // Without arguments, a tool prints its help.
+  return tools::run({&tool, arguments.empty() ? std::vector<std::string>{"--url", kOwnEndpoint} : arguments});
+}
+
+}  // namespace barnabas::apps

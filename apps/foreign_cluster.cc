@@ -1,0 +1,35 @@
+#include "apps/foreign_cluster.h"
+
+#include "admin/api.h"
+#include "admin/cluster/backend.h"
+
+namespace barnabas::apps {
+namespace {
+
+tools::AdminSettings foreign_settings(const tools::Options& options, std::string client_id) {
+  tools::AdminSettings settings = tools::admin_settings(options);
+  if (settings.client_id == tools::AdminSettings().client_id) settings.client_id = std::move(client_id);
+  // Shorter than the time that a route has, so that its response has the reason.
+  settings.request_timeout = std::chrono::seconds(5);
+  settings.cluster.connect_timeout = std::chrono::seconds(2);
+  return settings;
+}
+
+}  // namespace
+
+ForeignCluster::ForeignCluster(const tools::Options& options, std::string client_id,
+                               std::chrono::milliseconds history_interval)
+    : client_(foreign_settings(options, std::move(client_id))),
+      backend_(admin::cluster::make_backend(
+          {.sender = std::shared_ptr<client::Sender>(&client_.sender(), [](client::Sender*) {}),
+           .run_blocking = [this](Task task) { waiting_.run(std::move(task)); },
+           .address_of = [](std::int32_t, const client::Address& own) { return std::optional(own); },
+           .history_interval = history_interval})),
+      router_(admin::make_api(*backend_)) {}
+
+ForeignCluster::~ForeignCluster() {
+  client_.stop();
+  waiting_.stop();
+}
+
+}  // namespace barnabas::apps

@@ -1,0 +1,93 @@
+"""Clients and programs for the tests of the console and of the doctor."""
+import contextlib
+import os
+import subprocess
+import threading
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from confluent_kafka import Consumer, Producer
+from confluent_kafka.admin import AdminClient, NewTopic
+
+from harness.broker import PROGRAM
+from harness.layouts import TOKEN, Service
+from harness.waiting import wait
+
+SMALL = {"offsets.topic.num.partitions": 3, "transaction.state.log.num.partitions": 3,
+         "share.coordinator.state.topic.num.partitions": 3, "share.coordinator.state.topic.min.isr": 1,
+         "share.coordinator.state.topic.replication.factor": 1, "group.initial.rebalance.delay.ms": 0,
+         "group.streams.initial.rebalance.delay.ms": 0, "admin.history.interval.ms": 200}
+
+
+def create(service: Service, name: str, partitions: int = 1, replicas: int = -1, **config: str) -> None:
+    """In the names of `config`, an underscore stands for a dot."""
+    admin = AdminClient(service.of_librdkafka())
+    settings = {key.replace("_", "."): value for key, value in config.items()}
+    admin.create_topics([NewTopic(name, partitions, replicas, config=settings)])[name].result(30)
+    for _ in service.addresses:
+        other = AdminClient(service.of_librdkafka())
+        wait("the topic is known", lambda: name in other.list_topics(timeout=10).topics)  # noqa: B023
+
+
+def write(service: Service, topic: str, records: list[dict[str, Any]]) -> None:
+    """Each record has the arguments of Producer.produce."""
+    producer = Producer(service.of_librdkafka(enable_idempotence=True))
+    for record in records:
+        producer.produce(topic, **record)
+    assert producer.flush(60) == 0
+
+
+def member(service: Service, group: str, topic: str, **settings: object) -> Consumer:
+    """Returns a consumer that has its partitions, and commits only when it is told to."""
+    consumer = Consumer(service.of_librdkafka(group_id=group, auto_offset_reset="earliest",
+                                              **{"enable_auto_commit": False, **settings}))
+    consumer.subscribe([topic], on_assign=lambda own, parts: (own.assign(parts), own.pause(parts))
+                        if settings.get("group_protocol") != "consumer"
+                        else (own.incremental_assign(parts), own.pause(parts)))
+    wait("it has partitions", lambda: (consumer.poll(0.05), consumer.assignment())[1], pause=0)
+    return consumer
+
+
+def read(consumer: Consumer, count: int) -> None:
+    """Reads so many records, and commits."""
+    consumer.resume(consumer.assignment())
+    records = consumer.consume(count, 30)
+    assert len(records) == count and not any(record.error() for record in records)
+    consumer.commit(asynchronous=False)
+
+
+@contextlib.contextmanager
+def repeating(step: Callable[[], object], pause: float = 0.02) -> Iterator[None]:
+    """Calls `step` on another thread during the block."""
+    ended = threading.Event()
+
+    def run() -> None:
+        while not ended.wait(pause):
+            step()
+    thread = threading.Thread(target=run)
+    thread.start()
+    try:
+        yield
+    finally:
+        ended.set()
+        thread.join()
+
+
+@contextlib.contextmanager
+def standalone(service: Service, *options: str, token: str = TOKEN) -> Iterator[str]:
+    """Runs `barnabas console`, and yields the address that it prints."""
+    login = ["--command-config", str(service.client_file())] if service.security else []
+    command = [str(PROGRAM), "console", "--bootstrap-server", service.address, "--listen", "127.0.0.1:0"]
+    with subprocess.Popen([*command, *login, *options], stdout=subprocess.PIPE, text=True,
+                          env={**os.environ, "BARNABAS_TOKEN": token}) as child:
+        try:
+            assert child.stdout
+            yield child.stdout.readline().removeprefix("The console is at ").strip()
+        finally:
+            child.terminate()
+    assert child.returncode == 0
+
+
+def doctor(*words: str, token: str = TOKEN) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([PROGRAM, "doctor", *words], capture_output=True, text=True, timeout=90,
+                          check=False, env={**os.environ, "BARNABAS_TOKEN": token})
