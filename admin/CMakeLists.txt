@@ -1,4 +1,5 @@
-barnabas_folder(NAME admin NEEDS client security network protocol records common OpenSSL::SSL OpenSSL::Crypto)
+barnabas_folder(NAME admin NEEDS client client_registry security network protocol records common OpenSSL::SSL
+                OpenSSL::Crypto PkgConfig::RE2)
 barnabas_fuzzers(admin)
 
 # The console's files are a unit of their own, so that a changed page compiles nothing else.

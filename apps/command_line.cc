@@ -52,9 +52,9 @@ Result<CommandLine, std::string> parse_command_line(std::span<const char* const>
   }
   for (const auto& [name, command] :
        {std::pair("proxy", Command::kProxy), std::pair("registry", Command::kRegistry),
-        std::pair("storage", Command::kStorage), std::pair("cluster", Command::kCluster),
-        std::pair("container", Command::kContainer), std::pair("console", Command::kConsole),
-        std::pair("doctor", Command::kDoctor)}) {
+        std::pair("rest-proxy", Command::kRestProxy), std::pair("storage", Command::kStorage),
+        std::pair("cluster", Command::kCluster), std::pair("container", Command::kContainer),
+        std::pair("console", Command::kConsole), std::pair("doctor", Command::kDoctor)}) {
     if (first == name) return CommandLine{.command = command, .arguments = {words.begin() + 1, words.end()}};
   }
   return unexpected(concat("unknown command '", first, "'"));
@@ -66,6 +66,7 @@ std::string usage() {
       "       barnabas proxy --bootstrap-server HOST:PORT --listen HOST:PORT [OPTION VALUE]...\n"
       "       barnabas proxy [--check] proxy.yaml\n"
       "       barnabas registry --bootstrap-server HOST:PORT [--listen HOST:PORT]     a schema registry\n"
+      "       barnabas rest-proxy --bootstrap-server HOST:PORT [--listen HOST:PORT]   a REST Proxy\n"
       "       barnabas cluster --nodes N [OPTION VALUE]...     several brokers in one process\n"
       "       barnabas console --bootstrap-server HOST:PORT    the web console, for any Kafka cluster\n"
       "       barnabas doctor [--url URL | --bootstrap-server HOST:PORT]    finds problems\n"

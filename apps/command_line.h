@@ -20,6 +20,7 @@ enum class Command {
   kProxy,
   kProxyHelp,
   kRegistry,
+  kRestProxy,
   kStorage,
   kCluster,
   kContainer,

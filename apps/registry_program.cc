@@ -7,14 +7,11 @@
 #include <thread>
 
 #include "apps/rest_settings.h"
-#include "common/host_port.h"
 #include "common/joined.h"
 #include "common/letter_case.h"
 #include "common/logging.h"
-#include "network/socket_address.h"
 #include "registry/service.h"
 #include "tools/admin/client.h"
-#include "tools/admin/zookeeper_brokers.h"
 #include "tools/framework/property_options.h"
 
 namespace barnabas::apps {
@@ -24,7 +21,7 @@ using tools::text_property;
 
 const Logger logger("registry.Main");
 
-constexpr std::chrono::milliseconds kSignalInterval(100), kRetryInterval(50);
+constexpr std::chrono::milliseconds kSignalInterval(100);
 
 tools::Failure invalid_setting(std::string message) {
   return {std::string(tools::kIllegalArgument), std::move(message)};
@@ -74,37 +71,15 @@ registry::Options registry_options(const Properties& properties) {
   return options;
 }
 
-// Waits until the name of a broker resolves, since its container may start later.
-tools::AdminSettings cluster_settings(const Properties& properties) {
-  Properties own = properties_below(properties, "kafkastore.");
-  own.insert(own.begin(), {"client.id", "barnabas-registry"});
-  std::vector<std::string> servers = split(text_property(own, "bootstrap.servers", ""), ',');
-  if (servers.empty()) servers = split(tools::find_brokers(text_property(own, "connection.url", "")), ',');
-  for (std::string& server : servers) {
-    if (server.contains("://")) server.erase(0, server.find("://") + 3);
-  }
-  const auto resolves = [](const std::string& server) {
-    const auto address = parse_host_port(server);
-    return !address || network::resolve_for_connecting(address->host, address->port);
-  };
-  const auto deadline = std::chrono::steady_clock::now() +
-                        std::chrono::seconds(tools::int_property(properties, "cub.kafka.timeout", 40));
-  while (std::ranges::none_of(servers, resolves) && tools::stop_signal() == 0 &&
-         std::chrono::steady_clock::now() < deadline)
-    std::this_thread::sleep_for(kSignalInterval);
-  tools::AdminSettings settings = tools::admin_settings(own, joined(servers));
-  // So that the registry is ready soon after the broker.
-  settings.cluster.refresh = settings.cluster.reconnect = {kRetryInterval, kRetryInterval};
-  return settings;
-}
-
 void serve_registry(const Properties& properties,
                     const std::function<void(const std::vector<std::string>&)>& on_ready) {
   const registry::Options options = registry_options(properties);
   network::IoThreads timers({.threads = 1, .blocking_threads = 1, .name = "tls"});
   const auto http = rest_server_options(properties, timers);
   if (!http) throw invalid_setting(http.error());
-  const tools::AdminClient cluster(cluster_settings(properties));
+  Properties store = properties_below(properties, "kafkastore.");
+  store.insert(store.begin(), {"client.id", "barnabas-registry"});
+  const tools::AdminClient cluster(await_cluster_settings(store, properties));
   registry::Service service(cluster.sender(), options);
   // Stacks take the open port as the sign that the registry is ready.
   while (!service.wait_until_ready(kSignalInterval)) {

@@ -2,15 +2,21 @@
 
 #include <algorithm>
 #include <map>
+#include <thread>
 
 #include "common/base64.h"
 #include "common/digest.h"
 #include "common/file_reader.h"
+#include "common/host_port.h"
+#include "common/joined.h"
 #include "common/letter_case.h"
+#include "network/socket_address.h"
 #include "schemas/framing.h"
 #include "security/sasl/jaas.h"
 #include "security/tls/renewed_tls.h"
+#include "tools/admin/zookeeper_brokers.h"
 #include "tools/framework/property_options.h"
+#include "tools/framework/stop_signal.h"
 
 namespace barnabas::apps {
 namespace {
@@ -130,6 +136,28 @@ Result<admin::ServerOptions, std::string> rest_server_options(const Properties& 
     answer(user_of(passwords, authorization));
   };
   return options;
+}
+
+tools::AdminSettings await_cluster_settings(const Properties& own, const Properties& properties) {
+  constexpr std::chrono::milliseconds kRetryInterval(50);
+  std::vector<std::string> servers = split(text_property(own, "bootstrap.servers", ""), ',');
+  if (servers.empty()) servers = split(tools::find_brokers(text_property(own, "connection.url", "")), ',');
+  for (std::string& server : servers) {
+    if (server.contains("://")) server.erase(0, server.find("://") + 3);
+  }
+  const auto resolves = [](const std::string& server) {
+    const auto address = parse_host_port(server);
+    return !address || network::resolve_for_connecting(address->host, address->port);
+  };
+  const auto deadline = std::chrono::steady_clock::now() +
+                        std::chrono::seconds(tools::int_property(properties, "cub.kafka.timeout", 40));
+  while (std::ranges::none_of(servers, resolves) && tools::stop_signal() == 0 &&
+         std::chrono::steady_clock::now() < deadline)
+    std::this_thread::sleep_for(kRetryInterval);
+  tools::AdminSettings settings = tools::admin_settings(own, joined(servers));
+  // So that the service is ready soon after the broker.
+  settings.cluster.refresh = settings.cluster.reconnect = {kRetryInterval, kRetryInterval};
+  return settings;
 }
 
 std::vector<std::string> bound_addresses(const admin::ServerOptions& options, const admin::Server& server) {

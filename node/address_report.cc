@@ -52,6 +52,7 @@ std::string report_of(const std::vector<const Server*>& servers) {
   if (first.has_test_controls()) report["token"] = first.admin_token();
   if (const auto urls = first.registry_addresses(); !urls.empty())
     report["schema_registry"] = url_or_null(urls);
+  if (const auto urls = first.rest_proxy_addresses(); !urls.empty()) report["rest_proxy"] = url_or_null(urls);
   report["cluster_id"] = first.cluster_id();
   report["nodes"] = std::move(nodes);
   return report.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";

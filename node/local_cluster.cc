@@ -25,6 +25,12 @@ broker::ConfigTexts texts_of(const LocalCluster::Settings& settings, std::size_t
   broker::ConfigTexts texts = embedded_defaults();
   replicate(texts, settings.nodes);
   for (const auto& [key, value] : settings.more) texts[key] = value;
+  // Only one node can have the port of a service.
+  for (auto& [key, value] : texts) {
+    if (id == 1 || !key.starts_with("barnabas.") || !key.ends_with(".listeners") || value.empty()) continue;
+    const std::string first = value.substr(0, value.find(','));
+    value = first.substr(0, first.rfind(':')) + ":0";
+  }
   const auto address = [](std::uint16_t first, std::size_t offset) {
     return concat("://127.0.0.1:", first == 0 ? 0 : first + offset);
   };

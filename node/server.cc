@@ -18,6 +18,7 @@
 #include "node/listener_security.h"
 #include "node/network_settings.h"
 #include "node/own_registry.h"
+#include "node/own_rest_proxy.h"
 #include "node/starting_api.h"
 #include "node/testing/kept_endpoint.h"
 #include "storage/posix_file_system.h"
@@ -132,7 +133,10 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
   if (auto started = node_->start(); !started) return started;
   if (auto applied = apply_stored_logins(); !applied) return applied;
   if (has_registry()) registry_ = std::make_unique<OwnRegistry>(*node_, *layers);
-  if (layers->text("admin.authentication") == "basic" || (registry_ && needs_login(*layers, endpoints_))) {
+  if (is_broker() && !layers->list("barnabas.rest.listeners").empty())
+    rest_proxy_ = std::make_unique<OwnRestProxy>(*node_, *backend_, schemas(), *layers);
+  if (layers->text("admin.authentication") == "basic" ||
+      ((registry_ || rest_proxy_) && needs_login(*layers, endpoints_))) {
     std::vector<std::shared_ptr<const security::ListenerLogin>> logins;
     for (const auto& endpoint : endpoints_.broker)
       if (auto login = broker_frames_.login_of(endpoint.name)) logins.push_back(std::move(login));
@@ -143,7 +147,7 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
       logger.warn("Changes over HTTP are not possible until the next start: ", published.error());
   if (prepare)
     if (auto prepared = prepare(*this); !prepared) return prepared;
-  if (auto opened = open_registry(); !opened) return opened;
+  if (auto opened = open_services(); !opened) return opened;
   broker_frames_.serve(node_->dispatcher());
   listener_metrics_ = std::make_unique<ListenerMetrics>(metrics_, *changing_, *threads_, clock_);
   // Before the first client, which may ask HTTP next. The open ports already hold new connections.
@@ -336,14 +340,24 @@ Result<void, std::string> Server::choose_schemas() {
   return {};
 }
 
-Result<void, std::string> Server::open_registry() {
-  if (!registry_) return {};
+// `key` has the addresses.
+Result<admin::ServerOptions, std::string> Server::service_options(std::string_view key) {
   const auto layers = configs_.layers();
-  admin::ServerOptions options{.listeners = layers->list("barnabas.registry.listeners"),
-                               .token = admin_token()};
-  if (auto added = add_certificate(options); !added) return added;
+  admin::ServerOptions options{.listeners = layers->list(key), .token = admin_token()};
+  if (auto added = add_certificate(options); !added) return unexpected(std::move(added.error()));
   if (needs_login(*layers, endpoints_)) options.check_user = std::bind_front(&Server::check_user, this);
-  return registry_->listen(std::move(options), *layers);
+  return options;
+}
+
+Result<void, std::string> Server::open_services() {
+  const auto open = [this](auto& service, std::string_view key) -> Result<void, std::string> {
+    if (!service) return {};
+    auto options = service_options(key);
+    if (!options) return unexpected(std::move(options.error()));
+    return service->listen(std::move(*options), *configs_.layers());
+  };
+  if (auto opened = open(registry_, "barnabas.registry.listeners"); !opened) return opened;
+  return open(rest_proxy_, "barnabas.rest.listeners");
 }
 
 // The users are known when the broker has started.
@@ -360,6 +374,10 @@ std::vector<std::string> Server::registry_addresses() const {
   return registry_ ? registry_->addresses() : std::vector<std::string>();
 }
 
+std::vector<std::string> Server::rest_proxy_addresses() const {
+  return rest_proxy_ ? rest_proxy_->addresses() : std::vector<std::string>();
+}
+
 std::string Server::console_url() const {
   return admin_addresses_.empty() ? "" : admin::console_url(admin_addresses_.front());
 }
@@ -370,11 +388,13 @@ std::vector<std::string> Server::addresses() const {
   for (const auto& endpoint : endpoints_.controller) addresses.push_back(address_text(endpoint));
   addresses.insert(addresses.end(), admin_addresses_.begin(), admin_addresses_.end());
   std::ranges::move(registry_addresses(), std::back_inserter(addresses));
+  std::ranges::move(rest_proxy_addresses(), std::back_inserter(addresses));
   return addresses;
 }
 
 void Server::stop() {
   if (std::exchange(stopped_, true)) return;
+  if (rest_proxy_) rest_proxy_->stop();
   if (registry_) registry_->stop();
   if (node_) node_->leave();
   if (admin_) admin_->stop();

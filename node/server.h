@@ -41,6 +41,7 @@ namespace barnabas::node {
 
 class KeptEndpoint;
 class OwnRegistry;
+class OwnRestProxy;
 
 // Created, started and stopped by one thread.
 class Server {
@@ -88,6 +89,7 @@ class Server {
   client::RegistryClient* schemas() const { return schemas_.get(); }
   // Of the registry in this broker; none without one.
   std::vector<std::string> registry_addresses() const;
+  std::vector<std::string> rest_proxy_addresses() const;  // likewise
   const Node& node() const { return *node_; }
   const std::string& cluster_id() const { return node_->cluster_id(); }
   bool is_broker() const { return node_->is_broker(); }
@@ -111,7 +113,8 @@ class Server {
   Result<void, std::string> add_certificate(admin::ServerOptions& options);
   bool has_registry() const;
   Result<void, std::string> choose_schemas();
-  Result<void, std::string> open_registry();
+  Result<admin::ServerOptions, std::string> service_options(std::string_view key);
+  Result<void, std::string> open_services();
   void check_user(std::string authorization, admin::UserAnswer answer);
   Result<void, std::string> open_listener(broker::ListenerEndpoint& endpoint,
                                           std::vector<broker::ListenerEndpoint>& advertised,
@@ -148,6 +151,7 @@ class Server {
   std::unique_ptr<admin::Server> admin_;
   std::unique_ptr<OwnRegistry> registry_;
   std::shared_ptr<client::RegistryClient> schemas_;
+  std::unique_ptr<OwnRestProxy> rest_proxy_;
   std::vector<std::string> admin_addresses_;                             // with the actual ports
   std::atomic<bool> serves_ = false;                                     // read by the HTTP endpoint
   std::atomic<const api::Dispatcher*> controller_dispatcher_ = nullptr;  // null until it is served

@@ -150,6 +150,11 @@ int run_container(std::span<const std::string> given) {
     if (first == "configure") return EXIT_SUCCESS;  // the variables need no file
     if (words.empty() || first == "launch") return start_registry({});
   }
+  if (first == "rest-proxy") return start_rest_proxy(after(words, 1));
+  if (describes_rest_proxy(process_variables())) {
+    if (first == "configure") return EXIT_SUCCESS;
+    if (words.empty() || first == "launch") return start_rest_proxy({});
+  }
   if (words.empty() || (words.size() == 2 && first == "launch")) {
     take_name_of_server(words);
     return words.empty() ? start_with_variables() : launch(words[1]);

@@ -16,8 +16,19 @@
 namespace barnabas::apps {
 namespace {
 
-constexpr std::uint16_t kKafkaPort = 9092, kRpcPort = 33145, kRegistryPort = 8081;
+constexpr std::uint16_t kKafkaPort = 9092, kRpcPort = 33145;
 constexpr std::string_view kRegistryKey = "schema_registry.schema_registry_api";
+constexpr std::string_view kRestProxyKey = "pandaproxy.pandaproxy_api";
+
+// What runs beside the broker if a flag or a section of the file asks for it.
+struct Service {
+  const char* section;
+  std::string_view key;
+  std::uint16_t port;
+  const char* setting;
+};
+constexpr Service kServices[] = {{"schema_registry", kRegistryKey, 8081, "barnabas.registry.listeners"},
+                                 {"pandaproxy", kRestProxyKey, 8082, "barnabas.rest.listeners"}};
 
 // By the names in redpanda.yaml. Lists have commas between their items.
 using Values = std::map<std::string, std::string, std::less<>>;
@@ -36,6 +47,7 @@ constexpr Flag kFlags[] = {
     {"-s", "", "seed_servers"},
     {"--node-id", "", "node_id"},
     {"--schema-registry-addr", "REDPANDA_SCHEMA_REGISTRY_ADDRESS", kRegistryKey},
+    {"--pandaproxy-addr", "REDPANDA_PANDAPROXY_ADDRESS", kRestProxyKey},
 };
 
 // Addresses become "name://host:port". Other mappings only keep the keys that are switched on.
@@ -67,11 +79,12 @@ std::string without_section(std::string key) {
 // Throws YAML::Exception.
 void add_file(const std::string& text, bool has_sections, Values& values) {
   const YAML::Node file = YAML::Load(text);
-  if (const YAML::Node registry = has_sections && file.IsMap() ? file["schema_registry"] : YAML::Node();
-      registry && registry.IsMap()) {
-    values[std::string(kRegistryKey)] = "0.0.0.0";
-    for (const auto& entry : registry)
-      values["schema_registry." + entry.first.as<std::string>()] = text_of(entry.second);
+  for (const Service& service : kServices) {
+    const YAML::Node own = has_sections && file.IsMap() ? file[service.section] : YAML::Node();
+    if (!own || !own.IsMap()) continue;
+    values[std::string(service.key)] = "0.0.0.0";
+    for (const auto& entry : own)
+      values[concat(service.section, ".", entry.first.as<std::string>())] = text_of(entry.second);
   }
   const YAML::Node section = has_sections && file.IsMap() ? file["redpanda"] : file;
   if (!section || !section.IsMap()) return;
@@ -188,7 +201,8 @@ Result<void, std::string> add_addresses(Values& values, const ContainerFacts& fa
 std::string check_access(const Values& values) {
   for (const auto& [key, value] : values)
     if (tools::restricts_access(key, value) ||
-        ((key == "kafka_api" || key == kRegistryKey) && value.contains(" with login")))
+        ((key == "kafka_api" || key == kRegistryKey || key == kRestProxyKey) &&
+         value.contains(" with login")))
       return concat("Redpanda's setting ", key, " restricts access, and has no effect here. ",
                     "Start the container with Kafka's variables for TLS and SASL");
   return {};
@@ -206,11 +220,13 @@ Result<ContainerSettings, std::string> settings_from(Values values, std::vector<
                     {"group.initial.rebalance.delay.ms", "0"}};
   complete_single_node(settings.texts);
   if (auto added = add_addresses(values, facts, settings.texts); !added) return unexpected(added.error());
-  std::vector<std::string> registry;
-  for (const Listener& one : listeners_in(take(values, std::string(kRegistryKey)), kRegistryPort))
-    registry.push_back(concat(
-        "http://", client::Address{one.is_anywhere() ? "0.0.0.0" : one.address.host, one.address.port}));
-  if (!registry.empty()) settings.texts["barnabas.registry.listeners"] = joined(registry);
+  for (const Service& service : kServices) {
+    std::vector<std::string> urls;
+    for (const Listener& one : listeners_in(take(values, std::string(service.key)), service.port))
+      urls.push_back(concat(
+          "http://", client::Address{one.is_anywhere() ? "0.0.0.0" : one.address.host, one.address.port}));
+    if (!urls.empty()) settings.texts[service.setting] = joined(urls);
+  }
   for (const auto& [key, value] : values) {
     if (const std::string_view setting = tools::setting_of_property(key); !setting.empty())
       settings.texts[std::string(setting)] = value;

@@ -1,4 +1,4 @@
-// The image in place of confluentinc/cp-schema-registry.
+// The image in place of confluentinc/cp-schema-registry and cp-kafka-rest.
 #pragma once
 
 #include <span>
@@ -19,5 +19,9 @@ Properties registry_properties(const Variables& variables);
 
 // `arguments` are those of `barnabas registry`.
 int start_registry(std::span<const std::string> arguments);
+
+// The same for the REST Proxy, whose variables are KAFKA_REST_*.
+bool describes_rest_proxy(const Variables& variables);
+int start_rest_proxy(std::span<const std::string> arguments);
 
 }  // namespace barnabas::apps

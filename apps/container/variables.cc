@@ -152,7 +152,7 @@ constexpr Prefix kIgnoredPrefixes[] = {
     {"KAFKA_CFG_ZOOKEEPER_", kZooKeeper},
     {"KAFKA_CONFLUENT_", "it is of Confluent Server"},
     {"CONFLUENT_", "it is of Confluent Server"},
-    {"KAFKA_REST_", "there is no REST proxy"},
+    {"KAFKA_REST_", "a broker's REST Proxy needs barnabas.rest.listeners"},
     {"KAFKA_PORT_", "Docker sets it for links"},
 };
 

@@ -13,6 +13,7 @@
 #include "apps/proxy_program.h"
 #include "apps/proxy_settings.h"
 #include "apps/registry_program.h"
+#include "apps/rest_proxy_program.h"
 #include "apps/server_program.h"
 #include "apps/storage_tool.h"
 #include "broker/options/all_options.h"
@@ -50,6 +51,8 @@ int main(int argc, char** argv) {
       return EXIT_SUCCESS;
     case apps::Command::kRegistry:
       return apps::run_registry(line->arguments);
+    case apps::Command::kRestProxy:
+      return apps::run_rest_proxy(line->arguments);
     case apps::Command::kCluster:
       return apps::run_cluster(line->arguments);
     case apps::Command::kStorage:

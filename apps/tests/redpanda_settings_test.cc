@@ -52,6 +52,15 @@ TEST(RedpandaSettings, RegistryRunsOnlyIfItIsAskedFor) {
                            "[{address: a, port: 1, authentication_method: http_basic}]}"}}));
 }
 
+TEST(RedpandaSettings, RestProxyRunsOnlyIfItIsAskedFor) {
+  const std::string key = "barnabas.rest.listeners", file = "/etc/redpanda/redpanda.yaml";
+  EXPECT_FALSE(start("--smp 1")->texts.contains(key));
+  EXPECT_EQ(start("", {{file, "pandaproxy: {}"}})->texts.at(key), "http://0.0.0.0:8082");
+  EXPECT_FALSE(start("", {{file, "pandaproxy: {pandaproxy_api_tls: [{enabled: true}]}"}}));
+  EXPECT_FALSE(
+      start("", {{file, "pandaproxy: {pandaproxy_api: [{address: a, authentication_method: http_basic}]}"}}));
+}
+
 TEST(RedpandaSettings, TheFirstSeedFoundsTheCluster) {
   const auto of = [](const char* host) {
     return start(concat("--seeds panda-1,panda-2:33145 --advertise-rpc-addr ", host))->texts;

@@ -27,6 +27,8 @@ PARTS = {
                     jobs=2),
     "console": Part("console/tests", "barnabas kafka browser",
                     "the console in Chromium; the doctor with real clients", jobs=2),
+    "rest-proxy": Part("rest_proxy/tests", "barnabas kafka chroot cluster",
+                       "the REST Proxy, in a broker and beside every layout", jobs=2),
     # Clients and tools.
     "clients": Part("clients/tests", "clients", "librdkafka's C and C++ API", jobs=2),
     "tools": Part("tools/tests", "barnabas kafka", "Kafka's tools, and ours compared with them", jobs=3,

@@ -3,6 +3,7 @@ complete -c barnabas -f
 complete -c barnabas -n __fish_is_first_arg -a server -d 'Run a broker'
 complete -c barnabas -n __fish_is_first_arg -a proxy -d 'Run a proxy'
 complete -c barnabas -n __fish_is_first_arg -a registry -d 'Run a schema registry'
+complete -c barnabas -n __fish_is_first_arg -a rest-proxy -d 'Run a REST Proxy'
 complete -c barnabas -n __fish_is_first_arg -a "(barnabas tools | string replace 'kafka-' '')" -d 'Run a tool'
 complete -c barnabas -n __fish_is_first_arg -l print-configuration -d 'Print every setting'
 complete -c barnabas -n __fish_is_first_arg -l version -d 'Print the version'

@@ -78,10 +78,4 @@ class GroupClient {
   Time next_commit_{};
 };
 
-using Subscriptions = std::map<std::string, std::set<std::string>>;  // topics by member
-// The partitions of each member. Each topic is divided into consecutive parts, the first of which have one
-// more partition if it does not divide evenly. `topics` has the number of partitions of each.
-std::map<std::string, std::vector<TopicPartition>> assign_by_range(
-    const Subscriptions& members, const std::map<std::string, std::int32_t>& topics);
-
 }  // namespace barnabas::tools

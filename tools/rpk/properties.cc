@@ -36,9 +36,10 @@ std::string_view setting_of_property(std::string_view property) {
 }
 
 bool restricts_access(std::string_view property, std::string_view value) {
-  const bool is_of_registry = property.contains("schema_registry_api") &&
-                              (property.contains("_tls") || property.ends_with("authentication_method"));
-  const bool is_guard = is_of_registry || property == "schema_registry_enable_authorization" ||
+  const bool is_of_service =
+      (property.contains("schema_registry_api") || property.contains("pandaproxy_api")) &&
+      (property.contains("_tls") || property.ends_with("authentication_method"));
+  const bool is_guard = is_of_service || property == "schema_registry_enable_authorization" ||
                         property == "enable_sasl" || property == "kafka_enable_authorization" ||
                         property.starts_with("kafka_api_tls") ||
                         (property.starts_with("kafka_api") && property.ends_with("authentication_method"));

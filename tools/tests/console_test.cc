@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include "client/consumer/assignment.h"
 #include "records/batch_builder.h"
-#include "tools/clients/group_client.h"
 #include "tools/console/line_reader.h"
 #include "tools/console/record_printer.h"
 
@@ -120,7 +120,8 @@ TEST(RecordPrinter, ReadsNumbersWithKafkasDeserializers) {
 }
 
 TEST(RangeAssignment, GivesFirstMembersThePartitionsThatAreLeft) {
-  const auto assigned = assign_by_range({{"a", {"t", "u"}}, {"b", {"t"}}, {"c", {}}}, {{"t", 3}, {"u", 1}});
+  const auto assigned =
+      client::assign_by_range({{"a", {"t", "u"}}, {"b", {"t"}}, {"c", {}}}, {{"t", 3}, {"u", 1}});
   EXPECT_THAT(assigned.at("a"),
               ElementsAre(TopicPartition{"t", 0}, TopicPartition{"t", 1}, TopicPartition{"u", 0}));
   EXPECT_THAT(assigned.at("b"), ElementsAre(TopicPartition{"t", 2}));

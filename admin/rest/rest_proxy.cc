@@ -1,0 +1,31 @@
+#include "admin/rest/rest_proxy.h"
+
+#include "admin/api.h"
+#include "admin/rest/consumers.h"
+#include "admin/rest/topics.h"
+
+namespace barnabas::admin::rest {
+
+RestProxy::RestProxy(Parts parts)
+    : parts_(std::move(parts)), consumers_(std::make_unique<Consumers>(parts_)) {
+  Router all;
+  add_resource_routes(all, parts_.backend);
+  for (const Route& route : all.routes())
+    if (route.path.starts_with("/v3/")) router_.add(route);
+  for (const std::string_view path : {"/", "/livez", "/readyz"})
+    add_route(router_, "GET", path, [](const RequestPtr& request, Responder responder) {
+      responder.send(answer_with(*request, Json::object()));
+    });
+  add_topic_routes(router_, parts_);
+  consumers_->add_routes(router_);
+}
+
+RestProxy::~RestProxy() {
+  stop();
+}
+
+void RestProxy::stop() {
+  consumers_->stop();
+}
+
+}  // namespace barnabas::admin::rest

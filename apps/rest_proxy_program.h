@@ -1,0 +1,18 @@
+// `barnabas rest-proxy`: the REST Proxy for any Kafka cluster.
+#pragma once
+
+#include <functional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "common/properties.h"
+
+namespace barnabas::apps {
+
+// Runs until a stop signal, and returns the exit code. The arguments replace `defaults`, which have the names
+// of Confluent's REST Proxy. `on_ready` gets the addresses.
+int run_rest_proxy(std::span<const std::string> arguments, Properties defaults = {},
+                   const std::function<void(const std::vector<std::string>&)>& on_ready = {});
+
+}  // namespace barnabas::apps
