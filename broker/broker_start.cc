@@ -174,6 +174,12 @@ void Broker::leave() {
 void Broker::stop() {
   if (stopped_.exchange(true)) return;
   own_client_->stop();
+  // A waiting fetch and its partitions own each other, and its timer will not fire any more. Woken, it finds
+  // its client gone. The process may go on to start another broker.
+  for (const auto& partition : partitions_.all()) {
+    partition->watchers().wake();
+    partition->followers().wake();
+  }
   state_metrics_.reset();
   if (maintenance_) maintenance_->stop();
   if (membership_ && !left_.exchange(true)) membership_->leave();

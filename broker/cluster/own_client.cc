@@ -62,22 +62,22 @@ void OwnClient::send_here(std::unique_ptr<client::Call> call) {
   if (writer.failed())
     return call->fail({client::Error::Kind::kUnsupportedVersion, concat(api.name, ": ", writer.error())});
 
+  auto asker = std::make_shared<api::ClientConnection>();
   ReleasableLock lock(mutex_);
   if (stopped_) {
     lock.unlock();
     return call->fail(node_stops());
   }
   const std::uint64_t id = next_id_++;
-  waiting_.emplace(id, Waiting{std::move(call), version});
+  waiting_.emplace(id, Waiting{std::move(call), version, asker});
   lock.unlock();
-  loop_->post([self = shared_from_this(), id, frame = writer.finish().to_buffer()]() mutable {
-    self->dispatch(id, std::move(frame));
+  loop_->post([self = shared_from_this(), id, asker, frame = writer.finish().to_buffer()]() mutable {
+    self->dispatch(id, std::move(asker), std::move(frame));
   });
 }
 
-void OwnClient::dispatch(std::uint64_t id, Buffer frame) {
+void OwnClient::dispatch(std::uint64_t id, std::shared_ptr<api::ClientConnection> asker, Buffer frame) {
   if (is_stopped()) return;
-  auto asker = std::make_shared<api::ClientConnection>();
   asker->listener = listener();
   asker->peer_address = asker->local_address = "127.0.0.1";
   asker->works = true;
@@ -99,7 +99,7 @@ void OwnClient::complete(std::uint64_t id, network::ResponseOutcome outcome) {
   const auto found = waiting_.extract(id);
   lock.unlock();
   if (!found) return;
-  const auto& [call, version] = found.mapped();
+  const auto& [call, version, asker] = found.mapped();
   if (outcome.kind != network::ResponseOutcome::Kind::kSend)
     return call->fail({client::Error::Kind::kDisconnected, std::move(outcome.reason)});
   Buffer frame;
@@ -121,7 +121,10 @@ void OwnClient::stop() {
   stopped_ = true;
   const auto ended = std::exchange(waiting_, {});
   lock.unlock();
-  for (const auto& [id, waiting] : ended) waiting.call->fail(node_stops());
+  for (const auto& [id, waiting] : ended) {
+    waiting.asker->gone = true;
+    waiting.call->fail(node_stops());
+  }
   peers_.stop();  // waits for the loop, and so for a handler that has begun
 }
 

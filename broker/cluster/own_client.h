@@ -38,11 +38,12 @@ class OwnClient final : public client::Sender,
   struct Waiting {
     std::unique_ptr<client::Call> call;
     std::int16_t version = 0;
+    std::shared_ptr<api::ClientConnection> asker;  // is gone after stop(), as a closed connection is
   };
 
   bool is_stopped();
   void send_here(std::unique_ptr<client::Call> call);
-  void dispatch(std::uint64_t id, Buffer frame);
+  void dispatch(std::uint64_t id, std::shared_ptr<api::ClientConnection> asker, Buffer frame);
   std::string listener() const;
   void complete(std::uint64_t id, network::ResponseOutcome outcome) override;
 

@@ -19,6 +19,7 @@ SMALL = {"offsets.topic.num.partitions": 3, "transaction.state.log.num.partition
 @dataclass
 class Controlled:
     report: dict[str, Any]
+    pid: int
 
     @property
     def address(self) -> str:
@@ -65,7 +66,7 @@ def controlled(folder: Path, nodes: int = 0, settings: Settings | None = None,
         try:
             wait("it has started or ended", lambda: report.exists() or process.poll() is not None, pause=0.01)
             assert report.exists(), (folder / "broker.log").read_text()
-            yield Controlled(json.loads(report.read_text()))
+            yield Controlled(json.loads(report.read_text()), process.pid)
         finally:
             process.terminate()
     assert process.returncode == 0, f"exit code {process.returncode}: see {folder}/broker.log"

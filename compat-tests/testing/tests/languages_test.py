@@ -10,11 +10,11 @@ import pytest
 from harness import jvm
 from harness.broker import PROGRAM, ROOT, run
 
-HUNDRED = """
+PYTHON = """
 import pytest
 from confluent_kafka import Consumer, Producer
 
-@pytest.mark.parametrize("number", range(100))
+@pytest.mark.parametrize("number", range(COUNT))
 def test_clean(kafka, number):
     kafka.create_topic("orders")
     producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, "linger.ms": 0})
@@ -95,8 +95,8 @@ def run_in(folder, *command, **environment):
     return done.stdout
 
 
-@pytest.mark.quick
-def test_the_wheel_runs_a_hundred_tests(tmp_path, note):
+@pytest.mark.parametrize("count", [pytest.param(5, marks=pytest.mark.quick), 100])
+def test_the_wheel_runs_tests(tmp_path, note, count):
     installation, site, project = (tmp_path / name for name in ("barnabas-1.0", "site", "project"))
     for folder in (installation / "bin", project):
         folder.mkdir(parents=True)
@@ -104,13 +104,13 @@ def test_the_wheel_runs_a_hundred_tests(tmp_path, note):
     wheel = run(sys.executable, ROOT / "packaging/wheel.py", installation, tmp_path).strip()
     run(sys.executable, "-m", "pip", "install", "--no-index", "--target", site, wheel)
     copy_example("test_orders.py", project)
-    (project / "test_hundred.py").write_text(HUNDRED)
+    (project / "test_many.py").write_text(PYTHON.replace("COUNT", str(count)))
     (project / "seed.json").write_text('{"topics": {"seeded": {"records": ["a"]}}}')
     (project / "pytest.ini").write_text("[pytest]\naddopts = --strict-markers\n")
     (tmp_path / "tmp").mkdir()
     output = run_in(project, sys.executable, "-m", "pytest", "-q", PYTHONPATH=str(site),
                     TMPDIR=str(tmp_path / "tmp"))
-    assert "104 passed" in output and not list((tmp_path / "tmp").glob("barnabas-*"))
+    assert f"{count + 4} passed" in output and not list((tmp_path / "tmp").glob("barnabas-*"))
     note(output.splitlines()[-1])
     assert run_in(project, site / "bin/barnabas", "--version", PYTHONPATH=str(site)).startswith("barnabas ")
 

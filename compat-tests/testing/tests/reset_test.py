@@ -5,6 +5,7 @@ import statistics
 import subprocess
 import time
 import urllib.request
+from pathlib import Path
 
 import pytest
 from confluent_kafka import Consumer, KafkaException, Producer
@@ -13,6 +14,7 @@ from harness.broker import PROGRAM, Broker, run
 from harness.layouts import TOKEN
 from harness.rest import ask, call
 from harness.waiting import wait
+from harness.wire import Connection
 from testing.controlled import controlled
 
 BOTH = pytest.mark.parametrize("nodes", [0, 3], ids=["server", "cluster"])
@@ -198,6 +200,20 @@ def test_a_transaction_fails_and_a_member_joins_again(tmp_path):
             producer.produce("orders", "lost")
             producer.commit_transaction(30)
         assert kafka.values("orders") == []
+
+
+def test_resets_during_a_fetch_leave_no_open_files(tmp_path):
+    with controlled(tmp_path) as kafka:
+        counts = []
+        for _ in range(5):
+            kafka.create("orders")
+            wanted = [{"Topic": "orders", "Partitions": [{"Partition": 0, "PartitionMaxBytes": 1}]}]
+            with Connection(kafka.address, seconds=0.1) as connection:
+                with pytest.raises(TimeoutError):
+                    connection.call("Fetch", {"MaxWaitMs": 60_000, "MinBytes": 1, "Topics": wanted}, 12)
+                kafka.control("POST", "/reset")
+            counts.append(len(list(Path(f"/proc/{kafka.pid}/fd").iterdir())))
+        assert counts[-1] <= counts[0] + 2
 
 
 @BOTH
