@@ -36,8 +36,7 @@ def found(endpoints, check, subject=None):
     return last[0]
 
 
-@pytest.mark.quick
-@pytest.mark.parametrize("layout", ["one", "three"])
+@pytest.mark.parametrize("layout", [pytest.param("one", marks=pytest.mark.quick), "three"])
 def test_a_healthy_stack_has_no_findings(new_service, stack):
     service = new_service(SMALL)
     create(service, "orders", 6)
