@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -224,6 +225,14 @@ struct StreamsGroupInfo {
 
 using RecordHeader = std::pair<std::string, std::optional<Buffer>>;
 
+// The schema that a key or a value names. Unless there is an error, its bytes have been replaced by JSON.
+struct UsedSchema {
+  std::int32_t id = 0;
+  std::string guid = {};  // instead of the id
+  std::string type = {};  // "AVRO"; empty if it is unknown
+  std::string error = {};
+};
+
 struct Record {
   std::int64_t offset = 0;
   std::int64_t timestamp_ms = 0;
@@ -233,6 +242,8 @@ struct Record {
   std::vector<RecordHeader> headers = {};
   std::int32_t partition = 0;
   bool is_aborted = false;
+  std::optional<UsedSchema> key_schema = {};
+  std::optional<UsedSchema> value_schema = {};
 };
 
 struct FromOffsets {
@@ -281,6 +292,11 @@ struct RecordQuery {
   bool with_aborted = false;  // also the records of aborted transactions
   // The logs end before these offsets, in the order of the partitions read. Missing ones: at their ends.
   std::vector<std::int64_t> end_offsets = {};
+  // With their schemas, if there is a registry. A search looks at the result.
+  bool decodes_key = false;
+  bool decodes_value = false;
+  std::function<bool(std::string_view)> sees_topic = {};  // for the subjects of schemas; empty: all
+  std::function<void(Record&)> decode = {};               // set by the backend
 };
 
 struct PartitionOffsets {

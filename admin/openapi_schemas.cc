@@ -172,9 +172,11 @@ constexpr SchemaRow kSchemas[] = {
      true},
     {"StreamsGroupLagDataList", "Lags of a streams group.",
      "kind:string! metadata:CollectionMetadata! data:StreamsGroupLagData[]!"},
-    {"ProduceRequestData", "A key or value: BINARY (base64), STRING or JSON (the default).",
-     "type:string? data:any", false, "", "subject subject_name_strategy schema_id schema_version schema",
-     "Barnabas has no Schema Registry; the types are BINARY, STRING and JSON"},
+    {"ProduceRequestData",
+     "A key or value: BINARY (base64), STRING or JSON (the default); with a schema also AVRO, PROTOBUF or "
+     "JSONSCHEMA.",
+     "type:string? data:any subject:string? subject_name_strategy:string? schema_id:integer? "
+     "schema_version:integer? schema:string?"},
     {"ProduceRequestHeader", "A header; its value in base64.", "name:string! value:bytes?"},
     {"ProduceRequest", "A record to append.",
      "partition_id:integer headers:ProduceRequestHeader[] key:ProduceRequestData value:ProduceRequestData "
@@ -198,10 +200,13 @@ constexpr SchemaRow kSchemas[] = {
      "successes:ProduceBatchSuccess[]! failures:ProduceBatchFailure[]!"},
     {"RecordHeaderData", "A header; its value as text, or in base64 if it is not text.",
      "name:string! value:string!? value_format:string!?"},
+    {"UsedSchema", "The schema that a key or value names. With an error, the bytes are not decoded.",
+     "schema_id:integer guid:string type:string error:string"},
     {"RecordData", "A record; the formats say how key and value are shown: text, json or base64.",
      "partition_id:integer! offset:int64! timestamp:datetime! timestamp_type:string! is_aborted:boolean "
      "key:any! key_format:string!? "
-     "value:any! value_format:string!? headers:RecordHeaderData[]!"},
+     "value:any! value_format:string!? key_schema:UsedSchema value_schema:UsedSchema "
+     "headers:RecordHeaderData[]!"},
     {"RecordPartitionData", "The offsets of a partition that was read; next_offset is where to continue.",
      "partition_id:integer! earliest_offset:int64! latest_offset:int64! next_offset:int64!"},
     {"RecordDataList",

@@ -22,6 +22,7 @@ tools::Syntax console_syntax() {
       "token; without it, the program makes one and prints it.",
       {{"listen", "host:port", "The address of the console. Default: 127.0.0.1:9080."},
        {"allowed-hosts", "name,...", "Host names of the console besides localhost and IP addresses."},
+       {"schema-registry", "url,...", "A schema registry: http://[user:password@]host:port."},
        {"read-only", {}, "Refuses all changes."}});
 }
 

@@ -2,6 +2,7 @@
 
 #include "admin/api.h"
 #include "admin/cluster/backend.h"
+#include "client/registry/registry_client.h"
 
 namespace barnabas::apps {
 namespace {
@@ -15,6 +16,14 @@ tools::AdminSettings foreign_settings(const tools::Options& options, std::string
   return settings;
 }
 
+std::shared_ptr<client::RegistryClient> registry_of(const tools::Options& options) {
+  if (std::ranges::count(options.order(), "schema-registry") == 0)
+    return nullptr;  // not all commands have it
+  auto transport = client::registry_transport(options.value("schema-registry"));
+  if (!transport) options.refuse(transport.error());
+  return std::make_shared<client::RegistryClient>(std::move(*transport));
+}
+
 }  // namespace
 
 ForeignCluster::ForeignCluster(const tools::Options& options, std::string client_id,
@@ -24,7 +33,8 @@ ForeignCluster::ForeignCluster(const tools::Options& options, std::string client
           {.sender = std::shared_ptr<client::Sender>(&client_.sender(), [](client::Sender*) {}),
            .run_blocking = [this](Task task) { waiting_.run(std::move(task)); },
            .address_of = [](std::int32_t, const client::Address& own) { return std::optional(own); },
-           .history_interval = history_interval})),
+           .history_interval = history_interval,
+           .schemas = registry_of(options)})),
       router_(admin::make_api(*backend_)) {}
 
 ForeignCluster::~ForeignCluster() {

@@ -131,7 +131,8 @@ void serve(const Properties& properties,
   const auto backend = admin::cluster::make_backend(
       {.sender = cluster,
        .run_blocking = [&threads](Task task) { threads.run_blocking(std::move(task)); },
-       .address_of = [](std::int32_t, const client::Address& own) { return std::optional(own); }});
+       .address_of = [](std::int32_t, const client::Address& own) { return std::optional(own); },
+       .schemas = {registry.get(), [](client::RegistryClient*) {}}});
   admin::rest::RestProxy proxy({*backend, *cluster, connect, registry.get(), nullptr, options});
   const auto server = admin::Server::start(*http, proxy.router());
   if (server) {

@@ -67,7 +67,8 @@ std::optional<client::Address> first_address(const controller::MetadataImage& im
 
 std::unique_ptr<admin::BrokerBackend> make_node_backend(const Node& node, MetricsRegistry& metrics,
                                                         const api::OpenConnections& connections,
-                                                        network::BlockingPool& waiting) {
+                                                        network::BlockingPool& waiting,
+                                                        std::shared_ptr<client::RegistryClient> schemas) {
   return admin::cluster::make_backend(
       {.sender = node.own_client(),
        .run_blocking = [&waiting](Task task) { waiting.run(std::move(task)); },
@@ -75,7 +76,8 @@ std::unique_ptr<admin::BrokerBackend> make_node_backend(const Node& node, Metric
                              const client::Address&) { return first_address(*node.metadata().get(), id); },
        .node = std::make_unique<OwnNode>(node, metrics, connections),
        .history_interval =
-           std::chrono::milliseconds(node.parts().configs.layers()->integer("admin.history.interval.ms"))});
+           std::chrono::milliseconds(node.parts().configs.layers()->integer("admin.history.interval.ms")),
+       .schemas = std::move(schemas)});
 }
 
 }  // namespace barnabas::node

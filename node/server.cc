@@ -128,7 +128,7 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
     });
   resources_.limits->set_address_rates(node_->parts().client_quotas.address_rates());
   if (auto chosen = choose_schemas(); !chosen) return chosen;
-  backend_ = make_node_backend(*node_, metrics_, connections_, waiting_);
+  backend_ = make_node_backend(*node_, metrics_, connections_, waiting_, schemas_);
   if (auto started = start_admin(); !started) return started;
   if (auto started = node_->start(); !started) return started;
   if (auto applied = apply_stored_logins(); !applied) return applied;

@@ -12,6 +12,7 @@
 #include "admin/cluster/offsets.h"
 #include "admin/cluster/producer.h"
 #include "admin/cluster/readiness.h"
+#include "admin/cluster/record_schemas.h"
 #include "admin/cluster/records.h"
 #include "admin/cluster/share_groups.h"
 #include "admin/cluster/streams_groups.h"
@@ -34,6 +35,14 @@ BackendError no_client() {
 }
 
 // Runs the functions of each subject on threads that may block.
+Outcome<RecordPage> read_decoded(Requester& requester, client::RegistryClient* registry, RecordQuery query) {
+  if (registry == nullptr || !(query.decodes_key || query.decodes_value))
+    return read_records(requester, query);
+  RecordDecoder decoder(*registry, query);
+  query.decode = [&decoder](Record& record) { decoder.decode(record); };
+  return read_records(requester, query);
+}
+
 class ClusterBackend final : public BrokerBackend {
  public:
   explicit ClusterBackend(BackendParts parts) : parts_(std::move(parts)) {
@@ -146,14 +155,16 @@ class ClusterBackend final : public BrokerBackend {
 
   void read_records(RecordQuery query, Answer<RecordPage> answer) override {
     if (query.is_poll && parts_.sender)
-      return polls_->run(
-          [sender = parts_.sender, query = std::move(query), answer = std::move(answer)]() mutable {
-            Requester requester(*sender, kTimeout);
-            answer(cluster::read_records(requester, query));
-          });
+      return polls_->run([sender = parts_.sender, schemas = parts_.schemas, query = std::move(query),
+                          answer = std::move(answer)]() mutable {
+        Requester requester(*sender, kTimeout);
+        answer(read_decoded(requester, schemas.get(), query));
+      });
     read(
         std::move(answer),
-        [query = std::move(query)](Requester& requester) { return cluster::read_records(requester, query); },
+        [schemas = parts_.schemas, query = std::move(query)](Requester& requester) {
+          return read_decoded(requester, schemas.get(), query);
+        },
         kRecordsTimeout);
   }
   void produce(NewRecord record, Answer<ProducedRecord> answer) override {
@@ -166,8 +177,8 @@ class ClusterBackend final : public BrokerBackend {
     parts_.run_blocking([kept = parts_.sender,
                          requester = Requester(*parts_.sender, kTimeout, parts_.unfiltered),
                          node = parts_.node, address_of = parts_.address_of, watch = watch_,
-                         work = std::move(work)]() mutable {
-      const Access access{requester, node.get(), address_of, watch.get()};
+                         schemas = parts_.schemas, work = std::move(work)]() mutable {
+      const Access access{requester, node.get(), address_of, watch.get(), schemas.get()};
       work(&access);
     });
   }

@@ -16,6 +16,10 @@
 #include "common/scheduler.h"
 #include "security/authorizer.h"
 
+namespace barnabas::client {
+class RegistryClient;
+}
+
 namespace barnabas::admin::cluster {
 
 // What the protocol cannot tell about the node that has the endpoint. Any thread; no method blocks.
@@ -54,6 +58,7 @@ struct BackendParts {
   std::string name = {};
   ListClusters clusters = {};
   std::chrono::milliseconds history_interval{10'000};
+  std::shared_ptr<client::RegistryClient> schemas = nullptr;  // null without a schema registry
 };
 
 // Answers come after at most 10 s; for records, 30 s.

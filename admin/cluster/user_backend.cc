@@ -160,6 +160,7 @@ class UserBackend final : public Backend {
   }
 
   void read_records(RecordQuery query, Answer<RecordPage> answer) override {
+    query.sees_topic = [rights = rights_](std::string_view topic) { return rights.sees_topic(topic); };
     if (may_use_topic(Operation::kRead, query.topic, answer))
       all_.read_records(std::move(query), std::move(answer));
   }

@@ -147,6 +147,27 @@ interface Setting {
 interface Content {
   data: string | null;
   format: string | null;
+  schema?: UsedSchema;
+}
+
+interface UsedSchema {
+  schema_id?: number;
+  guid?: string;
+  type?: string;
+  error?: string;
+}
+
+interface Subject {
+  compatibility: string | null;
+  versions: number[];
+}
+
+interface SubjectVersion {
+  version: number;
+  schema_id: number | null;
+  type: string;
+  schema: string;
+  references: { name: string; subject: string; version: number }[];
 }
 
 interface KafkaRecord {
@@ -158,6 +179,8 @@ interface KafkaRecord {
   key_format: string | null;
   value: string | null;
   value_format: string | null;
+  key_schema?: UsedSchema;
+  value_schema?: UsedSchema;
   headers: { name: string; value: string | null; value_format: string | null }[];
 }
 

@@ -23,6 +23,7 @@ constexpr std::pair<std::string_view, std::string_view> kListKeys[] = {
     {"ProducerList", "partition_id producer_id"},
     {"TopicSummaryList", "topic_name"},
     {"GroupSummaryList", "group_id"},
+    {"SubjectList", "subject"},
     {"QuotaList", "entity"},
     {"UserList", "user_name"},
     {"GroupConfigList", "name"},
@@ -111,8 +112,8 @@ void add_row(Router& router, Backend& backend, const Row& row) {
 
 void add_operation_routes(Router& router, Backend& backend) {
   using namespace operations;
-  for (const auto rows :
-       {cluster_rows, partition_rows, offset_rows, transaction_rows, setting_rows, summary_rows, doctor_rows})
+  for (const auto rows : {cluster_rows, partition_rows, offset_rows, transaction_rows, setting_rows,
+                          subject_rows, summary_rows, doctor_rows})
     for (const Row& row : rows()) add_row(router, backend, row);
 }
 

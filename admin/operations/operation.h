@@ -35,6 +35,7 @@ Rows doctor_rows();  // in admin/doctor
 Rows offset_rows();
 Rows partition_rows();
 Rows setting_rows();
+Rows subject_rows();
 Rows summary_rows();
 Rows transaction_rows();
 

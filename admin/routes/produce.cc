@@ -2,6 +2,7 @@
 
 #include "admin/routes/call.h"
 #include "admin/routes/routes.h"
+#include "admin/routes/schema_content.h"
 #include "admin/time_text.h"
 #include "common/base64.h"
 #include "common/mutex.h"
@@ -16,6 +17,7 @@ constexpr std::size_t kBatchEntriesMax = 10'000;
 struct Content {
   std::string type;
   std::optional<Buffer> bytes;
+  const Json* to_encode = nullptr;  // in the request; it names a schema
 };
 
 Buffer to_buffer(std::string_view text) {
@@ -33,7 +35,9 @@ Content read_content(JsonFields& fields, std::string_view name) {
   JsonFields inner(*given);
   content.type = inner.text("type").value_or("JSON");
   const Json* data = inner.any("data");
-  if (content.type == "JSON") {
+  if (names_schema(*given)) {
+    if (data) content.to_encode = given;
+  } else if (content.type == "JSON") {
     if (data) content.bytes = to_buffer(to_text(*data));
   } else if (content.type == "STRING" || content.type == "BINARY") {
     if (auto text = inner.text("data")) {
@@ -41,7 +45,8 @@ Content read_content(JsonFields& fields, std::string_view name) {
       if (!content.bytes) inner.fail(concat("data=", *text, " is not a base64 string."));
     }
   } else {
-    inner.fail(concat("The type ", content.type, " is not supported; BINARY, JSON and STRING are."));
+    inner.fail(
+        concat("The type ", content.type, " is not BINARY, JSON, STRING, AVRO, PROTOBUF or JSONSCHEMA."));
   }
   if (!inner.error().empty()) fields.fail(concat(name, ": ", inner.error()));
   return content;
@@ -67,7 +72,9 @@ struct Entry {
   std::string id;  // batches only
   NewRecord record;
   std::string key_type, value_type;
+  const Json *key_to_encode = nullptr, *value_to_encode = nullptr;
   std::string error;
+  int error_code = 400;
 };
 
 Entry read_entry(const std::string& topic, const Json& json) {
@@ -87,6 +94,8 @@ Entry read_entry(const std::string& topic, const Json& json) {
   entry.record.value = std::move(value.bytes);
   entry.key_type = std::move(key.type);
   entry.value_type = std::move(value.type);
+  entry.key_to_encode = key.to_encode;
+  entry.value_to_encode = value.to_encode;
   entry.error = fields.error();
   return entry;
 }
@@ -177,7 +186,8 @@ void produce_all(Call call, std::vector<Entry> entries, bool batch) {
   for (std::size_t index = 0; index < entries.size(); ++index) {
     Entry& entry = entries[index];
     if (!entry.error.empty()) {
-      collector->set(index, failure(entry.id, 400, "Bad Request: " + entry.error));
+      collector->set(index, failure(entry.id, entry.error_code,
+                                    (entry.error_code == 400 ? "Bad Request: " : "") + entry.error));
       continue;
     }
     NewRecord record = std::move(entry.record);
@@ -202,14 +212,42 @@ void produce_all(Call call, std::vector<Entry> entries, bool batch) {
   collector->arrived();
 }
 
-void produce_stream(Call call) {
+void encode_entry(const cluster::Access& access, const Request& request, Entry& entry) {
+  for (const bool is_key : {true, false}) {
+    const Json* content = is_key ? entry.key_to_encode : entry.value_to_encode;
+    if (content == nullptr || !entry.error.empty()) continue;
+    auto encoded = encode_content(access, request, entry.record.topic, *content, is_key);
+    if (!encoded) {
+      entry.error = concat(is_key ? "key: " : "value: ", encoded.error().message);
+      entry.error_code = encoded.error().code;
+      return;
+    }
+    (is_key ? entry.record.key : entry.record.value) = std::move(encoded->bytes);
+    (is_key ? entry.key_type : entry.value_type) = std::move(encoded->type);
+  }
+}
+
+// Schemas need a thread that may wait for the registry. `all` is the backend without the user's limits.
+void encode_and_produce(Backend& all, Call call, std::vector<Entry> entries, bool batch) {
+  if (std::ranges::none_of(entries,
+                           [](const Entry& one) { return one.key_to_encode || one.value_to_encode; }))
+    return produce_all(std::move(call), std::move(entries), batch);
+  all.with_access(then<const cluster::Access*>(
+      std::move(call),
+      [entries = std::move(entries), batch](Call asked, const cluster::Access* access) mutable {
+        for (Entry& entry : entries) encode_entry(*access, *asked.request, entry);
+        produce_all(std::move(asked), std::move(entries), batch);
+      }));
+}
+
+void produce_stream(Backend& all, Call call) {
   std::vector<Entry> entries;
   for (const Json& value : call.request->json->values)
     entries.push_back(read_entry(call.parameter("topic_name"), value));
-  produce_all(std::move(call), std::move(entries), false);
+  encode_and_produce(all, std::move(call), std::move(entries), false);
 }
 
-void produce_batch(Call call) {
+void produce_batch(Backend& all, Call call) {
   JsonFields fields(call.body());
   const Json* given = fields.array("entries");
   if (!given || given->empty()) fields.fail("Payload error. Empty batch.");
@@ -224,7 +262,7 @@ void produce_batch(Call call) {
     entries.back().id = std::move(id);
   }
   if (!fields.error().empty()) return call.responder.send(error_response(422, 42208, fields.error()));
-  produce_all(std::move(call), std::move(entries), true);
+  encode_and_produce(all, std::move(call), std::move(entries), true);
 }
 
 }  // namespace
@@ -235,7 +273,7 @@ void add_produce_routes(Router& router, Backend& backend) {
        .path = "/v3/clusters/{cluster_id}/topics/{topic_name}/records",
        .operation_id = "produceRecord",
        .summary = "Appends records: one JSON object, or several in a row, each with a result of its own.",
-       .handler = in_cluster(backend, produce_stream),
+       .handler = in_cluster(backend, std::bind_front(produce_stream, std::ref(backend))),
        .request_schema = "ProduceRequest",
        .response_schema = "ProduceResponse",
        .body_is_stream = true});
@@ -243,7 +281,7 @@ void add_produce_routes(Router& router, Backend& backend) {
               .path = "/v3/clusters/{cluster_id}/topics/{topic_name}/records:batch",
               .operation_id = "produceRecordsBatch",
               .summary = "Appends the records of a list.",
-              .handler = in_cluster(backend, produce_batch),
+              .handler = in_cluster(backend, std::bind_front(produce_batch, std::ref(backend))),
               .request_schema = "ProduceBatchRequest",
               .response_schema = "ProduceBatchResponse",
               .success_status = 207});

@@ -33,11 +33,13 @@ class RecordParameters {
     if (!ms) fail(concat("'", name, "' must be an ISO 8601 time or milliseconds since 1970."));
     return ms;
   }
-  ContentFormat format(std::string_view name) {
+  ContentFormat format(std::string_view name, bool& decodes) {
     const std::string text = request_.query_value(name).value_or("text");
-    if (text == "json") return ContentFormat::kJson;
+    decodes = text == "schema" || text == "schema_text";
+    if (text == "json" || text == "schema") return ContentFormat::kJson;
     if (text == "base64") return ContentFormat::kBase64;
-    if (text != "text") fail(concat("'", name, "' must be text, json or base64."));
+    if (text != "text" && !decodes)
+      fail(concat("'", name, "' must be text, json, base64, schema or schema_text."));
     return ContentFormat::kText;
   }
   void fail(std::string error) {
@@ -104,6 +106,13 @@ void add_content(Json& json, const std::string& name, const std::optional<Buffer
   json[name + "_format"] = bytes ? Json(shown) : Json();
 }
 
+Json used_schema_json(const UsedSchema& used) {
+  Json json = used.guid.empty() ? Json{{"schema_id", used.id}} : Json{{"guid", used.guid}};
+  if (!used.type.empty()) json["type"] = used.type;
+  if (!used.error.empty()) json["error"] = used.error;
+  return json;
+}
+
 Json record_json(const RecordQuestion& question, const Record& record) {
   Json json{{"partition_id", record.partition},
             {"offset", record.offset},
@@ -112,6 +121,8 @@ Json record_json(const RecordQuestion& question, const Record& record) {
   if (record.is_aborted) json["is_aborted"] = true;
   add_content(json, "key", record.key, question.key);
   add_content(json, "value", record.value, question.value);
+  if (record.key_schema) json["key_schema"] = used_schema_json(*record.key_schema);
+  if (record.value_schema) json["value_schema"] = used_schema_json(*record.value_schema);
   json["headers"] = Json::array();
   for (const auto& [name, value] : record.headers) {
     Json header{{"name", name}};
@@ -161,8 +172,8 @@ RecordQuestion read_record_question(const Request& request) {
   }
   query.with_aborted = parse_flag(request.query_value(kWithAborted.name).value_or("")).value_or(false);
   question.search = read_search(request, parameters);
-  question.key = parameters.format("key");
-  question.value = parameters.format("value");
+  question.key = parameters.format("key", query.decodes_key);
+  question.value = parameters.format("value", query.decodes_value);
   question.error = parameters.error();
   return question;
 }

@@ -7,9 +7,11 @@
 
 namespace barnabas::admin {
 
-inline constexpr QueryParameter kKeyFormat{"key", "string", "How keys are shown: text, json or base64."};
-inline constexpr QueryParameter kValueFormat{"value", "string",
-                                             "How values are shown: text, json or base64."};
+inline constexpr QueryParameter kKeyFormat{
+    "key", "string", "How keys are shown: text, json or base64; schema and schema_text decode them first."};
+inline constexpr QueryParameter kValueFormat{
+    "value", "string",
+    "How values are shown: text, json or base64; schema and schema_text decode them first."};
 inline constexpr QueryParameter kWithAborted{
     "aborted", "boolean", "Whether records of aborted transactions are included, with is_aborted."};
 inline constexpr QueryParameter kFilterText{"text", "string",

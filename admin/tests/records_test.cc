@@ -62,9 +62,9 @@ TEST_F(Records, StreamIsAnsweredInOrder) {
 TEST_F(Records, ProduceRejectsInvalidInput) {
   const auto post = [&](std::string_view body) { return ask("POST", kRecords, body); };
   const auto message = [&](std::string_view body) { return post(body).json()["message"].get<std::string>(); };
-  EXPECT_EQ(post(R"({"value": {"type": "AVRO", "data": 1}})").status, 400);
-  EXPECT_EQ(message(R"({"value": {"type": "AVRO", "data": 1}})"),
-            "Bad Request: value: The type AVRO is not supported; BINARY, JSON and STRING are.");
+  EXPECT_EQ(post(R"({"value": {"type": "XML", "data": 1}})").status, 400);
+  EXPECT_EQ(message(R"({"value": {"type": "XML", "data": 1}})"),
+            "Bad Request: value: The type XML is not BINARY, JSON, STRING, AVRO, PROTOBUF or JSONSCHEMA.");
   EXPECT_EQ(message(R"({"partition_id": -1})"),
             "Bad Request: 'partition_id' must be an integer from 0 to 2147483647.");
   EXPECT_EQ(message(R"({"timestamp": "yesterday"})"),
@@ -192,7 +192,8 @@ TEST_F(Records, ReadRejectsInvalidParameters) {
                "'offsets' applies to all partitions and cannot be combined with 'partition'.");
   expect_error(get(concat(kRead, "?time=soon")), 400, 400,
                "'time' must be an ISO 8601 time or milliseconds since 1970.");
-  expect_error(get(concat(kRead, "?key=xml")), 400, 400, "'key' must be text, json or base64.");
+  expect_error(get(concat(kRead, "?key=xml")), 400, 400,
+               "'key' must be text, json, base64, schema or schema_text.");
   expect_error(get("/barnabas/v1/topics/absent/records"), 404, 40403,
                "This server does not host this topic-partition.");
 }

@@ -57,18 +57,17 @@ TEST_F(RequestBodies, UnknownFieldIsNamedWithAHint) {
 TEST_F(RequestBodies, UnknownFieldRejectsTheWholeStream) {
   EXPECT_EQ(error_of("POST", kRecordsPath, R"({"value": {"data": 1}}
                                               {"value": {"data": 2, "kind": "STRING"}})"),
-            "Unrecognized field: kind in value. Known fields: type, data. This is value 2 of the body.");
+            "Unrecognized field: kind in value. Known fields: type, data, subject, subject_name_strategy, "
+            "schema_id, schema_version, schema. This is value 2 of the body.");
   expect_nothing_changed();
 }
 
-TEST_F(RequestBodies, SchemaRegistryFieldsAreRejectedWithTheReason) {
-  for (const char* field : {"subject", "subject_name_strategy", "schema_id", "schema_version", "schema"}) {
-    EXPECT_EQ(
-        error_of("POST", kRecordsPath, concat(R"({"value": {"data": 1, ")", field, R"(": 1}})")),
-        concat("'", field,
-               "' is not supported in value. Barnabas has no Schema Registry; the types are BINARY, STRING "
-               "and JSON."));
-  }
+TEST_F(RequestBodies, ValueWithASchemaIsNeverWrittenAsPlainJson) {
+  for (const char* field :
+       {R"("subject": "s")", R"("subject_name_strategy": "TOPIC_NAME")", R"("schema_id": 1)",
+        R"("schema_version": 1)", R"("schema": "{}")", R"("type": "AVRO")"})
+    EXPECT_EQ(ask("POST", kRecordsPath, concat(R"({"value": {"data": 1, )", field, "}}")).status, 501)
+        << field;
   expect_nothing_changed();
   EXPECT_EQ(ask("POST", kRecordsPath, R"({"value": {"data": 1, "schema": null}})").status, 200);
 }

@@ -165,11 +165,13 @@ FromRegistry<KnownSchema> RegistryClient::find(std::string_view subject, const s
   return post(subject_path(subject), subject, source);
 }
 
-FromRegistry<bool> RegistryClient::belongs_to(const schemas::Frame& frame, std::string_view subject) {
+FromRegistry<std::vector<std::string>> RegistryClient::subjects_of(const schemas::Frame& frame,
+                                                                   std::string_view subject) {
+  FromRegistry<std::vector<std::string>> names;
   std::int32_t id = frame.id;
   if (!frame.guid.empty()) {
     const auto ids = parsed(cached(concat("/schemas/guids/", frame.guid, "/ids"), {}, false).body);
-    if (!ids) return ids.error().is_not_found() ? FromRegistry<bool>(false) : unexpected(ids.error());
+    if (!ids) return ids.error().is_not_found() ? names : unexpected(ids.error());
     for (const Value& one : *ids) {
       const std::string* context = json::text_member(one, "context");
       if (context != nullptr && *context == schemas::context_of(subject)) id = number_in(one, "id");
@@ -177,12 +179,17 @@ FromRegistry<bool> RegistryClient::belongs_to(const schemas::Frame& frame, std::
   }
   const auto versions =
       parsed(cached(concat("/schemas/ids/", id, "/versions", context_query(subject)), {}, false).body);
-  if (!versions)
-    return versions.error().is_not_found() ? FromRegistry<bool>(false) : unexpected(versions.error());
-  return std::ranges::any_of(*versions, [subject](const Value& one) {
-    const std::string* name = json::text_member(one, "subject");
-    return name != nullptr && *name == subject;
-  });
+  if (!versions) return versions.error().is_not_found() ? names : unexpected(versions.error());
+  for (const Value& one : *versions) {
+    if (const std::string* name = json::text_member(one, "subject")) names->push_back(*name);
+  }
+  return names;
+}
+
+FromRegistry<bool> RegistryClient::belongs_to(const schemas::Frame& frame, std::string_view subject) {
+  const auto names = subjects_of(frame, subject);
+  if (!names) return unexpected(names.error());
+  return std::ranges::count(*names, subject) > 0;
 }
 
 }  // namespace barnabas::client

@@ -67,6 +67,8 @@ class RegistryClient {
   FromRegistry<KnownSchema> find(std::string_view subject, const schemas::Source& source);
   // Gets only the references from the registry.
   FromRegistry<schemas::SchemaPtr> parse(const schemas::Source& source, std::string_view context);
+  // The subjects that have the schema of the frame, in the context of `subject`; none for an unknown schema.
+  FromRegistry<std::vector<std::string>> subjects_of(const schemas::Frame& frame, std::string_view subject);
   // Whether the schema of the frame is a version of the subject.
   FromRegistry<bool> belongs_to(const schemas::Frame& frame, std::string_view subject);
 

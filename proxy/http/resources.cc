@@ -11,6 +11,7 @@
 
 #include "admin/api.h"
 #include "admin/cluster/backend.h"
+#include "client/registry/registry_client.h"
 #include "common/mutex.h"
 #include "common/text.h"
 #include "network/io_threads.h"
@@ -86,6 +87,7 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
     if (const auto found = routes_.find(key); found != routes_.end()) return found->second;
     if (routes_.size() == kAddressesMax) routes_.erase(routes_.begin());
     auto routes = std::make_shared<Routes>();
+    const std::string& registry = cluster_->settings().filters.schema_registry;
     routes->backend = admin::cluster::make_backend(
         {.sender = is_filtered ? filtered_client(address) : client_,
          .unfiltered = client_.get(),
@@ -94,7 +96,10 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
                            std::int32_t id,
                            const client::Address& own) { return addresses.advertise(id, own); },
          .name = name(),
-         .clusters = list_clusters_});
+         .clusters = list_clusters_,
+         .schemas = registry.empty() ? nullptr
+                                     : std::make_shared<client::RegistryClient>(
+                                           client::registry_transport(registry).value())});
     add_routes(routes->router, *routes->backend);
     return routes_[key] = std::move(routes);
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "client/registry/record_frame.h"
 #include "common/letter_case.h"
 #include "common/text_encoding.h"
 
@@ -101,13 +102,12 @@ Outcome<Value> Call::body() const {
 bool Call::may(Operation operation, std::string_view subject, security::Audit audit) const {
   if (options.authorizer == nullptr || request.user.empty()) return true;
   const security::Subject user{request.user, request.address, "SchemaRegistry"};
-  std::string_view topic = schemas::without_context(subject);
-  if (topic.empty())  // serializers read the global settings
+  if (schemas::without_context(subject).empty())  // serializers read the global settings
     return operation == Operation::kDescribe ||
            options.authorizer->allows(user, operation, security::ResourceType::kCluster, "kafka-cluster",
                                       audit);
-  if (topic.ends_with("-key") || topic.ends_with("-value")) topic = topic.substr(0, topic.rfind('-'));
-  return options.authorizer->allows(user, operation, security::ResourceType::kTopic, topic, audit);
+  return options.authorizer->allows(user, operation, security::ResourceType::kTopic,
+                                    client::topic_of(subject), audit);
 }
 
 Value Call::settings(std::string_view scope) const {

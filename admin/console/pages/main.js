@@ -42,6 +42,13 @@ const AREAS = [
     item: () => import("./views/group.js"),
   },
   {
+    path: "subjects",
+    label: "Subjects",
+    icon: "M3.5 2h6l3 3v9h-9zM6 8h4M6 11h4",
+    list: () => import("./views/subjects.js"),
+    item: () => import("./views/subject.js"),
+  },
+  {
     path: "transactions",
     label: "Transactions",
     icon: "M5 2.5H2.5v11H5M11 2.5h2.5v11H11M5.5 8l2 2 3-4",

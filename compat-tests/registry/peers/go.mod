@@ -3,7 +3,7 @@ module barnabas/compat-tests/registry
 go 1.26.0
 
 require (
-	github.com/confluentinc/confluent-kafka-go/v2 v2.11.1
+	github.com/confluentinc/confluent-kafka-go/v2 v2.10.1
 	google.golang.org/protobuf v1.33.0
 )
 

@@ -12,7 +12,7 @@ case $1 in
     need compat
     [ -d "$home/node_modules/@confluentinc/schemaregistry" ] ||
       npm install --silent --ignore-scripts --prefix "$home" @confluentinc/schemaregistry@1.10.1 ;;
-  go) go_build "$here" build/registry/orders ;;
+  go) go_build "$here" build/registry/orders 1 ;; # the serializers import the client
   avro)
     need java
     [ -d "$home/jars" ] || mvn -q -B -f "$here/pom.xml" -DoutputDirectory="$home/jars" \

@@ -47,7 +47,8 @@ def test_registry_agrees_with_java(tmp_path, stack, options, note, count):
                          {"schema": reader})
         assert verdict.get("is_compatible") == java.get("reads"), f"{writer} read by {reader}: {verdict}"
         seen[{True: "compatible", False: "incompatible", None: "invalid change"}[java.get("reads")]] += 1
-        if "json" in java and java["json"] != "null":  # which would be a tombstone
+        # Java prints nothing for a record without fields, and null would be a tombstone.
+        if java.get("json", "") not in ("", "null"):
             call("POST", records, {"value": {"schema_id": ours["id"], "data": json.loads(java["json"])}})
             values.append((writer, framed(ours["id"], base64.b64decode(java["binary"])), java["json"]))
     printed = service.tool("avro-console-consumer", "--topic", "values", "--from-beginning", "--max-messages",

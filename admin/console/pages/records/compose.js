@@ -26,6 +26,7 @@ function contentEditor(label, rows, original) {
     [
       ["text", "Text"],
       ["json", "JSON"],
+      ["schema", "JSON with schema"],
       ["hex", "Hex"],
       ["null", "Null"],
     ],
@@ -42,7 +43,10 @@ function contentEditor(label, rows, original) {
       throw new Error(`The ${label.toLowerCase()} needs two hexadecimal digits for each byte.`);
     return Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
   };
-  const read = () => {
+  /** @param {string} topic */
+  const read = (topic) => {
+    if (type.value === "schema")
+      return { type: "STRING", subject: `${topic}-${label.toLowerCase()}`, data: input.value };
     const known = bytes();
     return known === null ? undefined : { type: "BINARY", data: base64(known) };
   };
@@ -95,7 +99,12 @@ export function compose(topicName, original) {
   const headers = headerEditor(original?.headers ?? []);
   const submit = async () => {
     const chosen = partition.value === "" ? undefined : partition.valueAsNumber;
-    const body = { partition_id: chosen, key: key.read(), value: value.read(), headers: headers.read() };
+    const body = {
+      partition_id: chosen,
+      key: key.read(topic.value),
+      value: value.read(topic.value),
+      headers: headers.read(),
+    };
     /** @type {{partition_id: number, offset: Int}} */
     const written = await call("POST", v3("topics", topic.value, "records"), { body });
     toast(`Written to partition ${written.partition_id} of ${topic.value}, at offset ${written.offset}.`);

@@ -1,6 +1,6 @@
 // Keys and values: their bytes, and the formats in which they are shown.
 import { h } from "../lib/dom.js";
-import { counted } from "../lib/format.js";
+import { counted, size } from "../lib/format.js";
 import { indented, isJson } from "../lib/json.js";
 
 const LINE_LENGTH = 200;
@@ -9,14 +9,24 @@ const SHOWN_MAX = 256 * 1024;
 const COLORED_MAX = 32 * 1024;
 
 /** @param {KafkaRecord} record */
-export const keyOf = (record) => ({ data: record.key, format: record.key_format });
-/** @param {{value: string | null, value_format: string | null}} owner A record or a header. */
-export const valueIn = (owner) => ({ data: owner.value, format: owner.value_format });
+export const keyOf = (record) => ({ data: record.key, format: record.key_format, schema: record.key_schema });
+/** @param {{value: string | null, value_format: string | null, value_schema?: UsedSchema}} owner A record or a header. */
+export const valueIn = (owner) => ({ data: owner.value, format: owner.value_format, schema: owner.value_schema });
 
 /** @param {Content} content */
 export function bytesOf({ data, format }) {
   if (format === "base64") return Uint8Array.from(atob(data ?? ""), (letter) => letter.charCodeAt(0));
   return new TextEncoder().encode(data ?? "");
+}
+
+/**
+ * The size, or the schema with which the content was decoded, or why it was not.
+ * @param {Content} content
+ */
+export function noteOf(content) {
+  const { schema } = content;
+  if (schema && !schema.error) return `${schema.type}, schema ${schema.schema_id ?? schema.guid}`;
+  return size(bytesOf(content).length) + (schema ? `, not decoded: ${schema.error}` : "");
 }
 
 /** @param {Uint8Array} bytes */
@@ -84,7 +94,7 @@ const HEX = {
 /** @type {Format} */
 const AUTO = {
   label: "Automatic",
-  ask: "text",
+  ask: "schema_text",
   line: (content) => (isBinary(content) ? HEX : TEXT).line(content),
   block: (content) => (isBinary(content) ? HEX : JSON_FORMAT).block(content),
 };

@@ -1,9 +1,9 @@
 // The table of records, and beside it the record that is open.
 import { fill, h, icon } from "../lib/dom.js";
-import { localTime, size } from "../lib/format.js";
+import { localTime } from "../lib/format.js";
 import { href } from "../lib/page.js";
 import { action, badge } from "../lib/widgets.js";
-import { blockOf, bytesOf, formatNamed, keyOf, lineOf, valueIn } from "./content.js";
+import { blockOf, formatNamed, keyOf, lineOf, noteOf, valueIn } from "./content.js";
 
 export class RecordTable {
   /** @type {Map<KafkaRecord, HTMLTableRowElement>} */
@@ -88,7 +88,7 @@ export class RecordTable {
     );
     /** @type {(label: string, content: Content) => Child} */
     const part = (label, content) => [
-      h("h3", "", label, content.data !== null && h("span", "muted aside", size(bytesOf(content).length))),
+      h("h3", "", label, content.data !== null && h("span", "muted aside", noteOf(content))),
       blockOf(content, this.#format),
     ];
     const headers = record.headers.map((one) => [

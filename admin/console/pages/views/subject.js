@@ -1,0 +1,82 @@
+// One subject: a version of its schema, and how that differs from another one.
+import { own } from "../lib/api.js";
+import { difference } from "../lib/difference.js";
+import { h, select } from "../lib/dom.js";
+import { indented, isJson } from "../lib/json.js";
+import { href } from "../lib/page.js";
+import { table } from "../lib/table.js";
+import { heading, section, stats } from "../lib/widgets.js";
+
+/** @param {SubjectVersion} version */
+function linesOf({ schema }) {
+  const parts = isJson(schema) ? indented(schema).map((part) => part.text) : [schema];
+  return parts.join("").trimEnd().split("\n");
+}
+
+/**
+ * @param {SubjectVersion} shown
+ * @param {SubjectVersion | null} other
+ */
+function schemaBlock(shown, other) {
+  if (!other) return h("pre", "schema", linesOf(shown).join("\n"));
+  const lines = difference(linesOf(other), linesOf(shown)).map(({ mark, text }) =>
+    h(mark === "+" ? "ins" : mark === "-" ? "del" : "span", "", `${mark} ${text}\n`),
+  );
+  return h("pre", "schema", lines);
+}
+
+/** @param {import("../lib/page.js").Page} page */
+export function view(page) {
+  const name = page.path[1] ?? "";
+  /** @type {(number: string) => Promise<SubjectVersion>} */
+  const version = (number) => page.get(own("subjects", name, "versions", number));
+  const load = async () => {
+    /** @type {Subject} */
+    const subject = await page.get(own("subjects", name));
+    const base = page.query.get("compare");
+    const shown = await version(page.query.get("version") ?? String(subject.versions.at(-1)));
+    return { subject, shown, other: base ? await version(base) : null };
+  };
+  /** @type {(label: string, parameter: string, choices: [string, string][], value: string) => Child} */
+  const chooser = (label, parameter, choices, value) => {
+    const onchange = () => {
+      page.setQuery({ [parameter]: control.value });
+      page.refresh();
+    };
+    const control = select({ "aria-label": label, onchange }, choices, value);
+    return control;
+  };
+  /** @param {Awaited<ReturnType<typeof load>>} loaded */
+  const show = ({ subject, shown, other }) => {
+    /** @type {(label: string) => [string, string][]} */
+    const choices = (label) => subject.versions.map((number) => [String(number), `${label} ${number}`]);
+    /** @type {import("../lib/table.js").Column<SubjectVersion["references"][number]>[]} */
+    const columns = [
+      { label: "Name", cell: (row) => row.name, look: "name" },
+      {
+        label: "Subject",
+        cell: (row) => h("a", { href: href(["subjects", row.subject], { version: row.version }) }, row.subject),
+        look: "name",
+      },
+      { label: "Version", cell: (row) => String(row.version), look: "number" },
+    ];
+    const bases = choices("Changes since version");
+    return [
+      stats(
+        ["Type", shown.type],
+        ["Schema id", String(shown.schema_id)],
+        ["Versions", String(subject.versions.length)],
+        ["Compatibility", subject.compatibility],
+      ),
+      h(
+        "div",
+        "toolbar",
+        chooser("Version", "version", choices("Version"), String(shown.version)),
+        chooser("Compare", "compare", [["", "No comparison"], ...bases], String(other?.version ?? "")),
+      ),
+      schemaBlock(shown, other),
+      shown.references.length > 0 && section("References", table(page, "references", shown.references, columns)),
+    ];
+  };
+  return [heading(name, { parent: ["Subjects", href(["subjects"])] }), page.part(load, show, 15)];
+}

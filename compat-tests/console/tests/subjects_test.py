@@ -1,0 +1,36 @@
+"""Subjects, and records with schemas, in the browser."""
+import pytest
+from playwright.sync_api import expect
+
+from console.stage import create, write
+from harness.broker import free_ports
+from registry.stage import framed, read, record_type, register
+
+pytestmark = [pytest.mark.quick, pytest.mark.parametrize("layout", ["one"])]
+
+
+def test_versions_are_compared_and_records_are_decoded(new_service, open_tab):
+    url = f"http://127.0.0.1:{free_ports(1)[0]}"
+    service = new_service({"barnabas.registry.listeners": url})
+    register(url, "orders-value", record_type("Order", total="int"))
+    latest = register(url, "orders-value", record_type("Order", total="long") | {"doc": "<b>"})
+    page = open_tab(service.endpoints[0])
+    page.visit("subjects")
+    page.get_by_role("link", name="orders-value").click()
+    expect(page.locator("pre.schema")).to_contain_text('"doc": "<b>"')
+    page.get_by_label("Compare").select_option("1")
+    expect(page.locator("pre.schema del")).to_have_text(['- "type": "int"'])
+    expect(page.locator("pre.schema ins")).to_have_text(['+ "doc": "<b>",', '+ "type": "long"'])
+
+    create(service, "orders")
+    write(service, "orders", [{"value": framed(latest, b"\x0e")}])
+    page.visit("topics/orders")
+    expect(page.locator("table.records td.value")).to_have_text(['{"total":7}'])
+    page.rows("records").first.click()
+    expect(page.get_by_text(f"AVRO, schema {latest}")).to_be_visible()
+    page.button("Write record").first.click()
+    page.dialog.get_by_label("Value type").select_option("schema")
+    page.dialog.locator("textarea").nth(1).fill('{"total": 8}')
+    page.confirm("Send")
+    expect(page.locator("table.records td.value")).to_have_text(['{"total":8}', '{"total":7}'])
+    assert read(service, "orders")[1] == (None, framed(latest, b"\x10"))
