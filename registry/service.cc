@@ -9,7 +9,7 @@ namespace barnabas::registry {
 namespace {
 
 constexpr std::chrono::seconds kTimeForChange(10);
-constexpr std::chrono::seconds kTimeForCatchingUp(1);  // then a query gets what this instance has
+constexpr std::chrono::seconds kTimeForCatchingUp(3);  // then a query gets what this instance has
 
 // The type that the header Accept prefers.
 std::string media_type_for(const std::string& accept) {
@@ -92,11 +92,18 @@ void Service::serve(const Route& route, admin::RequestPtr request, admin::Respon
             began = std::chrono::steady_clock::now()]() mutable {
         if (changes)
           return responder.send(response_for(*request, store_->change(decide, began + kTimeForChange)));
-        if (!store_->is_loaded())
-          store_->catch_up(began + kTimeForChange);
-        else if (store_->trouble().empty())
-          store_->catch_up(began + kTimeForCatchingUp);
-        responder.send(response_for(*request, store_->read(decide)));
+        const bool waits_long = !store_->is_loaded();
+        bool is_current = (waits_long || store_->trouble().empty()) &&
+                          store_->catch_up(began + (waits_long ? kTimeForChange : kTimeForCatchingUp));
+        Outcome<Reply> reply = store_->read(decide);
+        // Another instance may have written what is missing here.
+        if (!is_current && !reply && reply.error().status() == 404) {
+          is_current = store_->trouble().empty() && store_->catch_up(began + kTimeForChange);
+          reply = is_current
+                      ? store_->read(decide)
+                      : failure(Code::kTimedOut, trim("The schemas may be incomplete. " + store_->trouble()));
+        }
+        responder.send(response_for(*request, std::move(reply)));
       });
 }
 

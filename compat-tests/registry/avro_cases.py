@@ -14,6 +14,7 @@ class Generator:
     def __init__(self, seed: int) -> None:
         self.random = random.Random(seed)
         self.names: list[str] = []
+        self.unfinished: list[str] = []
         self.count = 0
 
     def chance(self, probability: float) -> bool:
@@ -63,7 +64,9 @@ class Generator:
             name = self.random.choice(PRIMITIVES)
             return self.decorated({"type": name}) if self.chance(0.2) else name
         if kind == "union":
-            earlier = [self.random.choice(self.names)] if self.names and self.chance(0.4) else []
+            # From a namespace, Java 1.12 finds a type without one only if it is finished.
+            names = [name for name in self.names if not space or "." in name or name not in self.unfinished]
+            earlier = [self.random.choice(names)] if names and self.chance(0.4) else []
             others = [self.type(space, depth + 1, True) for _ in range(self.random.randint(0, 2))]
             return ["null", *earlier, *(one for one in others if one != "null")]
         if kind in ("array", "map"):
@@ -71,8 +74,10 @@ class Generator:
             return self.decorated({"type": kind, "items" if kind == "array" else "values": items})
         members, space = self.named(kind, space)
         if kind == "record":
+            self.unfinished.append(self.names[-1])
             members["fields"] = [self.field(f"f{at}", space, depth + 1)
                                  for at in range(self.random.randint(0, 4))]
+            self.unfinished.pop()
         elif kind == "enum":
             members["symbols"] = self.random.sample("ABCD", self.random.randint(1, 3))
             if self.chance(0.3):

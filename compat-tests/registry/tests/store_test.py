@@ -108,6 +108,7 @@ def test_known_schemas_are_served_without_the_broker(new_service, stack):
     wait("the registry notices", lambda: ask("GET", f"{registry.url}/readyz")[0] == 503)
     assert call("GET", f"{registry.url}/subjects") == ["a"]
     assert register(registry.url, "a", '"int"') == 1
+    assert ask("GET", f"{registry.url}/schemas/ids/2")[1]["error_code"] == 50002
     status, answer = ask("POST", f"{registry.url}/subjects/a/versions", {"schema": '"long"'})
     assert (status, answer["error_code"]) == (500, 50002)
     service.brokers[0].start()
