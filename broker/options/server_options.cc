@@ -16,7 +16,7 @@ constexpr Option kOptions[] = {
      "token: admin.token gives access to the HTTP API; basic: also the broker's users, with passwords and "
      "ACLs."},
     {"admin.history.interval.ms", kInt, "10000", at_least(100), kReadOnly, kActs,
-     "Time between the samples for the plots of the console and for the doctor. The last 360 are kept."},
+     "Time between the samples for the plots of the console and for the doctor; the last 360 are kept."},
     {"admin.listeners", kList, "http://127.0.0.1:9080", list_of(""), kReadOnly, kActs,
      "Addresses of the HTTP API: http://host:port, https://host:port, or auto[:PORT] to follow the "
      "listeners; empty for none."},
@@ -35,7 +35,7 @@ constexpr Option kOptions[] = {
     {"barnabas.initial.scram.users", kPassword, std::nullopt, any_value(), kReadOnly, kActs,
      "First users of a new cluster, as SCRAM-SHA-256=[name=alice,password=secret], separated by semicolons."},
     {"barnabas.producer.id.offset", kLong, "0", between(0, 1e18), kReadOnly, kActs,
-     "Added to new producer ids; must be equal on all brokers. The test controls set it at each reset."},
+     "Added to new producer ids; must be equal on all brokers, and the test controls set it at each reset."},
     {"barnabas.registry.allowed.origins", kList, "", list_of(""), kReadOnly, kActs,
      "Web sites whose pages may use the schema registry (CORS); * for all."},
     {"barnabas.registry.compatibility", kString, "BACKWARD",
@@ -52,7 +52,7 @@ constexpr Option kOptions[] = {
     {"barnabas.rest.listeners", kList, "", list_of(""), kReadOnly, kActs,
      "Addresses of the REST Proxy in this broker, such as http://0.0.0.0:8082; empty for no proxy."},
     {"barnabas.test.controls", kBoolean, "false", any_value(), kReadOnly, kActs,
-     "Whether the holder of the HTTP token can erase all data and inject faults. Turns off syncs to disk."},
+     "Whether the holder of the HTTP token can erase all data and inject faults; turns off syncs to disk."},
     {"config.providers", kList, "", list_of(""), kClusterWide, kActs,
      "Providers that resolve references in configuration values; only those set in the properties file are "
      "used."},

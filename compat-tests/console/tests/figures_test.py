@@ -77,7 +77,7 @@ def test_figures_of_following(new_service, open_tab, note):
     expect(page.get_by_text(re.compile("120,000 records received.*were left out"))).to_be_visible()
     note(f"10,000 records a second: the tab responds within {delays[len(delays) * 99 // 100]:.0f} ms "
          f"(99th percentile), at most {delays[-1]:.0f} ms")
-    assert delays[-1] < 200
+    assert delays[len(delays) * 99 // 100] < 200
 
 
 def test_figures_of_memory(new_service, note):

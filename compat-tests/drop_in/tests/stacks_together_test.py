@@ -243,3 +243,26 @@ def test_the_top_level_file(containers, stack, monkeypatch):
     wait("messages arrive", lambda: "hello at" in compose("logs", "consumer"), 30)
     assert len(topics_of(f"localhost:{port}")["greetings"].partitions) == 3
     assert ask("GET", f"http://localhost:{http_port}/v3/clusters")[0] == 200
+
+
+@pytest.mark.quick
+@pytest.mark.optional
+def test_one_image_is_broker_registry_and_rest_proxy(containers):
+    """The two others start before the broker, as they do without `depends_on`."""
+    registry = containers.start("--network-alias=registry", variables={
+        "SCHEMA_REGISTRY_HOST_NAME": "registry",
+        "SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS": "PLAINTEXT://kafka:9092"})
+    rest = containers.start("--network-alias=rest", variables={
+        "KAFKA_REST_HOST_NAME": "rest", "KAFKA_REST_BOOTSTRAP_SERVERS": "kafka:9092",
+        "KAFKA_REST_SCHEMA_REGISTRY_URL": "http://registry:8081"})
+    containers.start_broker("--network-alias=kafka", variables=NAMED)
+    wait("both are healthy", lambda: is_healthy(registry) and is_healthy(rest), 60)
+    output = containers.shell(r"""
+        curl -fsS -H 'Content-Type: application/vnd.kafka.avro.v2+json' rest:8082/topics/orders \
+            -d '{"value_schema": "\"long\"", "records": [{"value": 9007199254740993}]}'
+        curl -fsS registry:8081/subjects
+        curl -fsS kafka:9080/console/ | grep -o '<title>Barnabas'
+        kafka-avro-console-consumer --bootstrap-server kafka:9092 --topic orders --from-beginning \
+            --max-messages 1 --property schema.registry.url=http://registry:8081""")
+    assert '["orders-value"]' in output
+    assert "9007199254740993" in output

@@ -12,7 +12,7 @@ import { arrivals, backwards, forwards, matches } from "./sources.js";
 
 const RECORDS_MAX = 5000;
 const MATCHES_AT_ONCE = 200;
-const LIVE_ROWS = 100;
+const LIVE_ROWS = 50;
 const LIVE_DRAW_MS = 250;
 
 /** @type {(label: string, onclick: () => unknown) => HTMLElement} */
@@ -207,7 +207,9 @@ export class RecordBrowser {
       const [before, now] = [formatNamed(this.#choice("format")), formatNamed(format.value)];
       this.#page.setQuery({ format: format.value });
       this.#table.setFormat(now);
-      if (now.ask !== before.ask) this.restart();
+      if (now.ask === before.ask) return;
+      this.#table.keepOpen();
+      this.restart();
     };
     const format = select(
       { "aria-label": "Format", onchange },
@@ -350,7 +352,14 @@ export class RecordBrowser {
         received === 0 && emptyState("Waiting for records", "New records show here as they are written."),
       );
     };
-    const timer = setInterval(() => isConnected && !reading.signal.aborted && draw(), LIVE_DRAW_MS);
+    // On a slow machine, drawing takes at most a fifth of the time.
+    const drawAndRest = () => {
+      const began = performance.now();
+      if (isConnected && !reading.signal.aborted) draw();
+      this.#table.element.getBoundingClientRect(); // includes the layout in the time
+      timer = setTimeout(drawAndRest, Math.max(LIVE_DRAW_MS, 4 * (performance.now() - began)));
+    };
+    let timer = setTimeout(drawAndRest, LIVE_DRAW_MS);
     fill(this.#status, "Connecting…");
     try {
       for await (const { records = [], ...news } of arrivals(reading, filter)) {
@@ -361,7 +370,7 @@ export class RecordBrowser {
         fresh = [...fresh, ...records].slice(-LIVE_ROWS);
       }
     } finally {
-      clearInterval(timer);
+      clearTimeout(timer);
     }
   }
 }

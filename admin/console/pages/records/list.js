@@ -12,6 +12,8 @@ export class RecordTable {
   records = [];
   /** @type {KafkaRecord | null} */
   #open = null;
+  /** @type {KafkaRecord | null} */
+  #reopen = null;
   #format = formatNamed(null);
   #body = h("tbody");
   #detail = h("aside", { class: "card detail", "aria-label": "Record", hidden: true });
@@ -57,6 +59,15 @@ export class RecordTable {
     }
     this.card.style.setProperty("--digits", String(Math.max(6, ...records.map((one) => String(one.offset).length))));
     this.element.hidden = records.length === 0;
+    if (records.length === 0 || !this.#reopen) return;
+    const { partition_id: partition, offset } = this.#reopen;
+    this.#reopen = null;
+    this.open(records.find((one) => one.partition_id === partition && one.offset === offset) ?? null);
+  }
+
+  /** Opens the present record again if it is among the next ones that are shown. */
+  keepOpen() {
+    this.#reopen = this.#open;
   }
 
   /** @param {import("./content.js").Format} format */

@@ -1,5 +1,5 @@
 // The subjects of the schema registry.
-import { own } from "../lib/api.js";
+import { ApiError, own } from "../lib/api.js";
 import { h } from "../lib/dom.js";
 import { href } from "../lib/page.js";
 import { table, wantedRows } from "../lib/table.js";
@@ -7,8 +7,19 @@ import { emptyState, filterBox, heading, noMatch } from "../lib/widgets.js";
 
 /** @param {import("../lib/page.js").Page} page */
 export function view(page) {
-  /** @param {List<{subject: string}>} list */
-  const show = ({ data, total_count: total }) => {
+  /** @returns {Promise<List<{subject: string}> | string>} A text says how to get a registry. */
+  const load = async () => {
+    try {
+      return await page.get(own("subjects"), wantedRows(page, "subjects"));
+    } catch (error) {
+      if (error instanceof ApiError && error.status === 501) return error.message;
+      throw error;
+    }
+  };
+  /** @param {List<{subject: string}> | string} list */
+  const show = (list) => {
+    if (typeof list === "string") return emptyState("No schema registry", list);
+    const { data, total_count: total } = list;
     if (total === 0)
       return noMatch(page) || emptyState("No subjects yet", "A serializer registers its schema when it first writes.");
     /** @type {import("../lib/table.js").Column<{subject: string}>[]} */
@@ -20,6 +31,6 @@ export function view(page) {
   return [
     heading("Subjects"),
     h("div", "toolbar", filterBox(page, "Filter subjects")),
-    page.part(() => page.get(own("subjects"), wantedRows(page, "subjects")), show, 15),
+    page.part(load, show, 15),
   ];
 }
