@@ -73,7 +73,8 @@ Result<Place, Error> Topic::find() const {
                    concat("it has ", topic.partitions.size(), " partitions, and must have one"));
   if (topic.partitions[0].leader_id < 0) return refusal(ErrorCode::kLeaderNotAvailable);
   if (auto checked = check_policy(); !checked) return unexpected(std::move(checked.error()));
-  return Place{topic.partitions[0].leader_id, topic.topic_id, response->cluster_id.value_or("")};
+  return Place{topic.partitions[0].leader_id, topic.topic_id, response->cluster_id.value_or(""),
+               topic.partitions[0].leader_epoch};
 }
 
 Result<void, Error> Topic::create(std::size_t brokers) const {
@@ -130,6 +131,7 @@ Result<Fetched, Error> Topic::fetch(const Place& place, std::int64_t offset) con
   topic.topic = options_.topic;
   topic.topic_id = place.topic_id;  // so that a new topic of the same name is noticed
   auto& partition = topic.partitions.emplace_back();
+  partition.current_leader_epoch = place.leader_epoch;  // otherwise a former leader would answer, too
   partition.fetch_offset = offset;
   partition.partition_max_bytes = kFetchBytes;
   const auto response = ask<protocol::FetchResponse>({Target::Kind::kNode, place.leader}, std::move(request),

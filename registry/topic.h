@@ -16,6 +16,7 @@ struct Place {
   std::int32_t leader = -1;
   Uuid topic_id = {};  // zero before Kafka 2.8
   std::string cluster_id = {};
+  std::int32_t leader_epoch = -1;
 };
 
 struct Fetched {

@@ -5,6 +5,8 @@ import http.client
 import itertools
 import json
 import random
+import re
+import signal
 import threading
 import time
 
@@ -72,6 +74,25 @@ def test_nothing_is_lost_while_registries_and_brokers_are_killed(new_service, st
     assert [writer.result() for writer in writers] == [None] * 3
     check_log(service, "_schemas", acknowledged)
     note(f"{len(acknowledged)} of {next(numbers)} registrations were acknowledged")
+
+
+@pytest.mark.quick
+@pytest.mark.parametrize("layout", ["three"])
+def test_a_new_leader_is_found_while_the_former_one_stays_a_follower(new_service, stack):
+    service = new_service({})
+    service.tool("topics", "--create", "--topic", "_schemas", "--replica-assignment", "1:2:3", "--config",
+                 "cleanup.policy=compact")
+    [registry] = start_registries(stack, service, "_schemas", 1)
+    assert register(registry.url, "a", '"int"') == 1
+    registry.process.send_signal(signal.SIGSTOP)  # so that it does not see the leader away
+    try:
+        service.brokers[0].stop()
+        service.brokers[0].start()
+        wait("node 1 is in sync again", lambda: re.search(
+            r"Leader: 2.*Isr: \d,\d,\d", service.tool("topics", "--describe", "--topic", "_schemas")))
+    finally:
+        registry.process.send_signal(signal.SIGCONT)
+    assert register(registry.url, "b", '"long"') == 2
 
 
 @pytest.mark.quick
