@@ -110,12 +110,13 @@ def test_the_proxy_shows_its_clusters_refusals_and_faults(new_service, open_tab,
     first, second = new_service(SMALL), new_service(SMALL)
     create(second, "only-second")
     write(second, "only-second", [{"value": "found"}])
-    port, other, http = free_ports(3)
+    port, other, http, *brokers = free_ports(5)
     (tmp_path / "proxy.yaml").write_text(f"""
 clusters:
   - {{name: first, bootstrap_servers: ["{first.address}"], listen: "127.0.0.1:{port}",
-     access: ["deny topic=secret"]}}
-  - {{name: second, bootstrap_servers: ["{second.address}"], listen: "127.0.0.1:{other}"}}
+     broker_ports: "{brokers[0]}-{brokers[0]}", access: ["deny topic=secret"]}}
+  - {{name: second, bootstrap_servers: ["{second.address}"], listen: "127.0.0.1:{other}",
+     broker_ports: "{brokers[1]}-{brokers[1]}"}}
 admin_listeners: ["http://127.0.0.1:{http}"]
 admin_token: {TOKEN}
 """)

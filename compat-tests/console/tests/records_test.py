@@ -125,9 +125,9 @@ def test_following_shows_new_records_and_says_what_it_leaves_out(service, page, 
     expect(values(page)).to_have_text(["one"])
     write(service, name, [{"value": str(n)} for n in range(3000)])
     expect(page.get_by_text(re.compile(r"3,001 records received.*were left out"))).to_be_visible()
-    expect(values(page)).to_have_text([str(n) for n in range(2999, 2899, -1)])
+    expect(values(page)).to_have_text([str(n) for n in range(2999, 2949, -1)])
     page.button("Follow live").click()
-    expect(page.get_by_text("Paused with 100 records")).to_be_visible()
+    expect(page.get_by_text("Paused with 50 records")).to_be_visible()
 
 
 def test_a_record_is_written_and_sent_again_with_the_same_bytes(service, page, name):

@@ -19,6 +19,13 @@ SERVER = BROKER + """
     while pgrep -f '^barnabas-kafka'; do sleep 0.1; done
     fails barnabas-health
     fails kafka-server-stop"""
+SERVICES = BROKER + """
+    echo kafkastore.bootstrap.servers=localhost:9092 >registry.properties
+    echo bootstrap.servers=localhost:9092 >rest.properties
+    schema-registry-start registry.properties & cub sr-ready localhost 8081 20
+    kafka-rest-start rest.properties & cub kr-ready localhost 8082 20
+    is '[]' curl -fs localhost:8081/subjects
+    curl -fs localhost:8082/brokers"""
 ZOOKEEPER = """
     echo clientPort=2182 >own.properties
     zookeeper-server-start -daemon own.properties
@@ -84,6 +91,8 @@ CHECKS = {
             --override ssl.keystore.location=own --override ssl.keystore.password=secret &
         cub kafka-ready -b localhost:9092 1 20 -c client""",
     "bin/nc": BROKER + "nc -zv -w 2 localhost 9092; fails nc -z localhost 1",
+    "bin/kafka-rest-start": SERVICES,
+    "bin/schema-registry-start": SERVICES,
     "bin/redpanda": REDPANDA,
     "bin/rpk": REDPANDA,
     "bin/zookeeper-server-start": ZOOKEEPER,

@@ -63,6 +63,7 @@ def test_json_is_demanded_or_only_reported(guard):
     assert ("reported", "anything") in guard.audited("result", "name")
 
 
+@pytest.mark.not_on(three="it speaks to one broker", separate="likewise")
 @pytest.mark.parametrize("version", [7, 12, 13])
 def test_only_the_partition_with_the_bad_record_is_refused(guard, name, version):
     topic = f"logs.{name}"

@@ -3,6 +3,7 @@
 They must form one cluster, whatever starts first, and keep it when a broker, the founder or ZooKeeper fails.
 """
 import contextlib
+import json
 import re
 import shutil
 import time
@@ -152,7 +153,8 @@ def test_killed_founder(running):
     running.wait_for_voters()
     founder.kill()
     running.create("meanwhile", 1, 2)
-    wait("another controller", lambda: running.zookeeper.json("/controller")["brokerid"] != node)
+    wait("another controller",
+         lambda: json.loads(running.zookeeper.get("/controller") or "{}").get("brokerid", node) != node)
     founder.port = free_ports(1)[0]  # and so that of its controller
     founder.address = f"127.0.0.1:{founder.port}"
     founder.change({"listeners": f"PLAINTEXT://{founder.address}"})
