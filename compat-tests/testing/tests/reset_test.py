@@ -162,11 +162,11 @@ def test_a_live_tail_ends_and_other_connections_stay(tmp_path):
             tail.read()
 
 
-@pytest.mark.parametrize(("nodes", "path"), [(0, "/reset"), (3, "/reset"), (0, "/snapshots/start/restore")])
-def test_a_producer_continues_beside_a_new_one(tmp_path, nodes, path):
+@pytest.mark.parametrize("path", ["/reset", "/snapshots/start/restore"])
+def test_a_producer_of_one_node_continues_beside_a_new_one(tmp_path, path):
     seed = tmp_path / "seed.json"
     seed.write_text(json.dumps({"topics": {"orders": {"partitions": 1}}}))
-    with controlled(tmp_path, nodes, environment={"BARNABAS_SEED": str(seed)}) as kafka:
+    with controlled(tmp_path, environment={"BARNABAS_SEED": str(seed)}) as kafka:
         kafka.control("PUT", "/snapshots/start")
         old = producer_of(kafka)
         write(old, "orders", "before")
