@@ -28,9 +28,5 @@ export function view(page) {
     ];
     return table(page, "subjects", data, columns, total);
   };
-  return [
-    heading("Subjects"),
-    h("div", "toolbar", filterBox(page, "Filter subjects")),
-    page.part(load, show, 15),
-  ];
+  return [heading("Subjects"), h("div", "toolbar", filterBox(page, "Filter subjects")), page.part(load, show, 15)];
 }
