@@ -34,7 +34,7 @@ class Node {
   virtual std::future<std::vector<OpenConnection>> connections() const = 0;
   // The latest ones of each kind, the oldest first.
   virtual std::vector<ClientEvent> client_events() const = 0;
-  // Whether samples of the cluster are cheap enough to take although nobody looks at them.
+  // Whether the cluster is small enough to be sampled before the first request for its history.
   virtual bool is_small() const = 0;
   virtual void metrics(Answer<std::string> answer) const = 0;
   // Null if every user may do everything.

@@ -162,7 +162,7 @@ void Consumers::add_routes(Router& router) {
   for (const ConsumerRoute& route : consumer_routes()) add(route.method, route.path, route.serve);
 }
 
-// The answer to a request that is under way reaches nobody, so its records are not committed.
+// The client does not get the response to a running request, so its records are not committed.
 void Consumers::stop() {
   if (std::exchange(is_stopped_, true)) return;
   auto closed = std::make_shared<std::promise<void>>();

@@ -38,7 +38,7 @@ def write(service: Service, topic: str, records: list[dict[str, Any]]) -> None:
 
 
 def member(service: Service, group: str, topic: str, **settings: object) -> Consumer:
-    """Returns a consumer that has its partitions, and commits only when it is told to."""
+    """Returns a consumer that has its partitions, and does not commit automatically."""
     consumer = Consumer(service.of_librdkafka(group_id=group, auto_offset_reset="earliest",
                                               **{"enable_auto_commit": False, **settings}))
     consumer.subscribe([topic], on_assign=lambda own, parts: (own.assign(parts), own.pause(parts))

@@ -2,12 +2,12 @@
 import json
 import urllib.parse
 from collections.abc import Sequence
-from pathlib import Path
 from typing import Any
 
 from confluent_kafka import Consumer, Producer, TopicPartition
 
-from harness.broker import ROOT, Broker, Command, run
+from harness.beside import Beside
+from harness.broker import ROOT, run
 from harness.layouts import Service
 from harness.rest import call
 
@@ -16,19 +16,10 @@ HOME = ROOT / "build/registry"
 Pair = tuple[bytes | None, bytes | None]
 
 
-class Registry(Broker):
+class Registry(Beside):
     """`barnabas registry` beside the brokers of a layout."""
 
     name = "registry"
-
-    def __init__(self, folder: Path, service: Service, options: Sequence[str] = ()) -> None:
-        super().__init__(folder)
-        self.url = f"http://{self.address}"
-        self.words: Command = ["--bootstrap-server", ",".join(service.addresses), "--command-config",
-                               service.client_file(), *options]
-
-    def command(self) -> Command:
-        return [self.binary, "registry", "--listen", self.address, *self.words]
 
 
 def install(peer: str) -> None:

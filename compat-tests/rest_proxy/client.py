@@ -6,11 +6,10 @@ import urllib.error
 import urllib.request
 from collections.abc import Sequence
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any
 
-from harness.broker import Broker, Command
-from harness.layouts import Service
+from harness.beside import Beside
+from harness.broker import Broker
 from harness.waiting import wait
 
 V2 = "application/vnd.kafka.v2+json"
@@ -22,19 +21,10 @@ def media_type(kind: str) -> str:
     return f"application/vnd.kafka.{kind}.v2+json"
 
 
-class RestProxy(Broker):
+class RestProxy(Beside):
     """`barnabas rest-proxy` beside the brokers of a layout."""
 
     name = "rest-proxy"
-
-    def __init__(self, folder: Path, service: Service, options: Sequence[str] = ()) -> None:
-        super().__init__(folder)
-        self.url = f"http://{self.address}"
-        self.words: Command = ["--bootstrap-server", ",".join(service.addresses), "--command-config",
-                               service.client_file(), *options]
-
-    def command(self) -> Command:
-        return [self.binary, "rest-proxy", "--listen", self.address, *self.words]
 
 
 def own_addresses(broker: Broker) -> list[str]:
