@@ -45,6 +45,17 @@ if(BARNABAS_CCACHE)
   add_compile_options($<$<CXX_COMPILER_ID:GNU>:-fpch-preprocess>)
 endif()
 
+# barnabas_cache_by_bytes(<target>): for a precompiled header with files of the project. g++ recognizes a file with
+# `#pragma once` by a checksum that includes its comments, so ccache must not compare the preprocessor's output. The
+# namespace excludes entries that were found in that way.
+function(barnabas_cache_by_bytes target)
+  if(BARNABAS_CCACHE AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    set(launcher ${CMAKE_CXX_COMPILER_LAUNCHER})
+    list(INSERT launcher -1 CCACHE_DEPEND=1 CCACHE_NAMESPACE=bytes)
+    set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "${launcher}")
+  endif()
+endfunction()
+
 set(BARNABAS_SANITIZE "" CACHE STRING "Sanitizers: address;undefined or thread")
 if(BARNABAS_SANITIZE)
   list(JOIN BARNABAS_SANITIZE "," _sanitizers)
