@@ -16,6 +16,23 @@ namespace {
 const Logger logger("controller.Controller");
 constexpr std::int16_t kMaxKraftVersion = 1;
 
+// A PartitionChangeRecord raises an epoch only by one, so these records replace the partitions.
+MetadataRecords raised_leader_epochs(const MetadataImage& image, std::int32_t least) {
+  MetadataRecords records;
+  if (least == 0) return records;
+  image.for_each_topic([&](const auto& topic) {
+    for (std::int32_t number = 0; number < topic->partition_count(); ++number) {
+      const PartitionImage* partition = topic->partition(number);
+      if (partition == nullptr || partition->leader_epoch >= least) continue;
+      protocol::PartitionRecord record = to_record(topic->id, number, *partition);
+      record.leader_epoch = least;
+      ++record.partition_epoch;
+      records.emplace_back(std::move(record));
+    }
+  });
+  return records;
+}
+
 }  // namespace
 
 Result<void, std::string> ActiveController::start() {
@@ -277,6 +294,10 @@ Result<void, std::string> ActiveController::write_first_records() {
   if (loader_->latest()->metadata_version() >= kLevelControllerRegistration) {
     if (ApiError error = append({to_record(own_registration())}); !error.ok())
       return unexpected(error.message);
+  }
+  if (auto raised = raised_leader_epochs(*loader_->latest(), config_.settings.min_leader_epoch);
+      !raised.empty()) {
+    if (ApiError error = append(std::move(raised)); !error.ok()) return unexpected(error.message);
   }
   if (ApiError error = commit(); !error.ok()) return unexpected(error.message);
   begin_sessions();

@@ -55,6 +55,8 @@ constexpr Option kOptions[] = {
      "Cluster id for formatting empty log directories; a random one if not set."},
     {"barnabas.controllers.may.join", kBoolean, "false", any_value(), kReadOnly, kActs,
      "Whether other controllers can be added to a node whose configuration names none."},
+    {"barnabas.leader.epoch.min", kInt, "0", at_least(0), kReadOnly, kActs,
+     "Lowest leader epoch of all partitions; the test controls raise it at each reset and restore."},
     {"barnabas.replication.factor.cap", kBoolean, "false", any_value(), kReadOnly, kActs,
      "Whether a topic that needs more replicas than there are brokers is created with one replica per "
      "broker."},

@@ -237,6 +237,7 @@ controller::ControllerConfig controller_config(const ConfigLayers& layers) {
   config.settings.default_min_isr = integer32(layers, "min.insync.replicas");
   config.settings.unclean_leader_election = layers.flag("unclean.leader.election.enable");
   config.settings.delete_topic_enable = layers.flag("delete.topic.enable");
+  config.settings.min_leader_epoch = integer32(layers, "barnabas.leader.epoch.min");
   config.settings.session_timeout_ms = layers.integer("broker.session.timeout.ms");
   config.settings.balance_after_ms = layers.flag("auto.leader.rebalance.enable")
                                          ? layers.integer("leader.imbalance.check.interval.seconds") * 1000

@@ -50,6 +50,7 @@ std::optional<PartitionImage> new_partition(const ClusterView& view,
   }
   if (partition.isr.empty()) return std::nullopt;
   partition.leader = partition.isr.front();
+  partition.leader_epoch = view.settings().min_leader_epoch;
   return partition;
 }
 

@@ -21,6 +21,7 @@ class ClusterView {
       : image_(image), settings_(settings) {}
 
   const MetadataImage& image() const { return image_; }
+  const ControllerSettings& settings() const { return settings_; }
   // False if the replica's log directory is known to be offline or the broker is not registered.
   bool has_directory(std::int32_t broker, const PartitionImage& partition) const;
   // Whether the broker is unfenced, not shutting down, and has_directory().

@@ -172,6 +172,26 @@ TEST(ActiveControllerTest, RestartFromLogGivesTheSameImage) {
   EXPECT_EQ(again.image().broker(1)->epoch, before->broker(1)->epoch);
 }
 
+TEST(ActiveControllerTest, LowestLeaderEpochAppliesToOldAndNewPartitions) {
+  SimulatedFileSystem files;
+  Node node(files);
+  ASSERT_TRUE(node.format());
+  ASSERT_TRUE(node.start());
+  node.join();
+  ASSERT_TRUE(node.create_topic("old").ok());
+  PartitionImage raised = *node.image().topic("old")->partition(0);
+  raised.leader_epoch = 100;
+  ++raised.partition_epoch;
+  node.active->stop();
+
+  Node again(files);
+  again.config.settings.min_leader_epoch = 100;
+  ASSERT_TRUE(again.start());
+  EXPECT_EQ(*again.image().topic("old")->partition(0), raised);
+  ASSERT_TRUE(again.create_topic("new").ok());
+  EXPECT_EQ(again.image().topic("new")->partition(0)->leader_epoch, 100);
+}
+
 TEST(ActiveControllerTest, RestartFromSnapshotGivesTheSameImage) {
   SimulatedFileSystem files;
   Node node(files);

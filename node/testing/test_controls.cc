@@ -19,6 +19,9 @@ constexpr std::chrono::seconds kUntilMoved{20};
 // Clients from before a reset keep their producer ids. A new producer with the same id would have its records
 // taken for duplicates.
 constexpr std::int64_t kProducerIdsOfOneState = 1'000'000'000;
+// Clients ignore a leader with a lower epoch than they know. Stopping the nodes causes up to this many
+// elections.
+constexpr std::int32_t kEpochsOfAStop = 100;
 
 std::unexpected<admin::Response> refused(int status, std::string_view message) {
   return std::unexpected(admin::error_response(status, message));
@@ -101,6 +104,15 @@ TestControls::Outcome TestControls::require_running(std::size_t place) const {
                              " does not run. Start it first."));
 }
 
+// Call it before the controller stops.
+void TestControls::note_leader_epochs() {
+  if (!cluster_.runs(1)) return;
+  cluster_.node(1).metadata().get()->for_each_topic([this](const auto& topic) {
+    for (const auto& partition : topic->partitions)
+      if (partition) highest_epoch_ = std::max(highest_epoch_, partition->leader_epoch);
+  });
+}
+
 // Refuses before it stops anything, if the files are not all there is or cannot be handled.
 TestControls::Outcome TestControls::stop_all() {
   if (cluster_.runs(1)) {
@@ -111,6 +123,7 @@ TestControls::Outcome TestControls::stop_all() {
   for (std::size_t place = 1; place <= cluster_.size(); ++place)
     if (const auto fine = check_log_files(directories_of(place)); !fine) return refused(409, fine.error());
   for (std::size_t place = 1; place <= cluster_.size(); ++place) resume(place);
+  note_leader_epochs();
   cluster_.stop();
   return {};
 }
@@ -148,6 +161,8 @@ TestControls::Outcome TestControls::go_back(const std::vector<LogFiles>* snapsho
     if (!replaced) return refused(500, replaced.error());
   }
   cluster_.set("barnabas.producer.id.offset", concat(++returns_ * kProducerIdsOfOneState));
+  highest_epoch_ += kEpochsOfAStop;
+  cluster_.set("barnabas.leader.epoch.min", concat(highest_epoch_));
   return start_all(snapshot == nullptr);
 }
 
@@ -205,6 +220,7 @@ TestControls::Outcome TestControls::change_node(std::int32_t id, NodeState wante
   }
   resume(*place);
   if (wanted == NodeState::kStopped) {
+    note_leader_epochs();
     cluster_.stop_node(*place);
     return {};
   }

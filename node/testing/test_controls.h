@@ -65,6 +65,7 @@ class TestControls {
   Directories directories_of(std::size_t place) const;
   void resume(std::size_t place);
   Outcome require_running(std::size_t place) const;
+  void note_leader_epochs();
   Outcome stop_all();
   Outcome start_all(bool fills);
   Outcome go_back(const std::vector<LogFiles>* snapshot);
@@ -76,6 +77,7 @@ class TestControls {
   std::vector<std::unique_ptr<Member>> members_;
   std::map<std::string, std::vector<LogFiles>> snapshots_;  // the files of each node
   std::int64_t returns_ = 0;                                // to an earlier state
+  std::int32_t highest_epoch_ = 0;                          // of the leaders that clients have seen
   std::promise<void> opened_;
   const std::shared_future<void> opening_ = opened_.get_future().share();
   bool is_open_ = false;

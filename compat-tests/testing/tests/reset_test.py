@@ -8,7 +8,7 @@ import urllib.request
 from pathlib import Path
 
 import pytest
-from confluent_kafka import Consumer, KafkaException, Producer
+from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 from harness.broker import PROGRAM, Broker, run
 from harness.layouts import TOKEN
@@ -162,11 +162,12 @@ def test_a_live_tail_ends_and_other_connections_stay(tmp_path):
             tail.read()
 
 
+@BOTH
 @pytest.mark.parametrize("path", ["/reset", "/snapshots/start/restore"])
-def test_a_producer_of_one_node_continues_beside_a_new_one(tmp_path, path):
+def test_a_producer_continues_beside_a_new_one(tmp_path, nodes, path):
     seed = tmp_path / "seed.json"
     seed.write_text(json.dumps({"topics": {"orders": {"partitions": 1}}}))
-    with controlled(tmp_path, environment={"BARNABAS_SEED": str(seed)}) as kafka:
+    with controlled(tmp_path, nodes, environment={"BARNABAS_SEED": str(seed)}) as kafka:
         kafka.control("PUT", "/snapshots/start")
         old = producer_of(kafka)
         write(old, "orders", "before")
@@ -176,6 +177,31 @@ def test_a_producer_of_one_node_continues_beside_a_new_one(tmp_path, path):
         write(new, "orders", "new 2")
         write(old, "orders", "old")  # with the sequence number of "new 2"
         assert kafka.values("orders") == ["new 1", "new 2", "old"]
+
+
+@pytest.mark.parametrize("path", ["/reset", "/snapshots/start/restore"])
+def test_clients_follow_a_leader_that_had_moved(tmp_path, path):
+    seed = tmp_path / "seed.json"
+    seed.write_text(json.dumps({"topics": {"orders": {"partitions": 1}}}))
+    with controlled(tmp_path, 3, environment={"BARNABAS_SEED": str(seed)}) as kafka:
+        kafka.control("PUT", "/snapshots/start")
+        for node in (1, 2, 3, 1, 2, 3):
+            kafka.control("PUT", f"/topics/orders/partitions/0/leader?node={node}")
+        producer = producer_of(kafka)
+        consumer = Consumer({"bootstrap.servers": kafka.address, "group.id": "g",
+                             "auto.offset.reset": "earliest", "enable.auto.commit": False})
+        consumer.assign([TopicPartition("orders", 0, 0)])
+
+        def has_read(value):
+            message = consumer.poll(0.1)
+            return message is not None and not message.error() and message.value() == value
+        write(producer, "orders", "1", "2", "3")
+        wait("it has read the third record", lambda: has_read(b"3"))
+        kafka.control("POST", path)
+        kafka.control("PUT", "/topics/orders/partitions/0/leader?node=2")
+        write(producer, "orders", "after")
+        wait("it has read the new record", lambda: has_read(b"after"))
+        consumer.close()
 
 
 def test_a_transaction_fails_and_a_member_joins_again(tmp_path):
