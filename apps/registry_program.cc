@@ -67,6 +67,7 @@ registry::Options registry_options(const Properties& properties) {
   if (std::ranges::count(split(registry::kLevels, ','), options.compatibility) == 0)
     throw invalid_setting(concat("schema.compatibility.level must be one of ", registry::kLevels));
   options.modes_change = tools::flag_property(properties, "mode.mutability", true);
+  options.validates_fields = tools::flag_property(properties, "schema.validate.fields", false);
   options.group_id = text_property(properties, "schema.registry.group.id", options.group_id);
   return options;
 }

@@ -68,7 +68,11 @@ admin::rest::Options proxy_options(const Properties& properties) {
   options.poll_timeout =
       tools::time_property(properties, "consumer.request.timeout.ms", options.poll_timeout);
   options.offset_reset = text_property(properties, "consumer.auto.offset.reset", options.offset_reset);
-  options.committed_only = text_property(properties, "consumer.isolation.level", "") == "read_committed";
+  const std::string isolation =
+      lower_case(text_property(properties, "consumer.isolation.level", "read_uncommitted"));
+  options.committed_only = isolation == "read_committed";
+  if (!options.committed_only && isolation != "read_uncommitted")
+    refuse("consumer.isolation.level must be read_committed or read_uncommitted");
   const std::vector<std::string> advertised =
       split(text_property(properties, "advertised.listeners", ""), ',');
   if (!advertised.empty()) options.advertised_url = advertised.front();

@@ -19,6 +19,7 @@ struct Options {
   std::int16_t awaited_brokers = 1;          // the creation of the topic waits for them, for up to 20 s
   std::string compatibility = "BACKWARD";    // schema.compatibility.level; one of kLevels
   bool modes_change = true;                  // mode.mutability
+  bool validates_fields = false;             // schema.validate.fields
   std::string group_id = "schema-registry";  // schema.registry.group.id; only shown
   const security::Authorizer* authorizer = nullptr;  // null: every user may do everything
 };

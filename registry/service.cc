@@ -9,7 +9,13 @@ namespace barnabas::registry {
 namespace {
 
 constexpr std::chrono::seconds kTimeForChange(10);
-constexpr std::chrono::seconds kTimeForCatchingUp(3);  // then a query gets what this instance has
+constexpr std::chrono::seconds kTimeForCatchingUp(3);  // then a route gets what this instance has, if it may
+
+// Whether a state that lacks the latest changes may answer, if it has the schema.
+bool may_be_late(const Route& route, const admin::Request& request) {
+  if (route.kind != Route::Kind::kByVersion) return route.kind == Route::Kind::kById;
+  return !request.parameters.contains("version") || parse_number<std::uint32_t>(request.parameter("version"));
+}
 
 // The type that the header Accept prefers.
 std::string media_type_for(const std::string& accept) {
@@ -70,7 +76,7 @@ Service::~Service() {
 void Service::stop() {
   store_->stop();
   queries_.stop();
-  changes_.stop();
+  waiting_.stop();
 }
 
 bool Service::wait_until_ready(std::chrono::milliseconds time) {
@@ -87,23 +93,24 @@ void Service::serve(const Route& route, admin::RequestPtr request, admin::Respon
     if (auto reply = store_->read(decide)) return responder.send(response_for(*request, std::move(reply)));
   }
   const bool changes = route.kind == Route::Kind::kChange;
-  (changes ? changes_ : queries_)
-      .run([this, decide, changes, request = std::move(request), responder = std::move(responder),
-            began = std::chrono::steady_clock::now()]() mutable {
-        if (changes)
-          return responder.send(response_for(*request, store_->change(decide, began + kTimeForChange)));
-        const bool waits_long = !store_->is_loaded();
-        bool is_current = (waits_long || store_->trouble().empty()) &&
-                          store_->catch_up(began + (waits_long ? kTimeForChange : kTimeForCatchingUp));
-        Outcome<Reply> reply = store_->read(decide);
-        // Another instance may have written what is missing here.
-        if (!is_current && !reply && reply.error().status() == 404) {
-          is_current = store_->trouble().empty() && store_->catch_up(began + kTimeForChange);
-          reply = is_current
-                      ? store_->read(decide)
-                      : failure(Code::kTimedOut, trim("The schemas may be incomplete. " + store_->trouble()));
+  const bool accepts_late = may_be_late(route, *request) && store_->is_loaded();
+  const bool waits = changes || (!accepts_late && !store_->trouble().empty());
+  (waits ? waiting_ : queries_)
+      .run([this, decide, changes, accepts_late, request = std::move(request),
+            responder = std::move(responder), began = std::chrono::steady_clock::now()]() mutable {
+        const auto send = [&](Outcome<Reply> reply) {
+          responder.send(response_for(*request, std::move(reply)));
+        };
+        if (changes) return send(store_->change(decide, began + kTimeForChange));
+        if (accepts_late) {
+          const bool is_current = store_->trouble().empty() && store_->catch_up(began + kTimeForCatchingUp);
+          Outcome<Reply> reply = store_->read(decide);
+          // Another instance may have written what is missing here.
+          if (is_current || reply || reply.error().status() != 404) return send(std::move(reply));
         }
-        responder.send(response_for(*request, std::move(reply)));
+        if ((!accepts_late || store_->trouble().empty()) && store_->catch_up(began + kTimeForChange))
+          return send(store_->read(decide));
+        send(failure(Code::kTimedOut, trim("The schemas may be incomplete. " + store_->trouble())));
       });
 }
 

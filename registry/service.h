@@ -37,9 +37,9 @@ class Service {
 
   const Options options_;
   const std::unique_ptr<Store> store_;
-  // Changes may wait for the cluster for long, and must not delay queries.
+  // Changes, and queries while the cluster is away, may wait for long. They must not delay other queries.
   network::BlockingPool queries_{4, "registry"};
-  network::BlockingPool changes_{8, "registry-write"};
+  network::BlockingPool waiting_{8, "registry-wait"};
   std::deque<std::string> paths_;  // of the routes with a context
   admin::Router router_;
 };

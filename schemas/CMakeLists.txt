@@ -1,2 +1,3 @@
 barnabas_folder(NAME schemas NEEDS common ${PROTOBUF_LIBRARY} ZLIB::ZLIB)
 barnabas_fuzzers(schemas)
+set_property(DIRECTORY APPEND PROPERTY COMPILE_DEFINITIONS VALIJSON_USE_EXCEPTIONS=1)

@@ -53,6 +53,8 @@ class Schema {
   virtual std::string text(Style style = Style::kStored) const = 0;
   // The full name of the Avro type or of the first Protobuf message, or the title of a JSON Schema.
   virtual std::string name() const = 0;
+  // The fields of the Avro record, of the outer Protobuf messages, or of the outermost JSON object.
+  virtual std::vector<std::string> field_names() const = 0;
 
   // Why this schema cannot read the data of `writer`; empty if it can. Each sentence names the field.
   std::vector<std::string> problems_reading(const Schema& writer, Policy policy = Policy::kStrict) const;

@@ -5,6 +5,9 @@
 #define LLVMFuzzerTestOneInput fuzz_http
 #include "admin/fuzz/http.cc"
 #undef LLVMFuzzerTestOneInput
+#define LLVMFuzzerTestOneInput fuzz_rest_proxy
+#include "admin/fuzz/rest_proxy.cc"
+#undef LLVMFuzzerTestOneInput
 // clang-format on
 
 namespace barnabas::admin {
@@ -12,6 +15,10 @@ namespace {
 
 TEST(FuzzCorpus, HttpHandlesEveryInputAndEveryPrefix) {
   EXPECT_GT(replay_corpus("admin/fuzz/corpus/http", fuzz_http), 40u);
+}
+
+TEST(FuzzCorpus, RestProxyAnswersEveryInputAndEveryPrefix) {
+  EXPECT_GT(replay_corpus("admin/fuzz/corpus/rest_proxy", fuzz_rest_proxy), 40u);
 }
 
 }  // namespace

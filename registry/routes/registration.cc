@@ -11,6 +11,7 @@ namespace {
 using schemas::Style;
 
 constexpr const char* kVersionProperty = "confluent:version";
+constexpr const char* kReservedProperty = "confluent:reserved";
 
 // The schema of a request.
 struct Offer {
@@ -142,14 +143,40 @@ std::vector<const Numbered*> versions_to_compare(const Call& call, const Offer& 
   return chosen;
 }
 
-// The problems with the first of the versions that has any.
+std::set<std::string> reserved_fields(const Content& content) {
+  const std::string* list = property_of(content.metadata, kReservedProperty);
+  std::set<std::string> names;
+  for (const std::string& name : split(list != nullptr ? *list : "", ',')) names.emplace(trim(name));
+  names.erase("");
+  return names;
+}
+
+// With validateFields, the schema must not use a reserved name, nor release one of the latest version.
+std::vector<std::string> reservation_problems(const Call& call, const Offer& offer) {
+  const Value& setting = member_or_null(offer.settings, "validateFields");
+  if (setting.is_null() ? !call.options.validates_fields : setting != true) return {};
+  const std::set<std::string> reserved = reserved_fields(offer.content);
+  std::vector<std::string> problems;
+  for (const std::string& name : offer.schema->field_names())
+    if (reserved.contains(name))
+      problems.push_back(concat("The field '", name, "' is in ", kReservedProperty, "."));
+  if (const Numbered* last = newest(call.state.versions(offer.subject))) {
+    for (const std::string& name : reserved_fields(last->second.entry->content))
+      if (!reserved.contains(name))
+        problems.push_back(concat("'", name, "' must stay in ", kReservedProperty, "."));
+  }
+  problems.resize(std::min(problems.size(), schemas::kMostProblems));
+  return problems;
+}
+
+// The problems with reserved fields, or with the first of the versions that has any.
 std::vector<std::string> problems_with(const Call& call, const Offer& offer,
                                        const std::vector<const Numbered*>& versions) {
   const std::string& level = *json::text_member(offer.settings, "compatibilityLevel");
   const auto policy = member_or_null(offer.settings, "compatibilityPolicy") == "LENIENT"
                           ? schemas::Policy::kLenient
                           : schemas::Policy::kStrict;
-  std::vector<std::string> problems;
+  std::vector<std::string> problems = reservation_problems(call, offer);
   for (std::size_t at = 0; level != "NONE" && at < versions.size() && problems.empty(); ++at) {
     const auto& [number, version] = *versions[at];
     const auto old = call.parse(version.entry->content.source, offer.subject);

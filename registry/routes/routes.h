@@ -18,7 +18,8 @@ struct Reply {
 
 struct Route {
   enum class Kind : std::uint8_t {
-    kById,  // its answer does not change, so a late state may give it
+    kById,       // its answer does not change, so a late state may give it
+    kByVersion,  // likewise for a version with a number, unless it is deleted
     kQuery,
     kChange,  // may return records
   };

@@ -211,6 +211,24 @@ TEST_F(Registry, OldKeysGetTombstonesAndOldTextsAreFound) {
   for (const Record& record : compacted()) EXPECT_THAT(record.key, Not(HasSubstr("SCHEMA")));
 }
 
+TEST_F(Registry, ValidateFieldsKeepsReservedNamesOut) {
+  const auto reserving = [](std::string_view names, std::string_view type = "AVRO") {
+    return concat(R"("schemaType":")", type, R"(","metadata":{"properties":{"confluent:reserved":")", names,
+                  R"("}})");
+  };
+  const std::string with_b = record_of(R"({"name":"b","type":"int"})");
+  EXPECT_EQ(add("unchecked", with_b, reserving("b")), "1/1");
+  ask("PUT /config", R"({"validateFields":true,"compatibility":"NONE"})");
+  EXPECT_EQ(add("s", record_of(""), reserving("a, b")), "2/1");
+  EXPECT_THAT(add("s", with_b), AllOf(StartsWith("409"), HasSubstr("'b' is in confluent:reserved")));
+  EXPECT_THAT(add("s", record_of(""), reserving("b")), HasSubstr("'a' must stay"));
+  EXPECT_EQ(ask("POST /compatibility/subjects/s/versions", offer(with_b)), R"({"is_compatible":false})");
+  EXPECT_THAT(add("p", "message M { optional int32 b = 1; }", reserving("b", "PROTOBUF")),
+              HasSubstr("'b' is in"));
+  EXPECT_THAT(add("j", R"({"properties":{"b":{}}})", reserving("b", "JSON")), HasSubstr("'b' is in"));
+  EXPECT_EQ(add("s", record_of(""), reserving("a,b,c")), "3/2");
+}
+
 TEST_F(Registry, BadRecordsAreSkipped) {
   add("a", R"("int")");
   const std::string key = R"({"keytype":"SCHEMA","subject":"b","version":1,"magic":1})";

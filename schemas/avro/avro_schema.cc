@@ -10,6 +10,12 @@ class AvroSchema final : public Schema {
   std::string text(Style style) const override { return avro::print_type(*types.root, style); }
   std::string name() const override { return types.root->label(); }
 
+  std::vector<std::string> field_names() const override {
+    std::vector<std::string> names;
+    for (const avro::Field& field : types.root->fields) names.push_back(field.name);
+    return names;
+  }
+
   Result<Buffer, std::string> encode(std::string_view text, std::string_view) const override {
     const auto value = json::parse(text, kRecordRules);
     if (!value) return unexpected(value.error());

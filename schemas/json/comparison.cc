@@ -4,6 +4,7 @@
 #include <cmath>
 #include <set>
 
+#include "schemas/json/applied.h"
 #include "schemas/json/parts.h"
 
 namespace barnabas::schemas::json_schema {
@@ -51,16 +52,43 @@ std::string text_at(const Value& node, std::string_view keyword) {
   return value != nullptr ? canonical_text(*value) : "";
 }
 
-// The schemas of an array's first items, and of the rest.
-struct Items {
-  explicit Items(const Value& node) : tuple(member(node, "prefixItems")), rest(member(node, "items")) {
-    if (rest != nullptr && rest->is_array()) tuple = std::exchange(rest, member(node, "additionalItems"));
-  }
-  std::size_t size() const { return tuple != nullptr ? tuple->size() : 0; }
-  const Value* at(std::size_t index) const { return index < size() ? &(*tuple)[index] : rest; }
+// The keyword for the other properties of an object.
+std::string_view keyword_of_rest(const Value& node) {
+  return member(node, "additionalProperties") == nullptr && member(node, "unevaluatedProperties") != nullptr
+             ? "unevaluatedProperties"
+             : "additionalProperties";
+}
 
-  const Value* tuple;
-  const Value* rest;
+// The properties that `node` exempts from its unevaluatedProperties through allOf, $ref and the like.
+// Patterns count as names, and ".*" stands for all others.
+Members inherited_properties(const Documents& documents, const Value& node, Budget& budget) {
+  Members all;
+  if (keyword_of_rest(node) != "unevaluatedProperties") return all;
+  for (const Value* applied : all_applied_by(documents, node, budget)) {
+    Members own = members_of(*applied, {"properties", "patternProperties"});
+    budget.spend(own.size());
+    if (const Value* rest = member(*applied, keyword_of_rest(*applied))) own.emplace(".*", rest);
+    all.merge(own);
+  }
+  return all;
+}
+
+// The items of an array. With unevaluatedItems, also those that allOf, $ref and the like exempt from it.
+struct AllItems : Items {
+  AllItems(const Documents& documents, const Value& node, Budget& budget) : Items(node) {
+    if (rest != nullptr || member(node, "unevaluatedItems") == nullptr) return;
+    rest = member(node, "unevaluatedItems");
+    others = {member(node, "contains")};
+    for (const Value* applied : all_applied_by(documents, node, budget)) {
+      const Items inherited(*applied);
+      if (inherited.size() > size()) tuple = inherited.tuple;
+      others.insert(others.end(),
+                    {inherited.rest, member(*applied, "contains"), member(*applied, "unevaluatedItems")});
+    }
+    std::erase(others, nullptr);
+  }
+
+  std::vector<const Value*> others;  // schemas that an item may fit instead of `rest`
 };
 
 // Gives `left` a partner among `fits[left]`, and moves others if necessary (Kuhn's algorithm).
@@ -225,17 +253,50 @@ class Comparison {
     } else if (type == "array") {
       bounds("minItems", "maxItems");
       if (is_true_at(reads, "uniqueItems") && !is_true_at(writes, "uniqueItems")) stricter("uniqueItems");
-      const Items read(reads), written(writes);
-      const std::size_t count = std::max(read.size(), written.size());
-      for (std::size_t at = 0; at <= count; ++at)
-        add_problems(all, of_nodes(read.at(at), written.at(at),
-                                   at < count ? concat(path, "/items/", at) : path + "/items"));
+      add_problems(all, of_items(reads, writes, path));
+      add_problems(all, of_contains(reads, writes, path));
     } else if (type == "object") {
       bounds("minProperties", "maxProperties");
       add_problems(all, of_properties(reads, writes, path));
       add_problems(all, of_dependencies(reads, writes, path));
+      static const Value kAnyName = {{"type", "string"}};
+      const Value* names = member(writes, "propertyNames");
+      add_problems(all, of_nodes(member(reads, "propertyNames"), names != nullptr ? names : &kAnyName,
+                                 path + "/propertyNames"));
     }
     return all;
+  }
+
+  Problems of_items(const Value& reads, const Value& writes, const std::string& path) {
+    const AllItems read(reader_, reads, shared_.budget), written(writer_, writes, shared_.budget);
+    const std::size_t count = std::max(read.size(), written.size());
+    Problems all;
+    for (std::size_t at = 0; at <= count && !shared_.budget.is_spent(); ++at) {
+      const std::string place = at < count ? concat(path, "/items/", at) : path + "/items";
+      std::vector<const Value*> possible = {written.at(at)};
+      if (at >= written.size()) possible.insert(possible.end(), written.others.begin(), written.others.end());
+      for (const Value* item : possible) {
+        const auto accepts = [&](const Value* other) { return of_nodes(other, item, place).empty(); };
+        if (at < read.size() || std::ranges::none_of(read.others, accepts))
+          add_problems(all, of_nodes(read.at(at), item, place));
+      }
+    }
+    return all;
+  }
+
+  Problems of_contains(const Value& reads, const Value& writes, const std::string& path) {
+    const Value *read = member(reads, "contains"), *written = member(writes, "contains");
+    const double least = number_at(reads, "minContains").value_or(1);
+    const auto most = number_at(reads, "maxContains");
+    if (read == nullptr || (least == 0 && !most)) return {};
+    if (written == nullptr) return problem(path, "the reader has 'contains', and the writer has not");
+    if (least > number_at(writes, "minContains").value_or(1))
+      return problem(path, "the reader's minContains is stricter than the writer's");
+    // An upper bound also gets stricter if more items count.
+    if (most && (*most < number_at(writes, "maxContains").value_or(HUGE_VAL) ||
+                 !Comparison(writer_, reader_, shared_).of_nodes(written, read, path).empty()))
+      return problem(path, "the reader's maxContains is stricter than the writer's");
+    return of_nodes(read, written, path + "/contains");
   }
 
   // The schema of a property that is not listed; null allows anything.
@@ -244,11 +305,14 @@ class Comparison {
       shared_.budget.spend(1);
       if (!shared_.budget.is_spent() && documents.matches(pattern, name)) return schema;
     }
-    return member(node, "additionalProperties");
+    return member(node, keyword_of_rest(node));
   }
 
   Problems of_properties(const Value& reads, const Value& writes, const std::string& path) {
-    const Members read = members_of(reads, {"properties"}), written = members_of(writes, {"properties"});
+    const Members read = members_of(reads, {"properties"});
+    const Members inherited = inherited_properties(reader_, reads, shared_.budget);
+    Members written = members_of(writes, {"properties"});
+    written.merge(inherited_properties(writer_, writes, shared_.budget));
     const bool is_strict = shared_.policy == Policy::kStrict;
     shared_.budget.spend(read.size() + written.size());
     const auto path_to = [&path](std::string_view name) {
@@ -264,10 +328,12 @@ class Comparison {
         problems =
             problem(path_to(name), "only the reader has this property, and the writer's object is open ",
                     "(no \"additionalProperties\": false), so its data may have any value there");
+      if (problems.empty() && !is_known && written.contains(".*"))
+        problems = of_nodes(schema, written.at(".*"), path_to(name));
       add_problems(all, problems);
     }
     for (const auto& [name, schema] : written) {
-      if (read.contains(name) || !is_strict) continue;
+      if (read.contains(name) || inherited.contains(name) || !is_strict) continue;
       const Value* after = covering(reader_, reads, name);
       Problems problems = of_nodes(after, schema, path_to(name));
       if (!problems.empty() && part_of(reader_, after).kind == Kind::kNothing)
@@ -282,14 +348,18 @@ class Comparison {
         add_problems(all,
                      problem(path_to(name), "only the reader requires this property, and it has no default"));
     }
-    const Members patterns = members_of(writes, {"patternProperties"});
-    for (const auto& [pattern, schema] : members_of(reads, {"patternProperties"})) {
+    const Members patterns = members_of(reads, {"patternProperties"});
+    for (const auto& [pattern, schema] : members_of(writes, {"patternProperties"})) {
       if (patterns.contains(pattern))
-        add_problems(all, of_nodes(schema, patterns.at(pattern), path + "/patternProperties"));
+        add_problems(all, of_nodes(patterns.at(pattern), schema, path + "/patternProperties"));
+      else if (is_strict && patterns.empty() && !inherited.contains(pattern))
+        add_problems(all,
+                     of_nodes(member(reads, keyword_of_rest(reads)), schema, path + "/patternProperties"));
     }
     if (is_strict)
-      add_problems(all, of_nodes(member(reads, "additionalProperties"),
-                                 member(writes, "additionalProperties"), path + "/additionalProperties"));
+      add_problems(all,
+                   of_nodes(member(reads, keyword_of_rest(reads)), member(writes, keyword_of_rest(writes)),
+                            concat(path, "/", keyword_of_rest(reads))));
     return all;
   }
 
@@ -320,7 +390,16 @@ class Comparison {
 
 Problems reading_problems(const Documents& reader, const Documents& writer, Policy policy) {
   Shared shared{policy};
-  Problems problems = Comparison(reader, writer, shared).of_nodes(&reader.root(), &writer.root(), "#");
+  Comparison comparison(reader, writer, shared);
+  Problems problems = comparison.of_nodes(&reader.root(), &writer.root(), "#");
+  // Where the path decides on the target of a dynamic reference, each possible target is compared.
+  for (const auto& [place, read] : reader.dynamic_anchors) {
+    if (reader.bases.empty()) break;
+    const auto written = writer.dynamic_anchors.find(place);
+    add_problems(problems, comparison.of_nodes(
+                               read, written != writer.dynamic_anchors.end() ? written->second : nullptr,
+                               concat(place.first, "#", place.second)));
+  }
   return shared.budget.is_spent() ? too_complex() : std::move(problems);
 }
 

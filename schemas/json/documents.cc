@@ -4,18 +4,19 @@
 #include <cmath>
 
 #include "common/joined.h"
-#include "common/text_map.h"
 
 namespace barnabas::schemas::json_schema {
 namespace {
 
 constexpr std::size_t kMostAddressBytes = 2000;
+constexpr std::string_view kLinkKeywords[] = {"$ref", "$dynamicRef", "$recursiveRef"};
 
 // What a schema inherits from those around it.
 struct Place {
   const Value* resource;    // what "#" means
   const std::string* base;  // its address
   bool is_modern;           // 2019-09 or later
+  bool is_draft_4;
   Origin origin;
 };
 
@@ -72,16 +73,17 @@ std::string_view unmet_form(std::string_view keyword, const Value& value) {
     return "null, boolean, integer, number, string, array, object or a list of them";
   if (keyword == "required" && !is_list_of_texts(value)) return "a list of names";
   if (is({"enum", "allOf", "anyOf", "oneOf", "prefixItems"}) && !value.is_array()) return "a list";
-  if (is({"additionalItems", "contains", "additionalProperties", "propertyNames", "not", "if", "then",
-          "else"}) &&
+  if (is({"additionalItems", "contains", "additionalProperties", "propertyNames", "not", "if", "then", "else",
+          "unevaluatedItems", "unevaluatedProperties"}) &&
       value.is_array())
     return "a schema";
-  if (is({"$ref", "pattern"}) && !value.is_string()) return "a string";
+  if (is({"$ref", "$dynamicRef", "$recursiveRef", "pattern"}) && !value.is_string()) return "a string";
   if (keyword == "uniqueItems" && !value.is_boolean()) return "true or false";
   if (is({"minimum", "maximum"}) && !number) return "a number";
   if (is({"exclusiveMinimum", "exclusiveMaximum"}) && !number && !value.is_boolean()) return "a number";
   if (keyword == "multipleOf" && !(number > 0)) return "a number above 0";
-  if (is({"minLength", "maxLength", "minItems", "maxItems", "minProperties", "maxProperties"}) &&
+  if (is({"minLength", "maxLength", "minItems", "maxItems", "minProperties", "maxProperties", "minContains",
+          "maxContains"}) &&
       !(number >= 0 && std::floor(*number) == *number))
     return "an integer of 0 or more";
   if (std::ranges::count(kMapKeywords, keyword) > 0 && !value.is_object()) return "an object";
@@ -102,20 +104,31 @@ class Reader {
     const Value& root = documents_.all.emplace_back(std::move(*parsed));
     const std::string* draft = json::text_member(root, "$schema");
     const bool is_modern = draft != nullptr && draft->contains("/draft/20");
-    return walk(root, {&root, &addresses_.emplace(name, &root).first->first, is_modern, origin});
+    const bool is_draft_4 = draft != nullptr && draft->contains("/draft-04/");
+    return walk(root, {&root, &documents_.resources.emplace(name, &root).first->first, is_modern, is_draft_4,
+                       origin});
   }
 
   bool resolve_links() {
     while (!unresolved_.empty()) {
-      const auto [node, place] = unresolved_.back();
+      const auto [node, keyword] = unresolved_.back();
       unresolved_.pop_back();
-      const std::string& address = *json::text_member(*node, "$ref");
-      Place target_place = place;
+      const std::string& address = *json::text_member(*node, keyword);
+      Place target_place = places_.at(node);
+      const bool has_siblings = target_place.is_modern || keyword != "$ref";
       const Value* target = find(address, target_place);
       if (target == nullptr)
-        return fail("The $ref ", shown(address), " is neither in the schema nor among its references.");
-      documents_.links[node] = {target, place.is_modern};
+        return fail("The ", keyword, " ", shown(address),
+                    " is neither in the schema nor among its references.");
+      Link link{target, has_siblings};
+      if (keyword != "$ref") make_dynamic(link, address, target_place);
+      if (!documents_.links.emplace(node, std::move(link)).second)
+        return fail("Only one of $ref, $dynamicRef and $recursiveRef is supported in an object.");
       if (!walk(*target, target_place)) return false;  // it may be below an unknown keyword
+    }
+    if (std::ranges::any_of(documents_.links,
+                            [](const auto& one) { return one.second.anchor.has_value(); })) {
+      for (const auto& [node, place] : places_) documents_.bases.emplace(node, *place.base);
     }
     return true;
   }
@@ -129,6 +142,19 @@ class Reader {
     return false;
   }
 
+  // The outermost resource with the anchor has the target. Only that of the root is known beforehand.
+  void make_dynamic(Link& link, std::string_view address, const Place& place) const {
+    const auto& anchors = documents_.dynamic_anchors;
+    const std::size_t mark = address.find('#');
+    const std::string name(mark == std::string_view::npos ? "" : address.substr(mark + 1));
+    if (!anchors.contains({*place.base, name}) || !documents_.root().is_object()) return;
+    if (const auto outermost = anchors.find({*places_.at(&documents_.root()).base, name});
+        outermost != anchors.end())
+      link.target = outermost->second;
+    else
+      link.anchor = name;
+  }
+
   bool walk(const Value& node, Place place) {
     if (node.is_boolean() || places_.contains(&node)) return true;
     if (!node.is_object())
@@ -139,7 +165,8 @@ class Reader {
       if (const std::string_view form = unmet_form(keyword, value); !form.empty())
         return fail("The value of '", keyword, "' must be ", form, ", but is ", shown(json::print(value)),
                     ".");
-      if (keyword == "$ref") unresolved_.emplace_back(&node, place);
+      if (std::ranges::count(kLinkKeywords, keyword) > 0) unresolved_.emplace_back(&node, keyword);
+      documents_.has_unevaluated |= keyword.starts_with("unevaluated");
       if (keyword == "pattern" && !compile(value.get_ref<const std::string&>(), place)) return false;
       if (!walk_below(keyword, value, place)) return false;
     }
@@ -165,21 +192,30 @@ class Reader {
            fail("The pattern ", shown(pattern), " is invalid: ", compiled.error(), ".");
   }
 
-  // Notes $id and $anchor. Draft 4 has "id".
+  // Notes $id and the anchors. Draft 4 has "id".
   bool name_node(const Value& node, Place& place) {
     const std::string* id = json::text_member(node, "$id");
-    if (id == nullptr && &node == place.resource) id = json::text_member(node, "id");
+    if (id == nullptr && (place.is_draft_4 || &node == place.resource)) id = json::text_member(node, "id");
     if (id != nullptr && id->starts_with('#')) {
       anchors_.emplace(std::pair(place.resource, id->substr(1)), &node);
     } else if (id != nullptr && !id->empty()) {
       const std::string address = resolved_address(*place.base, id->substr(0, id->find('#')));
       if (address.size() > kMostAddressBytes)
         return fail("An $id has more than ", kMostAddressBytes, " bytes.");
-      place.base = &addresses_.emplace(address, &node).first->first;
-      place.resource = &node;
+      const std::string* base = &documents_.resources.emplace(address, &node).first->first;
+      // Before 2019-09, an $id does not apply to the $ref beside it.
+      if (place.is_modern || &node == place.resource || member(node, "$ref") == nullptr)
+        std::tie(place.base, place.resource) = std::pair(base, &node);
     }
     if (const std::string* anchor = json::text_member(node, "$anchor"))
       anchors_.emplace(std::pair(place.resource, *anchor), &node);
+    if (const std::string* anchor = json::text_member(node, "$dynamicAnchor")) {
+      anchors_.emplace(std::pair(place.resource, *anchor), &node);
+      documents_.dynamic_anchors[{*place.base, *anchor}] = &node;
+    }
+    if (const Value* flag = member(node, "$recursiveAnchor");
+        flag != nullptr && *flag == true && &node == place.resource)
+      documents_.dynamic_anchors[{*place.base, ""}] = &node;
     return true;
   }
 
@@ -190,9 +226,10 @@ class Reader {
     const std::string_view fragment = address.substr(std::min(address.size(), file.size() + 1));
     const Value* resource = place.resource;
     if (!file.empty()) {
-      auto found = addresses_.find(resolved_address(*place.base, file));
-      if (found == addresses_.end()) found = addresses_.find(file);
-      if (found == addresses_.end()) return file.contains("://json-schema.org/") ? &kAnything : nullptr;
+      const auto& resources = documents_.resources;
+      auto found = resources.find(resolved_address(*place.base, file));
+      if (found == resources.end()) found = resources.find(file);
+      if (found == resources.end()) return file.contains("://json-schema.org/") ? &kAnything : nullptr;
       resource = found->second;
       if (resource->is_object()) place = places_.at(resource);
     }
@@ -229,8 +266,7 @@ class Reader {
 
   Documents& documents_;
   std::unordered_map<const Value*, Place> places_;
-  std::vector<std::pair<const Value*, Place>> unresolved_;
-  TextMap<const Value*> addresses_;
+  std::vector<std::pair<const Value*, std::string_view>> unresolved_;  // with the keyword
   std::map<std::pair<const Value*, std::string>, const Value*> anchors_;
   std::unordered_map<const Value*, TextMap<const Value*>> members_;  // of the objects that pointers pass
 };

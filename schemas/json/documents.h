@@ -7,6 +7,7 @@
 #include <unordered_map>
 
 #include "common/java_regex.h"
+#include "common/text_map.h"
 #include "schemas/formats.h"
 
 namespace barnabas::schemas::json_schema {
@@ -18,8 +19,10 @@ using json::Value;
 inline constexpr std::string_view kSchemaKeywords[] = {"items",
                                                        "prefixItems",
                                                        "additionalItems",
+                                                       "unevaluatedItems",
                                                        "contains",
                                                        "additionalProperties",
+                                                       "unevaluatedProperties",
                                                        "propertyNames",
                                                        "allOf",
                                                        "anyOf",
@@ -34,19 +37,26 @@ inline constexpr std::string_view kMapKeywords[] = {"properties",       "pattern
 struct Link {
   const Value* target = nullptr;
   bool has_siblings = false;  // since 2019-09, the keywords beside a $ref count
+  // Of a dynamic reference whose target depends on the path to it. `target` is then the default.
+  std::optional<std::string> anchor = {};
 };
 
 struct Documents {
   std::deque<Value> all;                           // the schema itself is the first
-  std::unordered_map<const Value*, Link> links;    // by the object that has the $ref
+  std::unordered_map<const Value*, Link> links;    // by the object that has the reference
   std::map<std::string_view, JavaRegex> patterns;  // without the invalid ones of a stored schema
+  TextMap<const Value*> resources;                 // by address
+  // By address and name. The name of $recursiveAnchor is empty.
+  std::map<std::pair<std::string_view, std::string>, const Value*> dynamic_anchors;
+  std::unordered_map<const Value*, std::string_view> bases;  // of all schemas, if a link has an anchor
+  bool has_unevaluated = false;                              // properties or items
 
   const Value& root() const { return all.front(); }
   // False if the search exceeds the limits of JavaRegex.
   bool matches(std::string_view pattern, std::string_view text) const;
 };
 
-// Checks the keywords, and finds the target of each $ref.
+// Checks the keywords, and finds the target of each reference.
 Result<void, std::string> read_documents(Documents& documents, std::string_view text,
                                          const std::vector<Referenced>& references, Origin origin);
 

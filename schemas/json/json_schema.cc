@@ -22,6 +22,14 @@ class JsonSchema final : public Schema {
     return title != nullptr ? *title : "";
   }
 
+  std::vector<std::string> field_names() const override {
+    std::vector<std::string> names;
+    if (const json::Value* properties = json::member(documents.root(), "properties")) {
+      for (const auto& property : properties->items()) names.push_back(property.key());
+    }
+    return names;
+  }
+
   Result<Buffer, std::string> encode(std::string_view text, std::string_view) const override {
     const auto compact = decode(as_bytes(text));
     if (!compact) return unexpected(compact.error());

@@ -13,9 +13,12 @@ std::string_view implied_type(const Value& node) {
     return std::ranges::any_of(keywords, [&](std::string_view one) { return member(node, one) != nullptr; });
   };
   if (has({"properties", "required", "additionalProperties", "patternProperties", "minProperties",
-           "maxProperties", "dependencies", "dependentRequired", "dependentSchemas"}))
+           "maxProperties", "dependencies", "dependentRequired", "dependentSchemas", "propertyNames",
+           "unevaluatedProperties"}))
     return "object";
-  if (has({"items", "prefixItems", "additionalItems", "minItems", "maxItems", "uniqueItems"})) return "array";
+  if (has({"items", "prefixItems", "additionalItems", "minItems", "maxItems", "uniqueItems", "contains",
+           "unevaluatedItems"}))
+    return "array";
   if (has({"minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf"})) return "number";
   return has({"minLength", "maxLength", "pattern"}) ? "string" : "";
 }

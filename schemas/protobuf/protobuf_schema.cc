@@ -70,6 +70,13 @@ class ProtobufSchema final : public Schema {
     return file_->message_type_count() > 0 ? file_->message_type(0)->full_name() : "";
   }
 
+  std::vector<std::string> field_names() const override {
+    std::vector<std::string> names;
+    for (const auto& message : written_.message_type())
+      for (const auto& field : message.field()) names.push_back(field.name());
+    return names;
+  }
+
   std::string text(Style style) const override {
     if (style == Style::kNormalized) return print_file(normalized(written_, *file_));
     if (style != Style::kSerialized) return print_file(written_);

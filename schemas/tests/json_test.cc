@@ -53,6 +53,25 @@ TEST_F(JsonSchemas, LooseningIsCompatibleAndTighteningIsNot) {
       {R"({"properties":{"a":{"type":"null"}}})", R"({"type":"object"})"},
       {R"({"additionalProperties":false})",
        R"({"properties":{"a":{"type":"null"}},"additionalProperties":false})"},
+      {R"({"unevaluatedProperties":false})", R"({"type":"object"})"},
+      {R"({"unevaluatedProperties":false})",
+       R"({"properties":{"a":{"type":"null"}},"unevaluatedProperties":false})"},
+      {R"({"allOf":[{"properties":{"a":{}}}],"unevaluatedProperties":false})",
+       R"({"allOf":[{"properties":{"a":{},"b":{}}}],"unevaluatedProperties":false})"},
+      {R"({"allOf":[{"required":["a"]}],"unevaluatedProperties":false})",
+       R"({"allOf":[{"required":["a"]}]})"},
+      {R"({"allOf":[{"prefixItems":[{}]}],"unevaluatedItems":false})",
+       R"({"allOf":[{"prefixItems":[{},{}]}],"unevaluatedItems":false})"},
+      {R"({"additionalProperties":false})", R"({"patternProperties":{"a":{}},"additionalProperties":false})"},
+      {R"({"unevaluatedItems":false})",
+       R"({"contains":{"const":1},"minContains":0,"unevaluatedItems":false})"},
+      {R"({"propertyNames":{"maxLength":3}})", R"({"type":"object"})"},
+      {R"({"contains":{"type":"integer"}})", R"({"contains":{"type":"number"}})"},
+      {R"({"contains":{"const":1}})", R"({"type":"array"})"},
+      {R"({"contains":{},"minContains":2})", R"({"contains":{}})"},
+      {R"({"contains":{},"maxContains":2})", R"({"contains":{},"maxContains":3})"},
+      {R"({"items":{"$dynamicRef":"#a"},"$defs":{"a":{"$dynamicAnchor":"a","type":"integer"}}})",
+       R"({"items":{"$dynamicRef":"#a"},"$defs":{"a":{"$dynamicAnchor":"a","type":"number"}}})"},
       {R"({"properties":{"r":{"$ref":"#"}},"minProperties":1})", R"({"properties":{"r":{"$ref":"#"}}})"}};
   for (const auto& [before, after] : looser) {
     EXPECT_EQ(change(before, after), "") << before << " to " << after;
@@ -78,11 +97,40 @@ TEST_F(JsonSchemas, ValidatesTheKeywordsOfAllDrafts) {
       {R"({"minimum":1,"exclusiveMinimum":true})", "2", "1"},
       {R"({"prefixItems":[{"type":"null"}],"items":false})", "[null]", "[null,1]"},
       {R"({"dependentRequired":{"a":["b"]}})", R"({"a":1,"b":1})", R"({"a":1})"},
+      {R"({"multipleOf":0.01})", "1234567.89", "19.999"},
+      {R"({"multipleOf":2})", "9007199254740994", "9007199254740993"},
+      {R"({"type":"integer"})", "1.0", "1.5"},
+      {R"({"$schema":"/draft-04/schema#","items":{"$ref":"#a"},"definitions":{"b":{"id":"#a","type":"null"}}})",
+       "[null]", "[1]"},
+      {R"({"contains":{"const":1},"minContains":2})", "[1,2,1]", "[1,2]"},
+      {R"({"contains":{"const":1},"minContains":0,"maxContains":1})", "[]", "[1,1]"},
+      {R"({"allOf":[{"properties":{"a":{}}}],"unevaluatedProperties":false})", R"({"a":1})",
+       R"({"a":1,"b":1})"},
+      {R"({"anyOf":[{"properties":{"a":{"const":1}}},{}],"unevaluatedProperties":false})", R"({"a":1})",
+       R"({"a":2})"},
+      {R"({"if":{"required":["a"]},"else":{"patternProperties":{"b":{}}},"unevaluatedProperties":{"const":1}})",
+       R"({"b":2})", R"({"a":1,"b":2})"},
+      {R"({"prefixItems":[{}],"contains":{"const":1},"unevaluatedItems":false})", "[0,1]", "[0,1,2]"},
+      {R"({"$recursiveAnchor":true,"type":"array","items":{"$recursiveRef":"#"}})", "[[]]", "[[1]]"},
       {R"({"items":{"$ref":"#"},"type":"array"})", "[[[]]]", "[[[1]]]"}};
   for (const auto& [schema, good, bad] : cases) {
     EXPECT_EQ(verdict(schema, good), "") << schema;
     EXPECT_THAT(verdict(schema, bad), HasSubstr("does not fit")) << schema;
   }
+}
+
+TEST_F(JsonSchemas, PathDecidesOnTheTargetOfADynamicReference) {
+  const auto lists_of = [](std::string_view type) {
+    return concat(
+        R"({"properties":{"any":{"$ref":"list"},"typed":{"$id":"typed","$ref":"list",)",
+        R"("$defs":{"item":{"$dynamicAnchor":"item","type":")", type, R"("}}}},)",
+        R"("$schema":"https://json-schema.org/draft/2020-12/schema","$defs":{"list":{"$id":"list",)",
+        R"("items":{"$dynamicRef":"#item"},"$defs":{"item":{"$dynamicAnchor":"item"}}}}})");
+  };
+  EXPECT_EQ(verdict(lists_of("integer"), R"({"any":["a"],"typed":[1]})"), "");
+  EXPECT_THAT(verdict(lists_of("integer"), R"({"typed":["a"]})"), HasSubstr("at '[typed][0]'"));
+  EXPECT_EQ(change(lists_of("integer"), lists_of("number")), "");
+  EXPECT_THAT(change(lists_of("number"), lists_of("integer")), HasSubstr("At 'typed#item'"));
 }
 
 TEST_F(JsonSchemas, CirclesAndLongTextsDoNotOverflowTheStack) {

@@ -127,8 +127,13 @@ def test_known_schemas_are_served_without_the_broker(new_service, stack):
     register(registry.url, "a", '"int"')
     service.brokers[0].stop()
     wait("the registry notices", lambda: ask("GET", f"{registry.url}/readyz")[0] == 503)
-    assert call("GET", f"{registry.url}/subjects") == ["a"]
+    assert call("GET", f"{registry.url}/subjects/a/versions/1")["id"] == 1
+    assert call("POST", f"{registry.url}/subjects/a", {"schema": '"int"'})["version"] == 1
     assert register(registry.url, "a", '"int"') == 1
+    with concurrent.futures.ThreadPoolExecutor() as pool:  # another instance may have changed these answers
+        answers = pool.map(lambda path: ask("GET", registry.url + path)[1],
+                           ["/subjects", "/subjects/a/versions/latest", "/config"])
+        assert [answer["error_code"] for answer in answers] == [50002] * 3
     assert ask("GET", f"{registry.url}/schemas/ids/2")[1]["error_code"] == 50002
     status, answer = ask("POST", f"{registry.url}/subjects/a/versions", {"schema": '"long"'})
     assert (status, answer["error_code"]) == (500, 50002)
