@@ -58,15 +58,17 @@ Outcome<Value> read_rule(const Value& given, bool is_migration) {
     if (!(is_tags ? are_texts(value) : is_params ? are_scalars(value) : value.is_null() || value.is_string()))
       return failure(Code::kInvalidRuleSet, "The member '", key, "' of the rule '", *name,
                      "' has the wrong type.");
+    if (std::string_view(key) == "kind") rule[key] = "TRANSFORM";
+    if (std::string_view(key) == "mode") rule[key] = "WRITEREAD";
     set_unless_empty(rule, key, is_tags ? sorted_texts(value) : is_params ? sorted_scalars(value) : value);
   }
   rule["disabled"] = member_or_null(given, "disabled") == true;
-  const std::string kind = rule.value("kind", "TRANSFORM"), mode = rule.value("mode", "");
+  const std::string kind = rule.at("kind"), mode = rule.at("mode");
   if (kind != "TRANSFORM" && kind != "CONDITION")
     return failure(Code::kInvalidRuleSet, "The kind of the rule '", *name,
                    "' must be TRANSFORM or CONDITION.");
   const auto modes = split(is_migration ? "UPGRADE,DOWNGRADE,UPDOWN" : "WRITE,READ,WRITEREAD", ',');
-  if (!mode.empty() && std::ranges::count(modes, mode) == 0)
+  if (std::ranges::count(modes, mode) == 0)
     return failure(Code::kInvalidRuleSet, "The mode of the rule '", *name, "' must be ", modes[0], ", ",
                    modes[1], " or ", modes[2], ".");
   return rule;
@@ -75,7 +77,7 @@ Outcome<Value> read_rule(const Value& given, bool is_migration) {
 // The keys and the strings, in their order.
 void append_texts(std::string& out, const Value& value, bool with_keys) {
   if (value.is_string()) out += value.get_ref<const std::string&>();
-  if (value.is_boolean()) out += value.get<bool>() ? '\1' : '\0';
+  if (value == true) out += '\1';
   for (auto item = value.begin(); value.is_structured() && item != value.end(); ++item) {
     if (with_keys && value.is_object()) out += item.key();
     append_texts(out, *item, true);
@@ -191,6 +193,7 @@ std::string guid_of(const Content& content) {
   for (const char* kind : kRuleLists) {
     for (const Value& rule : member_or_null(content.rule_set, kind)) append_texts(bytes, rule, false);
   }
+  append_texts(bytes, member_or_null(content.rule_set, "enableAt"), false);
   return schemas::guid_text(md5(as_bytes(bytes)));
 }
 

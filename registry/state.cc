@@ -58,6 +58,8 @@ std::string State::apply(std::string_view key_bytes, std::optional<std::string_v
   } else if (*type == "CONFIG" || *type == "MODE") {
     ByName<Value>& scopes = scoped_[*type == "MODE" ? 1 : 0];
     scopes.erase(subject);
+    if (value_bytes && *type == "CONFIG")
+      scopes[subject] = Value::object();  // also if empty, it hides others
     for (const auto& item : value->items()) {
       if (item.key() != "subject" && !item.value().is_null()) scopes[subject][item.key()] = item.value();
     }

@@ -11,7 +11,7 @@ using Parsed = Result<SchemaPtr, std::string>;
 using Problems = std::vector<std::string>;
 
 Parsed parse_avro(std::string_view text, const std::vector<Referenced>& references, Origin origin);
-Parsed parse_protobuf(std::string_view text, const std::vector<Referenced>& references);
+Parsed parse_protobuf(std::string_view text, const std::vector<Referenced>& references, Origin origin);
 Parsed parse_json_schema(std::string_view text, const std::vector<Referenced>& references, Origin origin);
 
 inline constexpr json::Rules kRecordRules{.what = "The record", .depth_max = kMostDepth};

@@ -4,8 +4,33 @@
 #include <nlohmann/json.hpp>
 
 #include "common/java_number.h"
+#include "common/text.h"
 
 namespace barnabas::schemas {
+namespace {
+
+// A JSON number as Java's BigDecimal prints it: 1e3 becomes 1E+3, and 15e-1 becomes 1.5.
+std::string java_decimal(std::string_view text) {
+  const std::size_t mark = std::min(text.find_first_of("eE"), text.size()), point = text.find('.');
+  std::string_view power = text.substr(std::min(mark + 1, text.size()));
+  if (power.starts_with('+')) power.remove_prefix(1);
+  const auto exponent = power.empty() ? 0 : parse_number<std::int32_t>(power);
+  if (!exponent) return std::string(text);
+  const std::int64_t scale = static_cast<std::int64_t>(point < mark ? mark - point - 1 : 0) - *exponent;
+  std::string digits(text.substr(0, mark));
+  std::erase_if(digits, [](char letter) { return letter == '-' || letter == '.'; });
+  digits.erase(0, std::min(digits.find_first_not_of('0'), digits.size() - 1));
+  const char* const sign = text.starts_with('-') && digits != "0" ? "-" : "";
+  const std::int64_t adjusted = std::ssize(digits) - 1 - scale;
+  if (scale < 0 || adjusted < -6)
+    return concat(sign, digits[0], digits.size() > 1 ? "." : "", digits.substr(1), adjusted < 0 ? "E" : "E+",
+                  adjusted);
+  if (adjusted < 0) digits.insert(0, static_cast<std::size_t>(-adjusted), '0');
+  if (scale > 0) digits.insert(digits.size() - static_cast<std::size_t>(scale), ".");
+  return sign + digits;
+}
+
+}  // namespace
 
 void append_quoted(std::string& out, std::string_view text) {
   constexpr std::string_view kEscaped = "\"\\\b\f\n\r\t", kLetters = "\"\\bfnrt";
@@ -27,7 +52,9 @@ void append_json(std::string& out, const json::Value& value, JsonStyle style) {
   if (!value.is_structured()) {
     const std::string text = json::print(value);
     const bool is_fraction = !value.is_boolean() && text.find_first_of(".eE") != std::string::npos;
-    out += is_fraction && style.rewrites_fractions ? java_double(*json::number_of(value)) : text;
+    out += !is_fraction               ? text
+           : style.rewrites_fractions ? java_double(*json::number_of(value))
+                                      : java_decimal(text);
     return;
   }
   std::vector<std::pair<std::string_view, const json::Value*>> items;

@@ -36,7 +36,7 @@ Parsed parse_schema(Format format, std::string_view text, const std::vector<Refe
     return unexpected(concat("A schema may refer to ", kMostReferences, " others with ", kMostReferencedBytes,
                              " bytes in all."));
   if (format == Format::kAvro) return parse_avro(text, references, origin);
-  if (format == Format::kProtobuf) return parse_protobuf(text, references);
+  if (format == Format::kProtobuf) return parse_protobuf(text, references, origin);
   return parse_json_schema(text, references, origin);
 }
 

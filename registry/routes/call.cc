@@ -66,9 +66,19 @@ Outcome<std::string> Call::subject(Operation operation) const {
   return name;
 }
 
-bool Call::lists(std::string_view subject) const {
-  const std::string prefix =
-      request.query_value("subjectPrefix").value_or(request.parameters.contains("context") ? "" : ":*:");
+Outcome<std::string> Call::subject_to_read() const {
+  auto name = subject(Operation::kDescribe);
+  if (!name || !state.versions(*name).empty() || schemas::context_of(*name) != ".") return name;
+  for (const auto& [context, unused] : state.contexts()) {
+    std::string other = schemas::in_context(context, *name);
+    if (newest(state.versions(other), shown()) != nullptr && sees(other)) return other;
+  }
+  return name;
+}
+
+bool Call::lists(std::string_view subject, bool of_all_contexts) const {
+  const bool is_wide = of_all_contexts && !request.parameters.contains("context");
+  const std::string prefix = request.query_value("subjectPrefix").value_or(is_wide ? ":*:" : "");
   if (prefix.starts_with(kAllContexts))
     return schemas::without_context(subject).starts_with(prefix.substr(kAllContexts.size())) && sees(subject);
   const std::string full = qualified(prefix);
@@ -83,9 +93,8 @@ Outcome<const Numbered*> Call::version(std::string_view subject, Shown wanted) c
   if (number < 1 && number != schemas::kLatestVersion)
     return failure(Code::kInvalidVersion, "A version is a number from 1 to ", INT32_MAX, ", or 'latest'.");
   const Versions& versions = state.versions(subject);
-  const Numbered* last = newest(versions, wanted);
-  if (last == nullptr) return no_subject(subject);
-  if (number == schemas::kLatestVersion) return newest(versions) != nullptr ? newest(versions) : last;
+  if (newest(versions, wanted) == nullptr) return no_subject(subject);
+  if (number == schemas::kLatestVersion && newest(versions) != nullptr) return newest(versions);
   const auto found = versions.find(number);
   if (found == versions.end() || !is_shown(found->second, wanted))
     return failure(Code::kNoVersion, "Version ", number, " not found in the subject '", subject, "'.");
@@ -113,10 +122,10 @@ bool Call::may(Operation operation, std::string_view subject, security::Audit au
 Value Call::settings(std::string_view scope) const {
   Value all = Value::object();
   for (const std::string& one : chain_of(scope)) {
-    for (const auto& item : state.own(Scoped::kSettings, one).items()) {
-      if (!all.contains(item.key()) && (item.key() != "alias" || one == scope))
-        all[item.key()] = item.value();
-    }
+    if (state.own(Scoped::kSettings, one).is_null()) continue;
+    all = state.own(Scoped::kSettings, one);
+    if (one != scope) all.erase("alias");
+    break;
   }
   if (json::text_member(all, "compatibilityLevel") == nullptr)
     all["compatibilityLevel"] = options.compatibility;

@@ -32,10 +32,13 @@ class Call {
   std::string qualified(std::string_view name) const;
   // The subject in the path, or the one that it is an alias of, if the user may do that with it.
   Outcome<std::string> subject(Operation operation) const;
-  // The same for settings and modes: without aliases, and "" if the path has no subject.
+  // To describe. If the default context lacks it, the subject of that name in another context.
+  Outcome<std::string> subject_to_read() const;
+  // As subject(), for settings and modes: without aliases, and "" if the path has no subject.
   Outcome<std::string> scope(Operation operation) const;
-  // Whether the parameter subjectPrefix selects the subject, and the user may see it.
-  bool lists(std::string_view subject) const;
+  // Whether the parameter subjectPrefix selects the subject, and the user may see it. `of_all_contexts`
+  // applies without the parameter.
+  bool lists(std::string_view subject, bool of_all_contexts) const;
   // The version in the path.
   Outcome<const Numbered*> version(std::string_view subject, Shown shown) const;
   Outcome<Value> body() const;
@@ -46,7 +49,7 @@ class Call {
     return may(Operation::kDescribe, subject, security::Audit::kNone);
   }
 
-  // The settings and the mode that apply to a scope.
+  // The settings and the mode that apply to a scope. Settings come from the nearest scope that has any.
   Value settings(std::string_view scope) const;
   std::string mode(std::string_view scope) const;
   Outcome<void> check_writable(std::string_view scope) const;

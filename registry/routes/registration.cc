@@ -12,6 +12,8 @@ using schemas::Style;
 
 constexpr const char* kVersionProperty = "confluent:version";
 constexpr const char* kReservedProperty = "confluent:reserved";
+constexpr const char* kDefaults[] = {"defaultMetadata", "overrideMetadata", "defaultRuleSet",
+                                     "overrideRuleSet"};
 
 // The schema of a request.
 struct Offer {
@@ -22,7 +24,16 @@ struct Offer {
   Style style = Style::kStored;
   std::optional<std::int32_t> id = {};
   std::optional<std::int32_t> version = {};
+  bool wants_latest = false;  // the request has the version -1
+  bool is_numbered = false;   // as a new version, it gets kVersionProperty
 };
+
+Value without_number(Value metadata) {
+  if (property_of(metadata, kVersionProperty) == nullptr) return metadata;
+  metadata["properties"].erase(kVersionProperty);
+  if (metadata["properties"].empty()) metadata.erase("properties");
+  return metadata.empty() ? Value() : metadata;
+}
 
 // Replaces the version -1, and refuses references that a new schema may not have.
 Outcome<void> settle_references(const Call& call, Offer& offer, bool is_new) {
@@ -43,11 +54,14 @@ Outcome<void> settle_references(const Call& call, Offer& offer, bool is_new) {
 }
 
 // Parses the schema as leniently as a stored one, since it may be one.
-Outcome<Offer> read_offer(Call& call, Operation operation) {
-  auto subject = call.subject(operation);
-  if (!subject) return unexpected(std::move(subject.error()));
+Outcome<Offer> read_offer(Call& call, const Outcome<std::string>& subject) {
+  if (!subject) return unexpected(subject.error());
   const auto body = call.body();
   if (!body) return unexpected(body.error());
+  for (const std::string_view name : {"schemaTagsToAdd", "schemaTagsToRemove", "propagateSchemaTags"}) {
+    if (const Value& given = member_or_null(*body, name); !given.empty() && given != false)
+      return failure(Code::kInvalidSchema, "'", name, "' is not supported. Write the tags into the schema.");
+  }
   auto content = read_content(*body);
   if (!content) return unexpected(std::move(content.error()));
   call.wants_serialized = content->source.format == schemas::Format::kProtobuf &&
@@ -55,6 +69,8 @@ Outcome<Offer> read_offer(Call& call, Operation operation) {
   Offer offer{*subject, call.settings(*subject), std::move(*content)};
   offer.id = json::integer_in(member_or_null(*body, "id"), 1, INT32_MAX);
   offer.version = json::integer_in(member_or_null(*body, "version"), 1, INT32_MAX);
+  offer.wants_latest = member_or_null(*body, "version") == schemas::kLatestVersion;
+  offer.is_numbered = offer.version || offer.wants_latest;
   if (call.flag("normalize") || member_or_null(offer.settings, "normalize") == true)
     offer.style = Style::kNormalized;
   // A request may change only the metadata or the rules.
@@ -88,7 +104,12 @@ bool inherit(const Call& call, Offer& offer) {
     const auto setting = [&](std::string_view kind) {
       return read(member_or_null(offer.settings, concat(kind, name))).value_or(Value());
     };
-    const Value& middle = own.is_null() && last != nullptr ? last->second.entry->content.*part : own;
+    Value middle = own;
+    if (own.is_null() && last != nullptr) {
+      const Value& before = last->second.entry->content.*part;
+      offer.is_numbered |= property_of(before, kVersionProperty) != nullptr;
+      middle = without_number(before);
+    }
     Value all = merge(merge(setting("default"), middle), setting("override"));
     return std::exchange(offer.content.*part, all) != all;
   };
@@ -108,15 +129,23 @@ bool prints_alike(const Call& call, const Offer& offer, const schemas::Source& s
                         : (*schema)->text(offer.style) == own.text;
 }
 
+// Unless `is_exact`, kVersionProperty counts only if the offer has it.
+bool has_same_extras(const Content& own, const Content& stored, bool is_exact) {
+  return (own.metadata == stored.metadata ||
+          (!is_exact && own.metadata == without_number(stored.metadata))) &&
+         (own.rule_set == stored.rule_set || (own.rule_set.empty() && stored.rule_set.empty()));
+}
+
 // The newest version that is the offered schema; null if there is none.
 const Numbered* find_same(const Call& call, const Offer& offer, Shown shown) {
   const Versions& versions = call.state.versions(offer.subject);
+  const Numbered* last = newest(versions);
   for (const bool parses : {false, true}) {
     for (auto one = versions.rbegin(); one != versions.rend(); ++one) {
       const Content& stored = one->second.entry->content;
       if (!is_shown(one->second, shown) || offer.version.value_or(one->first) != one->first ||
-          stored.source.format != offer.content.source.format || stored.metadata != offer.content.metadata ||
-          stored.rule_set != offer.content.rule_set)
+          stored.source.format != offer.content.source.format || (offer.wants_latest && &*one != last) ||
+          !has_same_extras(offer.content, stored, !parses))
         continue;
       if (parses ? prints_alike(call, offer, stored.source) : stored.source == offer.content.source)
         return &*one;
@@ -125,20 +154,23 @@ const Numbered* find_same(const Call& call, const Offer& offer, Shown shown) {
   return nullptr;
 }
 
-// The live versions that the level and the compatibility group select, the newest first.
-std::vector<const Numbered*> versions_to_compare(const Call& call, const Offer& offer) {
+bool is_in_same_group(const Offer& offer, const Numbered& version) {
   const std::string* group = json::text_member(offer.settings, "compatibilityGroup");
   const auto group_of = [group](const Content& content) {
     const std::string* value = group != nullptr ? property_of(content.metadata, *group) : nullptr;
     return value != nullptr ? std::optional(*value) : std::nullopt;
   };
+  return group_of(version.second.entry->content) == group_of(offer.content);
+}
+
+// The live versions that the level and the compatibility group select, the newest first.
+std::vector<const Numbered*> versions_to_compare(const Call& call, const Offer& offer) {
   const bool is_transitive =
       json::text_member(offer.settings, "compatibilityLevel")->ends_with("_TRANSITIVE");
   const Versions& versions = call.state.versions(offer.subject);
   std::vector<const Numbered*> chosen;
   for (auto one = versions.rbegin(); one != versions.rend() && (is_transitive || chosen.empty()); ++one) {
-    if (!one->second.is_deleted && group_of(one->second.entry->content) == group_of(offer.content))
-      chosen.push_back(&*one);
+    if (!one->second.is_deleted && is_in_same_group(offer, *one)) chosen.push_back(&*one);
   }
   return chosen;
 }
@@ -234,8 +266,9 @@ Reply registered(const Call& call, const Offer& offer, std::int32_t number, std:
 Outcome<Reply> add_version(const Call& call, Offer& offer, bool imports) {
   const auto number = choose_version(call, offer, imports);
   if (!number) return unexpected(number.error());
-  if (!imports && property_of(offer.content.metadata, kVersionProperty) != nullptr)
-    offer.content.metadata["properties"][kVersionProperty] = concat(*number);
+  if (!imports && (offer.is_numbered || property_of(offer.content.metadata, kVersionProperty) != nullptr))
+    offer.content.metadata =
+        merged_metadata(offer.content.metadata, {{"properties", {{kVersionProperty, concat(*number)}}}});
   const auto id = choose_id(call, offer);
   if (!id) return unexpected(id.error());
   Records records;
@@ -259,11 +292,16 @@ Outcome<Reply> add_version(const Call& call, Offer& offer, bool imports) {
 }  // namespace
 
 Outcome<Reply> register_schema(Call& call) {
-  auto offer = read_offer(call, Operation::kWrite);
+  auto offer = read_offer(call, call.subject(Operation::kWrite));
   if (!offer) return unexpected(std::move(offer.error()));
   const bool imports = call.mode(offer->subject) == "IMPORT";
-  const Numbered* same = find_same(call, *offer, Shown::kLive);
-  if (same == nullptr && !imports && inherit(call, *offer)) same = find_same(call, *offer, Shown::kLive);
+  // New defaults for metadata or rules make a new version of a known schema.
+  const bool has_defaults = !imports && std::ranges::any_of(kDefaults, [&](const char* name) {
+    return offer->settings.contains(name);
+  });
+  const Numbered* same = has_defaults ? nullptr : find_same(call, *offer, Shown::kLive);
+  if (same == nullptr && !imports && (inherit(call, *offer) || has_defaults))
+    same = find_same(call, *offer, Shown::kLive);
   if (same != nullptr && offer->id.value_or(same->second.id) == same->second.id)
     return registered(call, *offer, same->first, same->second.id, *same->second.entry);
   if (auto writable = call.check_writable(offer->subject); !writable) return unexpected(writable.error());
@@ -281,11 +319,12 @@ Outcome<Reply> register_schema(Call& call) {
 }
 
 Outcome<Reply> look_up_schema(Call& call) {
-  const auto subject = call.subject(Operation::kDescribe);
+  const auto subject = call.subject_to_read();
   if (subject && newest(call.state.versions(*subject), call.shown()) == nullptr) return no_subject(*subject);
-  auto offer = read_offer(call, Operation::kDescribe);
+  auto offer = read_offer(call, subject);
   if (!offer) return unexpected(std::move(offer.error()));
   offer->version.reset();
+  offer->wants_latest = false;
   const Numbered* same = find_same(call, *offer, call.shown());
   if (same == nullptr && inherit(call, *offer)) same = find_same(call, *offer, call.shown());
   if (same == nullptr) return failure(Code::kNoSchema, "Schema not found in the subject '", *subject, "'.");
@@ -293,15 +332,17 @@ Outcome<Reply> look_up_schema(Call& call) {
 }
 
 Outcome<Reply> test_compatibility(Call& call) {
-  auto offer = read_offer(call, Operation::kDescribe);
-  if (!offer) return unexpected(std::move(offer.error()));
-  if (auto valid = check_as_new(call, *offer); !valid) return unexpected(std::move(valid.error()));
+  auto offer = read_offer(call, call.subject(Operation::kDescribe));
+  if (const auto valid = offer ? check_as_new(call, *offer) : unexpected(offer.error()); !valid) {
+    if (valid.error().code != Code::kInvalidSchema || !call.flag("verbose")) return unexpected(valid.error());
+    return reply({{"is_compatible", false}, {"messages", Value::array({valid.error().message})}});
+  }
   inherit(call, *offer);
   std::vector<const Numbered*> versions;
   if (!call.request.parameters.contains("version")) {
     versions = versions_to_compare(call, *offer);
   } else if (const auto named = call.version(offer->subject, Shown::kLive)) {
-    versions = {*named};
+    if (is_in_same_group(*offer, **named)) versions = {*named};
   } else if (named.error().code != Code::kNoSubject) {
     return unexpected(named.error());
   } else if (parse_number<std::uint32_t>(call.request.parameter("version"))) {

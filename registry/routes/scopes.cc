@@ -67,12 +67,10 @@ Outcome<Records> clear_for_import(const Call& call, const std::string& scope) {
 Outcome<Reply> get_settings(Call& call) {
   const auto scope = call.scope(Operation::kDescribe);
   if (!scope) return unexpected(scope.error());
-  if (!call.request.parameters.contains("subject") || scope->empty() || call.flag("defaultToGlobal"))
-    return reply(call.settings(*scope));
-  Value own = call.state.own(Scoped::kSettings, *scope);
-  if (own.is_null()) return failure(Code::kNoSettings, "'", *scope, "' has no settings of its own.");
-  own["compatibilityLevel"] = call.settings(*scope).at("compatibilityLevel");
-  return reply(own);
+  if (call.request.parameters.contains("subject") && !scope->empty() && !call.flag("defaultToGlobal") &&
+      call.state.own(Scoped::kSettings, *scope).is_null())
+    return failure(Code::kNoSettings, "'", *scope, "' has no settings of its own.");
+  return reply(call.settings(*scope));
 }
 
 Outcome<Reply> put_settings(Call& call) {
@@ -80,17 +78,24 @@ Outcome<Reply> put_settings(Call& call) {
   if (!scope) return unexpected(scope.error());
   const auto body = call.body();
   if (!body) return unexpected(body.error());
-  Value accepted = Value::object(), all = call.state.own(Scoped::kSettings, *scope);
+  const Value& before = call.state.own(Scoped::kSettings, *scope);
+  Value all = before.is_null() ? Value::object() : before;
   for (const auto& item : body->items()) {
     const auto value = read_setting(item.key(), item.value());
     if (!value) return unexpected(value.error());
-    if (value->is_null()) continue;
-    accepted[item.key()] = *value;
-    all[item.key() == "compatibility" ? "compatibilityLevel" : item.key()] = *value;
+    const std::string name = item.key() == "compatibility" ? "compatibilityLevel" : item.key();
+    if (!value->is_null()) all[name] = *value;
+    if (item.value().is_null()) all.erase(name);
   }
   if (auto writable = call.check_writable(*scope); !writable) return unexpected(writable.error());
-  if (all == call.state.own(Scoped::kSettings, *scope)) return reply(accepted);
-  return reply(accepted, {State::scope_record(Scoped::kSettings, *scope, all)});
+  Records records;
+  if (!all.empty() && all != before) records.push_back(State::scope_record(Scoped::kSettings, *scope, all));
+  if (all.empty() && !before.empty())
+    call.state.add_removal(State::scope_record(Scoped::kSettings, *scope, {}), records);
+  Value answer = Value::object();
+  for (const auto& item : all.items())
+    answer[item.key() == "compatibilityLevel" ? "compatibility" : item.key()] = item.value();
+  return reply(answer, std::move(records));
 }
 
 Outcome<Reply> delete_settings(Call& call) {
@@ -115,6 +120,11 @@ Outcome<Reply> put_mode(Call& call) {
   if (!scope) return unexpected(scope.error());
   const auto body = call.body();
   if (!body) return unexpected(body.error());
+  if (const Value* given = json::member(*body, "mode"); given != nullptr && given->is_null()) {
+    Records removal;
+    call.state.add_removal(State::scope_record(Scoped::kMode, *scope, {}), removal);
+    return reply({{"mode", nullptr}}, std::move(removal));
+  }
   const auto mode = one_of(member_or_null(*body, "mode"), "READWRITE, READONLY, READONLY_OVERRIDE, IMPORT",
                            Code::kInvalidMode, "mode");
   if (!mode) return unexpected(mode.error());

@@ -9,11 +9,18 @@ namespace {
 constexpr std::size_t kMostListedSchemas = 1000;
 
 Outcome<Value> version_in_path(const Call& call) {
-  const auto subject = call.subject(Operation::kDescribe);
+  const auto subject = call.subject_to_read();
   if (!subject) return unexpected(subject.error());
   const auto version = call.version(*subject, call.shown());
   if (!version) return unexpected(version.error());
   return call.described(*subject, **version);
+}
+
+bool has_rule(const Value& rule_set, const std::string& type) {
+  return std::ranges::any_of(rule_set, [&type](const Value& rules) {
+    return std::ranges::any_of(rules,
+                               [&type](const Value& rule) { return member_or_null(rule, "type") == type; });
+  });
 }
 
 }  // namespace
@@ -23,7 +30,7 @@ Outcome<Reply> list_subjects(Call& call) {
   Value names;
   for (const auto& [subject, versions] : call.state.subjects()) {
     const bool is_live = newest(versions) != nullptr;
-    if ((shown == Shown::kAll || is_live == (shown == Shown::kLive)) && call.lists(subject))
+    if ((shown == Shown::kAll || is_live == (shown == Shown::kLive)) && call.lists(subject, true))
       names.push_back(subject);
   }
   return call.page(std::move(names));
@@ -38,7 +45,8 @@ Outcome<Reply> list_versions(Call& call) {
   for (const auto& [number, version] : call.state.versions(*subject)) {
     if (is_shown(version, shown)) numbers.push_back(is_signed && version.is_deleted ? -number : number);
   }
-  if (numbers.empty()) return no_subject(*subject);
+  if (newest(call.state.versions(*subject), shown == Shown::kLive ? shown : Shown::kAll) == nullptr)
+    return no_subject(*subject);
   return call.page(std::move(numbers));
 }
 
@@ -91,6 +99,7 @@ Outcome<Reply> list_schemas(Call& call) {
   const Shown shown = call.shown();
   const bool only_latest = call.flag("latestOnly");
   const auto first = parse_number<std::uint32_t>(call.request.query_value("offset").value_or("")).value_or(0);
+  const auto rule_type = call.request.query_value("ruleType");
   ByName<Value> aliases;
   for (const auto& [scope, settings] : call.state.all(Scoped::kSettings)) {
     const std::string* target = json::text_member(settings, "alias");
@@ -100,9 +109,10 @@ Outcome<Reply> list_schemas(Call& call) {
   Value list;
   for (const auto& [subject, versions] : call.state.subjects()) {
     if (list.size() >= first + kMostListedSchemas) break;
-    if (!call.lists(subject)) continue;
+    if (!call.lists(subject, false)) continue;
     for (const Numbered& version : versions) {
       if (!is_shown(version.second, shown) || (only_latest && &version != newest(versions, shown))) continue;
+      if (rule_type && !has_rule(version.second.entry->content.rule_set, *rule_type)) continue;
       list.push_back(list.size() < first ? Value() : call.described(subject, version));  // page() drops null
       if (aliases.contains(subject)) list.back()["aliases"] = aliases[subject];
     }

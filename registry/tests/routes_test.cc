@@ -62,6 +62,7 @@ TEST_F(Registry, ErrorsHaveConfluentsCodes) {
       {"POST /subjects/a/versions", R"({"schema":"\"null\""})", "409"},
       {"POST /subjects/a/versions", R"({"schema":"\"long\"","id":5})", "42205"},
       {"POST /subjects/a/versions", R"({"ruleSet":{"domainRules":[{}]}})", "42210"},
+      {"POST /subjects/a/versions", R"({"schema":"\"int\"","schemaTagsToAdd":[{}]})", "42201"},
       {"POST /subjects/a%0A/versions", "{}", "42208"},
       {"DELETE /subjects/a?permanent=true", "", "40405"},
       {"DELETE /subjects/a/versions/1?permanent=True", "", "40407"},
@@ -123,6 +124,9 @@ TEST_F(Registry, ReferencedVersionCannotBeDeleted) {
   add("e", kEnum);
   EXPECT_EQ(add("u", R"(["E"])", kToEnum), "2/1");
   EXPECT_EQ(add("u", concat("[", kEnum, "]")), "2/1");
+  EXPECT_EQ(add("u", concat("[", kEnum, "]"), kToEnum), "2/1");
+  EXPECT_THAT(add("u", R"([{"type":"enum","name":"E","symbols":["B"]}])", kToEnum),
+              HasSubstr("defined twice"));
   EXPECT_EQ(ask("GET /schemas/ids/2/schema?format=resolved"), concat("[", kEnum, "]"));
   EXPECT_EQ(ask("GET /subjects/e/versions/1/referencedby"), "[2]");
   EXPECT_THAT(ask("DELETE /subjects/e"), StartsWith("42206"));
@@ -136,6 +140,15 @@ TEST_F(Registry, NormalizationMakesOrderIrrelevant) {
   EXPECT_EQ(add("a", R"({"type":"null","title":"t"})", type), "1/1");
   ask("PUT /config", R"({"normalize":true})");
   EXPECT_EQ(add("a", R"({"title":"t","type":"null"})", type), "1/1");
+}
+
+TEST_F(Registry, SecondDefinitionOfATypeMustBeTheSame) {
+  const auto twice = [](std::string_view second) {
+    return record_of(concat(R"({"name":"a","type":)", kEnum, R"(},{"name":"b","type":)", second, "}"));
+  };
+  EXPECT_EQ(add("a", twice(kEnum)), "1/1");
+  EXPECT_THAT(add("a", twice(R"({"type":"enum","name":"E","symbols":["B"]})")),
+              HasSubstr("'E' is defined twice"));
 }
 
 TEST_F(Registry, ModesGuardChanges) {
@@ -175,10 +188,66 @@ TEST_F(Registry, MetadataAndRulesAreInheritedAndMerged) {
   EXPECT_EQ(add("a", R"("int")"), "1/1");
   EXPECT_EQ(add("a", R"("long")"), "2/2");
   EXPECT_EQ(member("GET /schemas/ids/2", "metadata"), R"({"properties":{"major":"1","team":"x"}})");
-  EXPECT_EQ(member("GET /schemas/ids/2", "ruleSet"), R"({"domainRules":[{"name":"r","disabled":false}]})");
+  EXPECT_EQ(member("GET /schemas/ids/2", "ruleSet"),
+            R"({"domainRules":[{"name":"r","kind":"TRANSFORM","mode":"WRITEREAD","disabled":false}]})");
   EXPECT_THAT(add("a", R"("null")"), StartsWith("409"));
   EXPECT_EQ(add("a", R"("null")", R"("metadata":{"properties":{"major":"2"}})"), "3/3");
   EXPECT_EQ(member("GET /subjects/a/metadata?key=major&value=1", "version"), "2");
+}
+
+TEST_F(Registry, SettingsComeFromTheNearestScopeAndNullRemovesOne) {
+  ask("PUT /config", R"({"compatibility":"NONE","normalize":true})");
+  ask("PUT /config/a", R"({"compatibilityGroup":"g"})");
+  EXPECT_EQ(ask("GET /config/a"), R"({"compatibilityGroup":"g","compatibilityLevel":"BACKWARD"})");
+  EXPECT_EQ(ask("PUT /config", R"({"normalize":null})"), R"({"compatibility":"NONE"})");
+  ask("PUT /config/a", R"({"compatibilityGroup":null})");
+  EXPECT_EQ(ask("GET /config/a?defaultToGlobal=true"), R"({"compatibilityLevel":"NONE"})");
+  ask("PUT /mode/a", R"({"mode":"READONLY"})");
+  ask("PUT /mode/a", R"({"mode":null})");
+  EXPECT_EQ(add("a", R"("int")"), "1/1");
+}
+
+TEST_F(Registry, VersionMinusOneMakesAnEarlierSchemaTheLatest) {
+  ask("PUT /config", R"({"compatibility":"NONE"})");
+  add("a", R"("int")");
+  add("a", R"("null")");
+  for (int time = 0; time < 2; ++time) EXPECT_EQ(add("a", R"("int")", R"("version":-1)"), "3/3");
+  EXPECT_EQ(add("a", R"("int")"), "1/1");
+  for (int time = 0; time < 2; ++time) EXPECT_EQ(add("a", R"("long")"), "4/4");
+  EXPECT_EQ(member("GET /schemas/ids/4", "metadata"), R"({"properties":{"confluent:version":"4"}})");
+}
+
+TEST_F(Registry, NewDefaultRulesMakeANewVersion) {
+  add("a", R"("int")");
+  EXPECT_EQ(add("a", R"("int")", R"("ruleSet":{})"), "1/1");
+  ask("PUT /config", R"({"overrideRuleSet":{"domainRules":[{"name":"r","type":"CEL"}]}})");
+  for (int time = 0; time < 2; ++time) EXPECT_EQ(add("a", R"("int")"), "2/2");
+  // md5sum of "int"rTRANSFORMWRITEREADCEL
+  EXPECT_EQ(member("GET /schemas/ids/2", "guid"), R"("a0622d8c-a1cf-67e3-55c1-384be0bac814")");
+  EXPECT_THAT(ask("GET /schemas?ruleType=CEL"), StartsWith(R"([{"subject":"a","version":2)"));
+}
+
+TEST_F(Registry, SubjectIsFoundInAnotherContext) {
+  add(":.c:a", R"("int")");
+  EXPECT_EQ(member("GET /subjects/a/versions/latest", "subject"), R"(":.c:a")");
+  EXPECT_THAT(ask("POST /subjects/a", offer(R"("int")")), StartsWith(R"({"subject":":.c:a")"));
+  EXPECT_THAT(ask("DELETE /subjects/a"), StartsWith("40401"));
+}
+
+TEST_F(Registry, LatestIsNeverADeletedVersion) {
+  add("a", R"("int")");
+  ask("DELETE /subjects/a");
+  EXPECT_THAT(ask("DELETE /subjects/a/versions/latest?permanent=true"), StartsWith("40402"));
+}
+
+TEST_F(Registry, TestOfCompatibilityRegardsGroupsAndNamesAnInvalidSchema) {
+  ask("PUT /config", R"({"compatibilityGroup":"major"})");
+  add("a", R"("int")");
+  EXPECT_EQ(ask("POST /compatibility/subjects/a/versions/1",
+                offer(R"("null")", R"("metadata":{"properties":{"major":"2"}})")),
+            R"({"is_compatible":true})");
+  EXPECT_THAT(ask("POST /compatibility/subjects/a/versions/1?verbose=true", offer("[1]")),
+              StartsWith(R"({"is_compatible":false,"messages":["Invalid schema.)"));
 }
 
 TEST_F(Registry, RecordsHaveConfluentsBytes) {

@@ -44,11 +44,11 @@ class AvroSchema final : public Schema {
 Parsed parse_avro(std::string_view text, const std::vector<Referenced>& references, Origin origin) {
   auto schema = std::make_shared<AvroSchema>();
   for (const Referenced& reference : references) {
-    if (const auto added = avro::add_types(schema->types, reference.text, Origin::kStored); !added)
+    if (const auto added = avro::add_types(schema->types, reference.text, Origin::kStored, true); !added)
       return unexpected(concat("The reference ", shown(reference.name), " is invalid. ", added.error()));
   }
   for (avro::Type& type : schema->types.all) type.is_referenced = true;
-  if (auto added = avro::add_types(schema->types, text, origin); !added)
+  if (auto added = avro::add_types(schema->types, text, origin, false); !added)
     return unexpected(std::move(added.error()));
   return schema;
 }

@@ -46,7 +46,8 @@ Properties properties_of(const Value& object, std::initializer_list<std::string_
 // Its functions return null or false after an error.
 class Parser {
  public:
-  Parser(Types& types, Origin origin) : types_(types), origin_(origin) {}
+  Parser(Types& types, Origin origin, bool is_reference)
+      : types_(types), origin_(origin), is_reference_(is_reference) {}
 
   const Type* type_of(const Value& value, const std::string& space) {
     if (value.is_string()) return find(value.get_ref<const std::string&>(), space);
@@ -63,7 +64,8 @@ class Parser {
     type.is_error = *name == "error";
     type.properties = properties_of(value, {"doc", "fields", "items", "name", "namespace", "size", "symbols",
                                             "values", "type", "aliases"});
-    return fill(type, value, space) ? &type : nullptr;
+    if (!fill(type, value, space)) return nullptr;
+    return type.is_named() ? first_definition(type) : &type;
   }
 
   const std::string& error() const { return error_; }
@@ -91,6 +93,18 @@ class Parser {
       if (const auto found = types_.named.find(candidate); found != types_.named.end()) return found->second;
     }
     fail("The type ", shown(name), " is not defined");
+    return nullptr;
+  }
+
+  // A definition may be repeated, but not changed. Two references may each have their own.
+  const Type* first_definition(const Type& type) {
+    constexpr int kMostRepetitions = 100;
+    const Type* first = types_.named.at(type.label());
+    if (first == &type || is_reference_) return first;
+    if (++repetitions_ <= kMostRepetitions &&
+        print_type(*first, Style::kResolved) == print_type(type, Style::kResolved))
+      return first;
+    fail("The type ", shown(type.label()), " is defined twice");
     return nullptr;
   }
 
@@ -139,8 +153,7 @@ class Parser {
     if (type.name.space.size() > kMostNameBytes) return check_name(type.name.space);
     if (const auto kind = kind_named(type.label()); kind && *kind <= Kind::kString)
       return fail("The name ", shown(type.label()), " is that of a primitive type");
-    if (!types_.named.emplace(type.label(), &type).second && origin_ == Origin::kNew)
-      return fail("The type ", shown(type.label()), " is defined twice");
+    types_.named.emplace(type.label(), &type);
     std::vector<std::string> aliases;
     if (!read_aliases(object, aliases)) return false;
     for (const std::string& alias : aliases) {
@@ -224,6 +237,8 @@ class Parser {
 
   Types& types_;
   const Origin origin_;
+  const bool is_reference_;
+  int repetitions_ = 0;
   const Type* primitives_[static_cast<std::size_t>(Kind::kString) + 1] = {};
   const std::string* field_ = nullptr;  // the name of the innermost field
   std::string error_;
@@ -231,12 +246,12 @@ class Parser {
 
 }  // namespace
 
-Result<void, std::string> add_types(Types& types, std::string_view text, Origin origin) {
+Result<void, std::string> add_types(Types& types, std::string_view text, Origin origin, bool is_reference) {
   auto document = json::parse(
       text,
       {.what = "The schema", .depth_max = kMostDepth, .refuses_duplicates = false, .allows_comments = true});
   if (!document) return unexpected(std::move(document.error()));
-  Parser parser(types, origin);
+  Parser parser(types, origin, is_reference);
   types.root = parser.type_of(types.documents.emplace_back(std::move(*document)), "");
   if (types.root == nullptr) return unexpected(parser.error());
   if (origin == Origin::kStored) return {};

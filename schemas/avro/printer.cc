@@ -13,6 +13,21 @@ std::string name_within(const Name& name, std::string_view space) {
   return name.space == space && std::ranges::count(kKindNames, name.simple) == 0 ? name.simple : name.full();
 }
 
+// A default in which floats and doubles have a fraction: 0 becomes 0.0.
+json::Value with_fractions(const Type& type, json::Value value) {
+  if (type.kind == Kind::kUnion && !type.branches.empty())
+    return with_fractions(*type.branches[0], std::move(value));
+  if ((type.kind == Kind::kFloat || type.kind == Kind::kDouble) && value.is_number_integer())
+    return value.get<double>();
+  for (auto item = value.begin(); value.is_structured() && item != value.end(); ++item) {
+    const Type* inner = type.branches.empty() ? nullptr : type.branches[0];
+    if (type.kind == Kind::kRecord && value.is_object() && type.indexes.contains(item.key()))
+      inner = type.fields[type.indexes.at(item.key())].type;
+    if (inner != nullptr) *item = with_fractions(*inner, std::move(*item));
+  }
+  return value;
+}
+
 class Printer {
  public:
   explicit Printer(Style style) : style_(style) {}
@@ -72,7 +87,7 @@ class Printer {
   void print_definition(const Type& type, const std::string& space) {
     text("name", &type.name.simple);
     if (type.name.space != space) text("namespace", &type.name.space);
-    text("doc", type.doc);
+    if (style_ != Style::kNormalized || (type.doc != nullptr && !type.doc->empty())) text("doc", type.doc);
     if (type.kind == Kind::kRecord) {
       key("fields");
       list(type.fields, [&](const Field& field) { print_field(field, type.name.space); });
@@ -90,7 +105,9 @@ class Printer {
     key("type");
     print(*field.type, space);
     text("doc", field.doc);
-    if (field.default_value != nullptr) value("default", *field.default_value);
+    if (field.default_value != nullptr)
+      value("default", style_ == Style::kNormalized ? with_fractions(*field.type, *field.default_value)
+                                                    : *field.default_value);
     if (!field.order.empty()) text("order", &field.order);
     print_aliases(field.aliases);
     print_properties(field.properties);

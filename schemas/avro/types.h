@@ -83,7 +83,7 @@ struct Types {
 };
 
 // Adds the types of a text, and makes its outermost type the root.
-Result<void, std::string> add_types(Types& types, std::string_view text, Origin origin);
+Result<void, std::string> add_types(Types& types, std::string_view text, Origin origin, bool is_reference);
 // As Schema.toString() of Avro's Java library.
 std::string print_type(const Type& type, Style style);
 // By the rules of schema resolution.

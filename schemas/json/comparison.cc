@@ -321,10 +321,11 @@ class Comparison {
     Problems all;
     for (const auto& [name, schema] : read) {
       const bool is_known = written.contains(name);
-      if (!is_known && !is_strict) continue;
       const Value* before = is_known ? written.at(name) : covering(writer_, writes, name);
+      const bool was_open = !is_known && part_of(writer_, before).kind == Kind::kAnything;
+      if (was_open && !is_strict) continue;
       Problems problems = of_nodes(schema, before, path_to(name));
-      if (!problems.empty() && !is_known && part_of(writer_, before).kind == Kind::kAnything)
+      if (!problems.empty() && was_open)
         problems =
             problem(path_to(name), "only the reader has this property, and the writer's object is open ",
                     "(no \"additionalProperties\": false), so its data may have any value there");
@@ -333,10 +334,12 @@ class Comparison {
       add_problems(all, problems);
     }
     for (const auto& [name, schema] : written) {
-      if (read.contains(name) || inherited.contains(name) || !is_strict) continue;
+      if (read.contains(name) || inherited.contains(name)) continue;
       const Value* after = covering(reader_, reads, name);
+      const bool is_closed = part_of(reader_, after).kind == Kind::kNothing;
+      if (is_closed && !is_strict) continue;
       Problems problems = of_nodes(after, schema, path_to(name));
-      if (!problems.empty() && part_of(reader_, after).kind == Kind::kNothing)
+      if (!problems.empty() && is_closed)
         problems =
             problem(path_to(name), "only the writer has this property, and the reader's object is closed");
       add_problems(all, problems);
@@ -348,18 +351,19 @@ class Comparison {
         add_problems(all,
                      problem(path_to(name), "only the reader requires this property, and it has no default"));
     }
+    const Value* rest = member(reads, keyword_of_rest(reads));
     const Members patterns = members_of(reads, {"patternProperties"});
     for (const auto& [pattern, schema] : members_of(writes, {"patternProperties"})) {
       if (patterns.contains(pattern))
         add_problems(all, of_nodes(patterns.at(pattern), schema, path + "/patternProperties"));
       else if (is_strict && patterns.empty() && !inherited.contains(pattern))
-        add_problems(all,
-                     of_nodes(member(reads, keyword_of_rest(reads)), schema, path + "/patternProperties"));
+        add_problems(all, of_nodes(rest, schema, path + "/patternProperties"));
     }
-    if (is_strict)
-      add_problems(all,
-                   of_nodes(member(reads, keyword_of_rest(reads)), member(writes, keyword_of_rest(writes)),
-                            concat(path, "/", keyword_of_rest(reads))));
+    // A lenient policy lets an object be opened and closed, but not narrow the type of its other properties.
+    if (is_strict ||
+        (rest != nullptr && rest->is_object() && member(writes, keyword_of_rest(writes)) != nullptr))
+      add_problems(all, of_nodes(rest, member(writes, keyword_of_rest(writes)),
+                                 concat(path, "/", keyword_of_rest(reads))));
     return all;
   }
 

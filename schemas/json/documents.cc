@@ -104,6 +104,9 @@ class Reader {
     const Value& root = documents_.all.emplace_back(std::move(*parsed));
     const std::string* draft = json::text_member(root, "$schema");
     const bool is_modern = draft != nullptr && draft->contains("/draft/20");
+    // The name of a reference may be relative to the $id of the schema.
+    if (const auto outer = places_.find(&documents_.root()); outer != places_.end())
+      documents_.resources.emplace(resolved_address(*outer->second.base, name), &root);
     const bool is_draft_4 = draft != nullptr && draft->contains("/draft-04/");
     return walk(root, {&root, &documents_.resources.emplace(name, &root).first->first, is_modern, is_draft_4,
                        origin});

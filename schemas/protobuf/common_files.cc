@@ -71,7 +71,9 @@ constexpr CommonFile kCommonFiles[] = {
     {"google/type/timeofday",
      "message TimeOfDay { int32 hours = 1; int32 minutes = 2; int32 seconds = 3; int32 nanos = 4; }"},
     {"confluent/meta", R"(import "google/protobuf/descriptor.proto";
-       message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3; }
+       message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3;
+         repeated Rule rules = 4; }
+       message Rule { string name = 1; string doc = 2; string expr = 3; string sql = 4; }
        extend google.protobuf.FileOptions { Meta file_meta = 1088; }
        extend google.protobuf.MessageOptions { Meta message_meta = 1088; }
        extend google.protobuf.FieldOptions { Meta field_meta = 1088; }
@@ -82,6 +84,14 @@ constexpr CommonFile kCommonFiles[] = {
 };
 
 }  // namespace
+
+std::vector<std::string> common_file_names() {
+  std::vector<std::string> names;
+  for (const std::string_view name : {"descriptor", "any", "source_context", "type", "wrappers"})
+    names.push_back(concat("google/protobuf/", name, ".proto"));
+  for (const CommonFile& common : kCommonFiles) names.push_back(concat(common.path, ".proto"));
+  return names;
+}
 
 std::optional<File> common_file(const std::string& name) {
   // Python's client has Confluent's types in confluent/types.

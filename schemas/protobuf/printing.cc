@@ -21,7 +21,7 @@ using Member = pb::FieldDescriptorProto;
 std::string indented(std::string_view text) {
   std::string out;
   for (char before = '\n'; const char letter : text) {
-    if (before == '\n' && letter != '\n') out += "  ";
+    if (before == '\n') out += "  ";
     out += before = letter;
   }
   return out;
@@ -32,8 +32,8 @@ std::string string_literal(std::string_view text) {
   std::string out = "\"";
   for (const char letter : text) {
     const auto byte = static_cast<std::uint8_t>(letter);
-    if (const std::size_t at = std::string_view("\"\\\n\r\t").find(letter); at != std::string_view::npos)
-      out += {'\\', "\"\\nrt"[at]};
+    if (const std::size_t at = std::string_view("\"'\\\n\r\t").find(letter); at != std::string_view::npos)
+      out += {'\\', "\"'\\nrt"[at]};
     else if (byte < 0x20 || (byte >= 0x80 && !is_text))
       out += concat('\\', byte >> 6, byte >> 3 & 7, byte & 7);
     else
@@ -50,7 +50,8 @@ std::string bracketed(char open, const Lines& items, char close) {
 // Lays out the value of an option that is a message in Protobuf's text format.
 class Aggregate : pb::io::ErrorCollector {
  public:
-  explicit Aggregate(const std::string& text) : input_(text.data(), static_cast<int>(text.size())) {
+  explicit Aggregate(const std::string& text, bool sorts = false)
+      : sorts_(sorts), input_(text.data(), static_cast<int>(text.size())) {
     tokens_.Next();
   }
 
@@ -65,6 +66,8 @@ class Aggregate : pb::io::ErrorCollector {
       read_values(values[name]);
       if (!skip(",")) skip(";");
     }
+    // Confluent's registry prints the entries of a map in either order.
+    if (sorts_ || items == Lines{"value", "key"}) std::ranges::sort(items);
     for (std::string& item : items) {
       const Lines& list = values[item];
       item += ": " + (list.size() == 1 ? list[0] : bracketed('[', list, ']'));
@@ -101,18 +104,10 @@ class Aggregate : pb::io::ErrorCollector {
     return string_literal(text);
   }
 
+  const bool sorts_;
   pb::io::ArrayInputStream input_;
   pb::io::Tokenizer tokens_{&input_, this};
 };
-
-std::string option_value(const Option& option) {
-  if (option.has_string_value()) return string_literal(option.string_value());
-  if (option.has_positive_int_value()) return concat(option.positive_int_value());
-  if (option.has_negative_int_value()) return concat(option.negative_int_value());
-  if (option.has_double_value()) return java_double(option.double_value());
-  return option.has_aggregate_value() ? Aggregate(option.aggregate_value()).message()
-                                      : option.identifier_value();
-}
 
 template <class Owner>
 std::string option_lines(const Owner& owner) {
@@ -124,9 +119,11 @@ std::string option_lines(const Owner& owner) {
 
 // " [deprecated = true]"
 template <class Owner>
-std::string option_list(const Owner& owner, Lines items = {}) {
+std::string option_list(const Owner& owner, const Lines& last = {}) {
+  Lines items;
   for (const Option& option : owner.options().uninterpreted_option())
     items.push_back(concat(option_name(option), " = ", option_value(option)));
+  items.insert(items.end(), last.begin(), last.end());
   if (items.size() == 1) return concat(" [", items[0], "]");
   return items.empty() ? "" : " " + bracketed('[', items, ']');
 }
@@ -134,7 +131,8 @@ std::string option_list(const Owner& owner, Lines items = {}) {
 // The groups of lines in braces, with an empty line between them.
 std::string block(std::string_view head, Lines groups) {
   std::erase(groups, "");
-  return concat(head, groups.empty() ? " {" : " {\n", indented(joined(groups, "\n")), "}\n");
+  for (std::string& group : groups) group = indented(group);
+  return concat(head, groups.empty() ? " {" : " {\n", joined(groups, "\n"), "}\n");
 }
 
 std::string range_text(int first, int last, int max) {
@@ -156,7 +154,7 @@ std::string enum_text(const pb::EnumDescriptorProto& type) {
   std::string values = option_lines(type);
   for (const pb::EnumValueDescriptorProto& value : type.value())
     values += concat(value.name(), " = ", value.number(), option_list(value), ";\n");
-  return block("enum " + type.name(), {reserved_lines(type, 0, INT32_MAX), values});
+  return block("enum " + type.name(), {reserved_lines(type, 0, INT32_MAX) + values});
 }
 
 std::string service_text(const pb::ServiceDescriptorProto& service) {
@@ -166,7 +164,7 @@ std::string service_text(const pb::ServiceDescriptorProto& service) {
         concat("rpc ", method.name(), " (", method.client_streaming() ? "stream " : "", method.input_type(),
                ") returns (", method.server_streaming() ? "stream " : "", method.output_type(), ")");
     const std::string options = option_lines(method);
-    methods += options.empty() ? head + ";\n" : block(head, {options});
+    methods += options.empty() ? head + ";\n" : concat(head, " {\n", indented(options), "};\n");
   }
   return block("service " + service.name(), {option_lines(service), methods});
 }
@@ -188,15 +186,16 @@ class ScopePrinter {
   std::string message_text(std::string_view head, const Message& message) const {
     ScopePrinter inner(message.nested_type(), concat(path_, ".", message.name()), is_proto3_);
     std::string fields, oneofs, ranges;
-    Lines members(static_cast<std::size_t>(message.oneof_decl_size()));
+    std::map<int, std::string> members;
+    std::vector<int> order;  // of the oneofs, by their first fields
     for (const Member& field : message.field()) {
       const bool is_in_oneof = field.has_oneof_index() && !field.proto3_optional();
-      (is_in_oneof ? members[static_cast<std::size_t>(field.oneof_index())] : fields) +=
-          inner.field_text(field);
+      if (is_in_oneof && !members.contains(field.oneof_index())) order.push_back(field.oneof_index());
+      (is_in_oneof ? members[field.oneof_index()] : fields) += inner.field_text(field);
     }
-    for (int at = 0; const std::string& lines : members) {
-      const pb::OneofDescriptorProto& oneof = message.oneof_decl(at++);
-      if (!lines.empty()) oneofs += block("oneof " + oneof.name(), {option_lines(oneof), lines});
+    for (const int at : order) {
+      const pb::OneofDescriptorProto& oneof = message.oneof_decl(at);
+      oneofs += block("oneof " + oneof.name(), {option_lines(oneof), members[at]});
     }
     constexpr int kMax = pb::FieldDescriptor::kMaxNumber;
     for (const Message::ExtensionRange& range : message.extension_range())
@@ -246,7 +245,7 @@ class ScopePrinter {
                                         : field.type() == Member::TYPE_BYTES ? concat('"', value, '"')
                                                                              : value));
     if (field.has_json_name()) options.push_back("json_name = " + string_literal(field.json_name()));
-    const std::string tail = concat(" = ", field.number(), option_list(field, std::move(options)));
+    const std::string tail = concat(" = ", field.number(), option_list(field, options));
     const bool says_optional = field.proto3_optional() || (!is_proto3_ && !field.has_oneof_index());
     const char* const label = field.label() == Member::LABEL_REPEATED   ? "repeated "
                               : field.label() == Member::LABEL_REQUIRED ? "required "
@@ -268,6 +267,20 @@ class ScopePrinter {
 };
 
 }  // namespace
+
+std::string option_value(const Option& option) {
+  if (option.has_string_value()) return string_literal(option.string_value());
+  if (option.has_positive_int_value()) return concat(option.positive_int_value());
+  if (option.has_negative_int_value()) return concat(option.negative_int_value());
+  if (option.has_double_value()) return java_double(option.double_value());
+  return option.has_aggregate_value() ? Aggregate(option.aggregate_value()).message()
+                                      : option.identifier_value();
+}
+
+std::string sorted_aggregate(const std::string& text) {
+  const std::string laid_out = Aggregate(text, true).message();
+  return laid_out.substr(1, laid_out.size() - 2);
+}
 
 std::string print_file(const File& file) {
   std::string head, imports, public_imports, services;

@@ -55,13 +55,16 @@ std::string reason_of(const pb::util::Status& status) {
 
 class ProtobufSchema final : public Schema {
  public:
-  Result<void, std::string> read(std::string_view text, const std::vector<Referenced>& references) {
+  Result<void, std::string> read(std::string_view text, const std::vector<Referenced>& references,
+                                 Origin origin) {
     auto parsed = parse_text(text);
     if (!parsed) return unexpected(std::move(parsed.error()));
     written_ = std::move(*parsed);
-    const auto linked = link_file(pool_, written_, references);
+    const auto linked = link_file(pool_, written_, references, origin);
     if (!linked) return unexpected(linked.error());
-    file_ = *linked;
+    file_ = linked->file;
+    has_other_names_ = linked->has_other_names;
+    if (!linked->fault.empty()) fault_ = "libprotobuf cannot use the schema for records. " + linked->fault;
     return {};
   }
 
@@ -82,10 +85,14 @@ class ProtobufSchema final : public Schema {
     if (style != Style::kSerialized) return print_file(written_);
     File file;
     file_->CopyTo(&file);
+    if (has_other_names_) restore_names(file, written_);
+    *file.mutable_dependency() = written_.dependency();
+    *file.mutable_public_dependency() = written_.public_dependency();
     return base64_encode(as_bytes(file.SerializeAsString()), Base64::kStandard);
   }
 
   Result<Buffer, std::string> encode(std::string_view text, std::string_view message) const override {
+    if (!fault_.empty()) return unexpected(fault_);
     const std::string wanted = message.empty() ? name() : std::string(message);
     const pb::Descriptor* type = pool_.FindMessageTypeByName(wanted);
     if (type == nullptr) type = pool_.FindMessageTypeByName(concat(file_->package(), ".", wanted));
@@ -126,6 +133,7 @@ class ProtobufSchema final : public Schema {
 
  private:
   Result<std::unique_ptr<pb::Message>, std::string> message_in(ByteView payload) const {
+    if (!fault_.empty()) return unexpected(fault_);
     const pb::Descriptor* type = take_path(*file_, payload);
     if (type == nullptr)
       return unexpected("The data does not begin with the path to a message of the schema.");
@@ -142,30 +150,34 @@ class ProtobufSchema final : public Schema {
   File written_;
   pb::DescriptorPool pool_;
   const pb::FileDescriptor* file_ = nullptr;
+  bool has_other_names_ = false;
+  std::string fault_;
   mutable pb::DynamicMessageFactory factory_;  // thread-safe
 };
 
 // Converts base64 to text, so that both have the same form.
-Result<std::string, std::string> source_of(std::string_view text, const std::vector<Referenced>& references) {
+Result<std::string, std::string> source_of(std::string_view text, const std::vector<Referenced>& references,
+                                           Origin origin) {
   auto file = parse_base64(text);
   if (!file) return std::string(text);
   pb::DescriptorPool pool;
-  const auto linked = link_file(pool, *file, references);
+  const auto linked = link_file(pool, *file, references, origin);
   if (!linked) return unexpected(linked.error());
-  return print_file(as_written(std::move(*file), **linked));
+  return print_file(as_written(std::move(*file), *linked->file));
 }
 
 }  // namespace
 }  // namespace protobuf
 
-Parsed parse_protobuf(std::string_view text, const std::vector<Referenced>& references) {
+Parsed parse_protobuf(std::string_view text, const std::vector<Referenced>& references, Origin origin) {
   // It would print warnings about users' schemas and records to standard error.
   [[maybe_unused]] static auto* const silenced = google::protobuf::SetLogHandler(nullptr);
   return protobuf::guarded([&]() -> Parsed {
-    const auto source = protobuf::source_of(text, references);
+    const auto source = protobuf::source_of(text, references, origin);
     if (!source) return unexpected(source.error());
     auto schema = std::make_shared<protobuf::ProtobufSchema>();
-    if (auto done = schema->read(*source, references); !done) return unexpected(std::move(done.error()));
+    if (auto done = schema->read(*source, references, origin); !done)
+      return unexpected(std::move(done.error()));
     return schema;
   });
 }

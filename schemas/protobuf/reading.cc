@@ -55,37 +55,91 @@ void move_entries_to_end(pb::DescriptorProto& message) {
   for (pb::DescriptorProto& type : nested) move_entries_to_end(type);
 }
 
+// Confluent's registry accepts more than libprotobuf, so a file that fails is repaired step by step.
 class Linker {
  public:
-  Linker(pb::DescriptorPool& pool, const std::vector<Referenced>& references)
-      : pool_(pool), references_(references) {}
+  Linker(pb::DescriptorPool& pool, const std::vector<Referenced>& references, Origin origin)
+      : pool_(pool), references_(references), origin_(origin) {}
 
-  Result<const pb::FileDescriptor*, std::string> add(File file) {
+  Result<Linked, std::string> link(File file) {
+    if (auto added = add(std::move(file)); !added) return unexpected(std::move(added.error()));
+    return linked_;
+  }
+
+ private:
+  Result<void, std::string> add(File file) {
     begun_.insert(file.name());
+    std::string missing;
     for (const std::string& name : file.dependency()) {
       if (pool_.FindFileByName(name) != nullptr) continue;
       if (begun_.contains(name)) return unexpected(concat("The file ", shown(name), " imports itself."));
       auto imported = find(name);
-      if (!imported) return unexpected(std::move(imported.error()));
+      if (!imported && std::ranges::count(references_, name, &Referenced::name) > 0)
+        return unexpected(std::move(imported.error()));
+      if (!imported) {
+        missing = " " + imported.error();
+        continue;
+      }
       imported->set_name(name);
       if (auto added = add(std::move(*imported)); !added) return added;
     }
-    FirstError error, second_error;
-    const pb::FileDescriptor* linked = pool_.BuildFileCollectingErrors(file, &error);
-    if (linked != nullptr) return linked;
-    // Confluent's registry accepts options that nothing defines. Few options change the data.
+    if (build(file)) return {};
+    // Options that nothing defines are accepted. Few options change the data.
     change_options(file, [](pb::Message&, std::vector<Option>& options) {
       std::erase_if(options, [](const Option& option) {
         const std::string name = option_name(option);
         return name != "packed" && name != "map_entry" && name != "allow_alias";
       });
     });
-    linked = pool_.BuildFileCollectingErrors(file, &second_error);
-    if (linked == nullptr) return unexpected(std::move(second_error.text));
-    return linked;
+    import_files(file);
+    if (build(file)) return {};
+    add_common_files();
+    import_files(file);
+    if (build(file)) return {};
+    linked_.has_other_names = true;
+    rename_similar_fields(file);
+    if (build(file)) return {};
+    linked_.fault = error_ + missing;
+    empty_enums(file);
+    if (build(file)) return {};
+    const std::string error = error_ + missing;
+    if (origin_ == Origin::kStored) pool_.AllowUnknownDependencies();
+    if (origin_ == Origin::kStored && build(file)) return {};
+    return unexpected(error);
   }
 
- private:
+  bool build(const File& file) {
+    FirstError error;
+    linked_.file = pool_.BuildFileCollectingErrors(file, &error);
+    error_ = std::move(error.text);
+    if (linked_.file != nullptr) built_.push_back(file.name());
+    return linked_.file != nullptr;
+  }
+
+  // Replaces the imports by all files so far, which leaves out unknown ones and adds indirect ones.
+  void import_files(File& file) const {
+    std::set<std::string> exported;
+    for (const int at : file.public_dependency())
+      if (at >= 0 && at < file.dependency_size()) exported.insert(file.dependency(at));
+    file.clear_dependency();
+    file.clear_public_dependency();
+    file.clear_weak_dependency();
+    for (const std::string& name : built_) {
+      if (exported.contains(name)) file.add_public_dependency(file.dependency_size());
+      file.add_dependency(name);
+    }
+  }
+
+  void add_common_files() {
+    for (const std::string& name : common_file_names()) {
+      if (std::ranges::count(references_, name, &Referenced::name) > 0 || !begun_.insert(name).second)
+        continue;
+      File file = common_file(name).value();
+      file.set_name(name);
+      if (!build(file)) begun_.erase(name);
+    }
+  }
+
   Result<File, std::string> find(const std::string& name) const {
     const auto reference = std::ranges::find(references_, name, &Referenced::name);
     auto file = reference == references_.end() ? common_file(name) : parse_base64(reference->text);
@@ -99,7 +153,11 @@ class Linker {
 
   pb::DescriptorPool& pool_;
   const std::vector<Referenced>& references_;
+  const Origin origin_;
   std::set<std::string> begun_;
+  std::vector<std::string> built_;
+  Linked linked_;  // the latest file
+  std::string error_;
 };
 
 }  // namespace
@@ -129,10 +187,10 @@ std::optional<File> parse_base64(std::string_view text) {
   return file;
 }
 
-Result<const pb::FileDescriptor*, std::string> link_file(pb::DescriptorPool& pool, File file,
-                                                         const std::vector<Referenced>& references) {
+Result<Linked, std::string> link_file(pb::DescriptorPool& pool, File file,
+                                      const std::vector<Referenced>& references, Origin origin) {
   file.set_name("default");  // as in Confluent's registry
-  return Linker(pool, references).add(std::move(file));
+  return Linker(pool, references, origin).link(std::move(file));
 }
 
 }  // namespace barnabas::schemas::protobuf

@@ -11,13 +11,30 @@ namespace {
 
 using FieldProto = pb::FieldDescriptorProto;
 
+constexpr int kMostNameParts = 16;  // of an option that is rewritten; each becomes a level
+
 std::vector<const pb::FieldDescriptor*> fields_set_in(const pb::Message& message) {
   std::vector<const pb::FieldDescriptor*> fields;
   message.GetReflection()->ListFields(message, &fields);
   return fields;
 }
 
-// The set fields of an options message, with the extensions that `pool` defines.
+// This option is newer than libprotobuf 3.21.
+void add_debug_redact(const pb::Message& options, std::vector<Option>& list) {
+  constexpr int kNumber = 16;
+  if (options.GetDescriptor() != pb::FieldOptions::descriptor()) return;
+  const pb::UnknownFieldSet& unknown = options.GetReflection()->GetUnknownFields(options);
+  for (int at = 0; at < unknown.field_count(); ++at) {
+    const pb::UnknownField& field = unknown.field(at);
+    if (field.number() != kNumber || field.type() != pb::UnknownField::TYPE_VARINT) continue;
+    Option& option = list.emplace_back();
+    option.add_name()->set_name_part("debug_redact");
+    option.set_identifier_value(field.varint() != 0 ? "true" : "false");
+  }
+}
+
+// The set fields of an options message, in the order of their declaration. As in Confluent's registry, its
+// own are the only extensions.
 std::vector<Option> uninterpreted(const pb::Message& options, const pb::DescriptorPool& pool) {
   pb::DynamicMessageFactory factory;
   const pb::Descriptor* type = pool.FindMessageTypeByName(options.GetTypeName());
@@ -29,7 +46,11 @@ std::vector<Option> uninterpreted(const pb::Message& options, const pb::Descript
   printer.SetUseUtf8StringEscaping(true);
   printer.SetHideUnknownFields(true);
   std::vector<Option> list;
-  for (const pb::FieldDescriptor* field : fields_set_in(*known)) {
+  std::vector<const pb::FieldDescriptor*> fields = fields_set_in(*known);
+  std::erase_if(fields,
+                [](const auto* one) { return one->is_extension() && one->file()->package() != "confluent"; });
+  std::ranges::sort(fields, {}, [](const auto* one) { return std::pair(one->is_extension(), one->index()); });
+  for (const pb::FieldDescriptor* field : fields) {
     const int count = field->is_repeated() ? known->GetReflection()->FieldSize(*known, field) : 1;
     for (int at = 0; at < count; ++at) {
       Option& option = list.emplace_back();
@@ -41,6 +62,7 @@ std::vector<Option> uninterpreted(const pb::Message& options, const pb::Descript
                                                                        : option.mutable_identifier_value());
     }
   }
+  add_debug_redact(options, list);
   return list;
 }
 
@@ -90,10 +112,11 @@ void normalize_scope(Scope& scope, const Linked& linked) {
     return std::pair(std::string_view(field.extendee()), field.number());
   });
   for (pb::EnumDescriptorProto& type : *scope.mutable_enum_type()) {
-    // The first value is the default, and stays first.
-    auto& values = *type.mutable_value();
-    std::stable_sort(values.pointer_begin() + 1, values.pointer_end(),
-                     [](const auto* left, const auto* right) { return left->number() < right->number(); });
+    // The first number is the default, and stays first.
+    const int first = type.value().empty() ? 0 : type.value(0).number();
+    sort_by(*type.mutable_value(), [first](const pb::EnumValueDescriptorProto& value) {
+      return std::tuple(value.number() != first, value.number(), std::string_view(value.name()));
+    });
     sort_reserved(type);
   }
 }
@@ -106,6 +129,44 @@ void normalize(pb::DescriptorProto& message, const pb::Descriptor& linked) {
   normalize_scope(message, linked);
   for (int at = 0; at < message.nested_type_size(); ++at)
     normalize(*message.mutable_nested_type(at), *linked.nested_type(at));
+}
+
+std::string extension_named(const std::string& name, const pb::FileDescriptor& linked) {
+  if (name.starts_with('.')) return name.substr(1);
+  for (std::string scope = linked.package(); !scope.empty();
+       scope.erase(scope.contains('.') ? scope.rfind('.') : 0))
+    if (linked.pool()->FindExtensionByName(concat(scope, ".", name)) != nullptr)
+      return concat(scope, ".", name);
+  return name;
+}
+
+// `(a).b = 1, (a).c = 2` becomes `(full.a) = {b: 1, c: 2}`.
+void normalize(std::vector<Option>& options, const pb::FileDescriptor& linked) {
+  for (Option& option : options)
+    if (option.name(0).is_extension())
+      option.mutable_name(0)->set_name_part(extension_named(option.name(0).name_part(), linked));
+  std::ranges::stable_sort(options, {},
+                           [](const Option& option) { return std::string_view(option.name(0).name_part()); });
+  std::vector<Option> merged;
+  for (const Option& option : options) {
+    if (option.name_size() == 1 || option.name_size() > kMostNameParts) {
+      merged.push_back(option);
+      continue;
+    }
+    if (merged.empty() || !merged.back().has_aggregate_value() ||
+        merged.back().name(0).name_part() != option.name(0).name_part())
+      *merged.emplace_back().add_name() = option.name(0);
+    std::string& text = *merged.back().mutable_aggregate_value();
+    for (int at = 1; at < option.name_size(); ++at) {
+      const Option::NamePart& part = option.name(at);
+      text += concat(at > 1 ? " { " : " ",
+                     part.is_extension() ? "[" + part.name_part() + "]" : part.name_part(), ": ");
+    }
+    text += option_value(option) + std::string(static_cast<std::size_t>(option.name_size() - 2), '}');
+  }
+  for (Option& option : merged)
+    if (option.has_aggregate_value()) option.set_aggregate_value(sorted_aggregate(option.aggregate_value()));
+  options = std::move(merged);
 }
 
 void sort_imports(File& file) {
@@ -152,7 +213,7 @@ std::string option_name(const Option& option) {
 }
 
 File as_written(File file, const pb::FileDescriptor& linked) {
-  if (file.syntax().empty()) file.set_syntax("proto2");
+  if (file.syntax() == "proto2") file.clear_syntax();
   std::ranges::for_each(*file.mutable_message_type(), drop_usual_json_names);
   std::ranges::for_each(*file.mutable_extension(), drop_usual_json_name);
   // The entry types of maps stay messages, since the client counts them in the path to a message.
@@ -164,7 +225,7 @@ File as_written(File file, const pb::FileDescriptor& linked) {
 }
 
 File normalized(File file, const pb::FileDescriptor& linked) {
-  if (file.syntax().empty()) file.set_syntax("proto2");
+  if (file.syntax() == "proto2") file.clear_syntax();
   sort_imports(file);
   normalize_scope(file, linked);
   for (int at = 0; at < file.message_type_size(); ++at)
@@ -176,9 +237,7 @@ File normalized(File file, const pb::FileDescriptor& linked) {
       method.set_output_type("." + linked.service(service)->method(at)->output_type()->full_name());
     }
   }
-  change_options(file, [](pb::Message&, std::vector<Option>& options) {
-    std::ranges::stable_sort(options, {}, option_name);
-  });
+  change_options(file, [&linked](pb::Message&, std::vector<Option>& options) { normalize(options, linked); });
   return file;
 }
 

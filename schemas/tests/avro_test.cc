@@ -79,5 +79,11 @@ TEST_F(Avro, DataThatLiesAboutItsLengthsIsRefused) {
   EXPECT_THAT(error_of(parsed(R"("int")")->validate(Buffer{0, 0})), HasSubstr("1 bytes follow"));
 }
 
+TEST_F(Avro, NormalizedDefaultOfADoubleHasAFraction) {
+  const SchemaPtr schema = parsed(R"({"type":"record","name":"R","doc":"","fields":[
+      {"name":"a","type":{"type":"array","items":"double"},"default":[0]}]})");
+  EXPECT_THAT(schema->text(Style::kNormalized), AllOf(HasSubstr("[0.0]"), Not(HasSubstr("doc"))));
+}
+
 }  // namespace
 }  // namespace barnabas::schemas

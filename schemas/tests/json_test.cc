@@ -14,6 +14,8 @@ TEST_F(JsonSchemas, KeepsTheOrderUnlessNormalized) {
   const SchemaPtr schema = parsed(R"({ "type": "number", "maximum": 1.50 })");
   EXPECT_EQ(schema->text(), R"({"type":"number","maximum":1.50})");
   EXPECT_EQ(schema->text(Style::kNormalized), R"({"maximum":1.50,"type":"number"})");
+  EXPECT_EQ(parsed(R"({"enum":[1e3,1e-07,15e-1,-0.0,-0.050]})")->text(),
+            R"({"enum":[1E+3,1E-7,1.5,0.0,-0.050]})");
 }
 
 TEST_F(JsonSchemas, RefusalsNameTheFault) {
@@ -83,6 +85,7 @@ TEST_F(JsonSchemas, OpenObjectGainsAPropertyOnlyIfLenient) {
   const char *before = R"({"type":"object"})", *after = R"({"properties":{"a":{"type":"string"}}})";
   EXPECT_THAT(change(before, after), HasSubstr("At '#/properties/a': only the reader has this property"));
   EXPECT_EQ(change(before, after, Policy::kLenient), "");
+  EXPECT_NE(change(R"({"additionalProperties":{"type":"null"}})", after, Policy::kLenient), "");
   EXPECT_EQ(change(R"({"patternProperties":{"^a":{"type":"string"}}})", after), "");
   EXPECT_EQ(change(after, R"({"properties":{"a":{"type":"string","default":""}},"required":["a"]})"), "");
 }
@@ -100,7 +103,8 @@ TEST_F(JsonSchemas, ValidatesTheKeywordsOfAllDrafts) {
       {R"({"multipleOf":0.01})", "1234567.89", "19.999"},
       {R"({"multipleOf":2})", "9007199254740994", "9007199254740993"},
       {R"({"type":"integer"})", "1.0", "1.5"},
-      {R"({"$schema":"/draft-04/schema#","items":{"$ref":"#a"},"definitions":{"b":{"id":"#a","type":"null"}}})",
+      {R"({"$schema":"/draft-04/schema#","items":{"$ref":"#a"},)"
+       R"("definitions":{"b":{"id":"#a","type":"null"}}})",
        "[null]", "[1]"},
       {R"({"contains":{"const":1},"minContains":2})", "[1,2,1]", "[1,2]"},
       {R"({"contains":{"const":1},"minContains":0,"maxContains":1})", "[]", "[1,1]"},
@@ -108,7 +112,8 @@ TEST_F(JsonSchemas, ValidatesTheKeywordsOfAllDrafts) {
        R"({"a":1,"b":1})"},
       {R"({"anyOf":[{"properties":{"a":{"const":1}}},{}],"unevaluatedProperties":false})", R"({"a":1})",
        R"({"a":2})"},
-      {R"({"if":{"required":["a"]},"else":{"patternProperties":{"b":{}}},"unevaluatedProperties":{"const":1}})",
+      {R"({"if":{"required":["a"]},"else":{"patternProperties":{"b":{}}},)"
+       R"("unevaluatedProperties":{"const":1}})",
        R"({"b":2})", R"({"a":1,"b":2})"},
       {R"({"prefixItems":[{}],"contains":{"const":1},"unevaluatedItems":false})", "[0,1]", "[0,1,2]"},
       {R"({"$recursiveAnchor":true,"type":"array","items":{"$recursiveRef":"#"}})", "[[]]", "[[1]]"},

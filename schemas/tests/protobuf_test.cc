@@ -62,6 +62,38 @@ TEST_F(Protobuf, TextAndDescriptorMeetWhenNormalized) {
   EXPECT_THAT(binary->problems_reading(*text), testing::IsEmpty());
 }
 
+TEST_F(Protobuf, NormalizationGivesOptionsOneForm) {
+  const SchemaPtr text = parsed(R"(syntax = "proto3"; import "confluent/meta.proto"; message M { int32 a = 1
+      [(.confluent.field_meta).tags = "x", deprecated = true, (confluent.field_meta).doc = "d"]; })");
+  EXPECT_THAT(
+      text->text(Style::kNormalized),
+      HasSubstr("(confluent.field_meta) = {\n      doc: \"d\",\n      tags: \"x\"\n    },\n    deprecated"));
+  EXPECT_EQ(parsed(text->text(Style::kSerialized))->text(Style::kNormalized), text->text(Style::kNormalized));
+}
+
+TEST_F(Protobuf, ImportsMayBeMissingAndFieldNamesSimilar) {
+  const SchemaPtr schema = parsed(R"(syntax = "proto3"; import "validate/validate.proto"; import "b";
+      message M { int32 a = 1 [(validate.rules).int32.gt = 0]; int32 A = 2;
+        google.protobuf.Timestamp t = 3; C c = 4; })",
+                                  {{"c", "message C {}"}, {"b", "import 'c';"}});
+  const std::string record = R"({"a":1,"A":2,"t":"2020-01-01T00:00:00Z"})";
+  EXPECT_EQ(schema->decode(schema->encode(record).value()), record);
+  const std::string again =
+      parse_schema(Format::kProtobuf, schema->text(Style::kSerialized), {}, Origin::kStored).value()->text();
+  EXPECT_THAT(again, HasSubstr("int32 a = 1;\n  int32 A = 2;"));
+}
+
+TEST_F(Protobuf, SchemaThatLibprotobufCannotUseIsStillCompared) {
+  const std::string clash = message_with("enum E { U = 0; } enum F { U = 0; } E e = 1;");
+  EXPECT_EQ(change(clash, message_with("int32 e = 1;")), "");
+  EXPECT_THAT(change(clash, message_with("string e = 1;")), HasSubstr("'M.e'"));
+  EXPECT_THAT(error_of(parsed(clash)->decode(Buffer{0})), HasSubstr("\"U\" is already defined"));
+  const SchemaPtr stored =
+      parse_schema(Format::kProtobuf, message_with("Unknown u = 1;"), {}, Origin::kStored).value();
+  EXPECT_THAT(parsed(message_with(""))->problems_reading(*stored), testing::IsEmpty());
+  EXPECT_THAT(error_of(stored->encode("{}")), HasSubstr("\"Unknown\" is not defined"));
+}
+
 TEST_F(Protobuf, KnowsTheCommonFiles) {
   for (const char* name : {"any", "api", "descriptor", "duration", "empty", "field_mask", "source_context",
                            "struct", "timestamp", "type", "wrappers"})
@@ -77,7 +109,8 @@ TEST_F(Protobuf, KnowsTheCommonFiles) {
 TEST_F(Protobuf, RefusalsNameTheFault) {
   EXPECT_THAT(refusal(message_with("Nope a = 1;")), HasSubstr("'M.a': \"Nope\" is not defined"));
   EXPECT_THAT(refusal("message {"), HasSubstr("Line 1, column 9"));
-  EXPECT_THAT(refusal("import 'a';"), HasSubstr("'a' is not among the references"));
+  EXPECT_THAT(refusal("import 'a'; message M { optional A a = 1; }"),
+              HasSubstr("'a' is not among the references"));
   EXPECT_THAT(refusal("import 'a';", {{"a", "import 'a';"}}), HasSubstr("imports itself"));
   EXPECT_THAT(refusal(repeated("message M {", 10'000)), HasSubstr("deeper than 64"));
   EXPECT_EQ(refusal(message_with("int32 a = 1 [(unknown) = 1];")), "accepted");

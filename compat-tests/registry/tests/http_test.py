@@ -1,4 +1,5 @@
 """The registry's HTTP, within brokers and beside them; logins, ACLs and seed files."""
+import contextlib
 import hashlib
 import http.client
 import json
@@ -14,6 +15,7 @@ from harness.rest import ask, call
 from harness.secured import Security
 from harness.waiting import wait
 from registry.stage import Registry, framed, read, record_type, register
+from rest_proxy.client import RestProxy
 
 pytestmark = pytest.mark.quick
 OWN_TYPE = "application/vnd.schemaregistry.v1+json"
@@ -108,7 +110,8 @@ def test_broker_with_acls_needs_a_login_and_the_rights_of_the_topic(tmp_path):
         assert ask("DELETE", f"{url}/subjects/orders-value", user=alice)[0] == 403
 
 
-def test_command_takes_confluents_settings_for_tls_and_logins(tmp_path, stack):
+@pytest.mark.parametrize(("program", "path"), [(Registry, "/subjects"), (RestProxy, "/topics")])
+def test_command_takes_confluents_settings_for_tls_and_logins(tmp_path, stack, program, path):
     service = stack.enter_context(running("one", tmp_path))
     certificates = Certificates(tmp_path / "certificates")
     hashed = hashlib.md5(b"one").hexdigest()
@@ -116,9 +119,10 @@ def test_command_takes_confluents_settings_for_tls_and_logins(tmp_path, stack):
     (tmp_path / "jaas").write_text("Reg { org.eclipse.jetty.jaas.spi.PropertyFileLoginModule required "
                                    f'file="{tmp_path}/users"; }};')
     settings = ["authentication.method=BASIC", "authentication.realm=Reg", "authentication.roles=dev",
-                "ssl.keystore.type=PEM", f"ssl.keystore.location={certificates.folder}/broker.pem"]
-    registry = Registry(tmp_path / "registry", service,
-                        [word for one in settings for word in ("--property", one)])
+                "ssl.keystore.type=PEM", f"ssl.keystore.location={certificates.folder}/broker.pem",
+                "access.control.allow.origin=http://ui"]
+    registry = program(tmp_path / "beside", service,
+                       [word for one in settings for word in ("--property", one)])
     registry.enter = ["env", f"KAFKA_OPTS=-Djava.security.auth.login.config={tmp_path}/jaas"]
     plain = registry.command()
     registry.command = lambda: [f"https://{word}" if word == registry.address else word for word in plain]
@@ -127,8 +131,13 @@ def test_command_takes_confluents_settings_for_tls_and_logins(tmp_path, stack):
         ssl, "_create_default_https_context",
         lambda: ssl.create_default_context(cafile=certificates.authority))
     users = ["ann:one", "cy:three", "ann:two", "bob:two", ""]
-    assert [ask("GET", f"https://{registry.address}/subjects", user=one)[0]
+    assert [ask("GET", f"https://{registry.address}{path}", user=one)[0]
             for one in users] == [200, 200, 401, 401, 401]
+    for origin, allowed in (("http://ui", "http://ui"), ("http://other", None)):
+        connection = stack.enter_context(contextlib.closing(http.client.HTTPSConnection(registry.address)))
+        connection.request("OPTIONS", path,
+                           headers={"Origin": origin, "Access-Control-Request-Method": "POST"})
+        assert connection.getresponse().getheader("Access-Control-Allow-Origin") == allowed
 
 
 def test_three_brokers_apply_a_seed_with_schemas_once(tmp_path, stack):

@@ -95,9 +95,11 @@ def test_the_process_logs_in_and_its_consumers_leave_at_the_stop(new_service, tm
         instance.call("POST", "/subscription", {"topics": [name]})
         assert instance.values(2) == [1, 2]
     assert proxy.process.returncode == 0 and group_state(service, name) == ("EMPTY", [2])
-    proxy.words += ["--property", "api.v3.enable=false"]
-    done = subprocess.run(proxy.command(), capture_output=True, text=True, timeout=30, check=False)
-    assert done.returncode == 1 and "api.v3.enable restricts access" in done.stdout + done.stderr
+    for setting, error in (("api.v3.enable=false", "api.v3.enable restricts access"),
+                           ("consumer.isolation.level=committed", "must be read_committed")):
+        done = subprocess.run([*proxy.command(), "--property", setting], capture_output=True, text=True,
+                              timeout=30, check=False)
+        assert done.returncode == 1 and error in done.stdout + done.stderr
 
 
 def test_a_consumer_follows_its_coordinator_and_a_reset_ends_it(tmp_path):
