@@ -36,7 +36,8 @@ void Broker::add_record_apis() {
   auto& verifier = keep<TransactionVerifier>(coordinators_.transaction_router, environment_.clock, scheduler,
                                              verifier_settings(configs_));
   auto& produce = keep<ProduceService>(partitions_, environment_.clock, topic_metrics_, verifier, &scheduler,
-                                       waiting_requests(metrics, "Produce"), &hints, &metadata_);
+                                       waiting_requests(metrics, "Produce"), &hints, &metadata_,
+                                       layers->integer("barnabas.producer.id.offset"));
   auto& fetch = keep<FetchService>(
       partitions_, fetch_sessions_, scheduler, topic_metrics_, fetch_bytes,
       waiting_requests(metrics, "Fetch"), &hints,

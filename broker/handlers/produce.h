@@ -30,6 +30,7 @@ struct ProduceService {
       std::make_shared<Gauge>();            // number of produce requests that currently wait for their commit
   const LeaderHints* leaders = nullptr;     // null: there are no other brokers
   const MetadataCache* metadata = nullptr;  // names the topics that clients identify by id, for their ACLs
+  std::int64_t first_producer_id = 0;       // lower ones are from before a reset by the test controls
   std::unique_ptr<ExpectedRetries> retries = std::make_unique<ExpectedRetries>();
 };
 

@@ -229,7 +229,7 @@ bool Run::overtakes_retry(const Partition& partition, const Write& write) const 
   const storage::Log& log = partition.log();
   const std::int64_t producer = batch->stream.producer_id;
   if (log.producer(producer) || is_planned(partition, *batch)) return false;
-  return !is_admitted || !log.may_have_expired(producer);
+  return !is_admitted || (producer >= service_.first_producer_id && !log.may_have_expired(producer));
 }
 
 void Run::expect_retry(const Write& write, ErrorCode error) const {

@@ -45,7 +45,9 @@ def test_registry_agrees_with_java(tmp_path, stack, options, note, count):
             continue
         _, verdict = ask("POST", f"{url}/compatibility/subjects/s{number}/versions?verbose=true",
                          {"schema": reader})
-        assert verdict.get("is_compatible") == java.get("reads"), f"{writer} read by {reader}: {verdict}"
+        is_invalid = "Invalid schema" in str(verdict["messages"])
+        reads = None if is_invalid else verdict["is_compatible"]
+        assert reads == java.get("reads"), f"{writer} read by {reader}: {verdict}"
         seen[{True: "compatible", False: "incompatible", None: "invalid change"}[java.get("reads")]] += 1
         # Java prints nothing for a record without fields, and null would be a tombstone.
         if java.get("json", "") not in ("", "null"):
