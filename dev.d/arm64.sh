@@ -12,18 +12,20 @@ emulate_arm64() {
 # Makes a system of this Debian release for arm64. It has the libraries for the compiler and the tools for packing.
 make_arm64_root() {
   local release packages=(cmake dpkg-dev busybox-static ca-certificates curl iproute2) group package command
-  [ ! -d "$arm64_root" ] || return 0
   release=$(. /etc/os-release && echo "$VERSION_CODENAME")
   while read -r group package command; do
     [ "$group" != build ] || [ -n "$command" ] || packages+=("$(choose_package "$package")")
   done <dev.d/packages.txt
+  [ "$(cat "$arm64_root.packages" 2>/dev/null)" != "${packages[*]}" ] || [ ! -d "$arm64_root" ] || return 0
   say "installing Debian $release for arm64 in build/arm64-root"
   mkdir -p build
   as_root rm -rf "$arm64_root.new"
   as_root mmdebstrap --arch=arm64 --variant=apt --include="${packages[*]}" "$release" "$arm64_root.new" \
     "$(docker/debian-mirror.sh)" >"$arm64_root.log" 2>&1 </dev/null ||
     { tail -20 "$arm64_root.log" >&2; die "mmdebstrap failed"; }
+  as_root rm -rf "$arm64_root"
   as_root mv "$arm64_root.new" "$arm64_root"
+  echo "${packages[*]}" >"$arm64_root.packages"
 }
 
 # build_arm64 TARGET...: cross-compiles in build/arm64. Afterwards, this shell can start the programs.

@@ -190,6 +190,7 @@ std::string guid_of(const Content& content) {
   }
   if (!content.metadata.is_null()) bytes += '\1';
   append_texts(bytes, content.metadata, false);
+  if (!content.rule_set.is_null()) bytes += '\1';
   for (const char* kind : kRuleLists) {
     for (const Value& rule : member_or_null(content.rule_set, kind)) append_texts(bytes, rule, false);
   }

@@ -222,8 +222,8 @@ TEST_F(Registry, NewDefaultRulesMakeANewVersion) {
   EXPECT_EQ(add("a", R"("int")", R"("ruleSet":{})"), "1/1");
   ask("PUT /config", R"({"overrideRuleSet":{"domainRules":[{"name":"r","type":"CEL"}]}})");
   for (int time = 0; time < 2; ++time) EXPECT_EQ(add("a", R"("int")"), "2/2");
-  // md5sum of "int"rTRANSFORMWRITEREADCEL
-  EXPECT_EQ(member("GET /schemas/ids/2", "guid"), R"("a0622d8c-a1cf-67e3-55c1-384be0bac814")");
+  // md5sum of "int", a byte 1 and rTRANSFORMWRITEREADCEL
+  EXPECT_EQ(member("GET /schemas/ids/2", "guid"), R"("0f993309-cc0d-f37e-dde6-50672df2f7f4")");
   EXPECT_THAT(ask("GET /schemas?ruleType=CEL"), StartsWith(R"([{"subject":"a","version":2)"));
 }
 
