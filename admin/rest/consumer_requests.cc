@@ -65,10 +65,12 @@ Checked<client::CommittedOffsets> partitions_in(const ConsumerCall& call, std::s
   if (!list) return unexpected(list.error());
   client::CommittedOffsets found;
   for (const Json& item : **list) {
+    if (auto known = check_fields(item, "topic, partition, offset, metadata"); !known)
+      return unexpected(std::move(known.error()));
     JsonFields fields(item);
     const std::string topic = fields.required_text("topic");
-    const auto number = fields.integer("partition", 0, INT32_MAX);
-    const auto offset = name == "offsets" ? fields.integer("offset", -1, INT64_MAX - 1) : 0;
+    const auto number = number_in(fields, "partition", 0, INT32_MAX);
+    const auto offset = name == "offsets" ? number_in(fields, "offset", -1, INT64_MAX - 1) : 0;
     std::string metadata = fields.text("metadata").value_or("");
     if (!number || !offset) fields.fail(concat("An item lacks '", number ? "offset" : "partition", "'."));
     if (!fields.error().empty()) return invalid(fields.error());
@@ -82,8 +84,8 @@ Checked<client::CommittedOffsets> partitions_in(const ConsumerCall& call, std::s
 Checked<client::Subscription> subscription_in(const ConsumerCall& call) {
   JsonFields fields(call.body);
   client::Subscription subscription;
-  if (const auto pattern = fields.text("topic_pattern")) {
-    if (fields.array("topics") != nullptr)
+  if (const auto pattern = fields.text("topic_pattern"); pattern && !pattern->empty()) {
+    if (const Json* topics = fields.array("topics"); topics != nullptr && !topics->empty())
       return refusal(Code::kWrongState, "A subscription has either 'topics' or 'topic_pattern'.");
     if (pattern->size() > kPatternBytesMax)
       return invalid(concat("'topic_pattern' has at most ", kPatternBytesMax, " bytes."));
@@ -119,7 +121,8 @@ void subscribe(ConsumerCall call) {
     return refuse(call, refusal(Code::kWrongState,
                                 "The consumer has assigned partitions. Delete its subscription first."));
   if (subscription->topics.empty() && !subscription->matches) return unsubscribe(std::move(call));
-  instance.subscribe(std::move(*subscription), and_then(std::move(call), send_nothing));
+  std::string pattern = JsonFields(call.body).text("topic_pattern").value_or("");
+  instance.subscribe(std::move(*subscription), std::move(pattern), and_then(std::move(call), send_nothing));
 }
 
 void get_subscription(ConsumerCall call) {
@@ -191,6 +194,8 @@ void get_committed(ConsumerCall call) {
 template <std::int64_t kEnd>
 void seek(ConsumerCall call) {
   Instance& instance = call.instance;
+  if (const Json* times = JsonFields(call.body).any("timestamps"); times != nullptr && !times->empty())
+    return refuse(call, invalid("'timestamps' is not supported. Give 'offsets'."));
   const auto listed = partitions_in(call, kEnd == 0 ? "offsets" : "partitions");
   if (!listed) return call.responder.send(listed.error());
   client::Positions wanted;
@@ -271,7 +276,8 @@ void poll(ConsumerCall call) {
     return refuse(call, refusal(Code::kWrongFormat, concat("This consumer returns ", own_type, ".")));
   // A negative value stands for the default.
   const auto number = [&](std::string_view name, std::int64_t usual, std::int64_t most) {
-    auto given = parse_number<std::int64_t>(request.query_value(name).value_or("-1"));
+    const std::string text = request.query_value(name).value_or("");
+    auto given = text.empty() ? -1 : parse_number<std::int64_t>(text);
     if (given) given = std::min(*given < 0 ? usual : *given, most);
     return given;
   };
@@ -291,17 +297,19 @@ void poll(ConsumerCall call) {
 }
 
 constexpr ConsumerRoute kConsumerRoutes[] = {
-    {"POST", "/consumers/{group}/instances/{name}/subscription", subscribe},
+    {"POST", "/consumers/{group}/instances/{name}/subscription", subscribe, "topics, topic_pattern"},
     {"GET", "/consumers/{group}/instances/{name}/subscription", get_subscription},
     {"DELETE", "/consumers/{group}/instances/{name}/subscription", unsubscribe},
-    {"POST", "/consumers/{group}/instances/{name}/assignments", assign},
+    {"POST", "/consumers/{group}/instances/{name}/assignments", assign, "partitions"},
     {"GET", "/consumers/{group}/instances/{name}/assignments", settled<get_assignments>},
     {"GET", "/consumers/{group}/instances/{name}/records", poll},
-    {"POST", "/consumers/{group}/instances/{name}/offsets", settled<commit>},
-    {"GET", "/consumers/{group}/instances/{name}/offsets", get_committed},
-    {"POST", "/consumers/{group}/instances/{name}/positions", settled<seek<0>>},
-    {"POST", "/consumers/{group}/instances/{name}/positions/beginning", settled<seek<client::kEarliest>>},
-    {"POST", "/consumers/{group}/instances/{name}/positions/end", settled<seek<client::kLatest>>},
+    {"POST", "/consumers/{group}/instances/{name}/offsets", settled<commit>, "offsets"},
+    {"GET", "/consumers/{group}/instances/{name}/offsets", get_committed, "partitions"},
+    {"POST", "/consumers/{group}/instances/{name}/positions", settled<seek<0>>, "offsets, timestamps"},
+    {"POST", "/consumers/{group}/instances/{name}/positions/beginning", settled<seek<client::kEarliest>>,
+     "partitions"},
+    {"POST", "/consumers/{group}/instances/{name}/positions/end", settled<seek<client::kLatest>>,
+     "partitions"},
 };
 
 }  // namespace
@@ -310,15 +318,16 @@ std::span<const ConsumerRoute> consumer_routes() {
   return kConsumerRoutes;
 }
 
-void serve_consumer(Serve serve, Consumer& consumer, const RequestPtr& request, Instance::Time arrived,
-                    Responder responder) {
+void serve_consumer(const ConsumerRoute& route, Consumer& consumer, const RequestPtr& request,
+                    Instance::Time arrived, Responder responder) {
   const UserRights rights(consumer.parts, *request);
   if (auto allowed = rights.require(Operation::kRead, ResourceType::kGroup, request->parameter("group"));
       !allowed)
     return responder.send(std::move(allowed.error()));
-  auto body = body_of(*request);
+  auto body = body_of(*request, route.fields);
   if (!body) return responder.send(std::move(body.error()));
-  serve({consumer, *consumer.instance, request, arrived, rights, std::move(*body), std::move(responder)});
+  route.serve(
+      {consumer, *consumer.instance, request, arrived, rights, std::move(*body), std::move(responder)});
 }
 
 }  // namespace barnabas::admin::rest

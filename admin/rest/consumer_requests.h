@@ -35,11 +35,12 @@ struct ConsumerRoute {
   std::string_view method;
   std::string_view path;
   Serve serve;
+  std::string_view fields = {};  // of its body
 };
 std::span<const ConsumerRoute> consumer_routes();
 
 // Checks the user's right to the group and the body first. On the consumer's thread.
-void serve_consumer(Serve serve, Consumer& consumer, const RequestPtr& request, Instance::Time arrived,
-                    Responder responder);
+void serve_consumer(const ConsumerRoute& route, Consumer& consumer, const RequestPtr& request,
+                    Instance::Time arrived, Responder responder);
 
 }  // namespace barnabas::admin::rest

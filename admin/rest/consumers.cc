@@ -12,6 +12,9 @@ namespace {
 
 const Logger logger("admin.RestProxy");
 
+constexpr std::string_view kSettings =
+    "name, id, format, auto.offset.reset, auto.commit.enable, consumer.request.timeout.ms, requestWaitMs, "
+    "fetch.min.bytes, responseMinBytes";
 constexpr std::size_t kInstancesMax = 1000;
 constexpr std::size_t kNameBytesMax = 255;
 constexpr std::size_t kTurnsMax = 16;  // of one instance
@@ -47,22 +50,23 @@ Checked<Json> Consumers::create(const Request& request) {
   if (auto allowed = rights.require(security::Operation::kRead, security::ResourceType::kGroup, group);
       !allowed)
     return unexpected(std::move(allowed.error()));
-  const auto body = body_of(request);
+  const auto body = body_of(request, kSettings);
   if (!body) return unexpected(body.error());
   JsonFields fields(*body);
-  const std::string name = fields.text("name").value_or(
-      fields.text("id").value_or(concat("rest-consumer-", Uuid::random(*system_random()))));
+  const std::string name = fields.scalar("id").value_or(
+      fields.scalar("name").value_or(concat("rest-consumer-", Uuid::random(*system_random()))));
   const auto format = format_named(fields.text("format").value_or("binary"));
-  const auto timeout_ms = parse_number<std::int32_t>(
-      fields.scalar("consumer.request.timeout.ms").value_or(concat(parts_.options.poll_timeout.count())));
+  const std::int64_t timeout_ms =
+      number_in(fields,
+                fields.any("requestWaitMs") != nullptr ? "requestWaitMs" : "consumer.request.timeout.ms", -1,
+                INT32_MAX)
+          .value_or(-1);
   auto settings = instance_settings(parts_.options, group, fields);
   if (!fields.error().empty()) return refusal(Code::kConsumerSetting, fields.error());
   if (!settings) return unexpected(std::move(settings.error()));
   if (!format)
     return refusal(Code::kConsumerSetting, "'format' must be binary, json, avro, jsonschema or protobuf.");
   if (auto usable = check_usable(*format, parts_); !usable) return unexpected(std::move(usable.error()));
-  if (!timeout_ms || *timeout_ms < 0)
-    return refusal(Code::kConsumerSetting, "'consumer.request.timeout.ms' must be a number from 0 on.");
   if (name.empty() || std::max(name.size(), group.size()) > kNameBytesMax)
     return refusal(Code::kConsumerSetting,
                    concat("Group and name must have 1 to ", kNameBytesMax, " bytes."));
@@ -73,7 +77,7 @@ Checked<Json> Consumers::create(const Request& request) {
   const auto entry = entries_[key] = std::make_shared<Entry>(
       Entry{{parts_, post_,
              std::make_shared<Instance>(parts_.cluster, parts_.connect(), post_, std::move(*settings)),
-             *format, std::chrono::milliseconds(*timeout_ms)},
+             *format, timeout_ms < 0 ? parts_.options.poll_timeout : std::chrono::milliseconds(timeout_ms)},
             request.user,
             std::chrono::steady_clock::now()});
   expire_later(key, entry, parts_.options.instance_timeout);
@@ -111,8 +115,8 @@ void Consumers::close(const Key& key, Task done) {
   });
 }
 
-// `serve` is null for the deletion.
-void Consumers::enqueue(const RequestPtr& request, Responder responder, Serve serve) {
+// `route` is null for the deletion.
+void Consumers::enqueue(const RequestPtr& request, Responder responder, const ConsumerRoute* route) {
   const Key key(request->parameter("group"), request->parameter("name"));
   const auto found = entries_.find(key);
   if (found == entries_.end() || found->second->is_closing || found->second->owner != request->user)
@@ -122,10 +126,10 @@ void Consumers::enqueue(const RequestPtr& request, Responder responder, Serve se
     return responder.send(
         refusal(Code::kRetriable, "Too many requests are waiting for this instance.").error());
   const Instance::Time arrived = std::chrono::steady_clock::now();
-  entry.is_closing = serve == nullptr;
-  entry.turns.emplace_back([this, key, request, serve, arrived, weak = std::weak_ptr(found->second),
+  entry.is_closing = route == nullptr;
+  entry.turns.emplace_back([this, key, request, route, arrived, weak = std::weak_ptr(found->second),
                             own = std::move(responder)]() mutable {
-    if (serve == nullptr)
+    if (route == nullptr)
       return close(key, [last = std::move(own)]() mutable { last.send({.status = 204}); });
     Responder ending([post = post_, weak, last = std::move(own)](Response response) mutable {
       post([weak] {
@@ -133,7 +137,7 @@ void Consumers::enqueue(const RequestPtr& request, Responder responder, Serve se
       });
       last.send(std::move(response));
     });
-    serve_consumer(serve, weak.lock()->consumer, request, arrived, std::move(ending));
+    serve_consumer(*route, weak.lock()->consumer, request, arrived, std::move(ending));
   });
   if (entry.turns.size() == 1) entry.turns.front()();
 }
@@ -151,15 +155,15 @@ void Consumers::add_routes(Router& router) {
       own.send(created ? answer_with(*kept, *created) : std::move(created.error()));
     });
   });
-  const auto add = [&](std::string_view method, std::string_view path, Serve serve) {
-    add_route(router, method, path, [this, serve](RequestPtr request, Responder responder) {
-      post_([this, serve, kept = std::move(request), own = std::move(responder)]() mutable {
-        enqueue(kept, std::move(own), serve);
+  const auto add = [&](std::string_view method, std::string_view path, const ConsumerRoute* route) {
+    add_route(router, method, path, [this, route](RequestPtr request, Responder responder) {
+      post_([this, route, kept = std::move(request), own = std::move(responder)]() mutable {
+        enqueue(kept, std::move(own), route);
       });
     });
   };
   add("DELETE", "/consumers/{group}/instances/{name}", nullptr);
-  for (const ConsumerRoute& route : consumer_routes()) add(route.method, route.path, route.serve);
+  for (const ConsumerRoute& route : consumer_routes()) add(route.method, route.path, &route);
 }
 
 // The client does not get the response to a running request, so its records are not committed.

@@ -34,7 +34,7 @@ class Consumers {
   };
 
   Checked<Json> create(const Request& request);
-  void enqueue(const RequestPtr& request, Responder responder, Serve serve);
+  void enqueue(const RequestPtr& request, Responder responder, const ConsumerRoute* route);
   static void next_turn(Entry& entry);
   void expire_later(const Key& key, const std::shared_ptr<Entry>& entry, std::chrono::milliseconds time);
   void close(const Key& key, Task done);

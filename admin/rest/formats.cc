@@ -1,6 +1,7 @@
 #include "admin/rest/formats.h"
 
 #include "common/base64.h"
+#include "common/json.h"
 #include "common/letter_case.h"
 #include "common/text.h"
 
@@ -63,7 +64,7 @@ Checked<std::optional<client::KnownSchema>> schema_for(const Parts& parts, Forma
   if (!row_of(format).schemas) return std::nullopt;
   if (auto usable = check_usable(format, parts); !usable) return unexpected(std::move(usable.error()));
   JsonFields fields(body);
-  const auto id = fields.integer(concat(part, "_schema_id"), 0, INT32_MAX);
+  const auto id = number_in(fields, concat(part, "_schema_id"), 0, INT32_MAX);
   const auto text = fields.text(concat(part, "_schema"));
   if (!fields.error().empty()) return invalid(fields.error());
   if (!id && !text) return std::nullopt;
@@ -78,8 +79,10 @@ Checked<std::optional<client::KnownSchema>> schema_for(const Parts& parts, Forma
 Checked<Buffer> encode(Format format, const std::optional<client::KnownSchema>& schema, std::string_view part,
                        const Json& content) {
   if (format == Format::kBinary) {
-    auto bytes = content.is_string() ? base64_decode(content.get_ref<const std::string&>(), Base64::kStandard)
-                                     : std::nullopt;
+    std::optional<Buffer> bytes;
+    if (const auto* given = content.get_ptr<const std::string*>())
+      bytes = base64_decode(*given + std::string(-given->size() % 4, '='),
+                            Base64::kStandard);  // padding is optional
     if (!bytes) return invalid(concat("The ", part, " is not a string in base64."));
     return std::move(*bytes);
   }
@@ -108,6 +111,12 @@ Checked<std::string> decode(const Parts& parts, Format format, ByteView bytes,
   if (!known) return unexpected(known.error());
   auto text = known->schema->decode(frame->payload.view);
   if (!text) return refusal(Code::kConversion, text.error());
+  // Confluent's proxy names the branch of a union only within another type.
+  if (format == Format::kAvro && known->schema->name() == "union" && text->starts_with('{')) {
+    const auto branch =
+        json::parse(*text, {.depth_max = schemas::kMostDepth + 1, .refuses_duplicates = false});
+    if (branch) return json::print(branch->front());
+  }
   return std::move(*text);
 }
 

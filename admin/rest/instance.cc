@@ -68,12 +68,13 @@ void Instance::settle() {
   collect();
 }
 
-void Instance::subscribe(client::Subscription subscription, Next<void> next) {
-  if (member_ && !failure_ && !subscription.matches && subscription.topics == member_->topics() && is_exact_)
+void Instance::subscribe(client::Subscription subscription, std::string pattern, Next<void> next) {
+  if (member_ && !failure_ && pattern == pattern_ &&
+      (!pattern.empty() || subscription.topics == member_->topics()))
     return when_settled(std::move(next));
+  pattern_ = std::move(pattern);
   unsubscribe([this, wanted = std::move(subscription), then = std::move(next)]() mutable {
     is_settled_ = false;
-    is_exact_ = !wanted.matches;
     member_ = std::make_shared<client::GroupMember>(cluster_, *own_, post_, settings_.group,
                                                     std::move(wanted), static_cast<Listener&>(*this));
     member_->start();
@@ -95,6 +96,7 @@ void Instance::unsubscribe(Task next) {
     is_settled_ = true;
     failure_.reset();
     consumer_.assign({});
+    unplaced_.clear();
     if (!member_) return then();
     std::exchange(member_, nullptr)->leave(later<void>([last = std::move(then)](const auto&) mutable {
       last();
@@ -133,6 +135,7 @@ void Instance::on_failed(Error error) {
 // Partitions without a position in `kept` begin at the committed offset.
 void Instance::begin_reading(const std::vector<TopicPartition>& partitions, Positions kept) {
   is_settled_ = false;
+  for (const TopicPartition& partition : std::exchange(unplaced_, {})) kept.erase(partition);
   Positions known;
   for (const TopicPartition& partition : partitions) known.insert(kept.extract(partition));
   consumer_.assign(known);
@@ -146,10 +149,7 @@ void Instance::begin_reading(const std::vector<TopicPartition>& partitions, Posi
     Positions wanted = known;
     for (const TopicPartition& partition : partitions) {
       if (committed_.contains(partition)) wanted.emplace(partition, committed_[partition]);
-      if (!wanted.contains(partition) && !settings_.reset)
-        return on_failed(client::refusal(protocol::ErrorCode::kOffsetOutOfRange,
-                                         concat("The group has no offset in ", partition, "."))
-                             .error());
+      if (!wanted.contains(partition) && !settings_.reset) unplaced_.insert(partition);
       wanted.emplace(partition, settings_.reset.value_or(0));
     }
     resolve(std::move(wanted), [this, turn](Positions positions) {
@@ -206,6 +206,7 @@ void Instance::move_to(const Positions& positions) {
 void Instance::seek(const Positions& wanted, Task next) {
   resolve(wanted, [this, then = std::move(next)](const Positions& found) mutable {
     move_to(found);
+    for (const auto& [partition, offset] : found) unplaced_.erase(partition);
     then();
   });
 }
@@ -216,7 +217,8 @@ void Instance::commit(std::optional<client::CommittedOffsets> offsets, Next<void
     for (const auto& [partition, position] : consumer_.positions()) {
       const std::int64_t offset = undelivered_.contains(partition) ? undelivered_[partition] : position;
       const auto known = committed_.find(partition);
-      if (offset >= 0 && (known == committed_.end() || known->second != offset))
+      if (offset >= 0 && !unplaced_.contains(partition) &&
+          (known == committed_.end() || known->second != offset))
         (*offsets)[partition] = {offset};
     }
   }
@@ -282,6 +284,10 @@ bool Instance::take(const client::ReceivedRecord& received) {
 
 void Instance::collect() {
   while (poll_ && is_settled_) {
+    if (!unplaced_.empty() && !failure_)
+      return std::exchange(poll_, std::nullopt)
+          ->next(client::refusal(protocol::ErrorCode::kOffsetOutOfRange,
+                                 concat("The group has no offset in ", *unplaced_.begin(), ".")));
     Positions left;  // of the record that does not fit
     const auto read =
         failure_ ? unexpected(*failure_) : consumer_.read([&](const client::ReceivedRecord& one) {

@@ -51,7 +51,7 @@ class Instance : public std::enable_shared_from_this<Instance>, private client::
   // Calls back when no rebalance is under way, or after ten seconds.
   void when_settled(Next<void> next);
   // Both replace the partitions, and call back as when_settled() does.
-  void subscribe(client::Subscription subscription, Next<void> next);
+  void subscribe(client::Subscription subscription, std::string pattern, Next<void> next);
   void assign(std::vector<TopicPartition> partitions, Next<void> next);
   // Commits if the instance does so by itself, gives up the partitions and leaves the group.
   void unsubscribe(Task next);
@@ -102,8 +102,9 @@ class Instance : public std::enable_shared_from_this<Instance>, private client::
   const std::shared_ptr<Task> wake_;  // for the consumer, which is created before weak_from_this() works
   client::Consumer consumer_;
   std::shared_ptr<client::GroupMember> member_;  // null without a subscription
-  bool is_exact_ = false;                        // the subscription is a list of topics
-  std::optional<client::Error> failure_;         // until the next subscription or assignment
+  std::string pattern_;                          // of the subscription; empty for a list of topics
+  std::set<TopicPartition> unplaced_;     // without an offset and without `reset`; polls fail until a seek
+  std::optional<client::Error> failure_;  // until the next subscription or assignment
   bool is_settled_ = true;
   std::uint64_t assignment_ = 0;  // changes with the partitions, so that late answers are ignored
   Next<void> waiting_;            // for is_settled_

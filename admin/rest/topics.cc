@@ -162,9 +162,11 @@ struct Batch {
 };
 
 Checked<NewRecord> read_record(const Json& given, Format format, const Batch& batch) {
+  if (auto known = check_fields(given, "key, value, partition"); !known)
+    return unexpected(std::move(known.error()));
   JsonFields fields(given);
   NewRecord record;
-  if (const auto partition = fields.integer("partition", INT32_MIN, INT32_MAX))
+  if (const auto partition = number_in(fields, "partition", INT32_MIN, INT32_MAX))
     record.partition = static_cast<std::int32_t>(*partition);
   if (!fields.error().empty()) return invalid(fields.error());
   for (const bool is_key : {true, false}) {
@@ -180,13 +182,15 @@ Checked<NewRecord> read_record(const Json& given, Format format, const Batch& ba
 
 Checked<Batch> read_batch(const Asked& asked) {
   const std::string& type = asked.request.content_type;
-  const auto format =
-      lower_case(type).contains("application/vnd.kafka.v2+json") ? Format::kBinary : format_in(type);
+  const auto format = type.empty() || lower_case(type).contains("application/vnd.kafka.v2+json")
+                          ? Format::kBinary
+                          : format_in(type);
   if (!format)
     return unexpected(error_response(415,
                                      "The content type must be application/vnd.kafka.FORMAT.v2+json, with "
                                      "binary, json, avro, jsonschema or protobuf."));
-  const auto body = body_of(asked.request);
+  const auto body =
+      body_of(asked.request, "records, key_schema, key_schema_id, value_schema, value_schema_id");
   if (!body) return unexpected(body.error());
   const Json* records = JsonFields(*body).array("records");
   if (records == nullptr || records->empty() || records->size() > kProducedRecordsMax)
@@ -224,7 +228,7 @@ Checked<Batch> checked_batch(const Asked& asked) {
   }
   for (NewRecord& record : batch->records) {
     record.topic = topic->name;
-    if (of_all) record.partition = of_all;
+    if (!record.partition) record.partition = of_all;
     if (!record.partition) continue;
     if (const auto found = partition_of(*topic, record.partition); !found) return unexpected(found.error());
   }
@@ -232,18 +236,19 @@ Checked<Batch> checked_batch(const Asked& asked) {
 }
 
 Json written_json(const Result<ProducedRecord, BackendError>& written) {
-  constexpr int kFinal = 1, kMayPass = 2;
   if (written)
     return {{"partition", written->partition},
             {"offset", written->offset},
             {"error_code", nullptr},
             {"error", nullptr}};
   const BackendError::Kind kind = written.error().kind;
-  const int code = kind == BackendError::Kind::kUnauthorized ? static_cast<int>(Code::kForbidden)
-                   : kind == BackendError::Kind::kRetriable  ? kMayPass
-                                                             : kFinal;
-  return {
-      {"partition", nullptr}, {"offset", nullptr}, {"error_code", code}, {"error", written.error().message}};
+  const Code code = kind == BackendError::Kind::kUnauthorized ? Code::kForbidden
+                    : kind == BackendError::Kind::kRetriable  ? Code::kRetriable
+                                                              : Code::kFinal;
+  return {{"partition", nullptr},
+          {"offset", nullptr},
+          {"error_code", static_cast<int>(code)},
+          {"error", written.error().message}};
 }
 
 void produce(const Asked& asked, const RequestPtr& request, Responder responder) {

@@ -1,5 +1,7 @@
 #include "admin/rest/wire.h"
 
+#include <algorithm>
+
 #include "admin/routes/call.h"
 #include "common/text.h"
 
@@ -39,12 +41,31 @@ Response answer_with(const Request& request, const Json& json) {
   return {.body = to_text(json), .content_type = media_type_for(request)};
 }
 
-Checked<Json> body_of(const Request& request) {
+Checked<void> check_fields(const Json& object, std::string_view names) {
+  const std::vector<std::string> known = split(names, ',');
+  for (auto field = object.begin(); object.is_object() && field != object.end(); ++field)
+    if (!field->is_null() && std::ranges::count(known, field.key()) == 0)
+      return invalid(concat("The field '", field.key().substr(0, 100), "' is unknown.",
+                            names.empty() ? "" : " Known fields: ", names, names.empty() ? "" : "."));
+  return {};
+}
+
+std::optional<std::int64_t> number_in(JsonFields& fields, std::string_view name, std::int64_t min,
+                                      std::int64_t max) {
+  if (const Json* given = fields.any(name); given != nullptr && given->is_string()) {
+    const auto number = parse_number<std::int64_t>(given->get_ref<const std::string&>());
+    if (number ? *number >= min && *number <= max : *given == "") return number;
+  }
+  return fields.integer(name, min, max);
+}
+
+Checked<Json> body_of(const Request& request, std::string_view names) {
   if (trim(request.body).empty()) return Json::object();
   auto body = parse_json(request.body, DuplicateFields::kLastCounts);
   if (!body) return unexpected(error_response(400, body.error()));
   if (body->is_null()) return Json::object();
   if (!body->is_object()) return invalid("A JSON object is expected.");
+  if (auto known = check_fields(*body, names); !known) return unexpected(std::move(known.error()));
   return std::move(*body);
 }
 

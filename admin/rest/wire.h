@@ -25,6 +25,7 @@ enum class Code : std::uint16_t {
   kConversion = 42203,
   kConsumerSetting = 42204,
   kInvalidSchema = 42205,
+  kFinal = 50002,  // of one record
   kRetriable = 50003,
 };
 
@@ -39,8 +40,13 @@ std::unexpected<Response> invalid(std::string_view message);  // 422
 Response in_context(std::string_view words, const Response& error);
 
 Response answer_with(const Request& request, const Json& json);
-// An object; an empty one if there is no body. Unknown fields are ignored, as Confluent's proxy does.
-Checked<Json> body_of(const Request& request);
+// Refuses a field that is not in `names`, which has commas: a misspelled "value" would make a tombstone.
+Checked<void> check_fields(const Json& object, std::string_view names);
+// An object with only these fields; an empty one if there is no body.
+Checked<Json> body_of(const Request& request, std::string_view names);
+// As JsonFields::integer(); the number may also be in a string.
+std::optional<std::int64_t> number_in(JsonFields& fields, std::string_view name, std::int64_t min,
+                                      std::int64_t max);
 
 // Errors get the media type of version 2, too. `path` is a literal.
 void add_route(Router& router, std::string_view method, std::string_view path, Handler handler);

@@ -1,5 +1,6 @@
 // Avro as a Schema.
 #include "schemas/avro/types.h"
+#include "schemas/varint.h"
 
 namespace barnabas::schemas {
 namespace {
@@ -19,11 +20,19 @@ class AvroSchema final : public Schema {
   Result<Buffer, std::string> encode(std::string_view text, std::string_view) const override {
     const auto value = json::parse(text, kRecordRules);
     if (!value) return unexpected(value.error());
-    return avro::encode_value(*types.root, *value);
+    auto payload = avro::encode_value(*types.root, *value);
+    if (!payload || !is_raw()) return payload;
+    ByteView bytes = *payload;
+    take_zigzag(bytes);
+    return Buffer(bytes.begin(), bytes.end());
   }
 
   Result<std::string, std::string> decode(ByteView payload) const override {
-    return avro::decode_value(*types.root, payload);
+    if (!is_raw()) return avro::decode_value(*types.root, payload);
+    Buffer sized;
+    append_zigzag(sized, std::ssize(payload));
+    sized.insert(sized.end(), payload.begin(), payload.end());
+    return avro::decode_value(*types.root, sized);
   }
 
   Result<void, std::string> validate(ByteView payload) const override {
@@ -34,6 +43,9 @@ class AvroSchema final : public Schema {
   avro::Types types;
 
  private:
+  // Confluent's serializers write the schema "bytes" without a length.
+  bool is_raw() const { return types.root->kind == avro::Kind::kBytes; }
+
   Problems compare(const Schema& writer, Policy) const override {
     return avro::resolution_problems(*types.root, *static_cast<const AvroSchema&>(writer).types.root);
   }

@@ -22,6 +22,14 @@ std::optional<double> floating_of(const Value& value) {
   return std::nullopt;
 }
 
+// Null for what is no number. Data may have 1.0 or 1.7e12 for an integer, if a double holds it exactly.
+Value whole(const Value& value, Notation notation) {
+  if (value.is_number_integer()) return value;
+  const auto number = notation == Notation::kData ? json::number_of(value) : std::nullopt;
+  if (!number || std::floor(*number) != *number || std::abs(*number) >= 0x1p53) return {};
+  return static_cast<std::int64_t>(*number);
+}
+
 // Each character stands for one byte; nothing if one is above U+00FF.
 std::optional<std::string> latin1_of(std::string_view utf8) {
   std::string bytes;
@@ -48,9 +56,9 @@ class Encoder {
         if (value.is_boolean()) out.push_back(value.get<bool>() ? 1 : 0);
         return value.is_boolean() || mismatch(type);
       case Kind::kInt:
-        return write_integer(type, json::integer_in(value, INT32_MIN, INT32_MAX));
+        return write_integer(type, json::integer_in(whole(value, notation), INT32_MIN, INT32_MAX));
       case Kind::kLong:
-        return write_integer(type, json::integer_in(value));
+        return write_integer(type, json::integer_in(whole(value, notation)));
       case Kind::kFloat:
         return write_floating<float>(type, floating_of(value));
       case Kind::kDouble:

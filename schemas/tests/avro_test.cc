@@ -79,6 +79,17 @@ TEST_F(Avro, DataThatLiesAboutItsLengthsIsRefused) {
   EXPECT_THAT(error_of(parsed(R"("int")")->validate(Buffer{0, 0})), HasSubstr("1 bytes follow"));
 }
 
+TEST_F(Avro, BytesAloneHaveNoLength) {
+  const SchemaPtr schema = parsed(R"("bytes")");
+  EXPECT_EQ(schema->encode(R"("aÿ")"), (Buffer{'a', 0xff}));
+  EXPECT_EQ(schema->decode(Buffer{'a', 0xff}), R"("aÿ")");
+}
+
+TEST_F(Avro, WholeNumberMayHaveAFraction) {
+  EXPECT_EQ(parsed(R"("long")")->encode("1e1"), Buffer{20});
+  EXPECT_THAT(error_of(parsed(R"("long")")->encode("1.5")), HasSubstr("no long"));
+}
+
 TEST_F(Avro, NormalizedDefaultOfADoubleHasAFraction) {
   const SchemaPtr schema = parsed(R"({"type":"record","name":"R","doc":"","fields":[
       {"name":"a","type":{"type":"array","items":"double"},"default":[0]}]})");

@@ -52,7 +52,10 @@ def test_registry_agrees_with_java(tmp_path, stack, options, note, count):
         # Java prints nothing for a record without fields, and null would be a tombstone.
         if java.get("json", "") not in ("", "null"):
             call("POST", records, {"value": {"schema_id": ours["id"], "data": json.loads(java["json"])}})
-            values.append((writer, framed(ours["id"], base64.b64decode(java["binary"])), java["json"]))
+            binary = base64.b64decode(java["binary"])
+            if ours["schema"].startswith(('"bytes"', '{"type":"bytes"')):  # serializers leave out the length
+                binary = json.loads(java["json"]).encode("latin-1")
+            values.append((writer, framed(ours["id"], binary), java["json"]))
     printed = service.tool("avro-console-consumer", "--topic", "values", "--from-beginning", "--max-messages",
                            len(values), "--property", f"schema.registry.url={url}").split("\n")[:-1]
     for (writer, binary, text), (_, stored), line in zip(values, read(service, "values"), printed,

@@ -167,6 +167,31 @@ def test_commits_and_positions(rest, name):
     assert assigned.code("POST", "/positions", {"offsets": [part(name, 1, offset=0)]}) == 40903
 
 
+@pytest.mark.quick
+def test_without_a_reset_a_poll_needs_a_position(rest, name):
+    rest.produce(name, [0, 1, 2], partition="0")
+    consumer = rest.consumer(name, auto_offset_reset="none")
+    consumer.call("POST", "/assignments", {"partitions": [part(name)]})
+    assert consumer.code("GET", "/records") == 40903 and committed(consumer, name) == []
+    consumer.call("POST", "/positions", {"offsets": [part(name, offset="1")]})
+    assert consumer.values(2) == [1, 2]
+
+
+def test_a_repeated_pattern_keeps_the_positions(rest, name):
+    rest.produce(name, [0])
+    consumer = rest.consumer(name, auto_commit_enable="false")
+    for value in (0, 1):
+        consumer.call("POST", "/subscription", {"topics": [], "topic_pattern": name})
+        assert consumer.values(1) == [value]
+        rest.produce(name, [value + 1])
+
+
+def test_an_outermost_union_is_read_without_its_branch(rest, name):
+    body = {"value_schema": '["null", "string"]', "records": [{"value": {"string": "a"}}]}
+    rest.call("POST", f"/topics/{name}", body, media_type("avro"))
+    assert rest.consumer(name, name, format="avro").values(1) == ["a"]
+
+
 def test_latest_begins_at_the_subscription_and_a_poll_waits(rest, name):
     rest.produce(name, ["old"])
     latest = rest.consumer(name, name, auto_offset_reset="latest")
@@ -179,7 +204,8 @@ def test_latest_begins_at_the_subscription_and_a_poll_waits(rest, name):
         rest.produce(name, ["awaited"])
         assert [one["value"] for one in waiting.result(20)] == ["awaited"]
     strict = rest.consumer(f"{name}-none", auto_offset_reset="none")
-    assert strict.code("POST", "/subscription", {"topics": [name]}) == 40903
+    strict.call("POST", "/subscription", {"topics": [name]})
+    assert strict.code("GET", "/records") == 40903
 
 
 def test_members_share_the_partitions_and_lose_nothing(service, proxies, name):
@@ -227,20 +253,23 @@ def test_bad_input(rest, name):
             ({"records": [1]}, JSON, 422), ({"records": [{}] * 100_001}, JSON, 422),
             ({"records": [{"value": "YQ=="}, {"value": "*"}]}, media_type("binary"), 422),
             ({"records": [{}, {"partition": 1}]}, JSON, 40402), ({"records": [{}]}, "application/json", 415),
-            ({"records": [{}]}, "text/plain", 415)):
+            ({"records": [{}]}, "text/plain", 415), ({"records": [{"key": 1, "Value": 1}]}, JSON, 422)):
         assert rest.code("POST", path, body, kind) == code
     assert rest.call("GET", f"{path}/partitions/0/offsets")["end_offset"] == 0
     large = rest.call("POST", path, {"records": [{"value": "x" * 2_000_000}, {"value": 1}]}, JSON)["offsets"]
-    assert [one["error_code"] for one in large] == [1, None]
-    for body in ({"format": "xml"}, {"auto.offset.reset": "never"}, {"name": "n" * 256}, {"name": 1},
+    assert [one["error_code"] for one in large] == [50002, None]
+    for body in ({"format": "xml"}, {"auto.offset.reset": "never"}, {"name": "n" * 256}, {"name": []},
                  {"auto.commit.enable": "maybe"}):
         assert rest.code("POST", f"/consumers/{name}", body) == 42204
+    assert rest.code("POST", f"/consumers/{name}", {"enable.auto.commit": "false"}) == 422
     instance = rest.consumer(name, name="a/b c")
     assert rest.code("POST", f"/consumers/{name}", {"name": "a/b c"}) == 40902
     for route, body, code in (("subscription", {}, 422), ("subscription", {"topics": [1]}, 422),
                               ("subscription", {"topic_pattern": "("}, 422),
                               ("subscription", {"topics": ["a"], "topic_pattern": "a"}, 40903),
                               ("assignments", {"partitions": [{"topic": "a"}]}, 422),
+                              ("offsets", {"partitions": [part(name, offset=1)]}, 422),
+                              ("positions", {"offsets": [], "timestamps": [part(name)]}, 422),
                               ("offsets", {"offsets": [part(name)]}, 422)):
         assert instance.code("POST", f"/{route}", body) == code
     assert instance.code("GET", "/records?timeout=soon") == 400
