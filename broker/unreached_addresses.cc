@@ -12,6 +12,7 @@ namespace {
 const Logger logger("kafka.server.AdvertisedListeners");
 
 constexpr std::size_t kMostClients = 64;  // that are watched at a time, and that are reported in total
+constexpr std::size_t kReturns = 3;       // connections without work that show a client which starts over
 
 std::string sentence(const std::string& client_id, const api::ClientConnection& client,
                      const Address& advertised) {
@@ -39,11 +40,16 @@ bool is_librdkafka(const api::ClientConnection& client) {
   return client.software_name.contains("rdkafka") || client.software_name.starts_with("confluent-kafka");
 }
 
+bool has_ended_idle(const std::shared_ptr<api::ClientConnection>& client) {
+  return client->gone && !client->works;
+}
+
 }  // namespace
 
 void UnreachedAddresses::told(const api::RequestContext& context, const Address& advertised) {
   const api::ClientConnection& client = *context.client;
   if (client.works || advertised == Address{client.local_address, client.local_port}) return;
+  const bool may_return = note_ && is_librdkafka(client);
   std::uint64_t number = 0;
   {
     const MutexLock lock(mutex_);
@@ -54,17 +60,19 @@ void UnreachedAddresses::told(const api::RequestContext& context, const Address&
       return;
     number = ++last_number_;
     missing_.push_back(
-        {number, context.client, context.client_id_or_empty(), client.peer_address, advertised});
+        {number, context.client, context.client_id_or_empty(), client.peer_address, advertised, may_return});
     count_ = missing_.size();
   }
   // Recent versions of librdkafka close their first connection as soon as they have the metadata. That looks
   // like a tool that has ended, so it gives an event but no warning.
-  auto closing = note_ && is_librdkafka(client) ? context.client : nullptr;
+  auto closing = may_return ? context.client : nullptr;
   scheduler_.after(kPatience, [this, number, closing = std::move(closing)] {
-    if (closing && closing->gone && !closing->works) {
+    if (closing && has_ended_idle(closing)) {
       const MutexLock lock(mutex_);
       const auto found = std::ranges::find(missing_, number, &Missing::number);
-      if (found != missing_.end()) note_(event_of(found->client_id, *closing, found->advertised));
+      if (found != missing_.end() && (found->next.empty() || found->next.size() == kReturns) &&
+          std::ranges::all_of(found->next, has_ended_idle))
+        note_(event_of(found->client_id, *closing, found->advertised));
     }
     check(number);
   });
@@ -74,7 +82,10 @@ void UnreachedAddresses::told(const api::RequestContext& context, const Address&
 void UnreachedAddresses::connected(const api::RequestContext& context) {
   if (count_ == 0) return;
   const MutexLock lock(mutex_);
-  std::erase_if(missing_, [&](const Missing& one) { return one.peer == context.client->peer_address; });
+  const std::string& peer = context.client->peer_address;
+  std::erase_if(missing_, [&](const Missing& one) { return one.peer == peer && !one.may_return; });
+  for (Missing& one : missing_)
+    if (one.peer == peer && one.next.size() < kReturns) one.next.push_back(context.client);
   count_ = missing_.size();
 }
 
@@ -89,7 +100,7 @@ void UnreachedAddresses::check(std::uint64_t number) {
     missing_.erase(found);
     count_ = missing_.size();
     client = missing->connection.lock();
-    if (!client || client->gone || client->works) return;
+    if (!client || client->gone || client->works || !missing->next.empty()) return;
     if (!reported_.insert({client->listener, client->peer_address}).second) return;
   }
   logger.warn(sentence(missing->client_id, *client, missing->advertised));

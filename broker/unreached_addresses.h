@@ -44,6 +44,10 @@ class UnreachedAddresses {
     std::string client_id;
     std::string peer;
     Address advertised;
+    // librdkafka returns to the bootstrap address every two seconds, so its next connections prove nothing
+    // yet.
+    bool may_return = false;
+    std::vector<std::shared_ptr<api::ClientConnection>> next = {};  // the first ones from that host
   };
   void check(std::uint64_t number);
 
