@@ -20,10 +20,11 @@ WITH_VALUE = {"-k", "-m", "-n", "-p", "-o", "-r", "-W", "--tb", "--maxfail", "--
 
 
 class Tally:
-    """A plugin that counts the results and prints the notes of the tests."""
+    """A plugin that counts the results, collects the names of failed tests, and prints the tests' notes."""
 
     def __init__(self) -> None:
         self.totals = Counter(passed=0, failed=0, skipped=0)
+        self.failures: list[str] = []
 
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
         kinds = {"passed": "passed", "failed": "failed", "error": "failed", "skipped": "skipped",
@@ -31,6 +32,8 @@ class Tally:
         for kind, total in kinds.items():
             for report in terminalreporter.stats.get(kind, []):
                 self.totals[total] += 1
+                if total == "failed":  # pytest-xdist appends "@" and the test's group
+                    self.failures.append(re.sub(r"^compat-tests/|@[^\]]*$", "", report.nodeid))
                 for _, note in getattr(report, "user_properties", []):
                     terminalreporter.line(f"{report.head_line}: {note}")
 
@@ -77,8 +80,9 @@ def run_part(name: str, arguments: list[str]) -> int:
         return 2
     if code and not tally.totals["failed"]:  # no test was chosen, or pytest itself has failed
         tally.totals["failed"] = 1
+        tally.failures.append(f"pytest has ended with exit code {int(code)}")
     if (options := results.without_jobs(arguments)) in part.whole:
-        results.store(name, options, tally.totals)
+        results.store(name, options, tally.totals, tally.failures)
     print(results.last_line(tally.totals))
     return int(tally.totals["failed"] > 0)
 
@@ -90,8 +94,11 @@ def run_all() -> int:
         for options in part.whole:
             print(f"== compat {name} {options}", flush=True)
             results.forget(name, options)
-            subprocess.run([ROOT / "dev", "compat", name, *shlex.split(options)], check=False)
-            totals.update(results.load(name, options).get("totals", {"failed": 1}))
+            done = subprocess.run([ROOT / "dev", "compat", name, *shlex.split(options)], check=False)
+            if not results.load(name, options):  # otherwise the page would keep the row of an earlier run
+                results.store(name, options, {"passed": 0, "failed": 1, "skipped": 0},
+                              [f"the run has ended without a result, with exit code {done.returncode}"])
+            totals.update(results.load(name, options)["totals"])
     results.write_page()
     print(results.last_line(totals))
     return int(totals["failed"] > 0)

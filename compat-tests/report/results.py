@@ -1,8 +1,8 @@
-"""Saves the sums of each complete run of a part, and generates docs/compatibility.md from them."""
+"""Saves the sums and the failed tests of each complete run of a part, and generates docs/compatibility.md."""
 import datetime
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -16,19 +16,25 @@ RESULTS = ROOT / "build/compat/results"
 PAGE = ROOT / "docs/compatibility.md"
 TEXT = """# Compatibility
 
-Results of other projects' unmodified clients, tools and test suites with Barnabas, and the requests that it
-serves. `./dev compat --all` runs all parts against the release preset and generates this page.
+This page shows the results of the tests that run other projects' unmodified clients, tools and test suites
+against Barnabas, and the requests that Barnabas serves.
+`./dev compat --all` runs all parts against the release preset and generates this page.
 [compat-tests/README.md](../compat-tests/README.md) describes the parts.
 
 ## Results
 
-With librdkafka {librdkafka}, Apache Kafka and its Java clients {kafka}, confluent-kafka {python} and
-franz-go {go}. Each row is the last complete run of `./dev compat PART`. Skipped tests are those that cannot
-run on the machine, and known faults, which the tests name.
+The tests use librdkafka {librdkafka}, Apache Kafka and its Java clients {kafka}, confluent-kafka {python} and
+franz-go {go}. Each row is the last complete run of `./dev compat PART`. A test counts as skipped if it cannot
+run on the machine, or if it is marked with a known fault. A layout is what the clients connect to: one node,
+a cluster or the proxy.
 
 | part | content | passed | failed | skipped | date |
 | --- | --- | ---: | ---: | ---: | --- |
 {results}
+
+### Failed tests
+
+{failures}
 
 ## Requests
 
@@ -60,9 +66,11 @@ def file_of(part: str, options: str) -> Path:
     return RESULTS / f"{part}{options.replace(' ', '_')}.json"
 
 
-def store(part: str, options: str, totals: Mapping[str, int]) -> None:
+def store(part: str, options: str, totals: Mapping[str, int], failures: Iterable[str]) -> None:
+    """`failures` has the names of the failed tests, or the reason why the run has ended early."""
     RESULTS.mkdir(parents=True, exist_ok=True)
-    file_of(part, options).write_text(json.dumps({"date": str(datetime.date.today()), "totals": totals}))
+    saved = {"date": str(datetime.date.today()), "totals": totals, "failures": sorted(set(failures))}
+    file_of(part, options).write_text(json.dumps(saved))
 
 
 def forget(part: str, options: str) -> None:
@@ -74,18 +82,44 @@ def load(part: str, options: str) -> dict[str, Any]:
     return dict(json.loads(file.read_text())) if file.exists() else {}
 
 
-def result_rows(old_page: str) -> list[str]:
-    """A run without saved sums keeps its row of the old page."""
-    rows = []
+def runs() -> Iterator[tuple[str, str, dict[str, Any]]]:
+    """Yields the label, the description and the saved result of each row. The result may be empty."""
     for name, part in PARTS.items():
         for options in part.whole:
-            head = f"| `{f'{name} {options}'.strip()}` |"
-            old = re.search(rf"^{re.escape(head)}[^|]*\|(.*)", old_page, re.MULTILINE)
-            cells = old[1] if old else " | | | not run |"
-            if saved := load(name, options):
-                cells = " {passed} | {failed} | {skipped} |".format(**saved["totals"]) + f" {saved['date']} |"
-            rows.append(f"{head} {part.about if options == part.whole[0] else ''} |{cells}")
-    return rows
+            label = f"`{f'{name} {options}'.strip()}`"
+            yield label, part.about if options == part.whole[0] else "", load(name, options)
+
+
+def cells_of(label: str, saved: Mapping[str, Any], old_page: str) -> str:
+    """Passed, failed, skipped and date. A run without a saved result keeps the cells of the old page."""
+    if saved:
+        return " {passed} | {failed} | {skipped} |".format(**saved["totals"]) + f" {saved['date']} |"
+    old = re.search(rf"^\| {re.escape(label)} \|[^|]*\|(.*)", old_page, re.MULTILINE)
+    return old[1] if old else " | | | not run |"
+
+
+def result_rows(old_page: str) -> list[str]:
+    return [f"| {label} | {about} |{cells_of(label, saved, old_page)}" for label, about, saved in runs()]
+
+
+def failure_lines(old_page: str) -> list[str]:
+    """One line for each failed test. A run without a saved result keeps its lines of the old page."""
+    lines = []
+    for label, _, saved in runs():
+        head = f"* {label}: "
+        if saved:
+            named = [head + as_code(name) for name in saved.get("failures", [])]
+        else:
+            named = [line for line in old_page.splitlines() if line.startswith(head)]
+        failed = int(cells_of(label, saved, old_page).split("|")[1].strip() or 0)
+        lines += named or ([f"{head}{failed} failed, and the run has not saved the names."] if failed else [])
+    return lines or ["No test has failed."]
+
+
+def as_code(text: str) -> str:
+    """The parameters in a test's name may contain backticks."""
+    fence = "`" * (max(map(len, re.findall("`+", text)), default=0) + 1)
+    return f"{fence} {text} {fence}" if "`" in text else f"`{text}`"
 
 
 def served_by(layout: str) -> dict[int, str]:
@@ -102,5 +136,6 @@ def write_page() -> None:
                 for key in sorted(ours.keys() | theirs.keys())]
     versions = {name: re.findall(pattern, (ROOT / path).read_text())[0]
                 for name, (path, pattern) in VERSIONS.items()}
-    rows = result_rows(PAGE.read_text())
-    PAGE.write_text(TEXT.format(results="\n".join(rows), requests="\n".join(requests), **versions))
+    old_page = PAGE.read_text()
+    PAGE.write_text(TEXT.format(results="\n".join(result_rows(old_page)), requests="\n".join(requests),
+                                failures="\n".join(failure_lines(old_page)), **versions))

@@ -89,7 +89,8 @@ def test_the_page_has_saved_sums_and_keeps_other_rows(monkeypatch, tmp_path):
     monkeypatch.setattr(results, "RESULTS", tmp_path)
     parts = {"a": Part("", "", "about", whole=("", "--b")), "c": Part("", "", "c")}
     monkeypatch.setattr(results, "PARTS", parts)
-    results.store("a", results.without_jobs(["-j", "4", "--b"]), {"passed": 3, "failed": 2, "skipped": 1})
+    totals = {"passed": 3, "failed": 2, "skipped": 1}
+    results.store("a", results.without_jobs(["-j", "4", "--b"]), totals, ["one", "two"])
     old, saved, never = results.result_rows("| `a` | older words | 9 | 0 | 0 | 2026-01-01 |")
     assert old == "| `a` | about | 9 | 0 | 0 | 2026-01-01 |"
     assert saved.startswith("| `a --b` |  | 3 | 2 | 1 | 20")
