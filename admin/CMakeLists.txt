@@ -9,3 +9,4 @@ add_custom_command(OUTPUT console_files.cc DEPENDS ${page_files} console/embed.c
   COMMAND ${CMAKE_COMMAND} -DPAGES=${pages} -DOUTPUT=console_files.cc
           -P ${CMAKE_CURRENT_SOURCE_DIR}/console/embed.cmake)
 target_sources(admin PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/console_files.cc)
+set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/console_files.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/assert.h"
+#include "common/json.h"
 #include "common/letter_case.h"
 
 namespace barnabas::admin {
@@ -61,11 +62,11 @@ void Responder::send(Response response) {
 }
 
 Response error_response(int status, int code, std::string_view message) {
-  nlohmann::ordered_json body{{"error_code", code}, {"message", message}};
+  json::Value body{{"error_code", code}, {"message", message}};
   Response response;
   response.status = status;
   // Messages may quote the client's input: invalid UTF-8 is replaced.
-  response.body = body.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+  response.body = json::print(body);
   return response;
 }
 

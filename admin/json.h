@@ -9,12 +9,13 @@
 #include <vector>
 
 #include "admin/http.h"
+#include "common/json.h"
 #include "common/result.h"
 #include "common/text_encoding.h"
 
 namespace barnabas::admin {
 
-using Json = nlohmann::ordered_json;
+using Json = json::Value;
 
 // The checked body of a request: one value, or several where the route takes a stream.
 struct JsonBody {

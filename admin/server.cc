@@ -23,7 +23,7 @@ struct Door {
 
 namespace {
 
-const Logger logger("admin.Server");
+const Logger server_logger("admin.Server");
 
 constexpr std::chrono::milliseconds kPauseWithoutDescriptors(100);
 constexpr std::chrono::minutes kPauseBetweenComplaints(1);
@@ -91,7 +91,7 @@ struct Server::Impl {
     door.acceptor.async_accept([this, &door](const boost::system::error_code& error, tcp::socket socket) {
       if (error == asio::error::operation_aborted) return;
       if (error) {
-        logger.error("Accepting a connection failed: ", error.message());
+        server_logger.error("Accepting a connection failed: ", error.message());
         return accept_later(door);
       }
       // Otherwise the socket closes itself.
@@ -105,8 +105,9 @@ struct Server::Impl {
     const auto now = std::chrono::steady_clock::now();
     if (!complained_at || now - *complained_at >= kPauseBetweenComplaints) {
       complained_at = now;
-      logger.warn("All ", options.connections_max,
-                  " HTTP connections are in use; closing the longest-idle one for each new connection");
+      server_logger.warn(
+          "All ", options.connections_max,
+          " HTTP connections are in use; closing the longest-idle one for each new connection");
     }
     return core->make_room();
   }

@@ -5,16 +5,16 @@
 namespace barnabas::api {
 namespace {
 
-const Logger logger("kafka.request.logger");
+const Logger request_logger("kafka.request.logger");
 
 }  // namespace
 
 bool RequestLog::is_on() {
-  return logger.writes(LogLevel::kDebug);
+  return request_logger.writes(LogLevel::kDebug);
 }
 
 void RequestLog::write(const std::string& line) const {
-  logger.debug(line);
+  request_logger.debug(line);
 }
 
 }  // namespace barnabas::api

@@ -5,13 +5,14 @@
 #include <nlohmann/json.hpp>
 
 #include "api/request_log.h"
+#include "common/json.h"
 #include "common/text.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::api {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = json::Value;
 
 // The maximum number of topics, and of partitions of each, in a line: a fetch may name ten thousand
 // partitions.
@@ -123,7 +124,7 @@ std::string RequestTrace::text() const {
   line["listener"] = client_->listener;
   line["clientInformation"] = {{"softwareName", client_->software_name},
                                {"softwareVersion", client_->software_version}};
-  return concat("Completed request:", line.dump(-1, ' ', false, Json::error_handler_t::replace));
+  return concat("Completed request:", json::print(line));
 }
 
 }  // namespace barnabas::api

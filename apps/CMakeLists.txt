@@ -3,10 +3,15 @@ barnabas_folder(NAME apps NEEDS node tools proxy_http)
 # The program. Only its main file is outside the folder's library, so that tests can start servers.
 add_executable(barnabas main/main.cc)
 target_link_libraries(barnabas PRIVATE apps)
-get_target_property(header apps PRECOMPILE_HEADERS_REUSE_FROM)
-target_precompile_headers(barnabas REUSE_FROM ${header})
-target_compile_options(barnabas PRIVATE $<TARGET_PROPERTY:apps,COMPILE_OPTIONS>)
-target_compile_definitions(barnabas PRIVATE BARNABAS_VERSION="${PROJECT_VERSION}")
+barnabas_program_code(barnabas)
+
+# Only this small file is compiled again after a commit.
+set(version_source ${CMAKE_CURRENT_BINARY_DIR}/version.cc)
+add_custom_target(version BYPRODUCTS ${version_source} VERBATIM
+  COMMAND ${CMAKE_COMMAND} -DROOT=${CMAKE_SOURCE_DIR} -DVERSION=${PROJECT_VERSION} -DOUTPUT=${version_source}
+          -P ${CMAKE_SOURCE_DIR}/cmake/version.cmake)
+target_sources(barnabas PRIVATE ${version_source})
+add_dependencies(barnabas version)
 if(TCMALLOC_LIBRARY)
   target_link_libraries(barnabas PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,${TCMALLOC_LIBRARY}>)
 endif()

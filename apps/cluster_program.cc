@@ -20,7 +20,7 @@
 namespace barnabas::apps {
 namespace {
 
-const Logger logger("apps.Cluster");
+const Logger cluster_logger("apps.Cluster");
 
 constexpr int kUsageError = 2;
 constexpr std::size_t kNodesMax = 16;
@@ -80,7 +80,7 @@ Result<void, std::string> check(const broker::ConfigTexts& more) {
   texts["controller.listener.names"] = "CONTROLLER";
   const auto warnings = broker::check_static_configs(broker::all_options(), texts);
   if (!warnings) return unexpected(warnings.error());
-  for (const std::string& warning : *warnings) logger.warn(warning);
+  for (const std::string& warning : *warnings) cluster_logger.warn(warning);
   return {};
 }
 
@@ -120,12 +120,12 @@ int run_cluster(const std::vector<std::string>& arguments) {
     return kUsageError;
   }
   if (const auto checked = check(settings->more); !checked) {
-    logger.fatal(checked.error());
+    cluster_logger.fatal(checked.error());
     return EXIT_FAILURE;
   }
   auto seed = node::seed_of_environment();
   if (!seed) {
-    logger.fatal(seed.error());
+    cluster_logger.fatal(seed.error());
     return EXIT_FAILURE;
   }
   settings->seed = std::move(*seed);
@@ -137,11 +137,11 @@ int run_cluster(const std::vector<std::string>& arguments) {
     std::string servers;
     for (std::size_t id = 1; id <= cluster.size(); ++id)
       servers += concat(id == 1 ? "" : ",", "127.0.0.1:", cluster.port(id));
-    logger.info("The console is at ", cluster.node(1).console_url());
-    logger.info("The cluster is ready: bootstrap.servers=", servers);
+    cluster_logger.info("The console is at ", cluster.node(1).console_url());
+    cluster_logger.info("The cluster is ready: bootstrap.servers=", servers);
   });
   if (!ran) {
-    logger.fatal("The cluster cannot start: ", ran.error());
+    cluster_logger.fatal("The cluster cannot start: ", ran.error());
     return EXIT_FAILURE;
   }
   return EXIT_SUCCESS;

@@ -22,7 +22,7 @@
 namespace barnabas::apps {
 namespace {
 
-const Logger logger("apps.Proxy");
+const Logger proxy_logger("apps.Proxy");
 
 constexpr std::chrono::milliseconds kStopGrace{10'000};
 
@@ -36,11 +36,11 @@ void log_start(const proxy::Proxy& proxy, std::int64_t ms) {
     std::string servers;
     for (const proxy::Address& server : cluster->settings().bootstrap_servers)
       servers += concat(servers.empty() ? "" : ",", server);
-    logger.info("Proxy for ", cluster->settings().name, " (", servers, ") listens on ",
-                cluster->settings().listen, "; clients reach the brokers at ",
-                cluster->settings().advertised_host);
+    proxy_logger.info("Proxy for ", cluster->settings().name, " (", servers, ") listens on ",
+                      cluster->settings().listen, "; clients reach the brokers at ",
+                      cluster->settings().advertised_host);
   }
-  logger.info("Proxy started after ", ms, " ms");
+  proxy_logger.info("Proxy started after ", ms, " ms");
 }
 
 // Reads the settings again and applies them. The lines say what has changed, or why nothing has.
@@ -50,7 +50,7 @@ Result<std::vector<std::string>, std::string> reload(proxy::Proxy& proxy,
   if (!command) return unexpected(command.error());
   std::vector<std::string> report = proxy.reload(command->settings);
   if (report.empty()) report.emplace_back("nothing has changed");
-  for (const std::string& line : report) logger.info("Reload: ", line);
+  for (const std::string& line : report) proxy_logger.info("Reload: ", line);
   return report;
 }
 
@@ -84,13 +84,13 @@ int run_proxy(std::span<const std::string> words) {
   proxy::Proxy* running = nullptr;
   StopSignals signals([&running, words] {
     if (const auto done = reload(*running, words); !done)
-      logger.error("Reload: nothing has changed: ", done.error());
+      proxy_logger.error("Reload: nothing has changed: ", done.error());
   });
   node::raise_open_files_limit();
   proxy::Proxy proxy(command->settings);
   running = &proxy;
   if (const auto started = proxy.start(); !started) {
-    logger.fatal("The proxy cannot start: ", started.error());
+    proxy_logger.fatal("The proxy cannot start: ", started.error());
     return EXIT_FAILURE;
   }
   const admin::Router router = proxy::make_proxy_api(proxy, [&] { return reload(proxy, words); });
@@ -102,21 +102,22 @@ int run_proxy(std::span<const std::string> words) {
                                          .is_read_only = command->settings.admin_read_only},
                                         router);
     if (!started) {
-      logger.fatal("The proxy cannot start: ", started.error(), ". The address is from admin_listeners");
+      proxy_logger.fatal("The proxy cannot start: ", started.error(),
+                         ". The address is from admin_listeners");
       return EXIT_FAILURE;
     }
     admin = std::move(*started);
     const std::string& first = command->settings.admin_listeners.front();
-    logger.info("The console is at ",
-                admin::console_url(concat(first.substr(0, first.rfind(':') + 1), admin->ports().front())));
+    proxy_logger.info("The console is at ", admin::console_url(concat(first.substr(0, first.rfind(':') + 1),
+                                                                      admin->ports().front())));
   }
   signals.started();
   log_start(proxy, (clock.monotonic_ns() - began_ns) / 1'000'000);
   signals.wait();
-  logger.info("Stopping: outstanding requests finish first");
+  proxy_logger.info("Stopping: outstanding requests finish first");
   if (admin) admin->stop();
   proxy.stop(kStopGrace);
-  logger.info("Proxy stopped");
+  proxy_logger.info("Proxy stopped");
   return EXIT_SUCCESS;
 }
 

@@ -19,7 +19,7 @@ namespace {
 
 using tools::text_property;
 
-const Logger logger("registry.Main");
+const Logger registry_logger("registry.Main");
 
 constexpr std::chrono::milliseconds kSignalInterval(100);
 
@@ -91,7 +91,7 @@ void serve_registry(const Properties& properties,
   const std::vector<std::string> addresses = bound_addresses(*http, **server);
   if (on_ready) on_ready(addresses);
   // Scripts wait for the first words.
-  logger.info("Server started, listening for requests on ", joined(addresses, ", "));
+  registry_logger.info("Server started, listening for requests on ", joined(addresses, ", "));
   while (tools::stop_signal() == 0) std::this_thread::sleep_for(kSignalInterval);
 }
 
@@ -109,7 +109,7 @@ int run_registry(std::span<const std::string> arguments, Properties defaults,
   } catch (const tools::Exit& exit) {
     return exit.code;
   } catch (const tools::Failure& failure) {
-    logger.fatal("The registry cannot start: ", failure.message());
+    registry_logger.fatal("The registry cannot start: ", failure.message());
     return EXIT_FAILURE;
   }
 }

@@ -24,7 +24,7 @@ namespace {
 
 using tools::text_property;
 
-const Logger logger("admin.RestProxy");
+const Logger rest_proxy_logger("admin.RestProxy");
 
 constexpr std::chrono::milliseconds kPause(100);
 
@@ -143,7 +143,7 @@ void serve(const Properties& properties,
     const std::vector<std::string> addresses = bound_addresses(*http, **server);
     if (on_ready) on_ready(addresses);
     // Scripts wait for the first words.
-    logger.info("Server started, listening for requests on ", joined(addresses, ", "));
+    rest_proxy_logger.info("Server started, listening for requests on ", joined(addresses, ", "));
     while (tools::stop_signal() == 0) std::this_thread::sleep_for(kPause);
     (*server)->stop();
   }
@@ -169,7 +169,7 @@ int run_rest_proxy(std::span<const std::string> arguments, Properties defaults,
   } catch (const tools::Exit& exit) {
     return exit.code;
   } catch (const tools::Failure& failure) {
-    rest_proxy::logger.fatal("The REST Proxy cannot start: ", failure.message());
+    rest_proxy::rest_proxy_logger.fatal("The REST Proxy cannot start: ", failure.message());
     return EXIT_FAILURE;
   }
 }

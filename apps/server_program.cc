@@ -25,7 +25,7 @@
 namespace barnabas::apps {
 namespace {
 
-const Logger logger("kafka.server.KafkaRaftServer");
+const Logger raft_server_logger("kafka.server.KafkaRaftServer");
 // Programs wait for the lines of these loggers, for example Testcontainers.
 const Logger lifecycle_logger("kafka.server.BrokerLifecycleManager");
 const Logger server_logger("kafka.server.KafkaServer");
@@ -34,9 +34,9 @@ void log_start(const node::Server& server, const std::string& node_id, std::int6
   if (server.is_broker())
     lifecycle_logger.info("[BrokerLifecycleManager id=", node_id,
                           "] The broker has been unfenced. Transitioning from RECOVERY to RUNNING.");
-  if (!server.console_url().empty()) logger.info("The console is at ", server.console_url());
-  logger.info("Kafka Server started: cluster ", server.cluster_id(), ", ready on ",
-              joined(server.addresses(), ", "), " after ", ms, " ms");
+  if (!server.console_url().empty()) raft_server_logger.info("The console is at ", server.console_url());
+  raft_server_logger.info("Kafka Server started: cluster ", server.cluster_id(), ", ready on ",
+                          joined(server.addresses(), ", "), " after ", ms, " ms");
   server_logger.info("[KafkaServer id=", node_id, "] started");
 }
 
@@ -90,11 +90,12 @@ Result<End, std::string> run_node(node::ServerConfig config, const node::Server:
   while (!leaves && !signals.wait()) {
     if (!is_misplaced) continue;
     leaves = !use->has_happened();
-    logger.warn(server.trouble(), leaves ? ". This node holds no data, and starts again to join that cluster"
-                                         : ". This node holds data of its own, and is not ready. To join "
-                                           "that cluster, start it with empty log directories");
+    raft_server_logger.warn(server.trouble(),
+                            leaves ? ". This node holds no data, and starts again to join that cluster"
+                                   : ". This node holds data of its own, and is not ready. To join "
+                                     "that cluster, start it with empty log directories");
   }
-  if (!leaves) logger.info("Terminating: clean shutdown begins");
+  if (!leaves) raft_server_logger.info("Terminating: clean shutdown begins");
   if (stack) stack->withdraw();
   server.stop();
   // A client may have come first. Then the next start finds the other cluster again.
@@ -137,17 +138,17 @@ int run_server(const CommandLine& line, const node::Server::Prepare& prepare) {
   const std::int64_t began_ns = clock.monotonic_ns();
   auto config = node::read_server_config(line.settings, broker::all_options());
   if (!config) {
-    logger.fatal("Exiting Kafka due to fatal exception: ", config.error());
+    raft_server_logger.fatal("Exiting Kafka due to fatal exception: ", config.error());
     return EXIT_FAILURE;
   }
-  for (const auto& warning : config->warnings) logger.warn(warning);
-  logger.info(config->directories);
+  for (const auto& warning : config->warnings) raft_server_logger.warn(warning);
+  raft_server_logger.info(config->directories);
   signal(SIGPIPE, SIG_IGN);
   StopSignals signals;
   node::raise_open_files_limit();
   const auto seed = node::seed_of_environment();
   if (!seed) {
-    logger.fatal("Exiting Kafka due to fatal exception: ", seed.error());
+    raft_server_logger.fatal("Exiting Kafka due to fatal exception: ", seed.error());
     return EXIT_FAILURE;
   }
   const auto fill = [&](node::Server& started) -> Result<void, std::string> {
@@ -167,10 +168,10 @@ int run_server(const CommandLine& line, const node::Server::Prepare& prepare) {
     end = run_node(*config, fill, signals, clock.monotonic_ns());
   }
   if (!end) {
-    logger.fatal("Exiting Kafka due to fatal exception: ", end.error());
+    raft_server_logger.fatal("Exiting Kafka due to fatal exception: ", end.error());
     return EXIT_FAILURE;
   }
-  logger.info("Kafka Server stopped");
+  raft_server_logger.info("Kafka Server stopped");
   return EXIT_SUCCESS;
 }
 

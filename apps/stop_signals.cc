@@ -15,7 +15,7 @@
 namespace barnabas::apps {
 namespace {
 
-const Logger logger("kafka.server.KafkaRaftServer");
+const Logger signals_logger("kafka.server.KafkaRaftServer");
 
 // A process wrapper often forwards a signal that the whole process group has already received. So signals
 // within this time count as one request to stop.
@@ -35,7 +35,7 @@ sigset_t signals_to_take() {
 }
 
 [[noreturn]] void exit_at_once(std::string_view why) {
-  logger.warn(why);
+  signals_logger.warn(why);
   std::_Exit(EXIT_FAILURE);
 }
 

@@ -53,7 +53,7 @@ bool is_unused_with_value(std::string_view name) {
   return name == "--feature" || name == "-f" || name == "--release-version" || name == "-r";
 }
 
-Result<Options, std::string> parse(std::span<const std::string> words) {
+Result<Options, std::string> parse_storage_options(std::span<const std::string> words) {
   Options options;
   for (std::size_t i = 0; i < words.size(); ++i) {
     const std::string& word = words[i];
@@ -101,7 +101,7 @@ Result<Options, std::string> parse(std::span<const std::string> words) {
   return options;
 }
 
-int fail(std::string_view text) {
+int fail_storage(std::string_view text) {
   std::fprintf(stderr, "%s\n", std::string(text).c_str());
   return EXIT_FAILURE;
 }
@@ -148,17 +148,17 @@ std::string cluster_id_of(const Options& options, const broker::ConfigTexts& set
   return id;
 }
 
-int format(const Options& options) {
-  if (options.cluster_id.empty()) return fail("argument --cluster-id/-t is required");
+int format_storage(const Options& options) {
+  if (options.cluster_id.empty()) return fail_storage("argument --cluster-id/-t is required");
   broker::ConfigTexts texts;
   const auto directories = directories_of(options, texts);
-  if (!directories) return fail(directories.error());
+  if (!directories) return fail_storage(directories.error());
   for (const std::string& name : options.unused) std::fprintf(stderr, "%s has no effect\n", name.c_str());
   const auto files = storage::posix_file_system();
   const std::unique_ptr<Random> random = system_random();
   const auto node_id = parse_number<std::int32_t>(trim(texts.at("node.id"))).value_or(1);
   auto voters = chosen_voters(options, texts, node_id);
-  if (!voters) return fail(voters.error());
+  if (!voters) return fail_storage(voters.error());
   const controller::Voter* own = voters->find(node_id);
   const std::optional<controller::Voter> self = own == nullptr ? std::nullopt : std::optional(*own);
   const auto named = texts.find("metadata.log.dir");
@@ -169,21 +169,22 @@ int format(const Options& options) {
   int formatted = 0;
   for (const std::string& path : *directories) {
     storage::LogDirectory directory(*files, path);
-    if (const auto opened = directory.open(); !opened) return fail(opened.error().to_string());
+    if (const auto opened = directory.open(); !opened) return fail_storage(opened.error().to_string());
     const auto found = directory.read_identity();
-    if (!found) return fail(found.error().to_string());
+    if (!found) return fail_storage(found.error().to_string());
     if (*found) {
       if (options.ignores_formatted) continue;
-      return fail(concat("Log directory ", path,
-                         " is already formatted. Use --ignore-formatted to ignore this directory and format ",
-                         "the others."));
+      return fail_storage(
+          concat("Log directory ", path,
+                 " is already formatted. Use --ignore-formatted to ignore this directory and format ",
+                 "the others."));
     }
     std::printf("Formatting %s directory %s with metadata.version %s.\n",
                 formatted == 0 ? "metadata" : "data", path.c_str(),
                 std::string(controller::metadata_version_name(controller::kFormatMetadataVersion)).c_str());
     const Uuid wanted = path == metadata && self ? self->key.directory_id : Uuid();
     if (const auto done = directory.complete_identity(*found, cluster_id, node_id, *random, wanted); !done)
-      return fail(done.error().to_string());
+      return fail_storage(done.error().to_string());
     if (path == metadata && options.is_standalone && self) {
       controller::Voter only = *self;
       only.key.directory_id = directory.id();
@@ -200,10 +201,11 @@ int format(const Options& options) {
     const OptionRegistry registry = broker::all_options();
     auto users = broker::initial_users(
         {registry, std::make_shared<const broker::ConfigTexts>(texts), nullptr, nullptr});
-    if (!users) return fail(users.error());
+    if (!users) return fail_storage(users.error());
     request.initial_records = options.users.empty() ? *users : options.users;
     request.now_ms = SystemClock().wall_ms();
-    if (const auto done = controller::format_directories(*files, request); !done) return fail(done.error());
+    if (const auto done = controller::format_directories(*files, request); !done)
+      return fail_storage(done.error());
   }
   if (formatted == 0) std::printf("All of the log directories are already formatted.\n");
   return EXIT_SUCCESS;
@@ -212,7 +214,7 @@ int format(const Options& options) {
 int show(const Options& options) {
   broker::ConfigTexts texts;
   const auto directories = directories_of(options, texts);
-  if (!directories) return fail(directories.error());
+  if (!directories) return fail_storage(directories.error());
   const auto files = storage::posix_file_system();
   std::printf("Found log directories:\n");
   for (const std::string& path : *directories) std::printf("  %s\n", path.c_str());
@@ -220,7 +222,7 @@ int show(const Options& options) {
   for (const std::string& path : *directories) {
     storage::LogDirectory directory(*files, path);
     const auto found = directory.read_identity();
-    if (!found) return fail(found.error().to_string());
+    if (!found) return fail_storage(found.error().to_string());
     if (*found) {
       std::printf("%s: cluster.id=%s, node.id=%d\n", path.c_str(), (*found)->cluster_id.c_str(),
                   (*found)->node_id);
@@ -234,14 +236,14 @@ int show(const Options& options) {
 }  // namespace
 
 int run_storage_tool(std::span<const std::string> words, const broker::ConfigTexts& overrides) {
-  auto options = parse(words);
-  if (!options) return fail(options.error());
+  auto options = parse_storage_options(words);
+  if (!options) return fail_storage(options.error());
   options->overrides = overrides;
   if (options->command == "random-uuid") {
     std::printf("%s\n", Uuid::random(*system_random()).to_string().c_str());
     return EXIT_SUCCESS;
   }
-  if (options->command == "format") return format(*options);
+  if (options->command == "format") return format_storage(*options);
   if (options->command == "info") return show(*options);
   std::fputs(std::string(kUsage).c_str(), options->command.empty() ? stdout : stderr);
   return options->command.empty() ? EXIT_SUCCESS : EXIT_FAILURE;

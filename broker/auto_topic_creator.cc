@@ -10,7 +10,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-const Logger logger("broker.AutoTopicCreator");
+const Logger auto_topic_logger("broker.AutoTopicCreator");
 
 }  // namespace
 
@@ -75,7 +75,7 @@ void AutoTopicCreator::create(std::vector<std::string> topics, std::move_only_fu
           // Clients learn only that there is no coordinator, and keep asking.
           const bool waits = code == ErrorCode::kInvalidReplicationFactor && is_internal_topic(topic.name);
           if (waits && !has_warned->test_and_set())
-            logger.warn("Topic ", topic.name, " waits for more brokers. ", topic.error.message);
+            auto_topic_logger.warn("Topic ", topic.name, " waits for more brokers. ", topic.error.message);
         }
         done(std::move(outcome));
       });

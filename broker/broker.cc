@@ -10,7 +10,7 @@
 namespace barnabas::broker {
 namespace {
 
-const Logger logger("kafka.server.BrokerServer");
+const Logger broker_logger("kafka.server.BrokerServer");
 
 }  // namespace
 
@@ -116,7 +116,8 @@ void Broker::assign_directories(const controller::ImageChanges& changes) {
   controller().assign_directories(
       node_id_, broker_epoch(), std::move(assigned), [](controller::ApiError error) {
         if (!error.ok())
-          logger.warn("Failed to report the log directories of replicas to the controller: ", error.message);
+          broker_logger.warn("Failed to report the log directories of replicas to the controller: ",
+                             error.message);
       });
 }
 

@@ -15,7 +15,7 @@
 namespace barnabas::broker {
 namespace {
 
-const Logger logger("kafka.server.BrokerServer");
+const Logger start_logger("kafka.server.BrokerServer");
 
 // The addresses of a dynamic change of advertised.listeners, which Kafka allowed before version 4.
 AdvertisedAddresses::ByListener changed_addresses(const ConfigLayers& layers) {
@@ -129,8 +129,8 @@ Result<void, std::string> Broker::load_logs() {
   };
   const auto report = logs_.load(plan);
   if (!report) return unexpected(report.error().message);
-  logger.info("Loaded ", report->logs, " logs in ", report->elapsed_ms, " ms, ", report->recovered,
-              " of them recovered");
+  start_logger.info("Loaded ", report->logs, " logs in ", report->elapsed_ms, " ms, ", report->recovered,
+                    " of them recovered");
   return {};
 }
 

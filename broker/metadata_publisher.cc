@@ -16,7 +16,7 @@ using controller::ConfigResourceType;
 using controller::ImageChanges;
 using controller::MetadataImage;
 
-const Logger logger("broker.MetadataPublisher");
+const Logger publisher_logger("broker.MetadataPublisher");
 
 // Updates the partitions of its topic that a coordinator leads.
 template <class Coordinator>
@@ -119,7 +119,8 @@ void MetadataPublisher::apply_configs(const MetadataImage& image, const ImageCha
         image.configs(ConfigResource(ConfigResourceType::kBroker, "")),
         image.configs(ConfigResource(ConfigResourceType::kBroker, std::to_string(parts_.broker_id))));
     for (const std::string& reason : ineffective_settings(*parts_.configs.layers()))
-      logger.warn("A stored dynamic setting has no effect until it is changed or deleted: ", reason);
+      publisher_logger.warn("A stored dynamic setting has no effect until it is changed or deleted: ",
+                            reason);
   }
   if (clients) {
     std::vector<ClientSubscription> subscriptions;

@@ -7,7 +7,7 @@
 namespace barnabas::broker {
 namespace {
 
-const Logger logger("broker.StreamsTopicCreator");
+const Logger streams_topic_logger("broker.StreamsTopicCreator");
 
 // The maximum number of stored failures, as in Kafka.
 constexpr std::size_t kMaxFailures = 1'000;
@@ -30,7 +30,8 @@ void StreamsTopicCreator::create(std::vector<controller::CreateTopic> topics, st
   }
   if (command.topics.empty()) return;
   for (const auto& topic : command.topics) {
-    logger.info("Creating internal topic ", topic.name, " with ", topic.partitions, " partitions.");
+    streams_topic_logger.info("Creating internal topic ", topic.name, " with ", topic.partitions,
+                              " partitions.");
   }
   create_(std::move(command), [this, failure_ms](std::vector<controller::CreatedTopic> results) {
     created(results, failure_ms);
@@ -45,7 +46,7 @@ void StreamsTopicCreator::created(const std::vector<controller::CreatedTopic>& t
     under_way_.erase(topic.name);
     failures_.erase(topic.name);
     if (topic.error.ok()) continue;
-    logger.warn("Creating internal topic ", topic.name, " failed: ", topic.error.message);
+    streams_topic_logger.warn("Creating internal topic ", topic.name, " failed: ", topic.error.message);
     remember(topic.name, topic.error.message, until_ms);
   }
 }

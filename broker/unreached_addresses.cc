@@ -9,7 +9,7 @@
 namespace barnabas::broker {
 namespace {
 
-const Logger logger("kafka.server.AdvertisedListeners");
+const Logger addresses_logger("kafka.server.AdvertisedListeners");
 
 constexpr std::size_t kMostClients = 64;  // that are watched at a time, and that are reported in total
 constexpr std::size_t kReturns = 3;       // connections without work that show a client which starts over
@@ -103,7 +103,7 @@ void UnreachedAddresses::check(std::uint64_t number) {
     if (!client || client->gone || client->works || !missing->next.empty()) return;
     if (!reported_.insert({client->listener, client->peer_address}).second) return;
   }
-  logger.warn(sentence(missing->client_id, *client, missing->advertised));
+  addresses_logger.warn(sentence(missing->client_id, *client, missing->advertised));
   if (note_) note_(event_of(missing->client_id, *client, missing->advertised));
 }
 

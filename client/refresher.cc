@@ -17,7 +17,7 @@ protocol::MetadataRequest nodes_request() {
 }  // namespace
 namespace {
 
-const Logger logger("client.Refresher");
+const Logger refresher_logger("client.Refresher");
 
 std::string list_of(const std::vector<Address>& servers) {
   std::string list;
@@ -103,11 +103,11 @@ void Refresher::end(Result<void, Error> result) {
   if (stopped_) return;  // by the observer
   running_ = false;
   if (result) {
-    if (failures_ > 0) logger.info("A server of the cluster answers again");
+    if (failures_ > 0) refresher_logger.info("A server of the cluster answers again");
     failures_ = 0;
   } else if (++failures_ == 1) {
-    logger.warn("No server of the cluster answers (bootstrap servers ", list_of(options_.bootstrap_servers),
-                "), trying again: ", result.error());
+    refresher_logger.warn("No server of the cluster answers (bootstrap servers ",
+                          list_of(options_.bootstrap_servers), "), trying again: ", result.error());
   }
   const auto backoff = options_.refresh.delay(std::max(failures_, 1), random_);
   earliest_ = std::chrono::steady_clock::now() + backoff;

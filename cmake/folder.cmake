@@ -9,7 +9,7 @@ function(barnabas_precompile target header)
   set(text ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${target}.dir/cmake_pch.hxx.pch.sum)
   add_custom_command(OUTPUT ${text} DEPFILE ${text}.d VERBATIM
     COMMAND ${CMAKE_CXX_COMPILER} ${CMAKE_CXX23_STANDARD_COMPILE_OPTION} -x c++-header -E -P -dD -I${CMAKE_SOURCE_DIR}
-            -I${CMAKE_BINARY_DIR}/generated -MD -MF ${text}.d -MT ${text} -o ${text} ${header})
+            -MD -MF ${text}.d -MT ${text} -o ${text} ${header})
   target_sources(${target} PRIVATE ${text})
 endfunction()
 
@@ -19,42 +19,43 @@ function(barnabas_test_code target)
   target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O0> $<$<CONFIG:Release>:-Wp,-U_FORTIFY_SOURCE>)
 endfunction()
 
+# Two thirds of the release build is optimization, mostly of inlined code. Hot targets touch every byte or record, and
+# get the preset's -O2. No record of a Kafka client passes through the cold ones. All other targets are warm.
+set(BARNABAS_HOT_TARGETS common network records storage)
+set(BARNABAS_COLD_TARGETS admin apps barnabas controller node proxy_http registry tools)
+set(BARNABAS_OPTIONS_hot "")
+set(BARNABAS_OPTIONS_warm $<$<CXX_COMPILER_ID:Clang>:-Os>)
+set(BARNABAS_OPTIONS_cold $<IF:$<CXX_COMPILER_ID:Clang>,-Oz,-O1>)
+
 # barnabas_shared_header(<name> <header in cmake/precompiled>): a precompiled header that targets can reuse.
 function(barnabas_shared_header name header)
-  add_library(${name} OBJECT ${CMAKE_SOURCE_DIR}/cmake/precompiled/empty.cc)
-  target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/generated)
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/cmake/precompiled/empty.cc)
+  target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR})
   target_link_libraries(${name} PRIVATE Threads::Threads)
-  if(name MATCHES "_tests$")
-    barnabas_test_code(${name})
-  endif()
   barnabas_precompile(${name} ${header})
 endfunction()
 
-barnabas_shared_header(precompiled standard.h)
+# A precompiled header must have the options of the targets that use it.
+foreach(heat hot warm cold)
+  barnabas_shared_header(precompiled_${heat} standard.h)
+  target_compile_options(precompiled_${heat} PRIVATE ${BARNABAS_OPTIONS_${heat}})
+endforeach()
 if(BARNABAS_TESTS)
   barnabas_shared_header(precompiled_tests tests.h)
+  barnabas_test_code(precompiled_tests)
 endif()
 
-# barnabas_use_header(<target> <default>): in a unity build, a target with a header of its own in cmake/precompiled gets
-# that one. Other builds take the default, so that a changed header rebuilds only the files that include it.
-function(barnabas_use_header target default)
-  if(NOT BARNABAS_UNITY OR NOT EXISTS ${CMAKE_SOURCE_DIR}/cmake/precompiled/${target}.h)
-    target_precompile_headers(${target} REUSE_FROM ${default})
-    return()
+# barnabas_program_code(<target>): sets the optimization and the precompiled header.
+function(barnabas_program_code target)
+  set(heat warm)
+  if(target IN_LIST BARNABAS_HOT_TARGETS OR NOT CMAKE_BUILD_TYPE STREQUAL Release)
+    set(heat hot)
+  elseif(target IN_LIST BARNABAS_COLD_TARGETS)
+    set(heat cold)
   endif()
-  barnabas_shared_header(precompiled_${target} ${target}.h)
-  add_dependencies(precompiled_${target} protocol_generated)
-  barnabas_cache_by_bytes(precompiled_${target})
-  target_precompile_headers(${target} REUSE_FROM precompiled_${target})
-  if(target IN_LIST BARNABAS_COLD_FOLDERS)
-    target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O1>)
-    target_compile_options(precompiled_${target} PRIVATE $<$<CONFIG:Release>:-O1>)
-  endif()
+  target_compile_options(${target} PRIVATE ${BARNABAS_OPTIONS_${heat}})
+  target_precompile_headers(${target} REUSE_FROM precompiled_${heat})
 endfunction()
-
-# No request of a client passes through these folders, and -O1 takes a third less time than -O2. Each needs a header of
-# its own, because g++ stores the level in it.
-set(BARNABAS_COLD_FOLDERS admin apps node proxy_http tools)
 
 # barnabas_folder(NAME <folder> [NEEDS <targets>...])
 #   Builds a folder of the project as a static library: every .cc below it except those in tests/, fuzz/ and main/, and
@@ -67,7 +68,8 @@ function(barnabas_folder)
   add_library(${ARG_NAME} STATIC ${sources})
   target_include_directories(${ARG_NAME} PUBLIC ${CMAKE_SOURCE_DIR})
   target_link_libraries(${ARG_NAME} PUBLIC ${ARG_NEEDS} Threads::Threads)
-  barnabas_use_header(${ARG_NAME} precompiled)
+  barnabas_program_code(${ARG_NAME})
+  barnabas_unity(${ARG_NAME} 72)
   if(CMAKE_CXX_COMPILER_ID STREQUAL Clang) # checks the attributes of common/mutex.h, as ./dev locks does
     target_compile_options(${ARG_NAME} PRIVATE -Werror=thread-safety -Werror=thread-safety-beta)
   endif()
@@ -86,40 +88,15 @@ function(barnabas_sources result)
   set(${result} ${found} PARENT_SCOPE)
 endfunction()
 
-# Compiles the files of a directory as one translation unit, because most of a file's compile time goes into headers
-# that it shares with its neighbors. Directories with more than 18 files are divided by first letter, so that a new
-# file does not move others. cmake/compiled_alone.txt lists files whose unnamed namespace has a name that a neighbor
-# uses, too; cmake/unity.h lists the names that every file may use.
-function(barnabas_unity target)
-  file(STRINGS ${CMAKE_SOURCE_DIR}/cmake/compiled_alone.txt alone REGEX "^[^#]")
-  list(TRANSFORM alone PREPEND ${CMAKE_SOURCE_DIR}/)
+# barnabas_unity(<target> <files>): compiles the target in translation units of equal length, with at most so many
+# files each. Most of a file's compile time goes into headers and templates that it shares with its neighbors. The
+# private names of all files in a target must therefore differ.
+function(barnabas_unity target files_max)
   get_target_property(sources ${target} SOURCES)
-  get_target_property(folder ${target} SOURCE_DIR)
-  set(directories "")
-  foreach(source ${sources})
-    cmake_path(GET source PARENT_PATH directory)
-    string(REPLACE "${CMAKE_BINARY_DIR}" "" directory "${directory}") # its path may contain anything
-    list(APPEND directories "in_${directory}")
-  endforeach()
-  foreach(source directory IN ZIP_LISTS sources directories)
-    set(neighbours ${directories})
-    list(FILTER neighbours INCLUDE REGEX "^${directory}$")
-    list(LENGTH neighbours count)
-    if(count GREATER 18)
-      cmake_path(GET source FILENAME name)
-      string(SUBSTRING ${name} 0 1 letter)
-      string(APPEND directory "/${letter}")
-    endif()
-    string(MAKE_C_IDENTIFIER ${directory} group)
-    cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${folder})
-    if(source IN_LIST alone)
-      continue()
-    endif()
-    set_source_files_properties(${source} TARGET_DIRECTORY ${target} PROPERTIES UNITY_GROUP ${group})
-  endforeach()
-  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP
-                        UNITY_BUILD_UNIQUE_ID BARNABAS_FILE
-                        UNITY_BUILD_CODE_BEFORE_INCLUDE "#include \"cmake/unity.h\"")
+  list(LENGTH sources count)
+  math(EXPR units "(${count} + ${files_max} - 1) / ${files_max}")
+  math(EXPR files "(${count} + ${units} - 1) / ${units}")
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ${BARNABAS_UNITY} UNITY_BUILD_BATCH_SIZE ${files})
 endfunction()
 
 # Builds the tests of a folder.
@@ -137,9 +114,10 @@ function(barnabas_folder_tests folder)
   target_link_libraries(${folder}_tests PRIVATE ${folder})
   barnabas_test_code(${folder}_tests)
   target_link_libraries(${folder}_tests PRIVATE GTest::gtest_main)
-  barnabas_use_header(${folder}_tests precompiled_tests)
+  target_precompile_headers(${folder}_tests REUSE_FROM precompiled_tests)
+  barnabas_unity(${folder}_tests 40)
   gtest_discover_tests(${folder}_tests WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} DISCOVERY_TIMEOUT 120
-                       PROPERTIES TIMEOUT 300)
+                       PROPERTIES TIMEOUT 300 LABELS ${folder})
 endfunction()
 
 # barnabas_fuzzers(<folder> [libraries...]): builds each <folder>/fuzz/NAME.cc as the program fuzz_NAME.

@@ -10,6 +10,8 @@ add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Wold-s
 add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized> $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds>
                     $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overread> $<$<CXX_COMPILER_ID:GNU>:-Wno-free-nonheap-object>
                     $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overflow>)
+# clang reports the standard library of g++ 12 for using its own deprecated functions, in std::stable_sort.
+add_compile_options($<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>)
 # g++ otherwise collects its garbage from 128 MB on, several times in each unit.
 add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>)
 # common/crc32c.cc checks for the CRC32C instruction at run time; nothing else needs more than x86-64 or ARMv8.0.
@@ -41,20 +43,12 @@ if(BARNABAS_CCACHE)
     # CMake would also name the header itself, by a path that ccache does not make relative.
     set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
   endif()
+  # With large pages and a heap that grows in large steps, the compiler takes 7 % less time.
+  list(APPEND _settings
+       GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.tcache_count=1000)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${_settings} ${BARNABAS_CCACHE})
   add_compile_options($<$<CXX_COMPILER_ID:GNU>:-fpch-preprocess>)
 endif()
-
-# barnabas_cache_by_bytes(<target>): for a precompiled header with files of the project. g++ recognizes a file with
-# `#pragma once` by a checksum that includes its comments, so ccache must not compare the preprocessor's output. The
-# namespace excludes entries that were found in that way.
-function(barnabas_cache_by_bytes target)
-  if(BARNABAS_CCACHE AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-    set(launcher ${CMAKE_CXX_COMPILER_LAUNCHER})
-    list(INSERT launcher -1 CCACHE_DEPEND=1 CCACHE_NAMESPACE=bytes)
-    set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "${launcher}")
-  endif()
-endfunction()
 
 set(BARNABAS_SANITIZE "" CACHE STRING "Sanitizers: address;undefined or thread")
 if(BARNABAS_SANITIZE)

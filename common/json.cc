@@ -150,8 +150,22 @@ Result<Value, std::string> parse(std::string_view text, const Rules& rules) {
   return std::move(values->front());
 }
 
+Value parse_or_null(std::string_view text) {
+  auto value = parse(text, {.depth_max = 500, .refuses_duplicates = false});
+  return value ? std::move(*value) : Value();
+}
+
+bool is_valid(std::string_view text) {
+  std::ispanstream in(text);
+  return Value::accept(in);
+}
+
+std::string print_indented(const Value& value, int indent) {
+  return value.dump(indent, ' ', false, Value::error_handler_t::replace);
+}
+
 std::string print(const Value& value) {
-  if (!has_binary(value)) return value.dump(-1, ' ', false, Value::error_handler_t::replace);
+  if (!has_binary(value)) return print_indented(value, -1);
   if (value.is_binary()) return {value.get_binary().begin(), value.get_binary().end()};
   std::string text = value.is_object() ? "{" : "[";
   for (auto item = value.begin(); item != value.end(); ++item) {

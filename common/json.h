@@ -1,4 +1,5 @@
-// Parses and prints JSON, on nlohmann/json. A file that uses the values includes <nlohmann/json.hpp>, too.
+// Parses and prints JSON, on nlohmann/json. A file that uses the values includes <nlohmann/json.hpp>, too,
+// but calls neither its parse() nor its dump(): they take seconds to compile in each unit.
 #pragma once
 
 #include <cstddef>
@@ -28,8 +29,16 @@ struct Rules {
 Result<Value, std::string> parse(std::string_view text, const Rules& rules = {});
 // Consecutive values, with or without white space between them; at least one.
 Result<std::vector<Value>, std::string> parse_stream(std::string_view text, const Rules& rules = {});
+// For the documents of other programs, where the caller needs no reason: null if the text is not one value
+// with at most 500 levels. The last member of a name counts.
+Value parse_or_null(std::string_view text);
+// Whether the text is one value, of any depth. Builds nothing.
+bool is_valid(std::string_view text);
 // Compact text; invalid UTF-8 is replaced.
 std::string print(const Value& value);
+// The same with a line for each member and item; compact if `indent` is negative. Requires that no number is
+// kept as text.
+std::string print_indented(const Value& value, int indent);
 
 // Null if the value is no object or lacks the member. The search is linear.
 const Value* member(const Value& object, std::string_view name);

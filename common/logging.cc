@@ -141,6 +141,10 @@ bool set_logger_level(std::string_view name, std::optional<LogLevel> level) {
   return Levels::all().set(name, level);
 }
 
+void Logger::write_parts(LogLevel level, std::initializer_list<detail::TextPart> parts) const {
+  write_log(level, name_, detail::concat_parts(parts));
+}
+
 Logger::Logger(std::string_view name) noexcept : name_(name), lowest_(Levels::all().of(name)) {}
 
 void set_log_sink(std::function<void(std::string_view)> sink) {

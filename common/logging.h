@@ -51,8 +51,8 @@ class LogBatch {
   const bool is_outermost_;
 };
 
-// A named logger, usually one constant per file: `const Logger logger("storage.Log");`. Loggers with the same
-// name share their level.
+// A named logger, usually one constant per file: `const Logger cut_logger("storage.Log");`. Loggers with the
+// same name share their level.
 class Logger {
  public:
   explicit Logger(std::string_view name) noexcept;
@@ -88,8 +88,10 @@ class Logger {
  private:
   template <class... Parts>
   void write(LogLevel level, const Parts&... parts) const {
-    if (writes(level)) write_log(level, name_, concat(parts...));
+    if (writes(level)) write_parts(level, {detail::TextPart(parts)...});
   }
+  void write_parts(LogLevel level, std::initializer_list<detail::TextPart> parts) const;
+
   std::string_view name_;
   const std::atomic<LogLevel>& lowest_;
 };

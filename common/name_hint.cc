@@ -8,9 +8,9 @@
 namespace barnabas {
 namespace {
 
-constexpr std::size_t kLongestName = 64;  // computing the distance takes quadratic time
-constexpr std::size_t kShortestPart = 3;  // shorter names do not count as parts of others
-constexpr std::size_t kNone = kLongestName;
+constexpr std::size_t kLongestHintedName = 64;  // computing the distance takes quadratic time
+constexpr std::size_t kShortestPart = 3;        // shorter names do not count as parts of others
+constexpr std::size_t kNone = kLongestHintedName;
 
 // Treats "topicName", "topic-name" and "topic_name" as equal.
 std::string plain(std::string_view name) {
@@ -43,7 +43,7 @@ std::string name_hint(std::string_view unknown, std::span<const std::string_view
   std::string_view nearest;
   std::size_t best = kNone;
   for (const std::string_view name : known) {
-    const std::size_t now = unknown.size() > kLongestName ? kNone : difference(unknown, name);
+    const std::size_t now = unknown.size() > kLongestHintedName ? kNone : difference(unknown, name);
     if (now < best) {
       best = now;
       nearest = name;

@@ -9,7 +9,7 @@ namespace barnabas {
 
 namespace {
 
-constexpr std::string_view kBlank = " \t\f";
+constexpr std::string_view kPropertyBlanks = " \t\f";
 
 // Removes the first physical line from `text` and returns it without its line end.
 std::string_view take_line(std::string_view& text) {
@@ -25,7 +25,7 @@ std::string_view take_line(std::string_view& text) {
 }
 
 std::string_view skip_blank(std::string_view text) {
-  const std::size_t from = text.find_first_not_of(kBlank);
+  const std::size_t from = text.find_first_not_of(kPropertyBlanks);
   return from == std::string_view::npos ? std::string_view{} : text.substr(from);
 }
 
@@ -111,7 +111,7 @@ std::size_t key_end(std::string_view line) {
   for (std::size_t i = 0; i < line.size(); ++i) {
     if (line[i] == '\\') {
       ++i;
-    } else if (line[i] == '=' || line[i] == ':' || kBlank.contains(line[i])) {
+    } else if (line[i] == '=' || line[i] == ':' || kPropertyBlanks.contains(line[i])) {
       return i;
     }
   }

@@ -2,6 +2,16 @@
 
 namespace barnabas {
 
+void detail::TextPart::append_c_string(std::string& out, const void* text) {
+  out += static_cast<const char*>(text);
+}
+
+std::string detail::concat_parts(std::initializer_list<TextPart> parts) {
+  std::string out;
+  for (const TextPart& part : parts) part.append_to(out);
+  return out;
+}
+
 std::string_view trim(std::string_view text) {
   constexpr std::string_view kBlank = " \t\r\n\f";
   const auto from = text.find_first_not_of(kBlank);

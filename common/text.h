@@ -3,6 +3,7 @@
 
 #include <charconv>
 #include <cstdint>
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -36,14 +37,35 @@ template <class T>
 void append_text(std::string& out, const T& value) {
   out += value.to_string();
 }
+
+// An argument of concat(), without its type. The program has thousands of combinations of types, and a
+// function with inlined appends for each would take a tenth of the build.
+class TextPart {
+ public:
+  template <class T>
+  explicit TextPart(const T& value) : value_(&value), append_(&append_as<T>) {}
+  explicit TextPart(const char* text) : value_(text), append_(&append_c_string) {}
+
+  void append_to(std::string& out) const { append_(out, value_); }
+
+ private:
+  template <class T>
+  static void append_as(std::string& out, const void* value) {
+    append_text(out, *static_cast<const T*>(value));
+  }
+  static void append_c_string(std::string& out, const void* text);
+
+  const void* value_;
+  void (*append_)(std::string&, const void*);
+};
+
+std::string concat_parts(std::initializer_list<TextPart> parts);
 }  // namespace detail
 
 // Concatenates strings, characters, numbers, bools and objects with to_string().
 template <class... Parts>
 std::string concat(const Parts&... parts) {
-  std::string out;
-  (detail::append_text(out, parts), ...);
-  return out;
+  return detail::concat_parts({detail::TextPart(parts)...});
 }
 
 std::string_view trim(std::string_view text);

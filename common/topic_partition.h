@@ -5,8 +5,12 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 
 namespace barnabas {
+
+// The topic of the metadata log, which has one partition.
+inline constexpr std::string_view kMetadataTopic = "__cluster_metadata";
 
 struct TopicPartition {
   std::string topic;

@@ -14,7 +14,7 @@ using protocol::ErrorCode;
 
 namespace {
 
-const Logger logger("controller.Controller");
+const Logger controller_logger("controller.Controller");
 constexpr std::size_t kMaxBatchBytes = 8 << 20;
 constexpr std::int64_t kCheckSpaceMs = 500;
 
@@ -57,20 +57,23 @@ ActiveController::~ActiveController() = default;
 void ActiveController::stop() {
   if (core_ && !failed_) resign();
   if (!log_) return;
-  if (auto done = log_->close(); !done) logger.error("Closing the metadata log failed: ", done.error());
+  if (auto done = log_->close(); !done)
+    controller_logger.error("Closing the metadata log failed: ", done.error());
   log_.reset();
 }
 
 ApiError ActiveController::fail(std::string_view what, const std::string& why) {
   if (log_->take_shortage() && link_ != nullptr && !waits_for_space_.exchange(true)) {
-    logger.error("Metadata log disk is full; this controller leaves the quorum until space is freed: ", why);
+    controller_logger.error(
+        "Metadata log disk is full; this controller leaves the quorum until space is freed: ", why);
     check_space_ms_ = clock_.monotonic_ms() + kCheckSpaceMs;
   }
   if (waits_for_space_) return ApiError(ErrorCode::kNotController);
   failed_ = true;
   measurements_.errors.add();
   uncommitted_ = true;  // what memory holds is no longer what the log holds: never to be shown
-  logger.fatal(what, ": ", why, ". No change of metadata is possible any more; restart when this is solved");
+  controller_logger.fatal(what, ": ", why,
+                          ". No change of metadata is possible any more; restart when this is solved");
   return {ErrorCode::kKafkaStorageError, "The metadata log cannot be written."};
 }
 
@@ -84,7 +87,7 @@ void ActiveController::wait_for_space() {
   if (clock_.monotonic_ms() < check_space_ms_) return;
   check_space_ms_ = clock_.monotonic_ms() + kCheckSpaceMs;
   if (!log_->has_space()) return;
-  logger.info("Metadata log disk has free space again; this controller returns to the quorum");
+  controller_logger.info("Metadata log disk has free space again; this controller returns to the quorum");
   waits_for_space_ = false;
   auto done = log_->flush();
   if (done) done = use_named_voters();
@@ -103,7 +106,7 @@ std::string_view ActiveController::trouble() const {
 // Logs once per full disk, not per rejected request.
 ApiError ActiveController::refuse_for_space(const std::string& why) {
   if (!std::exchange(is_full_, true)) {
-    logger.error("Metadata log disk is full; rejecting changes until space is freed: ", why);
+    controller_logger.error("Metadata log disk is full; rejecting changes until space is freed: ", why);
   }
   return {ErrorCode::kKafkaStorageError, "The disk that holds the metadata log is full."};
 }
@@ -140,7 +143,7 @@ ApiError ActiveController::write(ByteView batch) {
 
 void ActiveController::written(std::size_t bytes) {
   if (std::exchange(is_full_, false))
-    logger.info("Metadata log disk has free space again; accepting changes");
+    controller_logger.info("Metadata log disk has free space again; accepting changes");
   core_->appended(log_->end().offset);
   uncommitted_ = true;
   uncommitted_bytes_ += static_cast<std::int64_t>(bytes);
@@ -201,7 +204,7 @@ ApiError ActiveController::append_batch(const MetadataRecords& records) {
   auto next = loader_->prepare(records, position);
   if (!next) {
     measurements_.errors.add();
-    logger.error("Refused to write records that do not fit the metadata: ", next.error());
+    controller_logger.error("Refused to write records that do not fit the metadata: ", next.error());
     return {ErrorCode::kUnknownServerError, "The change does not fit the metadata."};
   }
   if (ApiError error = write(batch); !error.ok()) return error;
@@ -241,7 +244,7 @@ Result<void, std::string> ActiveController::perform(QuorumActions actions) {
       loader_->take_changes();
       committed_->set_controller_id(leader->leader_id);
       measure_election(leader->leader_id >= 0);
-      logger.info("Quorum epoch ", leader->epoch, ", leader ", leader->leader_id);
+      controller_logger.info("Quorum epoch ", leader->epoch, ", leader ", leader->leader_id);
     } else if (const auto* ask = std::get_if<AskForVotes>(&action)) {
       send(*ask);
     } else if (const auto* news = std::get_if<AnnounceLeader>(&action)) {
@@ -277,7 +280,7 @@ std::optional<std::int64_t> ActiveController::housekeep() {
   }
   if (snapshot_due()) {
     if (auto done = write_snapshot(); !done)
-      logger.error("Writing a metadata snapshot failed: ", done.error());
+      controller_logger.error("Writing a metadata snapshot failed: ", done.error());
     log_->take_shortage();  // the quorum works without a snapshot
   }
   if (config_.snapshot_after_ms > 0 && bytes_since_snapshot_ > 0)

@@ -13,7 +13,7 @@ using protocol::ErrorCode;
 
 namespace {
 
-const Logger logger("controller.Brokers");
+const Logger nodes_logger("controller.Brokers");
 
 bool leads_partitions(const MetadataImage& image, std::int32_t broker) {
   bool leads = false;
@@ -95,12 +95,12 @@ ActiveController::Decided<HeartbeatReply> ActiveController::heartbeat(const Brok
   }
   if (reply.may_shut_down || beat.wants_fence) {
     if (error.ok() && !known.fenced) {
-      logger.info("Broker ", beat.broker, reply.may_shut_down ? " stops" : " asks to be fenced");
+      nodes_logger.info("Broker ", beat.broker, reply.may_shut_down ? " stops" : " asks to be fenced");
       error = change(&BrokerManager::fence);
     }
     if (reply.may_shut_down) sessions_.forget(beat.broker);
   } else if (known.fenced && reply.is_caught_up) {
-    logger.info("Broker ", beat.broker, " has caught up and serves from now on");
+    nodes_logger.info("Broker ", beat.broker, " has caught up and serves from now on");
     error = change(&BrokerManager::unfence);
   }
   if (error.ok()) error = report_replicas(beat.broker, beat.replicas);
@@ -113,7 +113,8 @@ ApiError ActiveController::report_replicas(std::int32_t broker, const ReplicaRep
   if (loader_->latest()->broker(broker) == nullptr) return ApiError(ErrorCode::kBrokerIdNotRegistered);
   MetadataRecords relieved = brokers_.relieve(*loader_->latest(), broker, report.full_directories);
   if (!relieved.empty())
-    logger.warn("Broker ", broker, " has a full disk; ", relieved.size(), " partitions go on without it");
+    nodes_logger.warn("Broker ", broker, " has a full disk; ", relieved.size(),
+                      " partitions go on without it");
   if (ApiError error = append(std::move(relieved)); !error.ok()) return error;
   return append(log_elections_.report(*loader_->latest(), broker, report.leaderless, clock_.monotonic_ms()));
 }
@@ -132,7 +133,8 @@ void ActiveController::fence_silent_brokers() {
     sessions_.forget(id);
     const BrokerRegistration* broker = loader_->latest()->broker(id);
     if (broker == nullptr || broker->fenced) continue;
-    logger.warn("Fencing broker ", id, ": no heartbeat for ", config_.settings.session_timeout_ms, " ms");
+    nodes_logger.warn("Fencing broker ", id, ": no heartbeat for ", config_.settings.session_timeout_ms,
+                      " ms");
     decide([this, id, epoch = broker->epoch](const MetadataImage& image) {
       return brokers_.fence(image, id, epoch);
     });
@@ -165,7 +167,7 @@ std::optional<std::int64_t> ActiveController::remove_expired_tokens() {
   if (since_ms < interval_ms) return interval_ms - since_ms;
   last_token_check_ms_ = clock_.monotonic_ms();
   if (MetadataRecords expired = tokens_.remove_expired(*loader_->latest()); !expired.empty()) {
-    logger.info("Deleting ", expired.size(), " expired delegation tokens");
+    nodes_logger.info("Deleting ", expired.size(), " expired delegation tokens");
     append(std::move(expired));
     commit();
   }
@@ -209,7 +211,7 @@ FetchedMetadata ActiveController::fetch(const MetadataFetch& fetch) {
   // Until the logs agree, the fetch confirms no records, only that the node is alive.
   const auto differs = [&]() -> FetchedMetadata& {
     if (auto noted = perform(core_->fetched(fetch.replica, 0, clock_.wall_ms())); !noted)
-      logger.error("Cannot note the fetch of node ", fetch.replica.id, ": ", noted.error());
+      nodes_logger.error("Cannot note the fetch of node ", fetch.replica.id, ": ", noted.error());
     return out;
   };
   if (snapshot.end_offset > 0 && (fetch.offset == 0 || fetch.offset < out.start_offset || is_older)) {
@@ -234,7 +236,7 @@ FetchedMetadata ActiveController::fetch(const MetadataFetch& fetch) {
   if (records) {
     out.records = std::move(*records);
   } else {
-    logger.error("Cannot show the metadata to node ", fetch.replica.id, ": ", records.error());
+    nodes_logger.error("Cannot show the metadata to node ", fetch.replica.id, ": ", records.error());
     out.error = ErrorCode::kKafkaStorageError;
   }
   return out;

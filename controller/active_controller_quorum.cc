@@ -13,7 +13,7 @@ using protocol::ErrorCode;
 
 namespace {
 
-const Logger logger("controller.Quorum");
+const Logger quorum_logger("controller.Quorum");
 constexpr std::int64_t kRetryMs = 20;  // controller.quorum.retry.backoff.ms
 constexpr std::int64_t kOtherHistoryRetryMs = 500;
 constexpr std::int64_t kFetchWaitMs = 500;
@@ -189,8 +189,8 @@ void ActiveController::fetched(const LeaderNotice& asked, bool checks_history,
   leader_is_silent_ = !answer || answer->leader_id < 0 || answer->leader_epoch < core_->epoch();
   if (!answer) return core_->leader_disconnected();
   if (answer->error == ErrorCode::kInconsistentClusterId)
-    logger.error("Node ", asked.leader_id, " of the quorum belongs to another cluster than this one, ",
-                 config_.cluster_id);
+    quorum_logger.error("Node ", asked.leader_id, " of the quorum belongs to another cluster than this one, ",
+                        config_.cluster_id);
   learn_address(answer->leader_id, answer->leader_endpoints);
   react(core_->leader_announced(answer->leader_epoch, answer->leader_id));
   if (is_out() || answer->error != ErrorCode::kNone || asked.epoch != core_->epoch() ||
@@ -213,7 +213,7 @@ void ActiveController::check_history(const FetchedMetadata& answer) {
     refuses_leader_ = false;
     return;
   }
-  if (!refuses_leader_.exchange(true)) logger.error(history_->refusal(concat(answer.leader_id)));
+  if (!refuses_leader_.exchange(true)) quorum_logger.error(history_->refusal(concat(answer.leader_id)));
   leader_is_silent_ = true;
   fetch_again_ms_ = clock_.monotonic_ms() + kOtherHistoryRetryMs;
 }
@@ -254,8 +254,8 @@ Result<void, std::string> ActiveController::truncate(const OffsetAndEpoch& leade
   if (leader_end.epoch > 0 && own.offset >= 0)
     target = own.epoch == leader_end.epoch ? std::min(target, own.offset) : own.offset;
   if (target < committed_end_) return lost(target);
-  logger.info("Truncating the metadata log from offset ", log_->end().offset, " to ", target,
-              ", where it differs from the leader's");
+  quorum_logger.info("Truncating the metadata log from offset ", log_->end().offset, " to ", target,
+                     ", where it differs from the leader's");
   if (auto done = log_->truncate(target); !done) return done;
   core_->log_changed(log_->end());
   named_voters_.truncate(target);

@@ -13,7 +13,7 @@ namespace barnabas::controller {
 
 namespace {
 
-const Logger logger("controller.Controller");
+const Logger start_logger("controller.Controller");
 constexpr std::int16_t kMaxKraftVersion = 1;
 
 // A PartitionChangeRecord raises an epoch only by one, so these records replace the partitions.
@@ -149,7 +149,8 @@ Result<VoterSet, std::string> ActiveController::choose_voters() const {
     names += concat(names.empty() ? "" : ", ", voter.key.id, " (directory ", voter.key.directory_id, ")");
   }
   if (link_ != nullptr && named_voters_.kraft_version() >= 1) {
-    logger.info("The voters of this cluster are ", names, ". This controller follows them without a vote");
+    start_logger.info("The voters of this cluster are ", names,
+                      ". This controller follows them without a vote");
     return voters;
   }
   return unexpected(concat("The voters of this cluster are ", names, ", this node is ", self.id,
@@ -165,7 +166,7 @@ Result<void, std::string> ActiveController::open_history(ElectionState& stored) 
   history_.emplace(environment_.files, config_.metadata_directory, true);
   const HistoryMark mark = history_->mark();
   if (history_->was_copied() || mark.offset >= log_->end().offset) {
-    logger.warn(
+    start_logger.warn(
         "The metadata directory is a copy, and may be outdated. Until it has caught up, this "
         "controller takes part only in elections of all voters");
     stored.is_catching_up = true;
@@ -195,7 +196,7 @@ Result<void, std::string> ActiveController::join_quorum() {
     if (auto opened = open_history(election); !opened) return opened;
   const bool is_alone = voters->is_only(own_key());
   if (!is_alone && log_->end().offset == 0)
-    logger.info("This controller has no metadata yet, or has lost it, and gets it from the others");
+    start_logger.info("This controller has no metadata yet, or has lost it, and gets it from the others");
   stored_image_ = loader_->latest();
   has_caught_up_ = is_alone;
   if (is_alone) {
@@ -225,8 +226,9 @@ Result<void, std::string> ActiveController::append_leader_change(const AppendLea
   const bool has_fewer =
       named_voters_.kraft_version() >= 1 && core_->voters().size() < named_voters_.voters().size();
   if (has_fewer)
-    logger.warn("The quorum goes on with ", core_->voters().size(), " of its ", named_voters_.voters().size(),
-                " voters. The others become voters again when they have caught up");
+    start_logger.warn("The quorum goes on with ", core_->voters().size(), " of its ",
+                      named_voters_.voters().size(),
+                      " voters. The others become voters again when they have caught up");
   if (must_name_voters_ || has_fewer) {
     facts.kraft_version = named_voters_.kraft_version();
     facts.voters = core_->voters();
@@ -302,9 +304,9 @@ Result<void, std::string> ActiveController::write_first_records() {
   if (ApiError error = commit(); !error.ok()) return unexpected(error.message);
   begin_sessions();
   has_new_settings_ = true;
-  logger.info("Active controller of cluster ", config_.cluster_id, ", metadata up to offset ",
-              loader_->latest()->offset(), ", metadata.version ",
-              metadata_version_name(loader_->latest()->metadata_version()));
+  start_logger.info("Active controller of cluster ", config_.cluster_id, ", metadata up to offset ",
+                    loader_->latest()->offset(), ", metadata.version ",
+                    metadata_version_name(loader_->latest()->metadata_version()));
   return {};
 }
 

@@ -14,7 +14,7 @@ using protocol::ErrorCode;
 
 namespace {
 
-const Logger logger("controller.Voters");
+const Logger voters_logger("controller.Voters");
 constexpr std::int64_t kAskToVoteAgainMs = 100;
 constexpr std::int64_t kAskAfterRefusalMs = 60'000;
 constexpr std::int64_t kAnswerMs = 3'000;  // more than the time-out of the request
@@ -72,7 +72,7 @@ Result<void, std::string> ActiveController::use_named_voters() {
   must_name_voters_ = false;
   remember_addresses(named_voters_.voters());
   QuorumActions actions = core_->change_voters(own_key(), named_voters_.voters(), clock_.monotonic_ms());
-  logger.info("The voters of the quorum are ", ids_of(core_->voters()));
+  voters_logger.info("The voters of the quorum are ", ids_of(core_->voters()));
   return perform(std::move(actions));
 }
 
@@ -168,7 +168,7 @@ ApiError ActiveController::update_voter(std::int32_t leader_epoch, const Voter& 
 void ActiveController::keep_own_vote() {
   if (link_ == nullptr || !check_voter_change().ok()) return;
   if (!core_->is_voter()) {
-    logger.info("This node is no voter any more, so another one leads");
+    voters_logger.info("This node is no voter any more, so another one leads");
     return react(core_->resign());
   }
   if (*core_->voters().find(config_.node_id) == own_voter()) return;
@@ -213,7 +213,7 @@ ApiError ActiveController::raise_kraft_version(std::int16_t version) {
   facts.kraft_version = version;
   facts.voters = std::move(*voters);
   if (ApiError error = append_facts(facts); !error.ok()) return error;
-  logger.info("Raised kraft.version to ", version, ": the metadata log names the voters from now on");
+  voters_logger.info("Raised kraft.version to ", version, ": the metadata log names the voters from now on");
   return {};
 }
 
@@ -239,7 +239,7 @@ void ActiveController::ask_to_vote() {
     if (!refusal || refusal->ok() || protocol::is_retriable(refusal->code) ||
         refusal->code == ErrorCode::kDuplicateVoter || refusal->code == ErrorCode::kVoterNotFound)
       return;
-    logger.warn("The leader does not change the voters: ", refusal->message);
+    voters_logger.warn("The leader does not change the voters: ", refusal->message);
     ask_to_vote_ms_ += kAskAfterRefusalMs;
   });
   if (core_->is_voter())

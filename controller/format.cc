@@ -13,7 +13,7 @@ namespace barnabas::controller {
 
 namespace {
 
-const Logger logger("controller.Format");
+const Logger format_logger("controller.Format");
 constexpr std::string_view kBootstrap = "bootstrap.checkpoint";
 
 Result<bool, std::string> has_metadata(storage::FileSystem& files, const std::string& directory) {
@@ -177,8 +177,8 @@ Result<void, std::string> format_directories(storage::FileSystem& files, const F
     if (auto done = write(files, path, *bootstrap); !done) return done;
   }
   if (auto done = write(files, last, *bootstrap); !done) return done;
-  logger.info("Formatted ", request.metadata_directory, " with metadata.version ",
-              metadata_version_name(kFormatMetadataVersion));
+  format_logger.info("Formatted ", request.metadata_directory, " with metadata.version ",
+                     metadata_version_name(kFormatMetadataVersion));
   return {};
 }
 

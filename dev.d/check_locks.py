@@ -68,7 +68,7 @@ def clang(*arguments: str, source: str = "") -> list[str]:
 def common_headers(units: list[str], includes: Includes) -> list[str]:
     """Returns the project's headers that at least a third of the units include."""
     uses = Counter(name for unit in units for name in includes.of(unit) if name.endswith(".h"))
-    return sorted(name for name, count in uses.items() if count * 3 >= len(units) and name != "cmake/unity.h")
+    return sorted(name for name, count in uses.items() if count * 3 >= len(units))
 
 
 def has_source(files: set[str], words: list[str]) -> bool:

@@ -6,6 +6,25 @@ say() { echo "dev: $*" >&2; }
 
 cores() { nproc; }
 
+# Prints the bytes of memory that a build may use: what is free, or the limit of this container.
+usable_memory() {
+  local root=${1:-} bytes file limit
+  bytes=$(($(sed -n 's/^MemAvailable: *\([0-9]*\).*/\1/p' "$root/proc/meminfo") * 1024))
+  for file in "$root"/sys/fs/cgroup/{memory.max,memory/memory.limit_in_bytes}; do
+    limit=$(cat "$file" 2>/dev/null) || continue
+    if [[ $limit =~ ^[0-9]+$ ]] && [ "$limit" -lt "$bytes" ]; then bytes=$limit; fi
+  done
+  echo "$bytes"
+}
+
+# compiler_jobs MEGABYTES: prints how many compilers of that size can run side by side. BARNABAS_JOBS overrides it.
+compiler_jobs() {
+  local fitting
+  fitting=$(($(usable_memory "${BARNABAS_SYSTEM:-}") / ($1 * 1000000)))
+  [ "$fitting" -le "$(cores)" ] || fitting=$(cores)
+  echo "${BARNABAS_JOBS:-$((fitting > 0 ? fitting : 1))}"
+}
+
 can_be_root() { [ "$(id -u)" = 0 ] || command -v sudo >/dev/null; }
 
 as_root() {
@@ -15,10 +34,17 @@ as_root() {
 
 is_installed() { [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
 
-# Prints the first package of "A|B" that this system has or offers; the first of all if it knows none.
+# Prints the first package of "A|B" that this system has or offers; the first of all if it knows none. A user who cannot
+# install packages gets one that is installed.
 choose_package() {
   local package
   if [[ $1 == *"|"* ]]; then
+    for package in ${1//|/ }; do
+      if ! can_be_root && is_installed "$package"; then
+        echo "$package"
+        return
+      fi
+    done
     for package in ${1//|/ }; do
       if is_installed "$package" || [[ $(apt-cache madison "$package" 2>/dev/null) == *Packages* ]]; then
         echo "$package"
@@ -126,11 +152,17 @@ build_preset() {
     cmake --preset "$preset" "${options[@]}" >"build/$preset.configure.log" 2>&1 </dev/null ||
       { tail -40 "build/$preset.configure.log" >&2; die "cmake --preset $preset failed"; }
   fi
+  # The largest translation unit takes this many megabytes.
+  local megabytes=2500
+  if [ "$preset" = release ] && grep -qs '^CMAKE_CXX_COMPILER:.*clang' "build/$preset/CMakeCache.txt"; then
+    megabytes=1300
+  fi
+  local ninja=(ninja -C "build/$preset" -j "$(compiler_jobs $megabytes)" "${targets[@]}")
   # In a terminal, ninja updates its progress on one line; elsewhere it would print a line for each file.
   if [ -t 1 ]; then
-    ninja -C "build/$preset" "${targets[@]}"
+    "${ninja[@]}"
   else
-    ninja -C "build/$preset" "${targets[@]}" 2>&1 </dev/null | tee "build/$preset.build.log" | show_progress ||
+    "${ninja[@]}" 2>&1 </dev/null | tee "build/$preset.build.log" | show_progress ||
       { grep -vE '^\[[0-9]+/[0-9]+\]|^ninja: Entering' "build/$preset.build.log" | tail -60 >&2
         die "the build of preset $preset failed; all of it is in build/$preset.build.log"; }
   fi

@@ -16,7 +16,7 @@ def read_units(out: Path) -> dict[Path, Entry]:
     units: dict[Path, Entry] = {}
     for entry in json.loads((out / "tree/compile_commands.json").read_text()):
         header = "tests.h" if "_tests.dir/cmake_pch" in entry["command"] else "standard.h"
-        command = re.sub(r"^\S*cmake -E env (CCACHE_\S+ )+\S*ccache ", "", entry["command"])
+        command = re.sub(r"^\S*cmake -E env (\w+=\S+ )+\S*ccache ", "", entry["command"])
         plain = f"-include {Path.cwd()}/cmake/precompiled/{header}"
         command = re.sub(r"-include \S*cmake_pch\.hxx", plain, command)
         entry["command"] = re.sub(r"(-fpch-preprocess|-Winvalid-pch|--param=\S+)(?= |$)", "", command)
@@ -47,11 +47,12 @@ def main() -> None:
     wanted: dict[str, list[Path]] = {}
     for source in sorted(source for source in sources if source in units):
         wanted.setdefault(units[source]["file"], []).append(source)
-    entries = []
-    for unit, (first, *others) in wanted.items():
-        # Most of the time goes into headers, so several files of a unit are read together.
-        file = unit if others else str(first)
-        entries.append({**units[first], "file": file, "command": units[first]["command"].replace(unit, file)})
+    entries: list[Entry] = []
+    for unit, chosen in wanted.items():
+        # Most of the time goes into headers, so the chosen files of a unit are read together.
+        entry, file = units[chosen[0]], out / f"{len(entries)}_{chosen[0].stem}.cc"
+        file.write_text("".join(f'#include "{source}"\n' for source in chosen))
+        entries.append({**entry, "file": str(file), "command": entry["command"].replace(unit, str(file))})
     (out / "compile_commands.json").write_text(json.dumps(entries))
     (out / "files.txt").write_text("".join(f"{entry['file']}\n" for entry in entries))
 

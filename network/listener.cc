@@ -23,7 +23,7 @@
 namespace barnabas::network {
 namespace {
 
-const Logger logger("network.Listener");
+const Logger listener_logger("network.Listener");
 
 constexpr int kAcceptsPerTurn = 64;
 // If the backlog is full, a client connects only a second later, with its first retransmission. Kafka's
@@ -133,8 +133,8 @@ class Listener::Acceptor final : public Watcher, public std::enable_shared_from_
       if (socket < 0 && (errno == EINTR || errno == ECONNABORTED)) continue;
       if (socket < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) break;
       if (socket < 0) {
-        logger.error("Listener ", listener_.name(),
-                     " cannot accept connections, retrying in 100 ms: ", error_text(errno));
+        listener_logger.error("Listener ", listener_.name(),
+                              " cannot accept connections, retrying in 100 ms: ", error_text(errno));
         return accept_later(kPauseWithoutDescriptors);
       }
       turn_taken_ = false;
@@ -286,8 +286,9 @@ void Listener::log_refusal(std::string_view peer, std::string_view reason) {
   if (last != 0 && now - last < kLogIntervalNs) return;
   if (!refusal_logged_at_ns_.compare_exchange_strong(last, now)) return;
   const std::int64_t more = unlogged_refusals_.exchange(0) - 1;
-  logger.warn("Refused connection from ", peer, " on ", options_.name, ": ", reason,
-              more > 0 ? concat("; ", more, " more refused since the last such message") : std::string());
+  listener_logger.warn(
+      "Refused connection from ", peer, " on ", options_.name, ": ", reason,
+      more > 0 ? concat("; ", more, " more refused since the last such message") : std::string());
 }
 
 ListenerCounters& ListenerCounters::operator+=(const ListenerCounters& other) {

@@ -19,7 +19,7 @@
 namespace barnabas::network {
 namespace {
 
-const Logger logger("network.SocketConnection");
+const Logger connection_logger("network.SocketConnection");
 
 // Requests up to this size are read even when the memory budget is exhausted, so that heartbeats and other
 // small requests do not wait for large ones.
@@ -487,15 +487,15 @@ void SocketConnection::end(End how, std::string_view reason) {
   switch (how) {
     case End::kPeer:
     case End::kOurs:
-      logger.debug("Closed ", describe(), ": ", reason);
+      connection_logger.debug("Closed ", describe(), ": ", reason);
       break;
     case End::kIdle:
       group_->closed_idle.add(1);
-      logger.info("Closed ", describe(), ": ", reason);
+      connection_logger.info("Closed ", describe(), ": ", reason);
       break;
     case End::kError:
       group_->closed_on_error.add(1);
-      logger.info("Closed ", describe(), ": ", reason);
+      connection_logger.info("Closed ", describe(), ": ", reason);
       break;
   }
   transport_.reset();  // before its socket is closed: TLS says goodbye

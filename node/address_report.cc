@@ -12,11 +12,10 @@
 
 #include "common/host_port.h"
 #include "common/joined.h"
+#include "common/json.h"
 
 namespace barnabas::node {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr std::string_view kStandardError = "stderr";
 constexpr std::string_view kReportStart = R"({"bootstrap_servers":)";
@@ -27,7 +26,7 @@ std::string usable(const std::string& host, std::uint16_t port) {
   return client::Address{is_any ? "127.0.0.1" : host, port}.to_string();
 }
 
-Json url_or_null(const std::vector<std::string>& urls) {
+json::Value url_or_null(const std::vector<std::string>& urls) {
   if (urls.empty()) return nullptr;
   const std::size_t start = urls.front().find("://") + 3;
   const auto address = parse_host_port(urls.front().substr(start)).value_or(HostPort());
@@ -36,10 +35,10 @@ Json url_or_null(const std::vector<std::string>& urls) {
 
 std::string report_of(const std::vector<const Server*>& servers) {
   std::vector<std::string> bootstrap;
-  Json nodes = Json::array();
+  json::Value nodes = json::Value::array();
   for (const Server* server : servers) {
     const broker::ListenerSettings& all = server->node().parts().listeners;
-    Json listeners = Json::object();
+    json::Value listeners = json::Value::object();
     for (const auto* kind : {&all.advertised, &all.advertised_controller})
       for (const broker::ListenerEndpoint& one : *kind) listeners[one.name] = usable(one.host, one.port);
     if (!all.advertised.empty()) bootstrap.push_back(listeners.front());
@@ -48,14 +47,15 @@ std::string report_of(const std::vector<const Server*>& servers) {
                      {"http", url_or_null(server->admin_addresses())}});
   }
   const Server& first = *servers.front();
-  Json report{{"bootstrap_servers", joined(bootstrap)}, {"http", url_or_null(first.admin_addresses())}};
+  json::Value report{{"bootstrap_servers", joined(bootstrap)},
+                     {"http", url_or_null(first.admin_addresses())}};
   if (first.has_test_controls()) report["token"] = first.admin_token();
   if (const auto urls = first.registry_addresses(); !urls.empty())
     report["schema_registry"] = url_or_null(urls);
   if (const auto urls = first.rest_proxy_addresses(); !urls.empty()) report["rest_proxy"] = url_or_null(urls);
   report["cluster_id"] = first.cluster_id();
   report["nodes"] = std::move(nodes);
-  return report.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+  return json::print(report) + "\n";
 }
 
 }  // namespace

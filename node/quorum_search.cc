@@ -13,7 +13,7 @@ namespace {
 
 using Nodes = std::vector<broker::ControllerLocation::Node>;
 
-const Logger logger("kafka.server.BrokerServer");
+const Logger search_logger("kafka.server.BrokerServer");
 
 // Some stacks start the other nodes only when the first one is ready.
 constexpr std::chrono::seconds kTimeForOthers(10);
@@ -22,13 +22,13 @@ constexpr std::chrono::milliseconds kBetweenSurveys(20);
 // For the first of the bootstrap servers. Returns the id of the others' cluster; nullopt: found one.
 std::optional<std::string> find_earlier_cluster(broker::RemoteCluster& others, std::size_t count) {
   const auto deadline = std::chrono::steady_clock::now() + kTimeForOthers;
-  logger.info("Asking the other controllers whether they have a cluster");
+  search_logger.info("Asking the other controllers whether they have a cluster");
   do {
     const broker::RemoteCluster::Survey survey = others.survey();
     if (survey.cluster_id || survey.empty_nodes == count) return survey.cluster_id;
     std::this_thread::sleep_for(kBetweenSurveys);
   } while (std::chrono::steady_clock::now() < deadline);
-  logger.warn(
+  search_logger.warn(
       "Not all of controller.quorum.bootstrap.servers answer, so this node founds a cluster. If they "
       "turn out to have one, it joins them while it holds no data");
   return std::nullopt;
@@ -82,7 +82,7 @@ Result<void, std::string> find_founder(broker::SharedParts& shared, const Nodes&
                              ", but this node was started for cluster ", shared.identity.cluster_id));
   shared.identity.cluster_id = std::move(*id);
   place.joins = true;
-  logger.info("Joining the controllers of cluster ", shared.identity.cluster_id);
+  search_logger.info("Joining the controllers of cluster ", shared.identity.cluster_id);
   return {};
 }
 

@@ -26,14 +26,14 @@
 namespace barnabas::node {
 namespace {
 
-const Logger logger("apps.Server");
+const Logger server_logger("apps.Server");
 
 constexpr std::chrono::milliseconds kGraceForRequests{2000};
 // Clients that find a port open during the start wait this long at most.
 constexpr std::chrono::milliseconds kLongestHold{3000};
 
 [[noreturn]] void halt(const std::string& reason) {
-  logger.fatal(reason);
+  server_logger.fatal(reason);
   std::_Exit(EXIT_FAILURE);
 }
 
@@ -144,7 +144,7 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
   }
   if (admin_token_)
     if (auto published = admin_token_->publish(node_->parts().logs.metadata_directory()); !published)
-      logger.warn("Changes over HTTP are not possible until the next start: ", published.error());
+      server_logger.warn("Changes over HTTP are not possible until the next start: ", published.error());
   if (prepare)
     if (auto prepared = prepare(*this); !prepared) return prepared;
   if (auto opened = open_services(); !opened) return opened;
@@ -287,7 +287,8 @@ Result<void, std::string> Server::start_admin() {
   if (auto others =
           started ? options.listeners : admin_listeners_on_free_ports(*configs_.layers(), endpoints_);
       others != options.listeners) {
-    logger.warn(started.error(), ". The HTTP endpoint takes a free port; admin.listeners can name another");
+    server_logger.warn(started.error(),
+                       ". The HTTP endpoint takes a free port; admin.listeners can name another");
     options.listeners = std::move(others);
     started = open_admin(options);
   }

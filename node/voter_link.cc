@@ -6,6 +6,7 @@
 #include "broker/cluster/metadata_fetch.h"
 #include "broker/cluster/peers.h"
 #include "client/versions.h"
+#include "common/topic_partition.h"
 #include "protocol/error_code.h"
 #include "protocol/messages/add_raft_voter_request.h"
 #include "protocol/messages/add_raft_voter_response.h"
@@ -32,7 +33,6 @@ namespace {
 
 using controller::Voter;
 
-constexpr std::string_view kLog = "__cluster_metadata";
 constexpr std::chrono::milliseconds kTimeout(2'000);  // controller.quorum.request.timeout.ms
 
 client::Address address_of(const Voter& voter) {
@@ -52,7 +52,7 @@ const auto* part_of(const Result<Response, client::Error>& response) {
 template <class Request>
 auto& part_for(Request& request) {
   auto& topic = request.topics.emplace_back();
-  topic.topic_name = kLog;
+  topic.topic_name = kMetadataTopic;
   return topic.partitions.emplace_back();
 }
 
@@ -173,7 +173,7 @@ void VoterLink::fetch_snapshot(const Voter& leader, const controller::SnapshotFe
   message.replica_id = own_id_;
   message.max_bytes = static_cast<std::int32_t>(fetch.bytes_max);
   auto& topic = message.topics.emplace_back();
-  topic.name = kLog;
+  topic.name = kMetadataTopic;
   auto& partition = topic.partitions.emplace_back();
   partition.current_leader_epoch = fetch.leader_epoch;
   partition.snapshot_id.end_offset = fetch.snapshot.offset;

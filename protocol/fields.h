@@ -1,58 +1,67 @@
-// Visits the fields of generated messages, for code that treats many messages alike. Include the fields of
-// the messages in use from protocol/fields/*.h, or of all of them from protocol/fields/apis.h.
+// Constant tables that describe the requests and responses of brokers, for code that treats all APIs alike.
+// The generator writes them beside the codec; api/fields/message.h reads and changes messages with them.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <optional>
-#include <string>
+#include <span>
 #include <string_view>
-#include <type_traits>
-#include <utility>
-#include <vector>
+
+#include "protocol/api_key.h"
 
 namespace barnabas::protocol {
+
+class Reader;
+class Writer;
 
 // What a field identifies.
 enum class Entity : std::uint8_t { kNone, kTopic, kGroup, kTransactionalId, kProducerId, kBroker };
 
-// A string as a template argument.
-template <std::size_t N>
-struct FieldName {
-  consteval FieldName(const char (&source)[N]) { std::copy_n(source, N, text); }
-  char text[N] = {};
-};
-
-// Describes a field. Visitors get it as their first argument and read its constants.
-template <FieldName Name, Entity Identifies = Entity::kNone>
-struct Field {
-  static constexpr std::string_view name{Name.text, sizeof(Name.text) - 1};
-  static constexpr Entity entity = Identifies;
-};
-
-// Specialized for each struct by the generated headers.
-template <class Struct>
-struct Fields;
-
-template <class T>
-concept HasFields = requires { sizeof(Fields<std::remove_const_t<T>>); };
-
-// Calls visit(Field, member) for each field, in the order of the schema. Fields of other versions have their
-// default values.
-template <class Struct, class Visit>
-void for_each_field(Struct& message, Visit&& visit) {
-  Fields<std::remove_const_t<Struct>>::visit(message, std::forward<Visit>(visit));
+constexpr bool is_error_code(std::string_view field) {
+  return field == "error_code" || field == "partition_error_code";
 }
 
-template <class T>
-inline constexpr bool kIsVector = false;
-template <class T>
-inline constexpr bool kIsVector<std::vector<T>> = !std::is_same_v<T, std::uint8_t>;
+// Describes a type within the generated messages.
+struct Shape {
+  enum class Kind : std::uint8_t { kNumber, kReal, kText, kId, kBytes, kRecords, kStruct, kList, kOptional };
+  struct Member {
+    std::string_view name;
+    const Shape* shape;
+    std::uint16_t offset;
+    std::int16_t first_version;
+    std::int16_t last_version;
+    Entity entity = Entity::kNone;
+  };
 
-template <class T>
-inline constexpr bool kIsOptional = false;
-template <class T>
-inline constexpr bool kIsOptional<std::optional<T>> = true;
+  Kind kind = Kind::kNumber;
+  bool is_signed = false;
+  bool has_text = false;    // has strings, bytes or topic ids, at any depth
+  bool has_errors = false;  // has error codes, at any depth
+  std::uint16_t bytes = 0;
+  std::span<const Member> members = {};          // in the order of the schema
+  void (*move)(void* to, void* from) = nullptr;  // without `from`, assigns the default value
+  // Of lists, and of optional values, which count as lists with at most one item.
+  const Shape* item = nullptr;
+  std::size_t (*count)(void*) = nullptr;
+  void* (*first)(void*) = nullptr;
+  void (*resize)(void*, std::size_t) = nullptr;
+};
+
+// Describes a request or a response.
+struct MessageShape {
+  const Shape* body;
+  void* (*create)();
+  void (*destroy)(void*);
+  bool (*decode)(void*, Reader&, std::int16_t version);
+  void (*encode)(const void*, Writer&, std::int16_t version);
+};
+
+struct ApiShapes {
+  MessageShape request;
+  MessageShape response;
+};
+
+// Null for APIs that brokers do not serve.
+const ApiShapes* shapes_of(ApiKey key);
 
 }  // namespace barnabas::protocol

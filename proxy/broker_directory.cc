@@ -9,7 +9,7 @@
 namespace barnabas::proxy {
 namespace {
 
-const Logger logger("proxy.BrokerDirectory");
+const Logger directory_logger("proxy.BrokerDirectory");
 
 constexpr std::string_view kBrokerId = "{id}";
 
@@ -35,7 +35,8 @@ std::optional<Address> BrokerDirectory::advertise(std::int32_t id, const Address
     address = advertised(broker);
     if (std::exchange(broker.is_confirmed, true) && broker.upstream == upstream) return address;
     broker.upstream = upstream;
-    logger.info("Broker ", id, " of ", settings_.name, " at ", upstream, " is reached through ", address);
+    directory_logger.info("Broker ", id, " of ", settings_.name, " at ", upstream, " is reached through ",
+                          address);
   }
   changed_();
   return address;
@@ -75,8 +76,8 @@ void BrokerDirectory::restore(const RememberedBrokers& before) {
     const auto [first, last] = ports_for(broker.id);
     if (broker.port < first || broker.port > last || (!shares_port() && is_taken(broker.port))) continue;
     if (const std::string error = try_port(broker.port); !error.empty()) {
-      logger.warn("Broker ", broker.id, " of ", settings_.name,
-                  " gets a new port, its old one is not available: ", error);
+      directory_logger.warn("Broker ", broker.id, " of ", settings_.name,
+                            " gets a new port, its old one is not available: ", error);
     } else {
       brokers_.emplace(broker.id, Entry{broker});
     }
@@ -167,11 +168,12 @@ std::optional<std::uint16_t> BrokerDirectory::assign(std::int32_t id) {
     error = try_port(static_cast<std::uint16_t>(port));
     if (error.empty()) return static_cast<std::uint16_t>(port);
     if (first < last && !unreachable_.contains(id))
-      logger.warn("Skipping port ", port, " for broker ", id, " of ", settings_.name, ": ", error);
+      directory_logger.warn("Skipping port ", port, " for broker ", id, " of ", settings_.name, ": ", error);
   }
   if (const auto port = reuse(first, last)) return port;
   if (unreachable_.insert(id).second)
-    logger.error("Clients cannot reach broker ", id, " of ", settings_.name, ", see broker_ports: ", error);
+    directory_logger.error("Clients cannot reach broker ", id, " of ", settings_.name,
+                           ", see broker_ports: ", error);
   return std::nullopt;
 }
 
@@ -188,7 +190,8 @@ std::optional<std::uint16_t> BrokerDirectory::reuse(std::int64_t first, std::int
   if (oldest == nullptr) return std::nullopt;
   const std::int32_t id = oldest->id;
   const std::uint16_t port = oldest->port;
-  logger.info("Broker ", id, " has left ", settings_.name, "; its port ", port, " goes to a new broker");
+  directory_logger.info("Broker ", id, " has left ", settings_.name, "; its port ", port,
+                        " goes to a new broker");
   brokers_.erase(id);
   return port;
 }

@@ -15,7 +15,7 @@
 namespace barnabas::proxy {
 namespace {
 
-const Logger logger("proxy.Security");
+const Logger security_logger("proxy.Security");
 
 Result<security::TlsSettings, std::string> read_client_side(const std::string& path) {
   auto properties = read_properties(path);
@@ -30,7 +30,8 @@ Result<network::TransportFactory, std::string> read_client_tls(const ClusterSett
   const auto read = read_client_side(file);
   if (!read) return unexpected(read.error());
   if (has_sasl && !read->own.is_set()) {
-    logger.warn("Clients of ", settings.name, " log in without TLS: ", file, " has no ssl.keystore.location");
+    security_logger.warn("Clients of ", settings.name, " log in without TLS: ", file,
+                         " has no ssl.keystore.location");
     return network::TransportFactory();
   }
   const auto tls =

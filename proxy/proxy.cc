@@ -10,7 +10,7 @@
 namespace barnabas::proxy {
 namespace {
 
-const Logger logger("proxy.Proxy");
+const Logger proxy_logger("proxy.Proxy");
 
 constexpr std::chrono::milliseconds kRetirement(30'000);
 
@@ -186,7 +186,7 @@ void Proxy::save_state() {
     for (const ClusterPtr& cluster : clusters())
       state[cluster->settings().name] = cluster->brokers().remember();
     if (const std::string error = write_state(state_file_, state); !error.empty())
-      logger.error("The ports of the brokers will change with the next start: ", error);
+      proxy_logger.error("The ports of the brokers will change with the next start: ", error);
   });
 }
 

@@ -7,7 +7,7 @@
 namespace barnabas::proxy {
 namespace {
 
-const Logger logger("proxy.SilentServers");
+const Logger servers_logger("proxy.SilentServers");
 
 constexpr std::chrono::milliseconds kRound(500);
 constexpr int kMostUnaskedRounds = 120;
@@ -19,7 +19,7 @@ void SilentServers::add(const Address& server, std::shared_ptr<const security::C
     const MutexLock lock(mutex_);
     if (!unasked_rounds_.emplace(server, 0).second) return;
   }
-  logger.info("Server ", server, " of ", cluster_, " does not answer; clients bootstrap from others");
+  servers_logger.info("Server ", server, " of ", cluster_, " does not answer; clients bootstrap from others");
   client::ConnectionOptions to{.host = server.host,
                                .port = server.port,
                                .client_id = "barnabas-proxy",
@@ -41,7 +41,7 @@ void SilentServers::probe(const client::ConnectionOptions& to,
                           std::shared_ptr<client::Connection> connection) {
   const Address server{to.host, to.port};
   const bool answers = connection && connection->was_ready();
-  if (answers) logger.info("Server ", server, " of ", cluster_, " answers again");
+  if (answers) servers_logger.info("Server ", server, " of ", cluster_, " answers again");
   bool ends = false;
   {
     const MutexLock lock(mutex_);

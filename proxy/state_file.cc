@@ -8,12 +8,13 @@
 #include <nlohmann/json.hpp>
 
 #include "common/file_reader.h"
+#include "common/json.h"
 #include "common/text.h"
 
 namespace barnabas::proxy {
 namespace {
 
-using Json = nlohmann::json;
+using Json = json::Value;
 
 Address address_in(const Json& json) {
   return {json.at("host").get<std::string>(), json.at("port").get<std::uint16_t>()};
@@ -32,9 +33,11 @@ Result<BrokersByCluster, std::string> read_state(const std::string& path) {
   if (!path_exists(path)) return BrokersByCluster();
   const auto text = read_file_bytes(path, FileKind::kRegular, kMostBytes);
   if (!text) return unexpected(text.error());
+  const auto parsed = json::parse(*text, {.what = "It", .refuses_duplicates = false});
+  if (!parsed) return unexpected(concat(path, " is not a state file of the proxy: ", parsed.error()));
+  const Json& document = *parsed;
   try {
     BrokersByCluster state;
-    const Json document = Json::parse(*text);
     for (const auto& [name, brokers] : document.at("clusters").items()) {
       for (const Json& broker : brokers) state[name].brokers.push_back(parse_broker(broker));
     }
@@ -64,7 +67,7 @@ std::string write_state(const std::string& path, const BrokersByCluster& state) 
   const std::string draft = path + ".new";
   std::ofstream file(draft, std::ios::binary);
   const Json document{{"clusters", std::move(clusters)}, {"bootstrap_servers", std::move(servers)}};
-  file << document.dump(2, ' ', false, Json::error_handler_t::replace) << '\n';
+  file << json::print_indented(document, 2) << '\n';
   file.close();
   if (!file || std::rename(draft.c_str(), path.c_str()) != 0)
     return concat("cannot write ", path, ": ", std::string_view(std::strerror(errno)));

@@ -8,7 +8,7 @@
 namespace barnabas::proxy {
 namespace {
 
-const Logger logger("proxy.Upstreams");
+const Logger upstreams_logger("proxy.Upstreams");
 
 }  // namespace
 
@@ -74,13 +74,15 @@ bool Upstreams::is_own(const network::SocketAddress& address) const {
 }
 
 void Upstreams::explain_missing_login(const Address& client, std::int64_t now_ns) {
-  constexpr std::int64_t kBetweenLinesNs = 60'000'000'000;
+  constexpr std::int64_t kBetweenWarningsNs = 60'000'000'000;
   std::int64_t due_ns = explains_at_ns_;
-  if (now_ns < due_ns || !explains_at_ns_.compare_exchange_strong(due_ns, now_ns + kBetweenLinesNs)) return;
-  logger.warn("A broker of ", settings_.name, " has disconnected ", client,
-              ", which did not log in. The login in upstream_security is only for the proxy's own requests; "
-              "to use it for clients, set upstream_identities to \"*=",
-              settings_.upstream_security, "\"");
+  if (now_ns < due_ns || !explains_at_ns_.compare_exchange_strong(due_ns, now_ns + kBetweenWarningsNs))
+    return;
+  upstreams_logger.warn(
+      "A broker of ", settings_.name, " has disconnected ", client,
+      ", which did not log in. The login in upstream_security is only for the proxy's own requests; "
+      "to use it for clients, set upstream_identities to \"*=",
+      settings_.upstream_security, "\"");
 }
 
 }  // namespace barnabas::proxy

@@ -16,7 +16,7 @@ using protocol::ErrorCode;
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-const Logger logger("registry.Store");
+const Logger store_logger("registry.Store");
 
 // Far above the ids that a cluster gives out.
 constexpr std::int64_t kSharedProducerId = 0x7363'6865'6d61'7300;
@@ -63,7 +63,8 @@ Result<void, Error> Store::Copy::add(ByteView batches, const std::string& topic)
   const auto see = [&](const client::ReceivedRecord& one) {
     const std::string why = state.apply(text_of(one.record->key).value_or(""), text_of(one.record->value),
                                         one.offset, one.timestamp);
-    if (!why.empty()) logger.warn("Skipping the record at offset ", one.offset, " of ", topic, ". ", why);
+    if (!why.empty())
+      store_logger.warn("Skipping the record at offset ", one.offset, " of ", topic, ". ", why);
     return true;
   };
   const auto read = client::read_fetched({topic, 0}, batches, client::HiddenBatches({}), next_offset, see);
@@ -108,7 +109,7 @@ void Store::follow() {
     if (pause.count() > 0)
       trouble_ = concat("Cannot read the topic ", options_.topic, ": ", done.error(), ".");
     if (!trouble_.empty() && steady_clock::now() >= next_warning) {
-      logger.warn(trouble_, " Trying again");
+      store_logger.warn(trouble_, " Trying again");
       next_warning = steady_clock::now() + kWarningInterval;
     }
     pause = std::clamp(2 * pause, kFirstPause, kLongestPause);
@@ -158,8 +159,8 @@ Result<void, Error> Store::load(const Place& place) {
   }
   const ExclusiveLock lock(copy_mutex_);
   if (copy_) {
-    logger.warn("The topic ", options_.topic, " was replaced or cut. It now has ",
-                fresh->state.subjects().size(), " subjects, and had ", copy_->state.subjects().size());
+    store_logger.warn("The topic ", options_.topic, " was replaced or cut. It now has ",
+                      fresh->state.subjects().size(), " subjects, and had ", copy_->state.subjects().size());
     fresh->state.keep_highest_ids(copy_->state);
     fresh->batch_count += copy_->batch_count + 1;  // a writer that waits decides again
   }

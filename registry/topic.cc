@@ -23,7 +23,7 @@ using client::refusal;
 using client::Target;
 using protocol::ErrorCode;
 
-const Logger logger("registry.Topic");
+const Logger topic_logger("registry.Topic");
 
 constexpr std::chrono::seconds kWaitForBrokers(20);
 
@@ -98,7 +98,7 @@ Result<void, Error> Topic::create(std::size_t brokers) const {
   const auto& result = response->topics.front();
   if (protocol::error_from_wire(result.error_code) == ErrorCode::kTopicAlreadyExists) return {};
   if (result.error_code != 0) return refusal(result.error_code, result.error_message);
-  logger.info("Created the topic ", options_.topic, " for schemas, with replication factor ", replicas);
+  topic_logger.info("Created the topic ", options_.topic, " for schemas, with replication factor ", replicas);
   return {};
 }
 

@@ -18,7 +18,7 @@
 namespace barnabas::security {
 namespace {
 
-const Logger logger("security.Listeners");
+const Logger listener_logger("security.Listeners");
 
 std::int64_t number_or(const SettingLookup& settings, std::string_view name, std::int64_t otherwise) {
   const auto text = settings(name);
@@ -68,7 +68,7 @@ Result<Begin, std::string> begin_plain(const Source& source) {
   if (const auto entry = source.jaas(); !entry) return unexpected(entry.error());
   const auto passwords = std::make_shared<const Passwords>(passwords_in(*source.modules()));
   if (passwords->empty())
-    logger.warn(
+    listener_logger.warn(
         "Listener ", source.listener,
         " has no users for PLAIN: its JAAS entry needs a PlainLoginModule with user_NAME=\"PASSWORD\"");
   return Begin([passwords] { return plain_server(passwords); });
@@ -114,9 +114,9 @@ Result<std::shared_ptr<KeySet>, std::string> follow_keys(const Source& source, c
   const auto request = request_to_provider(url, source.settings, source.jaas().value_or(JaasEntry()));
   if (!request) return unexpected(request.error());
   if (url.starts_with("http:"))
-    logger.warn("Listener ", source.listener,
-                " gets the keys for tokens without TLS, so they can be forged on the way. ",
-                "Use https in sasl.oauthbearer.jwks.endpoint.url");
+    listener_logger.warn("Listener ", source.listener,
+                         " gets the keys for tokens without TLS, so they can be forged on the way. ",
+                         "Use https in sasl.oauthbearer.jwks.endpoint.url");
   const auto file = http::path_of_file_url(url);
   // A file that does not exist yet may come later; any other obstacle stays.
   if (file && path_exists(*file))
@@ -148,9 +148,9 @@ Result<Begin, std::string> begin_oauthbearer(const Source& source) {
     const auto entry = source.jaas();
     if (!entry) return unexpected(entry.error());
     check = check_unsecured(unsecured_rules(*entry), source.environment.clock);
-    logger.warn("Listener ", source.listener,
-                " accepts OAUTHBEARER tokens without a signature, which anybody can ",
-                "make. Set sasl.oauthbearer.jwks.endpoint.url for signed ones");
+    listener_logger.warn("Listener ", source.listener,
+                         " accepts OAUTHBEARER tokens without a signature, which anybody can ",
+                         "make. Set sasl.oauthbearer.jwks.endpoint.url for signed ones");
   } else {
     auto keys = follow_keys(source, url);
     if (!keys) return unexpected(std::move(keys.error()));

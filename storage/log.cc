@@ -11,7 +11,7 @@
 
 namespace barnabas::storage {
 namespace {
-const Logger logger("storage.Log");
+const Logger segments_logger("storage.Log");
 }
 
 Log::Log(LogEnvironment& environment, LogIdentity identity, std::shared_ptr<const LogConfig> config)
@@ -109,7 +109,7 @@ std::unexpected<StorageError> Log::sync_failure(const IoError& error) const {
 
 std::unexpected<StorageError> Log::fatal_failure(const IoError& error) const {
   offline_.store(true, std::memory_order_release);
-  logger.error("I/O error in ", partition_, ": ", error.to_string());
+  segments_logger.error("I/O error in ", partition_, ": ", error.to_string());
   if (environment_.on_io_error) environment_.on_io_error(parent_path(directory()), error);
   return std::unexpected(StorageError{StorageErrorCode::kIo, error.to_string()});
 }

@@ -9,7 +9,7 @@
 
 namespace barnabas::storage {
 namespace {
-const Logger logger("storage.Log");
+const Logger cut_logger("storage.Log");
 }
 
 void Log::advance_log_start(std::int64_t offset) {
@@ -106,7 +106,7 @@ StorageResult<std::size_t> Log::enforce_retention() {
   const std::vector<SegmentPtr> removed(segments.begin(),
                                         segments.begin() + static_cast<std::ptrdiff_t>(count));
   const std::int64_t start = segments[count]->base_offset();
-  logger.info("Deleting ", count, " segments of ", partition_, " up to offset ", start);
+  cut_logger.info("Deleting ", count, " segments of ", partition_, " up to offset ", start);
   advance_log_start(start);
   if (auto done = remove_segments(removed); !done) return std::unexpected(done.error());
   return count;

@@ -16,8 +16,8 @@
 namespace barnabas::storage {
 namespace {
 
-const Logger logger("storage.LogLoader");
-constexpr std::string_view kLog = ".log", kSnapshot = ".snapshot", kEpochs = "leader-epoch-checkpoint";
+const Logger loader_logger("storage.LogLoader");
+constexpr std::string_view kLogSuffix = ".log", kSnapshot = ".snapshot", kEpochs = "leader-epoch-checkpoint";
 
 bool is_index_name(std::string_view name) {
   return name.ends_with(".index") || name.ends_with(".timeindex") || name.ends_with(".txnindex");
@@ -131,7 +131,7 @@ StorageResult<void> LogLoader::finish_compaction() {
     if (!offset || *offset < from || *offset >= to || name.ends_with(".swap") || !names_.contains(name))
       continue;
     if (name.ends_with(kSnapshot)) snapshots_.erase(*offset);
-    if (name.ends_with(kLog) || name.ends_with(kSnapshot) || is_index_name(name))
+    if (name.ends_with(kLogSuffix) || name.ends_with(kSnapshot) || is_index_name(name))
       if (auto done = remove(name); !done) return done;
   }
   for (const std::string& name : swaps)
@@ -152,7 +152,7 @@ StorageResult<void> LogLoader::read_metadata() {
     else if (!known && options_.clean)
       return std::unexpected(known.error());
     else if (!known)
-      logger.warn("Unreadable ", kPartitionMetadataName, " of ", log_.partition_, " after a crash");
+      loader_logger.warn("Unreadable ", kPartitionMetadataName, " of ", log_.partition_, " after a crash");
   }
   if (!names_.contains(std::string(kEpochs))) return {};
   const auto content = read_file(files, path_of(std::string(kEpochs)));
@@ -163,7 +163,7 @@ StorageResult<void> LogLoader::read_metadata() {
     log_.epochs_ = std::move(*epochs);
     return {};
   }
-  logger.warn("Rebuilding the leader epochs of ", log_.partition_, ": ", epochs.error().message);
+  loader_logger.warn("Rebuilding the leader epochs of ", log_.partition_, ": ", epochs.error().message);
   epochs_lost_ = log_.epochs_dirty_ = true;
   return {};
 }
@@ -173,7 +173,7 @@ StorageResult<void> LogLoader::open_segments() {
   const auto config = log_.config();
   std::set<std::int64_t> bases;
   for (const std::string& name : names_)
-    if (const auto offset = offset_of_name(name); offset && name == name_of(*offset, kLog))
+    if (const auto offset = offset_of_name(name); offset && name == name_of(*offset, kLogSuffix))
       bases.insert(*offset);
   for (const std::string& name : std::set<std::string>(names_))
     if (const auto offset = offset_of_name(name); offset && is_index_name(name) && !bases.contains(*offset))
@@ -182,7 +182,7 @@ StorageResult<void> LogLoader::open_segments() {
   const auto directory = std::make_shared<const std::string>(directory_);
   std::vector<SegmentPtr> segments;
   for (const std::int64_t base : bases) {
-    const auto info = environment.files.info(path_of(name_of(base, kLog)));
+    const auto info = environment.files.info(path_of(name_of(base, kLogSuffix)));
     if (!info) return log_.io_failure(info.error());
     auto segment = std::make_shared<Segment>(environment.files, environment.descriptors, directory, base,
                                              config->index_interval_bytes, environment.clock.wall_ms());
@@ -226,16 +226,16 @@ StorageResult<void> LogLoader::find_end() {
     if (end && *end) {
       end_offset_ = (*end)->offset;
       if (!(*end)->behind_damage) return {};
-      logger.warn("Damaged batch in ", segments.back()->path(kLog), ": ", log_.partition_,
-                  " continues in a new segment");
+      loader_logger.warn("Damaged batch in ", segments.back()->path(kLogSuffix), ": ", log_.partition_,
+                         " continues in a new segment");
       segments.back()->set_durable(true);
       return log_.add_segment(end_offset_);
     }
     first = segments.size() - 1;
   }
   if (options_.clean)
-    logger.warn("Recovering ", log_.partition_, " from segment ", segments[first]->base_offset(),
-                " although the last stop was clean");
+    loader_logger.warn("Recovering ", log_.partition_, " from segment ", segments[first]->base_offset(),
+                       " although the last stop was clean");
   return recover(first);
 }
 
@@ -271,8 +271,8 @@ IoResult<bool> LogLoader::is_message_set(File& file, std::int64_t position, std:
 StorageResult<void> LogLoader::drop_segments(std::size_t first) {
   const auto& segments = log_.segments_for_writer();
   for (std::size_t i = segments.size(); i-- > first;) {
-    logger.warn("Deleting segment ", segments[i]->base_offset(), " of ", log_.partition_,
-                ", because records next to it are invalid or missing");
+    loader_logger.warn("Deleting segment ", segments[i]->base_offset(), " of ", log_.partition_,
+                       ", because records next to it are invalid or missing");
     log_.size_bytes_.fetch_sub(segments[i]->size());
     if (auto done = segments[i]->remove_files(); !done) return log_.io_failure(done.error());
     segments[i]->close_files();
@@ -286,8 +286,8 @@ StorageResult<void> LogLoader::drop_segments(std::size_t first) {
 StorageResult<void> LogLoader::settle_offsets() {
   const auto& segments = log_.segments_for_writer();
   if (!segments.empty() && end_offset_ < options_.log_start_offset) {
-    logger.warn(log_.partition_, " ends at ", end_offset_, ", below its log start offset ",
-                options_.log_start_offset, ": deleting its records and continuing there");
+    loader_logger.warn(log_.partition_, " ends at ", end_offset_, ", below its log start offset ",
+                       options_.log_start_offset, ": deleting its records and continuing there");
     if (auto done = drop_segments(0); !done) return done;
     if (auto done = delete_snapshots(); !done) return done;
     {
@@ -379,7 +379,7 @@ StorageResult<bool> LogLoader::load_snapshot(std::int64_t end) {
         log_.last_snapshot_offset_ = *offset;
         continue;
       }
-      logger.warn("Deleting ", path_of(name), ": ", done.error().message);
+      loader_logger.warn("Deleting ", path_of(name), ": ", done.error().message);
     }
     snapshots_.erase(*offset);
     if (auto done = remove(name); !done) return std::unexpected(done.error());
@@ -420,7 +420,8 @@ IoResult<void> LogLoader::replay_batch(const records::BatchView& batch, Segment*
   how.origin = AppendOrigin::kReplication;
   const auto checked = producers.check(batch, batch.base_offset(), how, changes_);
   if (!checked) {
-    logger.warn("Ignoring the producer of a batch in ", log_.partition_, ": ", checked.error().message);
+    loader_logger.warn("Ignoring the producer of a batch in ", log_.partition_, ": ",
+                       checked.error().message);
     return {};
   }
   producers.apply(changes_);

@@ -10,7 +10,7 @@
 namespace barnabas::storage {
 namespace {
 
-const Logger logger("storage.LogManager");
+const Logger manager_logger("storage.LogManager");
 constexpr std::size_t kNameBytesMax = 255;
 // From this many logs on, one sync of the file system replaces the syncs of single files.
 constexpr std::size_t kSyncAllFrom = 8;
@@ -129,7 +129,7 @@ void LogManager::set_on_offline(std::function<void(const Uuid&, const std::strin
 
 void LogManager::set_full(LogDirectory& directory) {
   if (directory.is_full.exchange(true)) return;
-  logger.error("Log directory ", directory.path(), " is full; free some space");
+  manager_logger.error("Log directory ", directory.path(), " is full; free some space");
   if (on_full_) on_full_();
 }
 
@@ -143,7 +143,7 @@ std::vector<Uuid> LogManager::check_space() {
     if (is_full)
       full.push_back(directory->id());
     else
-      logger.info("Log directory ", directory->path(), " has free space again");
+      manager_logger.info("Log directory ", directory->path(), " has free space again");
   }
   return full;
 }
@@ -151,7 +151,7 @@ std::vector<Uuid> LogManager::check_space() {
 void LogManager::set_offline(const std::string& path, const std::string& reason) {
   LogDirectory* directory = directory_by_path(path);
   if (directory == nullptr || !directory->set_offline()) return;
-  logger.error("Log directory ", path, " goes offline: ", reason);
+  manager_logger.error("Log directory ", path, " goes offline: ", reason);
   {
     const SharedLock lock(mutex_);
     for (const auto* logs : {&logs_, &futures_})
@@ -401,7 +401,7 @@ std::optional<std::int64_t> LogManager::previous_broker_epoch() const {
 bool LogManager::failed(LogDirectory& directory, const StorageResult<void>& done) {
   if (done) return false;
   if (done.error().code == StorageErrorCode::kNoSpace)
-    logger.error(directory.path(), ": ", done.error().to_string());
+    manager_logger.error(directory.path(), ": ", done.error().to_string());
   else
     set_offline(directory.path(), done.error().to_string());
   return true;
@@ -420,7 +420,7 @@ void LogManager::sync_new_partitions(LogDirectory& directory) {
   if (synced)
     for (const auto& log : created) log->metadata_was_synced();
   else if (synced.error().is_too_many_files())
-    logger.error(synced.error().to_string());
+    manager_logger.error(synced.error().to_string());
   else
     set_offline(directory.path(), synced.error().to_string());
 }
@@ -503,14 +503,14 @@ void LogManager::flush_due_logs() {
   for (const auto& log : logs())
     if (!log->is_offline())
       if (auto done = log->flush_if_due(); !done)
-        logger.error("Cannot flush ", log->partition(), ": ", done.error().to_string());
+        manager_logger.error("Cannot flush ", log->partition(), ": ", done.error().to_string());
 }
 
 void LogManager::enforce_retention() {
   for (const auto& log : logs())
     if (!log->is_offline())
       if (auto done = log->enforce_retention(); !done && done.error().code != StorageErrorCode::kClosed)
-        logger.error("Cannot apply retention to ", log->partition(), ": ", done.error().to_string());
+        manager_logger.error("Cannot apply retention to ", log->partition(), ": ", done.error().to_string());
 }
 
 void LogManager::delete_pending_files() {
@@ -529,7 +529,7 @@ bool LogManager::close_logs(LogDirectory& directory) {
   const bool sync_all = static_cast<std::size_t>(changed) >= kSyncAllFrom;
   for (const auto& log : logs)
     if (auto done = log->close(!sync_all); !done) {
-      logger.error("Cannot close ", log->partition(), ": ", done.error().to_string());
+      manager_logger.error("Cannot close ", log->partition(), ": ", done.error().to_string());
       return false;
     }
   if (!sync_all) return true;

@@ -10,7 +10,7 @@
 namespace barnabas::storage {
 namespace {
 
-const Logger logger("storage.LogManager");
+const Logger load_logger("storage.LogManager");
 constexpr std::string_view kMetadataLog = "__cluster_metadata-0", kRemoteCache = "remote-log-index-cache";
 constexpr std::string_view kFuture = "-future";
 // Clean partitions per loading thread: fewer are not worth another thread.
@@ -70,7 +70,7 @@ bool LogManager::prepare_directory(LogDirectory& directory, Loading& loading) {
       return false;
     }
     // Kafka takes the directory offline here. Verifying every record instead loses nothing.
-    logger.warn(found.error().message, "; every log of the directory is recovered");
+    load_logger.warn(found.error().message, "; every log of the directory is recovered");
     directory.was_clean = false;
     return true;
   };
@@ -84,7 +84,7 @@ bool LogManager::prepare_directory(LogDirectory& directory, Loading& loading) {
     return false;
   }
   if (!cleaned)
-    logger.warn(cleaned.error().message, "; all compacted logs count as dirty in ", directory.path());
+    load_logger.warn(cleaned.error().message, "; all compacted logs count as dirty in ", directory.path());
   {
     const MutexLock checkpoints(checkpoints_);
     cleaner_offsets_[&directory] = cleaned ? std::move(*cleaned) : OffsetMap{};
@@ -101,11 +101,12 @@ bool LogManager::prepare_directory(LogDirectory& directory, Loading& loading) {
       deletions_.add_directory(join_path(directory.path(), entry.name), clock_.monotonic_ms());
     } else if (entry.name.ends_with("-stray")) {
       strays_.add(join_path(directory.path(), entry.name));
-      logger.warn("Leaving ", join_path(directory.path(), entry.name), " alone");
+      load_logger.warn("Leaving ", join_path(directory.path(), entry.name), " alone");
     } else if (auto partition = parse_partition(without_suffix(entry.name))) {
       loading.jobs.push_back({&directory, std::move(*partition), entry.name, &offsets});
     } else {
-      logger.warn("Ignoring a directory that is not a partition: ", join_path(directory.path(), entry.name));
+      load_logger.warn("Ignoring a directory that is not a partition: ",
+                       join_path(directory.path(), entry.name));
     }
   }
   return true;
@@ -169,7 +170,7 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
   auto log = Log::open(environment_, {partition, {}, join_path(directory->path(), name)}, std::move(config),
                        options);
   if (!log) {
-    logger.error("Cannot load ", name, " from ", directory->path(), ": ", log.error().to_string());
+    load_logger.error("Cannot load ", name, " from ", directory->path(), ": ", log.error().to_string());
     if (!is_future) {
       const ExclusiveLock lock(mutex_);
       unloaded_.emplace(partition, Unloaded{directory, options});
@@ -224,7 +225,7 @@ StorageResult<std::shared_ptr<Log>> LogManager::load_again(const TopicPartition&
   }
   if (known != topic_id && !topic_id.is_zero())
     if (auto done = (*log)->set_topic_id(topic_id); !done) return std::unexpected(done.error());
-  logger.info("Loaded ", partition, " from ", found.directory->path(), " after an earlier failure");
+  load_logger.info("Loaded ", partition, " from ", found.directory->path(), " after an earlier failure");
   const ExclusiveLock lock(mutex_);
   unloaded_.erase(partition);
   logs_.emplace(partition, Placed{*log, found.directory});
@@ -243,7 +244,7 @@ void LogManager::make_stray(LogDirectory& directory, Log& log) {
 
 // Takes a replica that is not in the cluster metadata out of service. Its files are kept under another name.
 void LogManager::set_aside(LogDirectory& directory, Log& log, const std::string& name) {
-  logger.warn(log.partition(), " is unknown to the metadata: renamed to ", name);
+  load_logger.warn(log.partition(), " is unknown to the metadata: renamed to ", name);
   const std::string path = join_path(directory.path(), name);
   auto done = log.close();
   if (done) done = log.rename_directory(path);
@@ -251,7 +252,7 @@ void LogManager::set_aside(LogDirectory& directory, Log& log, const std::string&
   if (done) {
     strays_.add(path);
   } else {
-    logger.error("Cannot put ", log.partition(), " aside: ", done.error().to_string());
+    load_logger.error("Cannot put ", log.partition(), " aside: ", done.error().to_string());
   }
   log.abandon();
   const MutexLock checkpoints(checkpoints_);

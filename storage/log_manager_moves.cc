@@ -9,7 +9,7 @@
 namespace barnabas::storage {
 namespace {
 
-const Logger logger("storage.LogManager");
+const Logger moves_logger("storage.LogManager");
 
 }  // namespace
 
@@ -158,10 +158,10 @@ void LogManager::take_up_moves(const LoadPlan& plan) {
     if (!plan.directory_of || plan.directory_of(partition) != copy.directory->id()) continue;
     const auto done = copy.log->rename_directory(join_path(copy.directory->path(), partition.to_string()));
     if (!done) {
-      logger.error("Cannot complete the move of ", partition, ": ", done.error().to_string());
+      moves_logger.error("Cannot complete the move of ", partition, ": ", done.error().to_string());
       continue;
     }
-    logger.info("Completed the move of ", partition, " to ", copy.directory->path());
+    moves_logger.info("Completed the move of ", partition, " to ", copy.directory->path());
     copy.directory->has_unsynced_removals = true;
     const ExclusiveLock lock(mutex_);
     futures_.erase(partition);

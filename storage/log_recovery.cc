@@ -10,7 +10,7 @@
 namespace barnabas::storage {
 namespace {
 
-const Logger logger("storage.LogLoader");
+const Logger recovery_logger("storage.LogLoader");
 constexpr std::size_t kWindowBytes = 1 << 20;
 
 }  // namespace
@@ -200,8 +200,8 @@ StorageResult<void> LogLoader::Recovery::finish(Scan& scan) {
       if (auto done = segment.store_indexes(); !done) return log_.io_failure(done.error());
     return {};
   }
-  logger.warn("Removing ", segment.size() - scan.good_bytes, " bytes from ", segment.path(".log"),
-              " at position ", scan.good_bytes, ", offset ", loader_.end_offset_, ": ", scan.fault);
+  recovery_logger.warn("Removing ", segment.size() - scan.good_bytes, " bytes from ", segment.path(".log"),
+                       " at position ", scan.good_bytes, ", offset ", loader_.end_offset_, ": ", scan.fault);
   auto file = segment.file();
   if (!file) return log_.io_failure(file.error());
   if (auto cut = (*file)->truncate(scan.good_bytes); !cut) return log_.io_failure(cut.error());

@@ -6,7 +6,7 @@
 
 namespace barnabas::storage {
 namespace {
-const Logger logger("storage.PendingDeletions");
+const Logger deletions_logger("storage.PendingDeletions");
 }
 
 void PendingDeletions::add(std::string path, std::int64_t due_ms, bool is_directory) {
@@ -38,7 +38,7 @@ std::size_t PendingDeletions::run(FileSystem& files, std::int64_t now_ms) {
     if (done)
       ++removed;
     else if (!done.error().is_not_found())
-      logger.warn("Cannot remove ", item.path, ": ", done.error().to_string());
+      deletions_logger.warn("Cannot remove ", item.path, ": ", done.error().to_string());
   }
   return removed;
 }

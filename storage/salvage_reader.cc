@@ -10,7 +10,7 @@
 namespace barnabas::storage {
 namespace {
 
-const Logger logger("storage.SalvageReader");
+const Logger salvage_logger("storage.SalvageReader");
 
 constexpr std::size_t kSearchBytes = 64 << 10;
 
@@ -99,8 +99,8 @@ StorageResult<void> SalvageReader::pass_over(ScanOutcome outcome) {
     to = *found;
   }
   ++damages_;
-  logger.error("Skipping ", to - from, " damaged bytes at position ", from, " of ", segment_->path(".log"),
-               ", after offset ", last_offset_);
+  salvage_logger.error("Skipping ", to - from, " damaged bytes at position ", from, " of ",
+                       segment_->path(".log"), ", after offset ", last_offset_);
   scanner_.emplace(*file_, to, segment_bytes_, BatchScanner::Depth::kWhole, window_bytes_);
   return {};
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tests the output and the files of ./dev, with stubs for apt-get, docker, ninja and others."""
 import json
+import re
 import shutil
 import subprocess
 import sys
@@ -9,8 +10,8 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).parent.parent
-TOOLS = ["bash", "cat", "cp", "dirname", "env", "find", "grep", "mkdir", "mktemp", "paste", "rm", "sed",
-         "sort", "stat", "tail", "tee"]
+TOOLS = ["bash", "cat", "cp", "dirname", "env", "find", "grep", "mkdir", "mktemp", "nproc", "paste", "rm",
+         "sed", "sort", "stat", "tail", "tee"]
 
 
 class Dev(unittest.TestCase):
@@ -27,12 +28,13 @@ class Dev(unittest.TestCase):
 
     def tool(self, name, script):
         path = self.tools / name
+        path.unlink(missing_ok=True)  # it may be a link to the real tool
         path.write_text(f"#!/bin/bash\n{script}\n")
         path.chmod(0o755)
 
-    def dev(self, *arguments):
-        return subprocess.run(["bash", self.root / "dev", *arguments], env={"PATH": str(self.tools)},
-                              text=True, stdin=subprocess.DEVNULL, check=False, capture_output=True,
+    def dev(self, *arguments, **variables):
+        return subprocess.run(["bash", self.root / "dev", *arguments], text=True, stdin=subprocess.DEVNULL,
+                              env={"PATH": str(self.tools), **variables}, check=False, capture_output=True,
                               timeout=60)
 
     def test_without_root_and_sudo_it_says_what_root_is_to_install(self):
@@ -56,6 +58,56 @@ class Dev(unittest.TestCase):
                 self.assertEqual(self.dev("deps", "build").returncode, 0)
                 installed = set((self.root / "calls").read_text().split())
                 self.assertEqual(installed & {"libboost1.81-dev", "libboost-dev"}, {wanted})
+
+    def test_the_compiler_is_clang_where_it_can_be_installed(self):
+        self.tool("dpkg-query", "[ ${*: -1} != clang-19 ] && echo installed")
+        self.tool("apt-get", "echo $* >>calls")
+        offered = "echo Packages"
+        for user, offers, wanted in [(0, offered, True), (0, "", False), (1000, offered, False)]:
+            with self.subTest(user=user, offers=offers):
+                (self.root / "calls").write_text("")
+                self.tool("id", f"echo {user}")
+                self.tool("apt-cache", offers)
+                self.assertEqual(self.dev("deps", "build").returncode, 0)
+                self.assertEqual("clang-19" in (self.root / "calls").read_text(), wanted)
+
+    def test_the_number_of_compilers_follows_cores_memory_and_the_limit_of_a_container(self):
+        system = self.root / "system"
+        (system / "proc").mkdir(parents=True)
+        (system / "sys/fs/cgroup").mkdir(parents=True)
+        self.tool("nproc", "echo 10")
+        self.tool("cmake", "mkdir -p build/release; echo CMAKE_CXX_COMPILER:FILEPATH=clang++ >$cache")
+        self.tool("ninja", "echo $4 >jobs")
+        for free_kb, limit, given, jobs in [(64_000_000, "max", "", 10), (7_000_000, "max", "", 5),
+                                            (64_000_000, 4_000_000_000, "", 3), (500_000, "max", "", 1),
+                                            (500_000, "max", "4", 4)]:
+            with self.subTest(free_kb=free_kb, limit=limit, given=given):
+                (system / "proc/meminfo").write_text(f"MemTotal: 99000000 kB\nMemAvailable: {free_kb} kB\n")
+                (system / "sys/fs/cgroup/memory.max").write_text(f"{limit}\n")
+                self.dev("build", BARNABAS_SYSTEM=str(system), BARNABAS_JOBS=given,
+                         cache="build/release/CMakeCache.txt")
+                self.assertEqual((self.root / "jobs").read_text(), f"{jobs}\n")
+
+    def test_test_uses_the_build_of_run_and_installs_no_linter(self):
+        self.tool("id", "echo 0")
+        self.tool("dpkg-query", "exit 1")
+        self.tool("apt-cache", "echo Packages")
+        for name in ["apt-get", "cmake", "ninja"]:
+            self.tool(name, f"echo {name} $* >>calls")
+        for summary, code, line in [("100% tests passed, 0 tests failed out of 3", 0, "3 passed, 0 failed"),
+                                    ("67% tests passed, 1 tests failed out of 3", 1, "2 passed, 1 failed"),
+                                    ("No tests were found!!!", 1, "No tests were found!!!")]:
+            with self.subTest(summary):
+                self.tool("ctest", f"echo '{summary}'")
+                done = self.dev("test")
+                self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (code, line), done.stderr)
+        calls = (self.root / "calls").read_text()
+        self.assertIn("ninja -C build/release", calls)
+        self.assertNotRegex(calls, "clang-format|clang-tidy|build/dev")
+
+    def test_ci_runs_the_test_command_of_the_readme(self):
+        command = re.search(r"^    (\./dev test[^#]*?) +#", (ROOT / "README.md").read_text(), re.MULTILINE)[1]
+        self.assertRegex((ROOT / ".ci/run").read_text(), rf"\nstep test \d+ {re.escape(command)}\n")
 
     def test_without_apt_cmake_names_what_is_missing(self):
         self.tool("cmake", "echo Could NOT find OpenSSL; exit 1")

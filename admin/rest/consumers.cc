@@ -10,7 +10,7 @@
 namespace barnabas::admin::rest {
 namespace {
 
-const Logger logger("admin.RestProxy");
+const Logger consumers_logger("admin.RestProxy");
 
 constexpr std::string_view kSettings =
     "name, id, format, auto.offset.reset, auto.commit.enable, consumer.request.timeout.ms, requestWaitMs, "
@@ -96,8 +96,8 @@ void Consumers::expire_later(const Key& key, const std::shared_ptr<Entry>& entry
     const auto now = std::chrono::steady_clock::now();
     const auto left = (own->turns.empty() ? own->used : now) + parts_.options.instance_timeout - now;
     if (left.count() > 0) return expire_later(key, own, std::chrono::ceil<std::chrono::milliseconds>(left));
-    logger.info("Consumer ", percent_encode(key.second), " of group ", percent_encode(key.first),
-                " has expired without a request");
+    consumers_logger.info("Consumer ", percent_encode(key.second), " of group ", percent_encode(key.first),
+                          " has expired without a request");
     close(key, [] {});
   };
   parts_.cluster.after(time, client::posted<void>(post_, entry, check));

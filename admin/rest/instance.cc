@@ -13,7 +13,7 @@ using client::Error;
 using client::Positions;
 using std::chrono::milliseconds;
 
-const Logger logger("admin.RestProxy");
+const Logger instance_logger("admin.RestProxy");
 
 constexpr milliseconds kUntilSettled(10'000), kForRequests(10'000);
 // After the first records, a poll waits this long for those of other brokers.
@@ -125,7 +125,7 @@ void Instance::on_assigned(std::vector<TopicPartition> partitions, bool continue
 }
 
 void Instance::on_failed(Error error) {
-  logger.warn("A consumer of group ", settings_.group, " has failed: ", error);
+  instance_logger.warn("A consumer of group ", settings_.group, " has failed: ", error);
   ++assignment_;
   failure_ = std::move(error);
   consumer_.assign({});
@@ -236,7 +236,8 @@ void Instance::commit(std::optional<client::CommittedOffsets> offsets, Next<void
 void Instance::commit_by_itself(Task next) {
   if (!settings_.commits || !is_settled_) return next();
   commit(std::nullopt, [this, then = std::move(next)](const Result<void, Error>& done) mutable {
-    if (!done) logger.warn("A consumer of group ", settings_.group, " cannot commit: ", done.error());
+    if (!done)
+      instance_logger.warn("A consumer of group ", settings_.group, " cannot commit: ", done.error());
     then();
   });
 }

@@ -32,7 +32,7 @@ std::unexpected<Response> invalid(std::string_view message) {
 }
 
 Response in_context(std::string_view words, const Response& error) {
-  const Json body = Json::parse(error.body);
+  const Json body = json::parse_or_null(error.body);
   return error_response(error.status, body["error_code"].get<int>(),
                         concat(words, body["message"].get_ref<const std::string&>()));
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "admin/router.h"
+#include "common/json.h"
 
 namespace barnabas::admin {
 
@@ -15,10 +16,10 @@ namespace barnabas::admin {
 struct OwnItem {
   std::string name;
   std::int64_t number = 0;
-  std::function<nlohmann::ordered_json()> json;
+  std::function<json::Value()> json;
 };
 
 // Gives `route` its handler and its parameters. `head`: the fields besides data and metadata; at least kind.
-Route own_list(Route route, const nlohmann::ordered_json& head, std::function<std::vector<OwnItem>()> items);
+Route own_list(Route route, const json::Value& head, std::function<std::vector<OwnItem>()> items);
 
 }  // namespace barnabas::admin

@@ -199,7 +199,7 @@ void produce_all(Call call, std::vector<Entry> entries, bool batch) {
                     [collector, index, entry = std::move(entry), key = std::move(key),
                      value = std::move(value)](Result<ProducedRecord, BackendError> made) mutable {
                       if (!made) {
-                        const Json error = Json::parse(backend_error(made.error()).body);
+                        const Json error = json::parse_or_null(backend_error(made.error()).body);
                         return collector->set(index, failure(entry.id, error["error_code"].get<int>(),
                                                              error["message"].get<std::string>()));
                       }

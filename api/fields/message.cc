@@ -2,33 +2,19 @@
 
 #include <algorithm>
 
+#include "protocol/api_list.h"
+
 namespace barnabas::api {
 namespace {
 
 using Kind = Shape::Kind;
-using protocol::ApiKey;
 
-// Fields of the top level whose default value would be mistaken for content in the other versions.
-struct VersionedField {
-  ApiKey api;
-  std::string_view name;
-  std::int16_t first;
-  std::int16_t last = INT16_MAX;
-};
-constexpr VersionedField kVersionedFields[] = {
-    {ApiKey::kOffsetFetch, "group_id", 0, 7},
-    {ApiKey::kOffsetFetch, "topics", 0, 7},
-    {ApiKey::kOffsetFetch, "error_code", 2, 7},
-    {ApiKey::kOffsetFetch, "groups", 8},
-    {ApiKey::kFindCoordinator, "key", 0, 3},
-    {ApiKey::kFindCoordinator, "error_code", 0, 3},
-    {ApiKey::kAddPartitionsToTxn, "v3_and_below_transactional_id", 0, 3},
-    {ApiKey::kAddPartitionsToTxn, "results_by_topic_v3_and_below", 0, 3},
-    {ApiKey::kAddPartitionsToTxn, "results_by_transaction", 4},
-    {ApiKey::kAddPartitionsToTxn, "error_code", 4},
-    {ApiKey::kDescribeLogDirs, "error_code", 3},
-    {ApiKey::kElectLeaders, "error_code", 1},
-};
+std::unique_ptr<Message> make_message(protocol::ApiKey api, std::int16_t version, bool is_request) {
+  const protocol::ApiShapes* shapes = protocol::shapes_of(api);
+  if (shapes == nullptr || !protocol::find_api(static_cast<std::int16_t>(api))->knows(version))
+    return nullptr;
+  return std::make_unique<Message>(api, version, is_request, is_request ? shapes->request : shapes->response);
+}
 
 template <class Number>
 Number& as(void* at) {
@@ -50,7 +36,7 @@ std::int64_t Field::number() const {
   void* at = value_of(Kind::kNumber);
   if (at == nullptr) return 0;
   if (shape().bytes == 1) return static_cast<std::int8_t>(as<unsigned char>(at));
-  if (shape().bytes == 2) return as<std::int16_t>(at);
+  if (shape().bytes == 2) return shape().is_signed ? as<std::int16_t>(at) : as<std::uint16_t>(at);
   return shape().bytes == 4 ? as<std::int32_t>(at) : as<std::int64_t>(at);
 }
 
@@ -131,10 +117,24 @@ void Field::for_each(FunctionRef<void(const Field&)> visit) const {
   for (std::size_t index = 0, count = size(); index < count; ++index) visit(item(index));
 }
 
+std::unique_ptr<Message> Message::make_request(protocol::ApiKey api, std::int16_t version) {
+  return make_message(api, version, true);
+}
+
+std::unique_ptr<Message> Message::make_response(protocol::ApiKey api, std::int16_t version) {
+  return make_message(api, version, false);
+}
+
 Field Message::operator[](std::string_view name) {
-  for (const VersionedField& field : kVersionedFields)
-    if (field.api == api && field.name == name && (version < field.first || version > field.last)) return {};
-  return root()[name];
+  for (std::size_t index = 0; index < shape_.body->members.size(); ++index) {
+    const Shape::Member& member = shape_.body->members[index];
+    if (member.name != name) continue;
+    // The default value of such a field would be mistaken for content.
+    const bool has_content = member.shape->has_text || member.shape->has_errors || is_error_code(name);
+    const bool is_in_version = version >= member.first_version && version <= member.last_version;
+    return is_in_version || !has_content ? root().member(index) : Field();
+  }
+  return {};
 }
 
 void for_each_error(const Field& field, FunctionRef<void(const Field&)> visit) {

@@ -7,7 +7,6 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "common/bytes.h"
 #include "common/function_ref.h"
@@ -20,32 +19,8 @@
 
 namespace barnabas::api {
 
-// Describes a type within the generated messages. Constant.
-struct Shape {
-  enum class Kind : std::uint8_t { kNumber, kReal, kText, kId, kBytes, kRecords, kStruct, kList, kOptional };
-  struct Member {
-    std::string_view name;
-    protocol::Entity entity;
-    std::size_t offset;
-    const Shape* shape;
-  };
-
-  Kind kind = Kind::kNumber;
-  std::size_t bytes = 0;
-  bool has_text = false;    // has strings, bytes or topic ids, at any depth
-  bool has_errors = false;  // has error codes, at any depth
-  std::vector<Member> members = {};
-  void (*move)(void* to, void* from) = nullptr;  // without `from`, assigns the default value
-  // Of lists, and of optional values, which count as lists with at most one item.
-  const Shape* item = nullptr;
-  std::size_t (*count)(void*) = nullptr;
-  void* (*first)(void*) = nullptr;
-  void (*resize)(void*, std::size_t) = nullptr;
-};
-
-constexpr bool is_error_code(std::string_view field) {
-  return field == "error_code" || field == "partition_error_code";
-}
+using protocol::is_error_code;
+using protocol::Shape;
 
 // Refers to a field or to an item of a list, until a list around it changes. Optional values look like plain
 // ones that may be null. A field that does not exist reads as null and ignores changes.
@@ -57,6 +32,8 @@ class Field {
       : at_(at), shape_(&shape), name_(name), entity_(entity) {}
 
   explicit operator bool() const { return at_ != nullptr; }
+  // Whether both refer to the same field of the same message.
+  bool operator==(const Field& other) const { return at_ == other.at_ && shape_ == other.shape_; }
   // Items have the name and the entity of their list.
   std::string_view name() const { return name_; }
   protocol::Entity entity() const { return entity_; }
@@ -67,6 +44,7 @@ class Field {
 
   // Null, or 0, unless the field has a value of this type.
   std::int64_t number() const;
+  double* real() const { return static_cast<double*>(value_of(Shape::Kind::kReal)); }
   std::string* text() const { return static_cast<std::string*>(value_of(Shape::Kind::kText)); }
   Uuid* id() const { return static_cast<Uuid*>(value_of(Shape::Kind::kId)); }
   Buffer* bytes() const { return static_cast<Buffer*>(value_of(Shape::Kind::kBytes)); }
@@ -119,13 +97,21 @@ class Message {
   // Null for APIs that brokers do not serve, and for unknown versions.
   static std::unique_ptr<Message> make_request(protocol::ApiKey api, std::int16_t version);
   static std::unique_ptr<Message> make_response(protocol::ApiKey api, std::int16_t version);
-  virtual ~Message() = default;
+  // Prefer the functions above.
+  Message(protocol::ApiKey key, std::int16_t in_version, bool request, const protocol::MessageShape& shape)
+      : api(key),
+        version(in_version),
+        is_request(request),
+        shape_(shape),
+        body_(shape.create(), shape.destroy) {}
 
-  virtual bool decode(protocol::Reader& reader) = 0;
-  virtual void encode(protocol::Writer& writer) const = 0;
-  virtual Field root() = 0;
-  // A field of the top level. Those that name something or hold an error exist only in their versions; all
-  // others have their default values in the other versions.
+  bool decode(protocol::Reader& reader) {
+    return shape_.decode(body_.get(), reader, version) && !reader.failed();
+  }
+  void encode(protocol::Writer& writer) const { shape_.encode(body_.get(), writer, version); }
+  Field root() { return {body_.get(), *shape_.body}; }
+  // A field of the top level. Those that hold a text or an error, at any depth, exist only in their versions;
+  // all others have their default values in the other versions.
   Field operator[](std::string_view name);
 
   const protocol::ApiKey api;
@@ -133,9 +119,9 @@ class Message {
   const bool is_request;
   bool is_changed = false;  // otherwise the original bytes are passed on
 
- protected:
-  Message(protocol::ApiKey key, std::int16_t in_version, bool request)
-      : api(key), version(in_version), is_request(request) {}
+ private:
+  const protocol::MessageShape& shape_;
+  const std::unique_ptr<void, void (*)(void*)> body_;
 };
 
 // Visits all error codes within `field`.

@@ -20,7 +20,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-const Logger logger("apps.InitScripts");
+const Logger scripts_logger("apps.InitScripts");
 
 constexpr std::string_view kMark = ".user_scripts_initialized";  // bitnami/kafka's, in the volume
 const fs::path kBitnamiVolume = "/bitnami/kafka";
@@ -42,7 +42,7 @@ std::vector<fs::path> scripts_in(const fs::path& folder) {
 }
 
 // Returns an error or an empty string.
-std::string run(const fs::path& script) {
+std::string run_script(const fs::path& script) {
   std::string shell = "bash", path = script;
   std::array<char*, 3> words{shell.data(), path.data(), nullptr};
   pid_t child = 0;
@@ -66,14 +66,14 @@ Result<void, std::string> run_init_scripts(const fs::path& folder, const fs::pat
   const auto exists = [&ignored](const fs::path& mark) { return fs::exists(mark, ignored); };
   if (scripts.empty() || std::ranges::any_of(marks, exists)) return {};
   for (const fs::path& script : scripts) {
-    logger.info("Running ", script.string());
-    if (std::string error = run(script); !error.empty())
+    scripts_logger.info("Running ", script.string());
+    if (std::string error = run_script(script); !error.empty())
       return unexpected(concat(script.string(), ": ", error));
   }
   fs::create_directories(data_directory, ignored);
   const auto write = [](const fs::path& mark) { return std::ofstream(mark).good(); };
   if (std::ranges::none_of(marks, write))
-    logger.warn("Cannot write ", marks.back().string(), ": the scripts will run at each start");
+    scripts_logger.warn("Cannot write ", marks.back().string(), ": the scripts will run at each start");
   return {};
 }
 

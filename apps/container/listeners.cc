@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/joined.h"
+#include "common/json.h"
 #include "common/text.h"
 
 namespace barnabas::apps {
@@ -72,9 +73,9 @@ std::string forwarding_addresses(std::string_view routes) {
 }
 
 std::string published_port(std::string_view description, const std::string& port) {
-  const auto json = nlohmann::json::parse(description, nullptr, false);
+  const auto json = json::parse_or_null(description);
   const auto number = parse_number<std::uint16_t>(port.empty() ? kDefaultPort : port);
-  const nlohmann::json::json_pointer place(
+  const json::Value::json_pointer place(
       concat("/NetworkSettings/Ports/", number.value_or(0), "~1tcp/0/HostPort"));
   return json.contains(place) && json.at(place).is_string() ? json.at(place).get<std::string>()
                                                             : std::string();

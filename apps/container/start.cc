@@ -36,7 +36,7 @@
 namespace barnabas::apps {
 namespace {
 
-const Logger logger("apps.Container");
+const Logger start_logger("apps.Container");
 
 constexpr std::chrono::seconds kTimeForOtherBrokers(10);
 constexpr const char* kInitScripts = "/docker-entrypoint-initdb.d";
@@ -83,14 +83,14 @@ Result<ContainerSettings, std::string> read_environment(const OwnersFile* file) 
 }
 
 int fail(const std::string& text) {
-  logger.fatal(text);
+  start_logger.fatal(text);
   return EXIT_FAILURE;
 }
 
 void log_notes(const ContainerSettings& settings) {
   if (settings.log_level) set_log_level(*settings.log_level);
-  for (const std::string& note : settings.notes) logger.info(note);
-  for (const std::string& warning : settings.warnings) logger.warn(warning);
+  for (const std::string& note : settings.notes) start_logger.info(note);
+  for (const std::string& warning : settings.warnings) start_logger.warn(warning);
 }
 
 // Returns when as many brokers are there, or after some time.
@@ -115,7 +115,7 @@ Result<void, std::string> create_topics(node::Server& server, const std::vector<
     server.backend().create_topic(topic, [&outcome](Result<admin::TopicInfo, admin::BackendError> created) {
       outcome.set_value(created ? "created" : created.error().message);
     });
-    logger.info("Topic ", topic.name, ": ", outcome.get_future().get());
+    start_logger.info("Topic ", topic.name, ": ", outcome.get_future().get());
   }
   return {};
 }
@@ -179,7 +179,7 @@ int run(CommandLine line, const ContainerSettings& settings, const std::vector<O
   if (const auto done = run_init_scripts(kInitScripts, directories.front()); !done) return fail(done.error());
   return run_server(line, [&](node::Server& server) {
     status.set_running(server.addresses());
-    if (!last_words.empty()) logger.info(last_words);
+    if (!last_words.empty()) start_logger.info(last_words);
     return create_topics(server, settings.topics, config->stack.has_value());
   });
 }
@@ -246,13 +246,13 @@ int start_with_variables() {
   const OwnersFile* file = choose_file(*files, has_server_settings(variables));
   CommandLine line{.command = Command::kServer};
   if (file != nullptr) {
-    logger.info("Reading the settings in ", file->path);
+    start_logger.info("Reading the settings in ", file->path);
     line.settings.properties_file = file->path;
     if (file->use == OwnersFile::Use::kAlone) return run(line, {}, *files);
   }
   if (const auto command = variables.find("CUSTOM_INIT_SCRIPT"); command != variables.end()) {
     if (const int code = write_settings(kChangeableFile, *files, file); code != EXIT_SUCCESS) return code;
-    logger.info("CUSTOM_INIT_SCRIPT: ", run_command(command->second));
+    start_logger.info("CUSTOM_INIT_SCRIPT: ", run_command(command->second));
     return launch(kChangeableFile);
   }
   if (!has_settings(variables) && (file == nullptr || file->path == kOwnFile)) {

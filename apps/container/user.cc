@@ -22,7 +22,7 @@
 namespace barnabas::apps {
 namespace {
 
-const Logger logger("apps.Container");
+const Logger user_logger("apps.Container");
 
 constexpr uid_t kRoot = 0;
 constexpr uid_t kUser = 1000;
@@ -86,7 +86,8 @@ void switch_user(uid_t user, gid_t group, const std::string& settings) {
   if (kept[0].permitted == 0)
     ::syscall(SYS_capset, &header, kept.data());  // gives up the others, too
   else
-    logger.info("User ", user, " cannot read ", unreadable, ", so the process keeps root's access to files");
+    user_logger.info("User ", user, " cannot read ", unreadable,
+                     ", so the process keeps root's access to files");
 }
 
 // Returns an error or an empty string.

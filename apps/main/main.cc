@@ -10,6 +10,7 @@
 #include "apps/console_program.h"
 #include "apps/container/entry.h"
 #include "apps/doctor_program.h"
+#include "apps/main/version.h"
 #include "apps/proxy_program.h"
 #include "apps/proxy_settings.h"
 #include "apps/registry_program.h"
@@ -68,7 +69,7 @@ int main(int argc, char** argv) {
         std::printf("kafka-%s\n", std::string(tool.name).c_str());
       return EXIT_SUCCESS;
     case apps::Command::kVersion:
-      std::printf("barnabas %s\n", BARNABAS_VERSION);
+      std::printf("barnabas %s\n", apps::kVersionAndCommit);
       return EXIT_SUCCESS;
     case apps::Command::kPrintConfiguration:
       std::fputs(broker::configuration_page(broker::all_options()).c_str(), stdout);

@@ -8,7 +8,7 @@
 namespace barnabas::broker {
 namespace {
 
-const Logger logger("kafka.server.BrokerServer");
+const Logger local_membership_logger("kafka.server.BrokerServer");
 
 // Blocks until the controller calls back.
 template <class Reply, class Ask>
@@ -47,7 +47,8 @@ void LocalMembership::directories_changed(std::vector<Uuid> online) {
   controller_.change_directories(
       broker_id_, epoch_, std::move(online), [](const controller::ApiError& error) {
         if (!error.ok())
-          logger.error("Failed to report a failed log directory to the controller: ", error.message);
+          local_membership_logger.error("Failed to report a failed log directory to the controller: ",
+                                        error.message);
       });
 }
 

@@ -7,6 +7,7 @@
 #include "broker/cluster/peers.h"
 #include "common/logging.h"
 #include "common/text.h"
+#include "common/topic_partition.h"
 #include "controller/features.h"
 #include "protocol/messages/fetch_request.h"
 #include "protocol/messages/fetch_snapshot_request.h"
@@ -16,9 +17,8 @@ namespace {
 
 using protocol::ErrorCode;
 
-const Logger logger("broker.MetadataFollower");
+const Logger follower_logger("broker.MetadataFollower");
 
-constexpr std::string_view kTopic = "__cluster_metadata";
 constexpr std::int32_t kBytesMax = 8 << 20;
 constexpr std::chrono::milliseconds kWait(500);
 constexpr std::chrono::milliseconds kFetchTimeout(2'000);  // controller.quorum.request.timeout.ms
@@ -135,7 +135,7 @@ void MetadataFollower::note_leader(const controller::FetchedMetadata& answer) {
 void MetadataFollower::doubt(const client::Address& leader) {
   const MutexLock lock(copying_);
   if (++doubts_ >= kDoubtsToRefuse && !refuses_leader_.exchange(true))
-    logger.error(history_.refusal(leader.to_string()));
+    follower_logger.error(history_.refusal(leader.to_string()));
   if (published_ < 0) discard_copy();
   location_.start_over(std::max(history_.mark().epoch, copy_.end().epoch));
   fetch_after(kDelayAfterDoubt);
@@ -147,7 +147,7 @@ void MetadataFollower::answered(const client::Address& from, const controller::H
       answer.leader_epoch < 0) {
     const std::string why = concat("The controller at ", from.to_string(),
                                    " refuses to show its metadata: ", protocol::error_name(answer.error));
-    logger.error(why);
+    follower_logger.error(why);
     if (answer.error == ErrorCode::kInconsistentClusterId) {
       strangers_.insert(from.to_string());
       const auto is_stranger = [this](const auto& node) {
@@ -188,8 +188,8 @@ void MetadataFollower::take(const controller::FetchedMetadata& answer) {
   high_watermark_ = std::max(high_watermark_, answer.high_watermark);
   const std::int64_t end_before = copy_.end().offset;
   if (const auto taken = copy_.take(answer.records, high_watermark_); !taken) {
-    logger.fatal("Cannot follow the metadata after offset ", copy_.applied_end() - 1, ": ", taken.error(),
-                 ". This broker keeps the state that it has until the next start");
+    follower_logger.fatal("Cannot follow the metadata after offset ", copy_.applied_end() - 1, ": ",
+                          taken.error(), ". This broker keeps the state that it has until the next start");
     stopped_ = true;
     return give_up(taken.error());
   }
@@ -224,8 +224,8 @@ bool MetadataFollower::accept_first_image() {
     return true;
   }
   if (!refuses_leader_.exchange(true))
-    logger.error(controller::other_history_message(concat(location_.leader().id),
-                                                   "it knows neither this broker nor one of its topics"));
+    follower_logger.error(controller::other_history_message(
+        concat(location_.leader().id), "it knows neither this broker nor one of its topics"));
   discard_copy();
   location_.start_over(history_.mark().epoch);
   return false;
@@ -237,7 +237,7 @@ void MetadataFollower::publish() {
   const std::int32_t leader = location_.leader().id;
   if (copy_.image()->controller_id() != leader) copy_.set_controller_id(leader);
   if (const std::string why = controller::unsupported_reason(copy_.image()->features()); !why.empty()) {
-    logger.fatal(why);
+    follower_logger.fatal(why);
     stopped_ = true;
     return give_up(why);
   }
@@ -269,7 +269,7 @@ void MetadataFollower::fetch_snapshot(controller::OffsetAndEpoch id, std::shared
   request.replica_id = node_.id;
   request.max_bytes = kBytesMax;
   auto& topic = request.topics.emplace_back();
-  topic.name = kTopic;
+  topic.name = kMetadataTopic;
   auto& partition = topic.partitions.emplace_back();
   partition.current_leader_epoch = leader.epoch;
   partition.snapshot_id.end_offset = id.offset;
@@ -295,11 +295,13 @@ void MetadataFollower::fetch_snapshot(controller::OffsetAndEpoch id, std::shared
             const MutexLock lock(copying_);
             if (stopped_) return;
             if (const auto loaded = copy_.load(id, *bytes)) {
-              logger.info("Loaded metadata up to offset ", id.offset, " from the controller's snapshot");
+              follower_logger.info("Loaded metadata up to offset ", id.offset,
+                                   " from the controller's snapshot");
               high_watermark_ = std::max(high_watermark_, id.offset);
               publish();
             } else {
-              logger.error("The controller's snapshot of the metadata cannot be read: ", loaded.error());
+              follower_logger.error("The controller's snapshot of the metadata cannot be read: ",
+                                    loaded.error());
             }
           }
           fetch_more();

@@ -12,9 +12,9 @@
 namespace barnabas::broker {
 namespace {
 
-const Logger logger("kafka.server.BrokerServer");
+const Logger cluster_logger("kafka.server.BrokerServer");
 
-constexpr std::int8_t kControllers = 2;  // EndpointType
+constexpr std::int8_t kControllerEndpoints = 2;  // EndpointType
 constexpr std::chrono::milliseconds kAnswerTimeout(2'000);
 constexpr std::chrono::milliseconds kBetweenAttempts(50);
 constexpr std::chrono::milliseconds kQuickAnswer(300);
@@ -46,7 +46,7 @@ Result<std::string, std::string> RemoteCluster::find_cluster_id(std::chrono::mil
     const client::Address node = location_.next_node();
     std::promise<Response> promise;
     protocol::DescribeClusterRequest request;
-    request.endpoint_type = kControllers;
+    request.endpoint_type = kControllerEndpoints;
     servers.send<protocol::DescribeClusterResponse>(
         node, request, {.timeout = kAnswerTimeout},
         [&promise](Response response) { promise.set_value(std::move(response)); });
@@ -55,11 +55,11 @@ Result<std::string, std::string> RemoteCluster::find_cluster_id(std::chrono::mil
     // Apache Kafka's controller also answers like this until it has read its metadata.
     const bool is_too_old =
         response && response->error_code == protocol::wire(protocol::ErrorCode::kUnsupportedVersion);
-    if (is_too_old && !std::exchange(has_advised, true)) logger.info(kTooOldAdvice);
+    if (is_too_old && !std::exchange(has_advised, true)) cluster_logger.info(kTooOldAdvice);
     const std::string why = response ? response->error_message.value_or("") : response.error().to_string();
     if (std::chrono::steady_clock::now() >= deadline)
       return unexpected(concat("No controller of the quorum has answered: ", why));
-    if (!std::exchange(told, true)) logger.info("Waiting for a controller of the quorum: ", why);
+    if (!std::exchange(told, true)) cluster_logger.info("Waiting for a controller of the quorum: ", why);
     std::this_thread::sleep_for(kBetweenAttempts);
   }
 }
@@ -73,7 +73,7 @@ RemoteCluster::Survey RemoteCluster::survey() {
     auto promise = std::make_shared<std::promise<Response>>();
     responses.push_back(promise->get_future());
     protocol::DescribeClusterRequest request;
-    request.endpoint_type = kControllers;
+    request.endpoint_type = kControllerEndpoints;
     servers.send<protocol::DescribeClusterResponse>(
         node.address, request, {.timeout = kQuickAnswer},
         [promise](Response response) { promise->set_value(std::move(response)); });

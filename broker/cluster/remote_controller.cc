@@ -116,8 +116,8 @@ void when_known(Scheduler& scheduler, const MetadataCache& metadata, std::vector
 }
 
 template <class Request, class Response, class Fill>
-void alter(ControllerClient& client, const controller::AlterConfigsCommand& command, Fill fill,
-           controller::MetadataWriter::Done<std::vector<controller::AlteredResource>> done) {
+void forward_alteration(ControllerClient& client, const controller::AlterConfigsCommand& command, Fill fill,
+                        controller::MetadataWriter::Done<std::vector<controller::AlteredResource>> done) {
   Request request;
   request.validate_only = command.validate_only;
   std::vector<controller::AlteredResource> results;
@@ -274,9 +274,9 @@ void RemoteController::create_partitions(controller::CreatePartitionsCommand com
 void RemoteController::alter_configs(controller::AlterConfigsCommand command,
                                      Done<std::vector<controller::AlteredResource>> done) {
   if (command.replace)
-    return alter<protocol::AlterConfigsRequest, protocol::AlterConfigsResponse>(
+    return forward_alteration<protocol::AlterConfigsRequest, protocol::AlterConfigsResponse>(
         client_, command, [](auto&, const controller::ConfigChange&) {}, std::move(done));
-  alter<protocol::IncrementalAlterConfigsRequest, protocol::IncrementalAlterConfigsResponse>(
+  forward_alteration<protocol::IncrementalAlterConfigsRequest, protocol::IncrementalAlterConfigsResponse>(
       client_, command,
       [](auto& config, const controller::ConfigChange& change) {
         config.config_operation = static_cast<std::int8_t>(change.operation);

@@ -15,7 +15,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-const Logger logger("kafka.server.BrokerLifecycleManager");
+const Logger remote_membership_logger("kafka.server.BrokerLifecycleManager");
 
 constexpr std::chrono::milliseconds kRegistrationPause(100);
 // Between heartbeats while this broker waits for the controller.
@@ -98,10 +98,10 @@ Result<void, std::string> RemoteMembership::join(const controller::BrokerDescrip
     if (!may_pass || std::chrono::steady_clock::now() >= deadline)
       return unexpected(
           concat("Broker ", settings_.broker_id, " cannot register with the controller: ", why));
-    if (!std::exchange(told, true)) logger.info("Waiting for the registration: ", why);
+    if (!std::exchange(told, true)) remote_membership_logger.info("Waiting for the registration: ", why);
     std::this_thread::sleep_for(kRegistrationPause);
   }
-  logger.info("Registered broker ", settings_.broker_id, " with epoch ", epoch_.load());
+  remote_membership_logger.info("Registered broker ", settings_.broker_id, " with epoch ", epoch_.load());
   beat();
   if (!environment_.await(epoch_, settings_.join_timeout))
     return unexpected(std::string("The controller does not show this broker's registration"));
@@ -133,7 +133,8 @@ void RemoteMembership::leave() {
     if (!changed_.wait_for(lock, kSilenceMax, [&]() REQUIRES(mutex_) { return answers_ != answers; })) break;
   }
   if (!may_stop_)
-    logger.warn("Stopping, although the controller has not moved all partitions to other brokers");
+    remote_membership_logger.warn(
+        "Stopping, although the controller has not moved all partitions to other brokers");
   stopped_ = true;
 }
 
@@ -224,7 +225,8 @@ void RemoteMembership::heard(const Heard& response) {
     if (stopped_) return;
     if (response && error == ErrorCode::kNone) {
       if (is_fenced_ != response->is_fenced && !wants_stop_)
-        logger.info(response->is_fenced ? "The broker has been fenced" : "The broker has been unfenced");
+        remote_membership_logger.info(response->is_fenced ? "The broker has been fenced"
+                                                          : "The broker has been unfenced");
       is_fenced_ = response->is_fenced;
       controller_knows_full_ = response->knows_full_log_dirs;
       may_stop_ |= response->should_shut_down;
@@ -236,7 +238,7 @@ void RemoteMembership::heard(const Heard& response) {
   if (error == ErrorCode::kStaleBrokerEpoch || error == ErrorCode::kBrokerIdNotRegistered)
     return register_again();
   if (error != ErrorCode::kNone)
-    logger.warn("The controller refuses a heartbeat: ", protocol::error_name(error));
+    remote_membership_logger.warn("The controller refuses a heartbeat: ", protocol::error_name(error));
   beat_after(response && error == ErrorCode::kNone ? delay : kRegistrationPause);
 }
 
@@ -244,7 +246,7 @@ void RemoteMembership::heard(const Heard& response) {
 void RemoteMembership::register_again() {
   register_broker([this](const Registered& response) {
     if (response && response->error_code == 0) {
-      logger.info("Registered again, with epoch ", response->broker_epoch);
+      remote_membership_logger.info("Registered again, with epoch ", response->broker_epoch);
       epoch_ = response->broker_epoch;
     }
     beat_after(kRegistrationPause);

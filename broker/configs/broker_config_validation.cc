@@ -13,10 +13,6 @@ namespace {
 
 using protocol::ErrorCode;
 
-ConfigRefusal invalid_request(std::string message) {
-  return {ErrorCode::kInvalidRequest, std::move(message)};
-}
-
 constexpr std::array<std::string_view, 10> kPerListenerOnly = {"ssl.key.password",
                                                                "ssl.keystore.certificate.chain",
                                                                "ssl.keystore.key",

@@ -12,17 +12,12 @@
 namespace barnabas::broker {
 namespace {
 
-std::chrono::milliseconds milliseconds(const ConfigLayers& layers, std::string_view key) {
+std::chrono::milliseconds configured_duration(const ConfigLayers& layers, std::string_view key) {
   return std::chrono::milliseconds(layers.integer(key));
 }
 
 std::int32_t integer32(const ConfigLayers& layers, std::string_view key) {
   return static_cast<std::int32_t>(layers.integer(key));
-}
-
-OptionList list_or_empty(const ConfigLayers& layers, std::string_view key) {
-  const auto value = layers.find(key);
-  return value ? std::get<OptionList>(*value) : OptionList{};
 }
 
 std::optional<std::string> text_if_set(const ConfigLayers& layers, std::string_view key) {
@@ -37,7 +32,7 @@ void strip_slashes(std::string& directory) {
 }
 
 OptionList log_directories(const ConfigLayers& layers) {
-  OptionList directories = list_or_empty(layers, "log.dirs");
+  OptionList directories = layers.list_or_empty("log.dirs");
   if (directories.empty()) directories = layers.list("log.dir");
   for (std::string& directory : directories) strip_slashes(directory);
   return directories;
@@ -104,12 +99,12 @@ bool flushes_in_groups(const ConfigLayers& layers) {
 storage::MaintenanceIntervals maintenance_intervals(const ConfigLayers& layers) {
   storage::MaintenanceIntervals intervals;
   // Limits the interval, because Kafka's default would never check for logs that are due under flush.ms.
-  intervals.flush = std::clamp(milliseconds(layers, "log.flush.scheduler.interval.ms"),
+  intervals.flush = std::clamp(configured_duration(layers, "log.flush.scheduler.interval.ms"),
                                std::chrono::milliseconds(1), intervals.flush);
-  intervals.recovery_points = milliseconds(layers, "log.flush.offset.checkpoint.interval.ms");
-  intervals.high_watermarks = milliseconds(layers, "replica.high.watermark.checkpoint.interval.ms");
-  intervals.retention = milliseconds(layers, "log.retention.check.interval.ms");
-  intervals.producers = milliseconds(layers, "producer.id.expiration.check.interval.ms");
+  intervals.recovery_points = configured_duration(layers, "log.flush.offset.checkpoint.interval.ms");
+  intervals.high_watermarks = configured_duration(layers, "replica.high.watermark.checkpoint.interval.ms");
+  intervals.retention = configured_duration(layers, "log.retention.check.interval.ms");
+  intervals.producers = configured_duration(layers, "producer.id.expiration.check.interval.ms");
   return intervals;
 }
 
@@ -266,10 +261,10 @@ controller::ControllerConfig controller_config(const ConfigLayers& layers) {
 }
 
 Result<std::vector<controller::Voter>, std::string> static_voters(const ConfigLayers& layers) {
-  const OptionList names = list_or_empty(layers, "controller.listener.names");
+  const OptionList names = layers.list_or_empty("controller.listener.names");
   const std::string_view listener = names.empty() ? "CONTROLLER" : std::string_view(names.front());
   std::vector<controller::Voter> voters;
-  for (const auto& text : list_or_empty(layers, "controller.quorum.voters")) {
+  for (const auto& text : layers.list_or_empty("controller.quorum.voters")) {
     auto voter = parse_voter(text, listener);
     if (!voter) {
       return unexpected(

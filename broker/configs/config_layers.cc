@@ -103,6 +103,11 @@ OptionList ConfigLayers::list(std::string_view key) const {
   return std::get<OptionList>(*value);
 }
 
+OptionList ConfigLayers::list_or_empty(std::string_view key) const {
+  const auto value = find(key);
+  return value ? std::get<OptionList>(*value) : OptionList();
+}
+
 bool ConfigLayers::is_set(std::string_view key) const {
   return own_->contains(key) || cluster_->contains(key) || fixed_->contains(key);
 }

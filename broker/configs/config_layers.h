@@ -52,6 +52,8 @@ class ConfigLayers {
   bool flag(std::string_view key) const;
   std::string text(std::string_view key) const;
   OptionList list(std::string_view key) const;
+  // For list options without a default.
+  OptionList list_or_empty(std::string_view key) const;
 
   // Whether the key is set in any layer except the defaults.
   bool is_set(std::string_view key) const;

@@ -17,10 +17,6 @@ ConfigRefusal invalid_config(std::string message) {
   return {ErrorCode::kInvalidConfig, std::move(message)};
 }
 
-ConfigRefusal invalid_request(std::string message) {
-  return {ErrorCode::kInvalidRequest, std::move(message)};
-}
-
 // Checks that all keys are known and their values valid. `unknown` is the start of the error message for
 // unknown keys.
 ConfigVerdict check_values(const OptionRegistry& registry, OptionScope scope, const ConfigTexts& all,

@@ -19,6 +19,10 @@ struct ConfigRefusal {
 };
 using ConfigVerdict = std::optional<ConfigRefusal>;  // nullopt: accepted
 
+inline ConfigRefusal invalid_request(std::string message) {
+  return {protocol::ErrorCode::kInvalidRequest, std::move(message)};
+}
+
 // Returns the option for a key of a resource, or null. Used by APPEND and SUBTRACT, which need a list option.
 const Option* config_option(const OptionRegistry& registry, controller::ConfigResourceType type,
                             std::string_view key);

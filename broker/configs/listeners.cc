@@ -5,11 +5,16 @@
 #include <map>
 #include <set>
 
+#include "common/contains.h"
 #include "common/joined.h"
 #include "common/letter_case.h"
 #include "common/text.h"
 
 namespace barnabas::broker {
+
+std::unexpected<std::string> requirement(std::string_view sentence) {
+  return std::unexpected(concat("requirement failed: ", sentence));
+}
 
 namespace {
 
@@ -19,18 +24,10 @@ using ProtocolMap = std::map<std::string, std::string, std::less<>>;
 constexpr std::array<std::string_view, 4> kProtocols = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"};
 constexpr std::string_view kEmptyName = "The provided listener name is null or empty string";
 
-bool contains(const std::vector<std::string>& names, std::string_view name) {
-  return std::ranges::find(names, name) != names.end();
-}
-
 std::vector<std::string> names_of(const Endpoints& endpoints) {
   std::vector<std::string> names;
   for (const ListenerEndpoint& endpoint : endpoints) names.push_back(endpoint.name);
   return names;
-}
-
-std::unexpected<std::string> requirement(std::string_view sentence) {
-  return std::unexpected(concat("requirement failed: ", sentence));
 }
 
 std::vector<std::string> controller_names(const ConfigLayers& layers) {

@@ -32,6 +32,9 @@ struct ListenerSettings {
   std::string controller_protocol = "PLAINTEXT";
 };
 
+// The error that Kafka reports when a requirement of its settings is not met.
+std::unexpected<std::string> requirement(std::string_view sentence);
+
 // Parses "NAME://host:port", "NAME://[::1]:port" or "NAME://:port". Does not set the protocol.
 Result<ListenerEndpoint, std::string> parse_endpoint(std::string_view text);
 

@@ -7,6 +7,7 @@
 #include "broker/configs/java_classes.h"
 #include "broker/configs/listeners.h"
 #include "broker/configs/removed_options.h"
+#include "common/contains.h"
 #include "common/text.h"
 
 namespace barnabas::broker {
@@ -17,19 +18,6 @@ using Checked = Result<void, std::string>;
 
 std::unexpected<std::string> refuse(std::string sentence) {
   return std::unexpected(std::move(sentence));
-}
-
-std::unexpected<std::string> requirement(std::string_view sentence) {
-  return std::unexpected(concat("requirement failed: ", sentence));
-}
-
-bool contains(const OptionList& items, std::string_view item) {
-  return std::ranges::find(items, item) != items.end();
-}
-
-OptionList list_or_empty(const ConfigLayers& layers, std::string_view key) {
-  const auto value = layers.find(key);
-  return value ? std::get<OptionList>(*value) : OptionList();
 }
 
 Checked check_values(const ConfigLayers& layers) {
@@ -52,10 +40,10 @@ Checked check_node(const ConfigLayers& layers) {
     return refuse("You must set `node.id` to the same value as `broker.id`.");
   }
   const std::int64_t id = node_id ? std::get<std::int64_t>(*node_id) : broker_id;
-  const bool is_controller = contains(list_or_empty(layers, "process.roles"), "controller");
+  const bool is_controller = contains(layers.list_or_empty("process.roles"), "controller");
   const OptionList voters = layers.list("controller.quorum.voters");
   if (!is_controller) {
-    if (list_or_empty(layers, "controller.listener.names").empty())
+    if (layers.list_or_empty("controller.listener.names").empty())
       return requirement(
           "controller.listener.names must contain at least one value when running KRaft with just the broker "
           "role");

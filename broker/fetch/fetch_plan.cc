@@ -12,7 +12,6 @@ using protocol::FetchRequest;
 
 constexpr std::int32_t kInitialEpoch = 0;  // opens a session
 constexpr std::int32_t kFinalEpoch = -1;   // closes a session, or requests a fetch without one
-constexpr std::int16_t kFirstVersionWithTopicIds = 13;
 
 // Merges repeated partitions: as in Kafka, the first position and the last values apply.
 void join_repeated(std::vector<FetchPartition>& partitions) {
@@ -86,7 +85,7 @@ bool apply_changes(FetchSession& session, const FetchRequest& request) REQUIRES(
 
 Result<FetchPlan, ErrorCode> FetchPlan::make(const FetchRequest& request, std::int16_t version,
                                              FetchSessionCache& sessions) {
-  const bool by_topic_id = version >= kFirstVersionWithTopicIds;
+  const bool by_topic_id = version >= kFirstFetchWithTopicIds;
   FetchPlan plan;
   if (request.session_epoch == kFinalEpoch || request.session_epoch == kInitialEpoch) {
     if (request.session_id != 0) sessions.remove(request.session_id);

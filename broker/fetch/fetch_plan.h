@@ -14,6 +14,8 @@
 
 namespace barnabas::broker {
 
+inline constexpr std::int16_t kFirstFetchWithTopicIds = 13;
+
 class FetchPlan {
  public:
   // Finds, creates or closes the session of `request` (KIP-227) and applies the request's changes to it.

@@ -9,7 +9,7 @@ namespace barnabas::broker {
 using protocol::ErrorCode;
 
 namespace {
-const Logger logger("kafka.server.ReplicaManager");
+const Logger follower_fetch_logger("kafka.server.ReplicaManager");
 }  // namespace
 
 void note_follower(const PartitionManager& manager, const std::vector<FetchPartition>& wanted,
@@ -24,8 +24,9 @@ void note_follower(const PartitionManager& manager, const std::vector<FetchParti
     if (want.fetch_offset > log.log_end_offset()) {
       static OnceASecond complaints;
       if (complaints.is_due())
-        logger.warn("Broker ", follower.broker, " claims to have ", (*found)->name(), " up to offset ",
-                    want.fetch_offset, ", but the leader's log ends at ", log.log_end_offset());
+        follower_fetch_logger.warn("Broker ", follower.broker, " claims to have ", (*found)->name(),
+                                   " up to offset ", want.fetch_offset, ", but the leader's log ends at ",
+                                   log.log_end_offset());
       continue;
     }
     auto proposal = (*found)->watermark().fetched(

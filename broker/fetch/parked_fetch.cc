@@ -11,7 +11,7 @@ namespace {
 using protocol::ErrorCode;
 using protocol::FetchResponse;
 
-const Logger logger("kafka.server.ReplicaManager");
+const Logger parked_fetch_logger("kafka.server.ReplicaManager");
 
 // Interval of the check whether the client is still connected, because max_wait_ms can be weeks.
 constexpr std::int32_t kClientCheckMs = 10'000;
@@ -196,7 +196,8 @@ FetchResponse ParkedFetch::response(FetchPass&& pass) {
   response.session_id = plan_.session_id();
   FetchTopic named;
   for (auto& fetched : pass.partitions) {
-    if (fetched.error == ErrorCode::kKafkaStorageError) logger.error("Fetch failed: ", fetched.message);
+    if (fetched.error == ErrorCode::kKafkaStorageError)
+      parked_fetch_logger.error("Fetch failed: ", fetched.message);
     if (fetched.partition) {
       const std::string& topic = fetched.partition->name().topic;
       if (fetched.error != ErrorCode::kNone) {

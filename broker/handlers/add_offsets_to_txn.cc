@@ -8,7 +8,7 @@
 namespace barnabas::broker {
 namespace {
 
-constexpr std::int16_t kFirstVersionWithFencing = 2;
+constexpr std::int16_t kFirstAddOffsetsWithFencing = 2;
 
 }  // namespace
 
@@ -30,7 +30,7 @@ void handle_add_offsets_to_txn(const api::RequestContext& context,
                                                      transactions::PartitionResults&& results) mutable {
     protocol::AddOffsetsToTxnResponse response;
     response.error_code = static_cast<std::int16_t>(
-        error_for_producer(results.front().second, version, kFirstVersionWithFencing));
+        error_for_producer(results.front().second, version, kFirstAddOffsetsWithFencing));
     reply.send(response);
   });
 }

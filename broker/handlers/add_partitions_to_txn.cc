@@ -18,7 +18,7 @@ using transactions::PartitionResults;
 using TransactionRequest = AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction;
 using TopicResults = std::vector<AddPartitionsToTxnResponse::AddPartitionsToTxnTopicResult>;
 
-constexpr std::int16_t kFirstVersionWithFencing = 2;
+constexpr std::int16_t kFirstAddPartitionsWithFencing = 2;
 constexpr std::int16_t kFirstVersionOfBrokers = 4;
 
 struct Asked {
@@ -93,7 +93,7 @@ TopicResults grouped(PartitionResults results, std::int16_t version) {
     auto& out = topics.back().results_by_partition.emplace_back();
     out.partition_index = partition.partition;
     out.partition_error_code =
-        static_cast<std::int16_t>(error_for_producer(error, version, kFirstVersionWithFencing));
+        static_cast<std::int16_t>(error_for_producer(error, version, kFirstAddPartitionsWithFencing));
   }
   return topics;
 }

@@ -29,7 +29,7 @@ struct Alteration {
   std::optional<ApiError> outcome;  // nullopt: the controller decides
 };
 
-ApiError invalid_request(std::string message) {
+ApiError invalid_alteration(std::string message) {
   return {ErrorCode::kInvalidRequest, std::move(message)};
 }
 
@@ -49,17 +49,17 @@ std::optional<ApiError> check_changes(const std::vector<ConfigChange>& changes) 
     if (change.operation == ConfigOperation::kDelete || change.value) continue;
     without_value += concat(without_value.empty() ? "" : ", ", change.name);
   }
-  if (repeated) return invalid_request("Error due to duplicate config keys");
+  if (repeated) return invalid_alteration("Error due to duplicate config keys");
   if (!without_value.empty())
-    return invalid_request(concat("Null value not supported for : ", without_value));
+    return invalid_alteration(concat("Null value not supported for : ", without_value));
   return std::nullopt;
 }
 
 std::optional<ApiError> check_broker_name(const ConfigService& service, const std::string& name) {
   const auto id = parse_number<std::int32_t>(name);
-  if (!id) return invalid_request(concat("Node id must be an integer, but it is: ", name));
+  if (!id) return invalid_alteration(concat("Node id must be an integer, but it is: ", name));
   if (*id == service.broker_id || service.broker_id < 0 || service.alters_every_broker) return std::nullopt;
-  return invalid_request(
+  return invalid_alteration(
       concat("Unexpected broker id, expected ", service.broker_id, ", but received ", name));
 }
 
@@ -123,7 +123,7 @@ std::optional<ApiError> check_own_listeners(const ConfigService& service, AlterR
   }
   std::string reason = service.configs.objection(own);
   if (reason.empty()) return std::nullopt;
-  return invalid_request(std::move(reason));
+  return invalid_alteration(std::move(reason));
 }
 
 std::optional<ApiError> check_broker(const ConfigService& service, AlterResource& wanted, bool replace) {
@@ -138,9 +138,9 @@ std::optional<ApiError> check_broker(const ConfigService& service, AlterResource
 // Log levels are changed on this broker, without the controller.
 ApiError alter_loggers(const ConfigService& service, const AlterResource& wanted, bool validate_only) {
   const auto id = parse_number<std::int32_t>(wanted.resource.name);
-  if (!id) return invalid_request(concat("Node id must be an integer, but it is: ", wanted.resource.name));
+  if (!id) return invalid_alteration(concat("Node id must be an integer, but it is: ", wanted.resource.name));
   if (*id != service.broker_id) {
-    return invalid_request(
+    return invalid_alteration(
         concat("Unexpected node id. Expected ", service.broker_id, ", but received ", wanted.resource.name));
   }
   for (const ConfigChange& change : wanted.changes) {
@@ -152,7 +152,7 @@ ApiError alter_loggers(const ConfigService& service, const AlterResource& wanted
 }
 
 std::optional<ApiError> check_topic(const std::string& name) {
-  if (name.empty()) return invalid_request("Default topic resources are not allowed.");
+  if (name.empty()) return invalid_alteration("Default topic resources are not allowed.");
   std::string reason = controller::invalid_topic_name_reason(name);
   if (reason.empty()) return std::nullopt;
   return ApiError(ErrorCode::kInvalidTopicException, std::move(reason));
@@ -190,14 +190,14 @@ std::optional<ApiError> check_here(const ConfigService& service, Alteration& alt
       if (replace) break;
       return alter_loggers(service, wanted, validate_only);
     case ConfigResourceType::kClientMetrics:
-      if (wanted.resource.name.empty()) return invalid_request("Subscription name can't be empty");
+      if (wanted.resource.name.empty()) return invalid_alteration("Subscription name can't be empty");
       return std::nullopt;
     case ConfigResourceType::kGroup:
       return std::nullopt;
     case ConfigResourceType::kUnknown:
       break;
   }
-  return invalid_request(concat("Unknown resource type ", static_cast<int>(alteration.type)));
+  return invalid_alteration(concat("Unknown resource type ", static_cast<int>(alteration.type)));
 }
 
 void refuse_repeated(std::vector<Alteration>& alterations) {
@@ -206,7 +206,7 @@ void refuse_repeated(std::vector<Alteration>& alterations) {
     ++times[{alteration.type, alteration.wanted.resource.name}];
   for (Alteration& alteration : alterations) {
     if (times[{alteration.type, alteration.wanted.resource.name}] == 1) continue;
-    alteration.outcome = invalid_request("Each resource must appear at most once.");
+    alteration.outcome = invalid_alteration("Each resource must appear at most once.");
   }
 }
 

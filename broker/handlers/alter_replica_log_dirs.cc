@@ -12,7 +12,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-const Logger logger("kafka.server.ReplicaManager");
+const Logger log_dirs_logger("kafka.server.ReplicaManager");
 
 // A file name has at most 255 bytes, and "-7.<32 digits>-future" belongs to it.
 constexpr std::size_t kNameBytesMax = 255;
@@ -31,7 +31,7 @@ ErrorCode move(const ReplicaMoveService& service, const TopicPartition& partitio
   }
   const auto begun = service.moves.begin(partition, path);
   if (begun) return ErrorCode::kNone;
-  logger.warn("Cannot move ", partition, " to ", path, ": ", begun.error().message);
+  log_dirs_logger.warn("Cannot move ", partition, " to ", path, ": ", begun.error().message);
   return error_code_of(begun.error().code);
 }
 

@@ -11,9 +11,6 @@ namespace barnabas::broker {
 namespace {
 
 using groups::consumer::DescribedTopic;
-using groups::consumer::Description;
-using groups::consumer::HeartbeatCommand;
-using groups::consumer::HeartbeatReply;
 using protocol::ConsumerGroupDescribeRequest;
 using protocol::ConsumerGroupDescribeResponse;
 using protocol::ConsumerGroupHeartbeatRequest;
@@ -29,8 +26,9 @@ bool is_served(const groups::GroupCoordinator& groups, const MetadataCache& meta
   return groups.settings().consumer.enabled && metadata.get()->feature(kGroupVersionFeature) >= 1;
 }
 
-HeartbeatCommand command_of(const api::RequestContext& context, ConsumerGroupHeartbeatRequest&& request) {
-  HeartbeatCommand command;
+groups::consumer::HeartbeatCommand command_of(const api::RequestContext& context,
+                                              ConsumerGroupHeartbeatRequest&& request) {
+  groups::consumer::HeartbeatCommand command;
   command.group_id = std::move(request.group_id);
   command.member_id = std::move(request.member_id);
   command.member_epoch = request.member_epoch;
@@ -56,7 +54,7 @@ HeartbeatCommand command_of(const api::RequestContext& context, ConsumerGroupHea
   return command;
 }
 
-ConsumerGroupHeartbeatResponse response_of(HeartbeatReply&& told) {
+ConsumerGroupHeartbeatResponse response_of(groups::consumer::HeartbeatReply&& told) {
   ConsumerGroupHeartbeatResponse response;
   response.error_code = static_cast<std::int16_t>(told.error);
   if (!told.error_message.empty()) response.error_message = std::move(told.error_message);
@@ -83,8 +81,8 @@ void put(Assignment& out, std::vector<DescribedTopic>&& topics) {
   }
 }
 
-ConsumerGroupDescribeResponse::DescribedGroup described(Description&& group, const Access& access,
-                                                        bool with_operations) {
+ConsumerGroupDescribeResponse::DescribedGroup described(groups::consumer::Description&& group,
+                                                        const Access& access, bool with_operations) {
   hide_members(group, access);
   ConsumerGroupDescribeResponse::DescribedGroup out;
   out.group_id = std::move(group.group_id);
@@ -119,10 +117,10 @@ void handle_consumer_group_heartbeat(const api::RequestContext& context, groups:
                                      const MetadataCache& metadata, ConsumerGroupHeartbeatRequest&& request,
                                      api::Reply<ConsumerGroupHeartbeatResponse> reply) {
   if (!is_served(groups, metadata)) {
-    return reply.send(response_of(HeartbeatReply(ErrorCode::kUnsupportedVersion, "")));
+    return reply.send(response_of(groups::consumer::HeartbeatReply(ErrorCode::kUnsupportedVersion, "")));
   }
   const Access access(context);
-  HeartbeatCommand command = command_of(context, std::move(request));
+  groups::consumer::HeartbeatCommand command = command_of(context, std::move(request));
   if (const ErrorCode refused = subscription_refusal(access, command.group_id, command.topics);
       refused != ErrorCode::kNone)
     return refuse_request(reply, refused);
@@ -131,9 +129,10 @@ void handle_consumer_group_heartbeat(const api::RequestContext& context, groups:
       return access.allows_topic(Operation::kDescribe, topic, Audit::kAllowed);
     };
   }
-  groups.consumer_heartbeat(std::move(command), [reply = std::move(reply)](HeartbeatReply&& told) mutable {
-    reply.send(response_of(std::move(told)));
-  });
+  groups.consumer_heartbeat(std::move(command),
+                            [reply = std::move(reply)](groups::consumer::HeartbeatReply&& told) mutable {
+                              reply.send(response_of(std::move(told)));
+                            });
 }
 
 void handle_consumer_group_describe(const api::RequestContext& context, groups::GroupCoordinator& groups,
@@ -143,7 +142,7 @@ void handle_consumer_group_describe(const api::RequestContext& context, groups::
   ConsumerGroupDescribeResponse response;
   if (!is_served(groups, metadata)) {
     for (std::string& id : request.group_ids) {
-      Description refused;
+      groups::consumer::Description refused;
       refused.group_id = std::move(id);
       refused.error = ErrorCode::kUnsupportedVersion;
       response.groups.push_back(described(std::move(refused), access, false));
@@ -151,15 +150,15 @@ void handle_consumer_group_describe(const api::RequestContext& context, groups::
     return reply.send(response);
   }
   drop_repeats(request.group_ids);
-  auto hidden = take_hidden<Description>(request.group_ids, access);
+  auto hidden = take_hidden<groups::consumer::Description>(request.group_ids, access);
   groups.describe_consumers(
       std::move(request.group_ids),
       [access, hidden = std::move(hidden), with_operations = request.include_authorized_operations,
-       reply = std::move(reply)](std::vector<Description>&& all) mutable {
+       reply = std::move(reply)](std::vector<groups::consumer::Description>&& all) mutable {
         std::ranges::move(hidden, std::back_inserter(all));
         ConsumerGroupDescribeResponse whole;
         whole.groups.reserve(all.size());
-        for (Description& group : all)
+        for (groups::consumer::Description& group : all)
           whole.groups.push_back(described(std::move(group), access, with_operations));
         reply.send(whole);
       });

@@ -48,7 +48,7 @@ Described describe_topic_named(const controller::MetadataImage& image, const Con
   return describe_topic(layers, *image.configs({ConfigResourceType::kTopic, name}));
 }
 
-ErrorCode rights_refusal(const Access& access, std::int8_t type, const std::string& name) {
+ErrorCode config_rights_refusal(const Access& access, std::int8_t type, const std::string& name) {
   constexpr auto kOperation = Operation::kDescribeConfigs;
   switch (static_cast<ConfigResourceType>(type)) {
     case ConfigResourceType::kTopic:
@@ -149,7 +149,8 @@ void handle_describe_configs(const api::RequestContext& context, const ConfigSer
     auto& result = response.results.emplace_back();
     result.resource_type = resource.resource_type;
     result.resource_name = resource.resource_name;
-    if (const ErrorCode refused = rights_refusal(access, resource.resource_type, resource.resource_name);
+    if (const ErrorCode refused =
+            config_rights_refusal(access, resource.resource_type, resource.resource_name);
         refused != ErrorCode::kNone) {
       mark_refused(result, refused);
       continue;

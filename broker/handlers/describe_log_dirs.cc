@@ -10,26 +10,27 @@
 namespace barnabas::broker {
 namespace {
 
-using Described = protocol::DescribeLogDirsResponse::DescribeLogDirsResult;
+using DescribedDirectory = protocol::DescribeLogDirsResponse::DescribeLogDirsResult;
 
 // The requested partitions; nullopt means all.
-using Asked = std::optional<std::map<std::string_view, std::set<std::int32_t>>>;
+using AskedPartitions = std::optional<std::map<std::string_view, std::set<std::int32_t>>>;
 
-Asked asked_for(const protocol::DescribeLogDirsRequest& request) {
+AskedPartitions asked_for(const protocol::DescribeLogDirsRequest& request) {
   if (!request.topics) return std::nullopt;
-  Asked asked(std::in_place);
+  AskedPartitions asked(std::in_place);
   for (const auto& topic : *request.topics)
     (*asked)[topic.topic].insert(topic.partitions.begin(), topic.partitions.end());
   return asked;
 }
 
-bool is_asked(const Asked& asked, const TopicPartition& partition) {
+bool is_asked(const AskedPartitions& asked, const TopicPartition& partition) {
   if (!asked) return true;
   const auto topic = asked->find(partition.topic);
   return topic != asked->end() && topic->second.contains(partition.partition);
 }
 
-void describe(Described& result, const storage::DirectoryDescription& directory, const Asked& asked) {
+void describe(DescribedDirectory& result, const storage::DirectoryDescription& directory,
+              const AskedPartitions& asked) {
   result.log_dir = directory.path;
   result.total_bytes = directory.total_bytes;
   result.usable_bytes = directory.usable_bytes;

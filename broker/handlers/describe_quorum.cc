@@ -3,6 +3,7 @@
 #include <memory>
 #include <string_view>
 
+#include "common/topic_partition.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::broker {
@@ -13,8 +14,6 @@ using controller::ReplicaProgress;
 using protocol::DescribeQuorumRequest;
 using protocol::DescribeQuorumResponse;
 using protocol::ErrorCode;
-
-constexpr std::string_view kTopic = "__cluster_metadata";
 
 void add_replicas(std::vector<DescribeQuorumResponse::ReplicaState>& states,
                   const std::vector<ReplicaProgress>& replicas) {
@@ -39,7 +38,7 @@ DescribeQuorumResponse build_response(const DescribeQuorumRequest& request, cons
       auto& state = described.partitions.emplace_back();
       state.partition_index = partition.partition_index;
       state.error_message.reset();
-      if (topic.topic_name != kTopic || partition.partition_index != 0) {
+      if (topic.topic_name != kMetadataTopic || partition.partition_index != 0) {
         state.error_code = static_cast<std::int16_t>(ErrorCode::kUnknownTopicOrPartition);
         state.error_message = std::string(protocol::error_message(ErrorCode::kUnknownTopicOrPartition));
         continue;

@@ -7,7 +7,7 @@
 namespace barnabas::broker {
 namespace {
 
-constexpr std::int16_t kFirstVersionWithFencing = 2;
+constexpr std::int16_t kFirstEndTxnWithFencing = 2;
 constexpr std::int16_t kFirstVersionWithEpochBump = 5;
 
 }  // namespace
@@ -27,7 +27,7 @@ void handle_end_txn(const api::RequestContext& context, transactions::Transactio
       std::move(command), [reply = std::move(reply), version](transactions::ProducerReply&& outcome) mutable {
         protocol::EndTxnResponse response;
         response.error_code =
-            static_cast<std::int16_t>(error_for_producer(outcome.error, version, kFirstVersionWithFencing));
+            static_cast<std::int16_t>(error_for_producer(outcome.error, version, kFirstEndTxnWithFencing));
         response.producer_id = outcome.producer_id;
         response.producer_epoch = outcome.producer_epoch;
         reply.send(response);

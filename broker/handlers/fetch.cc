@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/access.h"
+#include "broker/fetch/fetch_plan.h"
 #include "broker/fetch/parked_fetch.h"
 #include "records/legacy/down_conversion.h"
 
@@ -11,9 +12,8 @@ namespace {
 
 constexpr std::int16_t kFirstVersionWithTotalLimit = 3;
 constexpr std::int16_t kFirstVersionWithRacks = 11;
-constexpr std::int16_t kFirstVersionWithLeaders = 16;
-constexpr std::int16_t kFirstVersionWithTopicIds = 13;
-constexpr std::int8_t kReadCommitted = 1;
+constexpr std::int16_t kFirstFetchWithLeaders = 16;
+constexpr std::int8_t kFetchCommitted = 1;
 // For Fetch 0 to 3. The conversion to old message formats runs on the connection's thread and in memory.
 constexpr std::int32_t kMostConvertedBytes = 4 << 20;
 
@@ -66,16 +66,16 @@ void handle_fetch(const api::RequestContext& context, FetchService& service, pro
   if (wants.limits.old_magic) wants.limits.max_bytes = std::min(wants.limits.max_bytes, kMostConvertedBytes);
   wants.min_bytes = std::min(request.min_bytes, wants.limits.max_bytes);
   wants.max_wait_ms = request.max_wait_ms;
-  wants.limits.by_topic_id = version >= kFirstVersionWithTopicIds;
-  wants.limits.bound = request.isolation_level == kReadCommitted ? storage::ReadBound::kLastStable
-                                                                 : storage::ReadBound::kHighWatermark;
+  wants.limits.by_topic_id = version >= kFirstFetchWithTopicIds;
+  wants.limits.bound = request.isolation_level == kFetchCommitted ? storage::ReadBound::kLastStable
+                                                                  : storage::ReadBound::kHighWatermark;
   if (is_follower) {
     wants.limits.bound = storage::ReadBound::kLogEnd;
     wants.limits.follower = follower.broker;
     wants.limits.quota = service.quota;
   }
   wants.limits.from_followers = !is_follower && version >= kFirstVersionWithRacks;
-  wants.wants_leaders = version >= kFirstVersionWithLeaders;
+  wants.wants_leaders = version >= kFirstFetchWithLeaders;
   if (wants.limits.from_followers && !request.rack_id.empty()) {
     wants.limits.selector = service.selector;
     wants.limits.rack = std::move(request.rack_id);

@@ -10,12 +10,12 @@ using protocol::ErrorCode;
 using protocol::InitProducerIdResponse;
 using transactions::ProducerReply;
 
-constexpr std::int16_t kFirstVersionWithFencing = 4;
+constexpr std::int16_t kFirstInitProducerWithFencing = 4;
 
 InitProducerIdResponse response_of(const ProducerReply& outcome, std::int16_t version) {
   InitProducerIdResponse response;
   response.error_code =
-      static_cast<std::int16_t>(error_for_producer(outcome.error, version, kFirstVersionWithFencing));
+      static_cast<std::int16_t>(error_for_producer(outcome.error, version, kFirstInitProducerWithFencing));
   response.producer_id = outcome.producer_id;
   response.producer_epoch = outcome.producer_epoch;
   return response;

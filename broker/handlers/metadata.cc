@@ -19,7 +19,7 @@ using protocol::ErrorCode;
 using protocol::MetadataRequest;
 using protocol::MetadataResponse;
 
-constexpr std::int16_t kFirstVersionWithTopicIds = 12;
+constexpr std::int16_t kFirstMetadataWithTopicIds = 12;
 constexpr std::int16_t kFirstVersionWithOfflineReplicas = 5;
 constexpr std::int16_t kFirstVersionWithListenerErrors = 6;
 
@@ -31,7 +31,7 @@ bool asks_for_all(const MetadataRequest& request, std::int16_t version) {
 bool is_malformed(const MetadataRequest& request, std::int16_t version) {
   if (!request.topics) return false;
   for (const auto& topic : *request.topics) {
-    if (version < kFirstVersionWithTopicIds && (!topic.name || !topic.topic_id.is_zero())) return true;
+    if (version < kFirstMetadataWithTopicIds && (!topic.name || !topic.topic_id.is_zero())) return true;
     if (!topic.name && topic.topic_id.is_zero()) return true;
   }
   return false;

@@ -11,7 +11,7 @@ using protocol::OffsetCommitRequest;
 using protocol::OffsetCommitResponse;
 
 constexpr std::int16_t kFirstVersionWithGroupNotFound = 9;
-constexpr std::int16_t kFirstVersionWithTopicIds = 10;
+constexpr std::int16_t kFirstCommitWithTopicIds = 10;
 
 // The command for the coordinator, and the response with a place for each of its results.
 struct Split {
@@ -27,7 +27,7 @@ struct Split {
 std::shared_ptr<const controller::TopicImage> topic_of(
     const controller::MetadataImage& image, const OffsetCommitRequest::OffsetCommitRequestTopic& topic,
     std::int16_t version) {
-  return version >= kFirstVersionWithTopicIds ? image.topic(topic.topic_id) : image.topic(topic.name);
+  return version >= kFirstCommitWithTopicIds ? image.topic(topic.topic_id) : image.topic(topic.name);
 }
 
 // Adds existing partitions to the command. For others, sets the error in the response.
@@ -37,7 +37,7 @@ void split_topic(const controller::MetadataImage& image, const Access& access,
   auto& answer = split.response.topics.emplace_back();
   answer.name = topic.name;
   answer.topic_id = topic.topic_id;
-  const bool by_id = version >= kFirstVersionWithTopicIds;
+  const bool by_id = version >= kFirstCommitWithTopicIds;
   const bool is_unknown_id = by_id && found == nullptr;
   const bool may_read =
       is_unknown_id || access.allows_topic(Operation::kRead, by_id ? found->name : topic.name);
@@ -72,7 +72,7 @@ void split_topic(const controller::MetadataImage& image, const Access& access,
 // The coordinator answers UNKNOWN_TOPIC_ID for a topic that was just deleted. Versions without topic ids get
 // UNKNOWN_TOPIC_OR_PARTITION instead.
 ErrorCode error_for(ErrorCode error, std::int16_t version) {
-  const bool by_name = version < kFirstVersionWithTopicIds;
+  const bool by_name = version < kFirstCommitWithTopicIds;
   return by_name && error == ErrorCode::kUnknownTopicId ? ErrorCode::kUnknownTopicOrPartition : error;
 }
 

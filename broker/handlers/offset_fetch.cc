@@ -19,7 +19,7 @@ using RequestGroup = OffsetFetchRequest::OffsetFetchRequestGroup;
 
 constexpr std::int16_t kFirstVersionWithGroupError = 2;
 constexpr std::int16_t kFirstVersionWithManyGroups = 8;
-constexpr std::int16_t kFirstVersionWithTopicIds = 10;
+constexpr std::int16_t kFirstOffsetFetchWithTopicIds = 10;
 
 // The request for one group, with topic names, and the results that need no coordinator.
 struct Question {
@@ -52,7 +52,7 @@ Question question_of(const controller::MetadataImage& image, const Access& acces
   // Removes duplicate partitions, because the metadata of an offset can be long.
   std::map<std::string, std::set<std::int32_t>> named;
   for (auto& topic : *group.topics) {
-    if (version >= kFirstVersionWithTopicIds) {
+    if (version >= kFirstOffsetFetchWithTopicIds) {
       const auto found = image.topic(topic.topic_id);
       if (found == nullptr) {
         question.refused.push_back(refused_topic(topic, ErrorCode::kUnknownTopicId));
@@ -89,7 +89,7 @@ RequestGroup only_group(OffsetFetchRequest&& request) {
 }
 
 template <class Partition>
-void put(Partition& out, groups::FetchedOffset&& from) {
+void put_offset(Partition& out, groups::FetchedOffset&& from) {
   out.partition_index = from.index;
   out.committed_offset = from.offset;
   out.committed_leader_epoch = from.leader_epoch;
@@ -113,7 +113,7 @@ OffsetFetchResponse::OffsetFetchResponseGroup group_of(const controller::Metadat
   out.error_code = static_cast<std::int16_t>(fetched.error);
   if (fetched.error != ErrorCode::kNone) return out;
   for (auto& topic : fetched.topics) {
-    if (version >= kFirstVersionWithTopicIds && all && topic.topic_id.is_zero()) {
+    if (version >= kFirstOffsetFetchWithTopicIds && all && topic.topic_id.is_zero()) {
       // The offset was committed without a topic id. If no topic has this name now, there is no id to return.
       const auto found = image.topic(topic.name);
       if (found == nullptr) continue;
@@ -123,7 +123,8 @@ OffsetFetchResponse::OffsetFetchResponseGroup group_of(const controller::Metadat
     added.name = std::move(topic.name);
     added.topic_id = topic.topic_id;
     added.partitions.reserve(topic.partitions.size());
-    for (auto& partition : topic.partitions) put(added.partitions.emplace_back(), std::move(partition));
+    for (auto& partition : topic.partitions)
+      put_offset(added.partitions.emplace_back(), std::move(partition));
   }
   return out;
 }
@@ -150,7 +151,8 @@ OffsetFetchResponse response_of_one(groups::FetchOffsetsReply&& fetched,
   for (auto& topic : fetched.topics) {
     auto& added = response.topics.emplace_back();
     added.name = std::move(topic.name);
-    for (auto& partition : topic.partitions) put(added.partitions.emplace_back(), std::move(partition));
+    for (auto& partition : topic.partitions)
+      put_offset(added.partitions.emplace_back(), std::move(partition));
   }
   return response;
 }

@@ -19,6 +19,8 @@
 
 namespace barnabas::broker {
 
+inline constexpr std::int16_t kFirstProduceWithTopicIds = 13;
+
 // The shared dependencies of all produce requests. The referenced objects must outlive the requests.
 struct ProduceService {
   PartitionManager& partitions;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/error_mapping.h"
+#include "broker/handlers/produce.h"
 #include "common/mutex.h"
 #include "common/text.h"
 #include "coordinators/internal_topics.h"
@@ -21,8 +22,7 @@ using protocol::ProduceRequest;
 using protocol::ProduceResponse;
 using PartitionResponse = ProduceResponse::PartitionProduceResponse;
 
-constexpr std::int16_t kFirstVersionWithTopicIds = 13;
-constexpr std::int16_t kFirstVersionWithLeaders = 10;  // in errors (KIP-951)
+constexpr std::int16_t kFirstProduceWithLeaders = 10;  // in errors (KIP-951)
 // The maximum number of writes to a partition in one append. The log searches the producers of an append once
 // for each batch.
 constexpr std::ptrdiff_t kWritesAtOnce = 64;
@@ -239,7 +239,7 @@ void Run::expect_retry(const Write& write, ErrorCode error) const {
 
 std::optional<AppendRefusal> Run::plan_write(TransactionalWrites::Place place, Write& write) const {
   const ProduceRequest::TopicProduceData& topic = *write.topic;
-  auto partition = how_.produce_version >= kFirstVersionWithTopicIds
+  auto partition = how_.produce_version >= kFirstProduceWithTopicIds
                        ? service_.partitions.find(topic.topic_id, write.answer->index)
                        : service_.partitions.find(topic.name, write.answer->index);
   if (!partition) return refusal(partition.error());
@@ -390,7 +390,7 @@ void Run::answer_when_committed(Produce& produce) {
 }
 
 void Run::add_leaders(ProduceResponse& response) const {
-  if (service_.leaders == nullptr || how_.produce_version < kFirstVersionWithLeaders) return;
+  if (service_.leaders == nullptr || how_.produce_version < kFirstProduceWithLeaders) return;
   for (auto& topic : response.responses)
     for (auto& partition : topic.partition_responses)
       if (partition.error_code == protocol::wire(ErrorCode::kNotLeaderOrFollower))

@@ -21,7 +21,7 @@ ApiError voter_refusal(const AdminService& service, const Request& request) {
 }
 
 template <class Response>
-void answer(api::Reply<Response>& reply, const ApiError& error) {
+void answer_voter_change(api::Reply<Response>& reply, const ApiError& error) {
   Response response;
   // Clients look for the leader of the quorum after this error.
   const bool is_elsewhere = error.code == ErrorCode::kNotController;
@@ -35,7 +35,8 @@ void answer(api::Reply<Response>& reply, const ApiError& error) {
 void handle_add_raft_voter(const api::RequestContext&, const AdminService& service,
                            protocol::AddRaftVoterRequest&& request,
                            api::Reply<protocol::AddRaftVoterResponse> reply) {
-  if (const ApiError error = voter_refusal(service, request); !error.ok()) return answer(reply, error);
+  if (const ApiError error = voter_refusal(service, request); !error.ok())
+    return answer_voter_change(reply, error);
   controller::Voter voter;
   voter.key = {request.voter_id, request.voter_directory_id};
   for (auto& listener : request.listeners) {
@@ -46,16 +47,17 @@ void handle_add_raft_voter(const api::RequestContext&, const AdminService& servi
   }
   service.controller.add_voter(
       std::move(voter), request.ack_when_committed,
-      [reply = std::move(reply)](const ApiError& error) mutable { answer(reply, error); });
+      [reply = std::move(reply)](const ApiError& error) mutable { answer_voter_change(reply, error); });
 }
 
 void handle_remove_raft_voter(const api::RequestContext&, const AdminService& service,
                               protocol::RemoveRaftVoterRequest&& request,
                               api::Reply<protocol::RemoveRaftVoterResponse> reply) {
-  if (const ApiError error = voter_refusal(service, request); !error.ok()) return answer(reply, error);
+  if (const ApiError error = voter_refusal(service, request); !error.ok())
+    return answer_voter_change(reply, error);
   service.controller.remove_voter(
       {request.voter_id, request.voter_directory_id},
-      [reply = std::move(reply)](const ApiError& error) mutable { answer(reply, error); });
+      [reply = std::move(reply)](const ApiError& error) mutable { answer_voter_change(reply, error); });
 }
 
 }  // namespace barnabas::broker

@@ -10,8 +10,6 @@ using protocol::ErrorCode;
 using protocol::ShareAcknowledgeRequest;
 using protocol::ShareAcknowledgeResponse;
 
-constexpr std::int16_t kFirstVersionWithRenewal = 2;
-
 ErrorCode check(const ShareService& service, const Access& access, const ShareAcknowledgeRequest& request) {
   if (!service.is_served()) return ErrorCode::kUnsupportedVersion;
   if (!access.allows_group(Operation::kRead, request.group_id.value_or("")))

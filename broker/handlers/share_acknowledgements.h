@@ -13,6 +13,9 @@
 
 namespace barnabas::broker {
 
+// Of ShareFetch and ShareAcknowledge.
+inline constexpr std::int16_t kFirstVersionWithRenewal = 2;
+
 using SharePartitionId = std::pair<Uuid, std::int32_t>;
 
 // The acknowledgements of a request, by partition.

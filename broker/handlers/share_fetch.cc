@@ -20,7 +20,6 @@ using share::SharedRecords;
 using share::SharePlan;
 using share::ShareSessions;
 
-constexpr std::int16_t kFirstVersionWithRenewal = 2;
 constexpr std::int8_t kRecordLimitMode = 1;  // KIP-1206
 
 ErrorCode check(const ShareService& service, const Access& access, const ShareFetchRequest& request) {

@@ -31,9 +31,9 @@ using protocol::ErrorCode;
 using GroupRequest = DescribeShareGroupOffsetsRequest::DescribeShareGroupOffsetsRequestGroup;
 using GroupResponse = DescribeShareGroupOffsetsResponse::DescribeShareGroupOffsetsResponseGroup;
 using TopicResponse = DescribeShareGroupOffsetsResponse::DescribeShareGroupOffsetsResponseTopic;
-using PartitionResponse = DescribeShareGroupOffsetsResponse::DescribeShareGroupOffsetsResponsePartition;
+using DescribedPartition = DescribeShareGroupOffsetsResponse::DescribeShareGroupOffsetsResponsePartition;
 
-constexpr std::int64_t kUnknownOffset = -1;
+constexpr std::int64_t kUnknownStartOffset = -1;
 constexpr std::int64_t kUnknownLag = -1;
 
 template <class At>
@@ -63,13 +63,13 @@ void find_log_end(const ShareGroupService& service, const TopicPartition& name,
   if (partition == nullptr) return done(unexpected(ErrorCode::kUnknownTopicOrPartition));
   if (!partition->has_leader() || service.brokers == nullptr)
     return done(unexpected(ErrorCode::kLeaderNotAvailable));
-  constexpr std::int64_t kLatest = -1;
+  constexpr std::int64_t kLatestOffset = -1;
   protocol::ListOffsetsRequest request;
   request.replica_id = -1;
   request.topics.emplace_back().name = name.topic;
   auto& wanted = request.topics.back().partitions.emplace_back();
   wanted.partition_index = name.partition;
-  wanted.timestamp = kLatest;
+  wanted.timestamp = kLatestOffset;
   service.brokers->send_to_node<protocol::ListOffsetsResponse>(
       partition->leader, std::move(request), {.timeout = std::chrono::seconds(5)},
       [done = std::move(done)](const Result<protocol::ListOffsetsResponse, client::Error>& response) mutable {
@@ -79,15 +79,15 @@ void find_log_end(const ShareGroupService& service, const TopicPartition& name,
 
 // The lag is known only if the state has a start offset and a count of completed deliveries (KIP-1226).
 void describe_state(const ShareGroupService& service, const TopicPartition& name,
-                    const share::StateSummary& summary, Answerer<PartitionResponse> answerer) {
-  PartitionResponse out;
+                    const share::StateSummary& summary, Answerer<DescribedPartition> answerer) {
+  DescribedPartition out;
   out.partition_index = name.partition;
-  out.start_offset = kUnknownOffset;
+  out.start_offset = kUnknownStartOffset;
   out.lag = kUnknownLag;
   if (summary.result.error != ErrorCode::kNone) return answerer(std::move(out));
   out.start_offset = summary.start_offset;
   out.leader_epoch = summary.leader_epoch;
-  if (summary.start_offset == kUnknownOffset || summary.delivery_complete_count == -1)
+  if (summary.start_offset == kUnknownStartOffset || summary.delivery_complete_count == -1)
     return answerer(std::move(out));
   find_log_end(service, name,
                [out = std::move(out), delivered = summary.delivery_complete_count,
@@ -118,7 +118,7 @@ void describe_states(const ShareGroupService& service, GroupResponse group,
     if (topic.topic_id == Uuid()) continue;
     for (std::size_t j = 0; j < topic.partitions.size(); ++j) {
       const TopicPartition name{topic.topic_name, topic.partitions[j].partition_index};
-      auto put = [gathering, i, j](PartitionResponse&& state) {
+      auto put = [gathering, i, j](DescribedPartition&& state) {
         gathering->part([&](GroupResponse& all) { all.topics[i].partitions[j] = std::move(state); });
       };
       service.persister.read_summary({asked.group_id, topic.topic_id, name.partition}, 0,
@@ -134,9 +134,9 @@ TopicResponse topic_of(std::string name, const Uuid& id, const std::vector<std::
   out.topic_name = std::move(name);
   out.topic_id = id;
   for (const std::int32_t index : partitions) {
-    PartitionResponse& partition = out.partitions.emplace_back();
+    DescribedPartition& partition = out.partitions.emplace_back();
     partition.partition_index = index;
-    partition.start_offset = kUnknownOffset;
+    partition.start_offset = kUnknownStartOffset;
   }
   return out;
 }
@@ -181,7 +181,7 @@ void describe(const ShareGroupService& service, const Access& access, GroupReque
   for (auto& topic : *request.topics) {
     if (!access.allows_topic(Operation::kDescribe, topic.topic_name)) {
       auto& refused = unknown.emplace_back(topic_of(std::move(topic.topic_name), Uuid(), topic.partitions));
-      for (PartitionResponse& partition : refused.partitions)
+      for (DescribedPartition& partition : refused.partitions)
         put_error(partition, ErrorCode::kTopicAuthorizationFailed);
       continue;
     }

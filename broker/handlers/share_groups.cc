@@ -8,9 +8,6 @@
 namespace barnabas::broker {
 namespace {
 
-using groups::share::Description;
-using groups::share::HeartbeatCommand;
-using groups::share::HeartbeatReply;
 using protocol::ErrorCode;
 using protocol::ShareGroupDescribeRequest;
 using protocol::ShareGroupDescribeResponse;
@@ -19,7 +16,7 @@ using protocol::ShareGroupHeartbeatResponse;
 
 constexpr std::string_view kShareVersionFeature = "share.version";
 
-ShareGroupHeartbeatResponse response_of(HeartbeatReply&& told) {
+ShareGroupHeartbeatResponse response_of(groups::share::HeartbeatReply&& told) {
   ShareGroupHeartbeatResponse response;
   response.error_code = static_cast<std::int16_t>(told.error);
   if (!told.error_message.empty()) response.error_message = std::move(told.error_message);
@@ -36,7 +33,7 @@ ShareGroupHeartbeatResponse response_of(HeartbeatReply&& told) {
   return response;
 }
 
-ShareGroupDescribeResponse::DescribedGroup described(Description&& group, const Access& access,
+ShareGroupDescribeResponse::DescribedGroup described(groups::share::Description&& group, const Access& access,
                                                      bool with_operations) {
   hide_members(group, access);
   ShareGroupDescribeResponse::DescribedGroup out;
@@ -77,14 +74,14 @@ void handle_share_group_heartbeat(const api::RequestContext& context, groups::Gr
                                   const MetadataCache& metadata, ShareGroupHeartbeatRequest&& request,
                                   api::Reply<ShareGroupHeartbeatResponse> reply) {
   if (!serves_share_groups(metadata)) {
-    return reply.send(response_of(HeartbeatReply(ErrorCode::kUnsupportedVersion, "")));
+    return reply.send(response_of(groups::share::HeartbeatReply(ErrorCode::kUnsupportedVersion, "")));
   }
   const Access access(context);
   if (const ErrorCode refused =
           subscription_refusal(access, request.group_id, request.subscribed_topic_names);
       refused != ErrorCode::kNone)
     return refuse_request(reply, refused);
-  HeartbeatCommand command;
+  groups::share::HeartbeatCommand command;
   command.group_id = std::move(request.group_id);
   command.member_id = std::move(request.member_id);
   command.member_epoch = request.member_epoch;
@@ -92,9 +89,10 @@ void handle_share_group_heartbeat(const api::RequestContext& context, groups::Gr
   command.topics = std::move(request.subscribed_topic_names);
   command.client_id = context.client_id_or_empty();
   command.client_host = context.client_host();
-  groups.share_heartbeat(std::move(command), [reply = std::move(reply)](HeartbeatReply&& told) mutable {
-    reply.send(response_of(std::move(told)));
-  });
+  groups.share_heartbeat(std::move(command),
+                         [reply = std::move(reply)](groups::share::HeartbeatReply&& told) mutable {
+                           reply.send(response_of(std::move(told)));
+                         });
 }
 
 void handle_share_group_describe(const api::RequestContext& context, groups::GroupCoordinator& groups,
@@ -104,7 +102,7 @@ void handle_share_group_describe(const api::RequestContext& context, groups::Gro
   if (!serves_share_groups(metadata)) {
     ShareGroupDescribeResponse response;
     for (std::string& id : request.group_ids) {
-      Description refused;
+      groups::share::Description refused;
       refused.group_id = std::move(id);
       refused.error = ErrorCode::kUnsupportedVersion;
       response.groups.push_back(described(std::move(refused), access, false));
@@ -112,15 +110,15 @@ void handle_share_group_describe(const api::RequestContext& context, groups::Gro
     return reply.send(response);
   }
   drop_repeats(request.group_ids);
-  auto hidden = take_hidden<Description>(request.group_ids, access);
+  auto hidden = take_hidden<groups::share::Description>(request.group_ids, access);
   groups.describe_shares(
       std::move(request.group_ids),
       [access, hidden = std::move(hidden), with_operations = request.include_authorized_operations,
-       reply = std::move(reply)](std::vector<Description>&& all) mutable {
+       reply = std::move(reply)](std::vector<groups::share::Description>&& all) mutable {
         std::ranges::move(hidden, std::back_inserter(all));
         ShareGroupDescribeResponse response;
         response.groups.reserve(all.size());
-        for (Description& group : all) {
+        for (groups::share::Description& group : all) {
           response.groups.push_back(described(std::move(group), access, with_operations));
         }
         reply.send(response);

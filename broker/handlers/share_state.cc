@@ -18,20 +18,20 @@ using share::StateResult;
 using share::StateSummary;
 using share::StateWrite;
 
-const StateResult& result_of(const StateResult& answer) {
+const StateResult& state_result_of(const StateResult& answer) {
   return answer;
 }
 
 template <class Answer>
-const StateResult& result_of(const Answer& answer) {
+const StateResult& state_result_of(const Answer& answer) {
   return answer.result;
 }
 
 // Sets the fields of a successful result.
 template <class Result>
-void fill(const StateResult&, Result&) {}
+void fill_state(const StateResult&, Result&) {}
 
-void fill(PartitionState& state, protocol::ReadShareGroupStateResponse::PartitionResult& out) {
+void fill_state(PartitionState& state, protocol::ReadShareGroupStateResponse::PartitionResult& out) {
   out.state_epoch = state.state_epoch;
   out.start_offset = state.start_offset;
   out.state_batches.reserve(state.batches.size());
@@ -44,7 +44,7 @@ void fill(PartitionState& state, protocol::ReadShareGroupStateResponse::Partitio
   }
 }
 
-void fill(StateSummary& state, protocol::ReadShareGroupStateSummaryResponse::PartitionResult& out) {
+void fill_state(StateSummary& state, protocol::ReadShareGroupStateSummaryResponse::PartitionResult& out) {
   out.state_epoch = state.state_epoch;
   out.leader_epoch = state.leader_epoch;
   out.start_offset = state.start_offset;
@@ -53,7 +53,7 @@ void fill(StateSummary& state, protocol::ReadShareGroupStateSummaryResponse::Par
 
 // `answers` must be in the order of the request's partitions.
 template <class Response, class Answer, class Request>
-Response response_of(const Request& request, std::vector<Answer>& answers) {
+Response state_response_of(const Request& request, std::vector<Answer>& answers) {
   Response response;
   auto answer = answers.begin();
   for (const auto& topic : request.topics) {
@@ -63,10 +63,10 @@ Response response_of(const Request& request, std::vector<Answer>& answers) {
     for (const auto& partition : topic.partitions) {
       auto& out = results.partitions.emplace_back();
       out.partition = partition.partition;
-      const StateResult& result = result_of(*answer);
+      const StateResult& result = state_result_of(*answer);
       out.error_code = static_cast<std::int16_t>(result.error);
       if (result.error == protocol::ErrorCode::kNone) {
-        fill(*answer, out);
+        fill_state(*answer, out);
       } else {
         out.error_message = result.error_message;
       }
@@ -97,7 +97,7 @@ void answer_partitions(Request&& request, api::Reply<Response> reply, Ask ask) {
   const auto gathering = std::make_shared<coordination::Gathering<std::vector<Answer>>>(
       std::vector<Answer>(count), count,
       [kept, reply = std::move(reply)](std::vector<Answer>&& answers) mutable {
-        reply.send(response_of<Response, Answer>(*kept, answers));
+        reply.send(state_response_of<Response, Answer>(*kept, answers));
       });
   std::size_t index = 0;
   for (const auto& topic : kept->topics) {

@@ -17,9 +17,6 @@
 namespace barnabas::broker {
 namespace {
 
-using groups::streams::Description;
-using groups::streams::HeartbeatCommand;
-using groups::streams::HeartbeatReply;
 using groups::streams::InternalTopic;
 using groups::streams::Status;
 using groups::streams::StatusCode;
@@ -90,8 +87,9 @@ std::optional<TaskSet> tasks_of(
   return out;
 }
 
-HeartbeatCommand command_of(const api::RequestContext& context, StreamsGroupHeartbeatRequest&& request) {
-  HeartbeatCommand command;
+groups::streams::HeartbeatCommand command_of(const api::RequestContext& context,
+                                             StreamsGroupHeartbeatRequest&& request) {
+  groups::streams::HeartbeatCommand command;
   command.group_id = std::move(request.group_id);
   command.member_id = std::move(request.member_id);
   command.member_epoch = request.member_epoch;
@@ -178,7 +176,7 @@ std::vector<StreamsGroupHeartbeatResponse::TopicPartition> partitions_of(
   return out;
 }
 
-StreamsGroupHeartbeatResponse response_of(HeartbeatReply&& told) {
+StreamsGroupHeartbeatResponse response_of(groups::streams::HeartbeatReply&& told) {
   using TaskIds = StreamsGroupHeartbeatResponse::TaskIds;
   StreamsGroupHeartbeatResponse response;
   response.error_code = static_cast<std::int16_t>(told.error);
@@ -211,7 +209,7 @@ StreamsGroupHeartbeatResponse response_of(HeartbeatReply&& told) {
 }
 
 // The missing internal topics that the client may not create, as in "a, b".
-std::string forbidden_topics(const Access& access, const HeartbeatReply& told) {
+std::string forbidden_topics(const Access& access, const groups::streams::HeartbeatReply& told) {
   if (told.missing_topics.empty() || access.allows_cluster(Operation::kCreate, Audit::kAllowed)) return "";
   std::string names;
   for (const InternalTopic& topic : told.missing_topics) {
@@ -223,7 +221,8 @@ std::string forbidden_topics(const Access& access, const HeartbeatReply& told) {
 
 // Requests the creation of missing internal topics and adds the errors of earlier attempts to the status. As
 // in Kafka, none is created if the client may not create one of them.
-void create_missing(StreamsTopicCreator& creator, const Access& access, HeartbeatReply& told) {
+void create_missing(StreamsTopicCreator& creator, const Access& access,
+                    groups::streams::HeartbeatReply& told) {
   const auto missing = std::ranges::find(told.statuses, StatusCode::kMissingInternalTopics, &Status::code);
   if (const std::string forbidden = forbidden_topics(access, told); !forbidden.empty()) {
     const std::string reason = concat("Unauthorized to CREATE on topics ", forbidden, ".");
@@ -263,12 +262,12 @@ void handle_streams_group_heartbeat(const api::RequestContext& context, const St
                                     StreamsGroupHeartbeatRequest&& request,
                                     api::Reply<StreamsGroupHeartbeatResponse> reply) {
   if (!is_served(service)) {
-    return reply.send(response_of(HeartbeatReply(ErrorCode::kUnsupportedVersion, "")));
+    return reply.send(response_of(groups::streams::HeartbeatReply(ErrorCode::kUnsupportedVersion, "")));
   }
-  HeartbeatCommand command = command_of(context, std::move(request));
+  groups::streams::HeartbeatCommand command = command_of(context, std::move(request));
   const Access access(context);
   const auto refuse = [&reply](ErrorCode error, std::string message) {
-    reply.send(response_of(HeartbeatReply(error, std::move(message))));
+    reply.send(response_of(groups::streams::HeartbeatReply(error, std::move(message))));
   };
   if (!access.allows_group(Operation::kRead, command.group_id))
     return refuse(ErrorCode::kGroupAuthorizationFailed, "");
@@ -279,8 +278,8 @@ void handle_streams_group_heartbeat(const api::RequestContext& context, const St
     if (!may_describe_all(access, topics)) return refuse(ErrorCode::kTopicAuthorizationFailed, "");
   }
   service.groups.streams_heartbeat(
-      std::move(command),
-      [access, &topics = service.topics, reply = std::move(reply)](HeartbeatReply&& told) mutable {
+      std::move(command), [access, &topics = service.topics,
+                           reply = std::move(reply)](groups::streams::HeartbeatReply&& told) mutable {
         if (told.error == ErrorCode::kNone) create_missing(topics, access, told);
         reply.send(response_of(std::move(told)));
       });
@@ -353,7 +352,7 @@ StreamsGroupDescribeResponse::Member member_of(groups::streams::DescribedMember&
 }
 
 // Replaces the description by an error if the group uses a topic that the client may not describe.
-void hide_topology(Description& group, const Access& access) {
+void hide_topology(groups::streams::Description& group, const Access& access) {
   if (!access.is_limited()) return;
   const auto is_hidden = [&](const std::string& topic) {
     return !access.allows_topic(Operation::kDescribe, topic);
@@ -365,15 +364,15 @@ void hide_topology(Description& group, const Access& access) {
            std::ranges::any_of(subtopology.changelogs, is_hidden, &InternalTopic::name);
   });
   if (!hides) return;
-  Description refused;
+  groups::streams::Description refused;
   refused.group_id = std::move(group.group_id);
   refused.error = ErrorCode::kTopicAuthorizationFailed;
   refused.error_message = "The described group uses topics that the client is not authorized to describe.";
   group = std::move(refused);
 }
 
-StreamsGroupDescribeResponse::DescribedGroup described(Description&& group, const Access& access,
-                                                       bool with_operations) {
+StreamsGroupDescribeResponse::DescribedGroup described(groups::streams::Description&& group,
+                                                       const Access& access, bool with_operations) {
   hide_topology(group, access);
   StreamsGroupDescribeResponse::DescribedGroup out;
   out.group_id = std::move(group.group_id);
@@ -398,7 +397,7 @@ void handle_streams_group_describe(const api::RequestContext& context, const Str
   if (!is_served(service)) {
     StreamsGroupDescribeResponse response;
     for (std::string& id : request.group_ids) {
-      Description refused;
+      groups::streams::Description refused;
       refused.group_id = std::move(id);
       refused.error = ErrorCode::kUnsupportedVersion;
       response.groups.push_back(described(std::move(refused), access, false));
@@ -406,14 +405,14 @@ void handle_streams_group_describe(const api::RequestContext& context, const Str
     return reply.send(response);
   }
   drop_repeats(request.group_ids);
-  auto hidden = take_hidden<Description>(request.group_ids, access);
+  auto hidden = take_hidden<groups::streams::Description>(request.group_ids, access);
   service.groups.describe_streams(
       std::move(request.group_ids),
       [access, hidden = std::move(hidden), with_operations = request.include_authorized_operations,
-       reply = std::move(reply)](std::vector<Description>&& all) mutable {
+       reply = std::move(reply)](std::vector<groups::streams::Description>&& all) mutable {
         std::ranges::move(hidden, std::back_inserter(all));
         StreamsGroupDescribeResponse whole;
-        for (Description& group : all) {
+        for (groups::streams::Description& group : all) {
           whole.groups.push_back(described(std::move(group), access, with_operations));
         }
         reply.send(whole);

@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "broker/handlers/produce.h"
 #include "common/text.h"
 #include "records/batch.h"
 
@@ -10,8 +11,6 @@ namespace {
 
 using protocol::ErrorCode;
 using protocol::ProduceRequest;
-
-constexpr std::int16_t kFirstVersionWithTopicIds = 13;
 
 // Returns the first batch if it is transactional. Reads only its header.
 std::optional<records::BatchView> transactional_batch(const ProduceRequest::PartitionProduceData& data) {
@@ -69,7 +68,7 @@ Result<TransactionalWrites, ErrorCode> transactional_writes(const ProduceRequest
       out.question.producer_id = batch->producer_id();
       out.question.producer_epoch = batch->producer_epoch();
       auto found = refused != ErrorCode::kNone ? PartitionManager::PartitionResult(unexpected(refused))
-                   : api_version >= kFirstVersionWithTopicIds ? partitions.find(topic.topic_id, data.index)
+                   : api_version >= kFirstProduceWithTopicIds ? partitions.find(topic.topic_id, data.index)
                                                               : partitions.find(topic.name, data.index);
       if (found) {
         out.asked.push_back(out.places.size());

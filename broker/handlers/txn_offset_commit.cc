@@ -89,7 +89,7 @@ TxnOffsetCommitResponse refused_response(const TxnOffsetCommitRequest& request, 
 // Producers that send versions 0 and 1 do not retry after COORDINATOR_LOAD_IN_PROGRESS, so they get
 // COORDINATOR_NOT_AVAILABLE. No version of this request has topic ids, so UNKNOWN_TOPIC_ID becomes
 // UNKNOWN_TOPIC_OR_PARTITION.
-ErrorCode error_for(ErrorCode error, std::int16_t version) {
+ErrorCode txn_commit_error_for(ErrorCode error, std::int16_t version) {
   constexpr std::int16_t kFirstThatWaitsForLoading = 2;
   if (error == ErrorCode::kUnknownTopicId) return ErrorCode::kUnknownTopicOrPartition;
   const bool is_loading = error == ErrorCode::kCoordinatorLoadInProgress;
@@ -104,7 +104,7 @@ void answer(Commit& commit, const groups::CommitReply& committed,
       const ErrorCode error =
           committed.error != ErrorCode::kNone ? committed.error : committed.topics[i].partitions[k].error;
       topic.partitions[commit.places[i].partitions[k]].error_code =
-          static_cast<std::int16_t>(error_for(error, reply.version()));
+          static_cast<std::int16_t>(txn_commit_error_for(error, reply.version()));
     }
   }
   reply.send(commit.response);

@@ -13,7 +13,7 @@ using protocol::AlterUserScramCredentialsResponse;
 using protocol::DescribeUserScramCredentialsResponse;
 using protocol::ErrorCode;
 
-using Result = DescribeUserScramCredentialsResponse::DescribeUserScramCredentialsResult;
+using DescribedUser = DescribeUserScramCredentialsResponse::DescribeUserScramCredentialsResult;
 
 // Counts how often the request names each user. Without names, returns all users with credentials.
 std::map<std::string, int> asked_users(const protocol::DescribeUserScramCredentialsRequest& request,
@@ -27,7 +27,7 @@ std::map<std::string, int> asked_users(const protocol::DescribeUserScramCredenti
   return users;
 }
 
-void add_credentials(Result& result, const MetadataImage& image) {
+void add_credentials(DescribedUser& result, const MetadataImage& image) {
   const controller::ScramMap& all = image.scram_credentials();
   for (auto at = all.lower_bound({result.user, 0}); at != all.end() && at->first.first == result.user; ++at) {
     auto& info = result.credential_infos.emplace_back();
@@ -36,7 +36,7 @@ void add_credentials(Result& result, const MetadataImage& image) {
   }
 }
 
-void refuse(Result& result, ErrorCode code, std::string message) {
+void refuse_user(DescribedUser& result, ErrorCode code, std::string message) {
   result.error_code = static_cast<std::int16_t>(code);
   result.error_message = std::move(message);
 }
@@ -49,17 +49,18 @@ void handle_describe_user_scram_credentials(const api::RequestContext&, const Ad
   const auto image = service.metadata.get();
   DescribeUserScramCredentialsResponse response;
   for (const auto& [user, times] : asked_users(request, *image)) {
-    Result& result = response.results.emplace_back();
+    DescribedUser& result = response.results.emplace_back();
     result.user = user;
     if (times > 1) {
-      refuse(result, ErrorCode::kDuplicateResource,
-             concat("Cannot describe SCRAM credentials for the same user twice in a single request: ", user));
+      refuse_user(
+          result, ErrorCode::kDuplicateResource,
+          concat("Cannot describe SCRAM credentials for the same user twice in a single request: ", user));
       continue;
     }
     add_credentials(result, *image);
     if (result.credential_infos.empty()) {
-      refuse(result, ErrorCode::kResourceNotFound,
-             concat("Attempt to describe a user credential that does not exist: ", user));
+      refuse_user(result, ErrorCode::kResourceNotFound,
+                  concat("Attempt to describe a user credential that does not exist: ", user));
     }
   }
   reply.send(response);

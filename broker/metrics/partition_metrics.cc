@@ -9,13 +9,13 @@
 namespace barnabas::broker {
 namespace {
 
-struct Totals {
+struct PartitionTotals {
   double partitions = 0, led = 0, under_replicated = 0, under_min_isr = 0, at_min_isr = 0, offline = 0;
   std::int64_t transaction_state_bytes = 0;
 };
 
 void write_replicas(MetricsWriter& writer, const Partition& partition, const MetricLabels& labels,
-                    Totals& totals) {
+                    PartitionTotals& totals) {
   ++totals.partitions;
   totals.offline += partition.log().is_offline();
   const bool leads = partition.is_leader();
@@ -60,7 +60,7 @@ void write_log(MetricsWriter& writer, const Partition& partition, const MetricLa
 
 void write_partition_metrics(MetricsWriter& writer, const PartitionManager& partitions,
                              const InSyncProposals& proposals) {
-  Totals totals;
+  PartitionTotals totals;
   auto all = partitions.all();
   std::ranges::sort(all, {},
                     [](const auto& partition) -> const TopicPartition& { return partition->name(); });

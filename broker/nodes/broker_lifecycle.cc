@@ -13,7 +13,7 @@ namespace {
 using protocol::ErrorCode;
 using protocol::wire;
 
-const Logger logger("broker.Nodes");
+const Logger lifecycle_logger("broker.Nodes");
 
 controller::BrokerDescription description_of(protocol::BrokerRegistrationRequest&& request) {
   controller::BrokerDescription broker;
@@ -57,7 +57,8 @@ void handle_broker_registration(const api::RequestContext& context, const NodeSe
       [applicant, reply = std::move(reply)](controller::ApiResult<std::int64_t> epoch) mutable {
         protocol::BrokerRegistrationResponse registered;
         if (epoch) {
-          logger.info("Registered broker ", applicant.id, " at ", applicant.host, " with epoch ", *epoch);
+          lifecycle_logger.info("Registered broker ", applicant.id, " at ", applicant.host, " with epoch ",
+                                *epoch);
           registered.broker_epoch = *epoch;
         } else {
           note_refused_registration(applicant, epoch.error());

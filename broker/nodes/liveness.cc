@@ -15,12 +15,12 @@
 namespace barnabas::broker {
 namespace {
 
-const Logger logger("broker.Nodes");
+const Logger liveness_logger("broker.Nodes");
 
 constexpr int kConnectTimeoutMs = 1'000;
 // The system closes the ports of a killed process a little after its connections.
 constexpr int kAttempts = 4;
-constexpr std::chrono::milliseconds kBetweenAttempts(100);
+constexpr std::chrono::milliseconds kBetweenProbes(100);
 // Brokers that run find a new controller within half a second, and follow its metadata from then on. Their
 // ports alone prove nothing: an advertised `localhost` may mean another machine. After nine seconds, the
 // others have lost their session.
@@ -76,7 +76,7 @@ void Liveness::make_way(std::int32_t broker) {
 }
 
 void Liveness::fence(const controller::BrokerRegistration& broker, std::string_view reason) {
-  logger.warn("Broker ", broker.id, " has ended: ", reason);
+  liveness_logger.warn("Broker ", broker.id, " has ended: ", reason);
   controller_.fence_broker(broker.id, broker.epoch, [](const controller::ApiError&) {});
 }
 
@@ -101,7 +101,7 @@ bool Liveness::check(std::int32_t broker) {
 
 void Liveness::check_later(std::int32_t broker, int attempts) {
   if (check(broker) || attempts == 0) return;
-  scheduler_.after(kBetweenAttempts, [this, broker, attempts] {
+  scheduler_.after(kBetweenProbes, [this, broker, attempts] {
     scheduler_.run_blocking([this, broker, attempts] { check_later(broker, attempts - 1); });
   });
 }

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/topic_partition.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::broker {
@@ -12,10 +13,9 @@ namespace {
 using protocol::ErrorCode;
 using protocol::wire;
 
-constexpr std::string_view kTopic = "__cluster_metadata";
 constexpr Uuid kTopicId = Uuid::reserved(1);
 // A node asks for more when it has these; controller.quorum.fetch.max.bytes.
-constexpr std::int64_t kBytesMax = 1 << 20;
+constexpr std::int64_t kServedBytesMax = 1 << 20;
 // Nodes wait half a second. A fetch whose connection has ended is kept for this time at most.
 constexpr std::int32_t kWaitMsMax = 10'000;
 
@@ -42,13 +42,14 @@ void add_leader(Response& response, std::int32_t id, const std::optional<Address
 bool is_metadata(const protocol::FetchRequest& request) {
   if (request.topics.size() != 1 || request.topics.front().partitions.size() != 1) return false;
   const auto& topic = request.topics.front();
-  return topic.partitions.front().partition == 0 && (topic.topic == kTopic || topic.topic_id == kTopicId);
+  return topic.partitions.front().partition == 0 &&
+         (topic.topic == kMetadataTopic || topic.topic_id == kTopicId);
 }
 
 protocol::FetchResponse response_of(controller::FetchedMetadata&& shown) {
   protocol::FetchResponse response;
   auto& topic = response.responses.emplace_back();
-  topic.topic = kTopic;
+  topic.topic = kMetadataTopic;
   topic.topic_id = kTopicId;
   auto& partition = topic.partitions.emplace_back();
   partition.error_code = wire(shown.error);
@@ -90,7 +91,7 @@ void handle_metadata_fetch(const api::RequestContext& context, const NodeService
   fetch.leader_epoch = partition.current_leader_epoch;
   fetch.offset = partition.fetch_offset;
   fetch.last_epoch = partition.last_fetched_epoch;
-  fetch.bytes_max = std::min<std::int64_t>(request.max_bytes, kBytesMax);
+  fetch.bytes_max = std::min<std::int64_t>(request.max_bytes, kServedBytesMax);
   fetch.high_watermark = partition.high_watermark;
   fetch.wait_ms = std::min(request.max_wait_ms, kWaitMsMax);
   if (fetch.offset < 0 || fetch.last_epoch < 0 || fetch.last_epoch > fetch.leader_epoch)
@@ -113,7 +114,7 @@ void handle_fetch_snapshot(const api::RequestContext& context, const NodeService
     response.error_code = wire(ErrorCode::kInconsistentClusterId);
     return reply.send(response);
   }
-  if (request.topics.size() != 1 || request.topics.front().name != kTopic ||
+  if (request.topics.size() != 1 || request.topics.front().name != kMetadataTopic ||
       request.topics.front().partitions.size() != 1) {
     response.error_code = wire(ErrorCode::kInvalidRequest);
     return reply.send(response);
@@ -124,12 +125,12 @@ void handle_fetch_snapshot(const api::RequestContext& context, const NodeService
   fetch.leader_epoch = wanted.current_leader_epoch;
   fetch.snapshot = {wanted.snapshot_id.end_offset, wanted.snapshot_id.epoch};
   fetch.position = wanted.position;
-  fetch.bytes_max = std::min<std::int64_t>(request.max_bytes, kBytesMax);
+  fetch.bytes_max = std::min<std::int64_t>(request.max_bytes, kServedBytesMax);
   service.controller.fetch_snapshot(
       fetch, [&service, fetch, response = std::move(response), client = context.client,
               reply = std::move(reply)](controller::FetchedSnapshot shown) mutable {
         auto& topic = response.topics.emplace_back();
-        topic.name = kTopic;
+        topic.name = kMetadataTopic;
         auto& partition = topic.partitions.emplace_back();
         partition.error_code = wire(shown.error);
         partition.snapshot_id.end_offset = fetch.snapshot.offset;

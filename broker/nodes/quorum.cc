@@ -4,6 +4,7 @@
 
 #include "common/logging.h"
 #include "common/once_a_second.h"
+#include "common/topic_partition.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::broker {
@@ -11,9 +12,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-const Logger logger("kafka.server.ControllerApis");
-
-constexpr std::string_view kMetadataTopic = "__cluster_metadata";
+const Logger quorum_logger("kafka.server.ControllerApis");
 
 // Whether the sender belongs to another cluster.
 template <class Request>
@@ -22,14 +21,16 @@ bool is_foreign(const api::RequestContext& context, const NodeService& service, 
   if (!request.cluster_id || *request.cluster_id == own) return false;
   static OnceASecond complaints;
   if (complaints.is_due())
-    logger.warn("A node at ", context.client->peer_address, " (", context.client_id_or_empty(),
-                ") takes this controller of cluster ", own, " for one of cluster ", *request.cluster_id);
+    quorum_logger.warn("A node at ", context.client->peer_address, " (", context.client_id_or_empty(),
+                       ") takes this controller of cluster ", own, " for one of cluster ",
+                       *request.cluster_id);
   return true;
 }
 
 // Why a request about the metadata log cannot be answered.
 template <class Request>
-ErrorCode refusal_of(const api::RequestContext& context, const NodeService& service, const Request& request) {
+ErrorCode quorum_refusal_of(const api::RequestContext& context, const NodeService& service,
+                            const Request& request) {
   const bool is_metadata = request.topics.size() == 1 &&
                            request.topics.front().topic_name == kMetadataTopic &&
                            request.topics.front().partitions.size() == 1 &&
@@ -53,7 +54,7 @@ auto& part_of(Response& response) {
 }
 
 template <class Response>
-void refuse(api::Reply<Response>& reply, ErrorCode error) {
+void refuse_quorum_request(api::Reply<Response>& reply, ErrorCode error) {
   Response response;
   if (error == ErrorCode::kInvalidVoterKey)
     part_of(response).error_code = protocol::wire(error);
@@ -73,7 +74,8 @@ controller::VoterEndpoint endpoint_of(const std::string& listener, const std::st
 
 // FENCED_LEADER_EPOCH tells the sender about a newer epoch.
 template <class Partition>
-void fill(Partition& partition, std::int32_t asked_epoch, std::int32_t epoch, std::int32_t leader) {
+void fill_epoch_answer(Partition& partition, std::int32_t asked_epoch, std::int32_t epoch,
+                       std::int32_t leader) {
   partition.leader_epoch = epoch;
   partition.leader_id = leader;
   if (asked_epoch < epoch) partition.error_code = protocol::wire(ErrorCode::kFencedLeaderEpoch);
@@ -83,8 +85,8 @@ void fill(Partition& partition, std::int32_t asked_epoch, std::int32_t epoch, st
 
 void handle_vote(const api::RequestContext& context, const NodeService& service,
                  protocol::VoteRequest&& request, api::Reply<protocol::VoteResponse> reply) {
-  if (const ErrorCode error = refusal_of(context, service, request); error != ErrorCode::kNone)
-    return refuse(reply, error);
+  if (const ErrorCode error = quorum_refusal_of(context, service, request); error != ErrorCode::kNone)
+    return refuse_quorum_request(reply, error);
   const auto& asked = request.topics.front().partitions.front();
   controller::VoteRequest vote;
   vote.candidate = {asked.replica_id, asked.replica_directory_id};
@@ -95,12 +97,12 @@ void handle_vote(const api::RequestContext& context, const NodeService& service,
   vote.voter_directory = asked.voter_directory_id;
   const bool is_possible = vote.last_epoch >= 0 && vote.end_offset >= 0 && vote.candidate.id >= 0 &&
                            (vote.preliminary ? vote.last_epoch <= vote.epoch : vote.last_epoch < vote.epoch);
-  if (!is_possible) return refuse(reply, ErrorCode::kInvalidRequest);
+  if (!is_possible) return refuse_quorum_request(reply, ErrorCode::kInvalidRequest);
   service.controller.vote(
       vote, [reply = std::move(reply), epoch = vote.epoch](const controller::VoteAnswer& answer) mutable {
         protocol::VoteResponse response;
         auto& partition = part_of(response);
-        fill(partition, epoch, answer.epoch, answer.leader_id);
+        fill_epoch_answer(partition, epoch, answer.epoch, answer.leader_id);
         partition.vote_granted = answer.granted;
         // With this error, Apache Kafka's candidates do not count the vote.
         if (answer.is_replaced) partition.error_code = protocol::wire(ErrorCode::kInvalidVoterKey);
@@ -111,10 +113,11 @@ void handle_vote(const api::RequestContext& context, const NodeService& service,
 void handle_begin_quorum_epoch(const api::RequestContext& context, const NodeService& service,
                                protocol::BeginQuorumEpochRequest&& request,
                                api::Reply<protocol::BeginQuorumEpochResponse> reply) {
-  if (const ErrorCode error = refusal_of(context, service, request); error != ErrorCode::kNone)
-    return refuse(reply, error);
+  if (const ErrorCode error = quorum_refusal_of(context, service, request); error != ErrorCode::kNone)
+    return refuse_quorum_request(reply, error);
   const auto& news = request.topics.front().partitions.front();
-  if (news.leader_id < 0 || news.leader_epoch < 0) return refuse(reply, ErrorCode::kInvalidRequest);
+  if (news.leader_id < 0 || news.leader_epoch < 0)
+    return refuse_quorum_request(reply, ErrorCode::kInvalidRequest);
   std::vector<controller::VoterEndpoint> endpoints;
   for (const auto& listener : request.leader_endpoints)
     endpoints.push_back(endpoint_of(listener.name, listener.host, listener.port));
@@ -122,7 +125,7 @@ void handle_begin_quorum_epoch(const api::RequestContext& context, const NodeSer
       {news.leader_epoch, news.leader_id, std::move(endpoints)},
       [reply = std::move(reply), epoch = news.leader_epoch](const controller::LeaderNotice& known) mutable {
         protocol::BeginQuorumEpochResponse response;
-        fill(part_of(response), epoch, known.epoch, known.leader_id);
+        fill_epoch_answer(part_of(response), epoch, known.epoch, known.leader_id);
         reply.send(response);
       });
 }
@@ -130,8 +133,8 @@ void handle_begin_quorum_epoch(const api::RequestContext& context, const NodeSer
 void handle_end_quorum_epoch(const api::RequestContext& context, const NodeService& service,
                              protocol::EndQuorumEpochRequest&& request,
                              api::Reply<protocol::EndQuorumEpochResponse> reply) {
-  if (const ErrorCode error = refusal_of(context, service, request); error != ErrorCode::kNone)
-    return refuse(reply, error);
+  if (const ErrorCode error = quorum_refusal_of(context, service, request); error != ErrorCode::kNone)
+    return refuse_quorum_request(reply, error);
   const auto& news = request.topics.front().partitions.front();
   std::vector<controller::ReplicaKey> successors;
   for (const std::int32_t id : news.preferred_successors) successors.push_back({id, {}});
@@ -140,7 +143,7 @@ void handle_end_quorum_epoch(const api::RequestContext& context, const NodeServi
       successors.push_back({candidate.candidate_id, candidate.candidate_directory_id});
   service.controller.note_resignation({news.leader_epoch, news.leader_id}, std::move(successors));
   protocol::EndQuorumEpochResponse response;
-  fill(part_of(response), news.leader_epoch, news.leader_epoch, news.leader_id);
+  fill_epoch_answer(part_of(response), news.leader_epoch, news.leader_epoch, news.leader_id);
   reply.send(response);
 }
 

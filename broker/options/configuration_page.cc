@@ -109,7 +109,7 @@ std::string configuration_page(const OptionRegistry& registry) {
   page +=
       "\n## ZooKeeper\n\n"
       "Kafka had these keys before version 4. They have an effect unless settings of KRaft, such as\n"
-      "`process.roles`, are beside them: see [cluster.md](cluster.md#stacks-with-zookeeper).\n"
+      "`process.roles`, are beside them: see [zookeeper.md](zookeeper.md).\n"
       "\n"
       "| Key | Type | Default | Values | |\n|---|---|---|---|---|\n"
       "| `zookeeper.connect` | string | none | host:port, .../path | The ZooKeeper through which the brokers "

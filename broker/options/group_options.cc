@@ -9,7 +9,7 @@ using enum OptionType;
 using enum OptionUpdate;
 using enum OptionUse;
 
-constexpr Option kOptions[] = {
+constexpr Option kGroupOptions[] = {
     {"barnabas.group.prompt.rebalance", kBoolean, "true", any_value(), kReadOnly, kActs,
      "Whether members that wait for partitions send their next heartbeat early."},
     {"consumer.assignment.interval.ms",
@@ -188,7 +188,7 @@ constexpr Option kOptions[] = {
 }  // namespace
 
 OptionTable group_options() {
-  return kOptions;
+  return kGroupOptions;
 }
 
 }  // namespace barnabas::broker

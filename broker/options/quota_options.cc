@@ -8,7 +8,7 @@ using enum OptionType;
 using enum OptionUpdate;
 using enum OptionUse;
 
-constexpr Option kOptions[] = {
+constexpr Option kQuotaOptions[] = {
     {"alter.log.dirs.replication.quota.window.num", kInt, "11", at_least(1), kReadOnly, kActs,
      "Number of samples kept for the quota on moves between log directories."},
     {"alter.log.dirs.replication.quota.window.size.seconds", kInt, "1", at_least(1), kReadOnly, kActs,
@@ -38,7 +38,7 @@ constexpr Option kOptions[] = {
 }  // namespace
 
 OptionTable quota_options() {
-  return kOptions;
+  return kQuotaOptions;
 }
 
 }  // namespace barnabas::broker

@@ -9,7 +9,7 @@ using enum OptionType;
 using enum OptionUpdate;
 using enum OptionUse;
 
-constexpr Option kOptions[] = {
+constexpr Option kRemoteStorageOptions[] = {
     {"follower.fetch.last.tiered.offset.enable", kBoolean, "false", any_value(), kClusterWide, kAccepted,
      "Whether a new follower starts after the last offset in remote storage."},
     {"remote.fetch.max.wait.ms", kInt, "500", at_least(1), kClusterWide, kAccepted,
@@ -109,7 +109,7 @@ constexpr Option kOptions[] = {
 }  // namespace
 
 OptionTable remote_storage_options() {
-  return kOptions;
+  return kRemoteStorageOptions;
 }
 
 }  // namespace barnabas::broker

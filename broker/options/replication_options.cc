@@ -8,7 +8,7 @@ using enum OptionType;
 using enum OptionUpdate;
 using enum OptionUse;
 
-constexpr Option kOptions[] = {
+constexpr Option kReplicationOptions[] = {
     {"delete.records.purgatory.purge.interval.requests", kInt, "1", any_value(), kReadOnly, kAccepted,
      "Number of completed DeleteRecords requests after which the purgatory is purged."},
     {"fetch.max.bytes", kInt, "57671680", at_least(1024), kReadOnly, kActs,
@@ -52,7 +52,7 @@ constexpr Option kOptions[] = {
 }  // namespace
 
 OptionTable replication_options() {
-  return kOptions;
+  return kReplicationOptions;
 }
 
 }  // namespace barnabas::broker

@@ -8,7 +8,7 @@ using enum OptionType;
 using enum OptionUpdate;
 using enum OptionUse;
 
-constexpr Option kOptions[] = {
+constexpr Option kSecurityOptions[] = {
     {"authorizer.class.name", kString, "", any_value(), kReadOnly, kActs,
      "org.apache.kafka.metadata.authorizer.StandardAuthorizer enforces ACLs; empty: every client may do "
      "everything."},
@@ -184,7 +184,7 @@ constexpr Option kOptions[] = {
 }  // namespace
 
 OptionTable security_options() {
-  return kOptions;
+  return kSecurityOptions;
 }
 
 }  // namespace barnabas::broker

@@ -8,7 +8,7 @@ using enum OptionType;
 using enum OptionUpdate;
 using enum OptionUse;
 
-constexpr Option kOptions[] = {
+constexpr Option kServerOptions[] = {
     {"admin.allowed.hosts", kList, "", list_of(""), kReadOnly, kActs,
      "Host names that the HTTP API accepts besides IP addresses and localhost; also *.DOMAIN, or <local> for "
      "any without dots."},
@@ -65,7 +65,7 @@ constexpr Option kOptions[] = {
 }  // namespace
 
 OptionTable server_options() {
-  return kOptions;
+  return kServerOptions;
 }
 
 }  // namespace barnabas::broker

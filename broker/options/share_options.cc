@@ -48,7 +48,7 @@ std::optional<std::string> check_offset_reset(std::string_view key, std::string_
 constexpr OptionCheck kShareOffsetReset =
     custom_check(check_offset_reset, "[latest, earliest, by_duration:PnDTnHnMn.nS]");
 
-constexpr Option kOptions[] = {
+constexpr Option kShareOptions[] = {
     {"group.share.assignment.interval.ms", kInt, "1000", at_least(0), kClusterWide, kActs,
      "Minimum time between two assignments of a share group."},
     {"group.share.assignors", kList, "simple", filled_list_of(""), kReadOnly, kAccepted,
@@ -223,7 +223,7 @@ constexpr Option kOptions[] = {
 }  // namespace
 
 OptionTable share_options() {
-  return kOptions;
+  return kShareOptions;
 }
 
 }  // namespace barnabas::broker

@@ -9,7 +9,7 @@ using enum OptionType;
 using enum OptionUpdate;
 using enum OptionUse;
 
-constexpr Option kOptions[] = {
+constexpr Option kTelemetryOptions[] = {
     {"barnabas.telemetry.max.series", kInt, "10000", at_least(0), kReadOnly, kActs,
      "Maximum number of series that /metrics shows of all the metrics that clients push to this broker."},
     {"interval.ms", kInt, "300000", any_value(), kClusterWide, kActs,
@@ -37,7 +37,7 @@ constexpr Option kOptions[] = {
 }  // namespace
 
 OptionTable telemetry_options() {
-  return kOptions;
+  return kTelemetryOptions;
 }
 
 }  // namespace barnabas::broker

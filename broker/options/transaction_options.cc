@@ -8,7 +8,7 @@ using enum OptionType;
 using enum OptionUpdate;
 using enum OptionUse;
 
-constexpr Option kOptions[] = {
+constexpr Option kTransactionOptions[] = {
     {"add.partitions.to.txn.retry.backoff.max.ms", kInt, "100", at_least(0), kReadOnly, kActs,
      "Maximum wait before the broker repeats the verification of a transaction's partition."},
     {"add.partitions.to.txn.retry.backoff.ms", kInt, "20", at_least(1), kReadOnly, kActs,
@@ -40,7 +40,7 @@ constexpr Option kOptions[] = {
 }  // namespace
 
 OptionTable transaction_options() {
-  return kOptions;
+  return kTransactionOptions;
 }
 
 }  // namespace barnabas::broker

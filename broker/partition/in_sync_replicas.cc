@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/contains.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::broker {
@@ -13,10 +14,6 @@ using protocol::ErrorCode;
 
 // After the controller has refused a replica.
 constexpr std::int64_t kRetryMs = 500;
-
-bool contains(const std::vector<std::int32_t>& brokers, std::int32_t broker) {
-  return std::ranges::find(brokers, broker) != brokers.end();
-}
 
 }  // namespace
 

@@ -14,7 +14,7 @@ using protocol::ErrorCode;
 using transactions::Marker;
 using transactions::MarkerSink;
 
-const Logger logger("kafka.server.ReplicaManager");
+const Logger marker_logger("kafka.server.ReplicaManager");
 
 // Collects the results of one write. The last partition to finish delivers them.
 struct Gathered {
@@ -75,8 +75,8 @@ void MarkerWriter::write_one(const Marker& marker, const TopicPartition& name, E
   const Buffer batch = marker_batch(marker, clock_.wall_ms());
   const auto written = (*found)->append_own(batch, options);
   if (!written) {
-    logger.info("Transaction marker of producer ", marker.producer_id, " was rejected by partition ", name,
-                ": ", written.error().message);
+    marker_logger.info("Transaction marker of producer ", marker.producer_id, " was rejected by partition ",
+                       name, ": ", written.error().message);
     return ended(written.error().error);
   }
   (*found)->when_committed(written->last_offset + 1, std::move(ended));

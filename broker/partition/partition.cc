@@ -42,8 +42,8 @@ std::int64_t size_of(std::span<const BatchView> batches) {
 }
 
 // Splits the result of a combined append into one result for each batch.
-std::vector<Partition::Appended> split(const storage::AppendInfo& together,
-                                       std::span<const BatchView> batches) {
+std::vector<Partition::Appended> appended_of_each(const storage::AppendInfo& together,
+                                                  std::span<const BatchView> batches) {
   std::vector<Partition::Appended> each;
   each.reserve(batches.size());
   std::int64_t next = together.first_offset;
@@ -273,7 +273,7 @@ std::vector<Partition::Appended> Partition::write_all(std::span<const BatchView>
   options.guard = how.guard;
   if (batches.size() > 1 && size_of(batches) <= config.segment_bytes / kWritesPerSegment) {
     const auto written = log_->append_as_leader(batches, epoch, options);
-    if (written && !written->duplicate) return split(*written, batches);
+    if (written && !written->duplicate) return appended_of_each(*written, batches);
     if (!written && !is_fault_of_a_batch(written.error().code))
       return {batches.size(), unexpected(refusal_of(written.error()))};
     // No batch was appended. Appending them one by one shows which batch is invalid or a duplicate.

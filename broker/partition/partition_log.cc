@@ -18,7 +18,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-const Logger logger("broker.coordination.PartitionLog");
+const Logger partition_log_logger("broker.coordination.PartitionLog");
 
 void replay_control(const records::BatchView& batch, coordination::CoordinatorLogReader& reader) {
   records::BatchRecords walk(batch);
@@ -39,8 +39,8 @@ void replay_batch(const TopicPartition& name, const records::BatchView& batch,
   }
   if (walk.fault() != records::RecordFault::kNone) {
     reader.on_damage();
-    logger.error("Skipping the rest of the batch at offset ", batch.base_offset(), " of ", name, ": ",
-                 records::record_fault_name(walk.fault()));
+    partition_log_logger.error("Skipping the rest of the batch at offset ", batch.base_offset(), " of ", name,
+                               ": ", records::record_fault_name(walk.fault()));
   }
 }
 
@@ -82,7 +82,7 @@ Result<std::int64_t, ErrorCode> append_to(Partition& partition, ByteView batch,
                                           coordination::CoordinatorLog::Committed committed) {
   const auto written = partition.append_own(batch, options);
   if (!written) {
-    logger.error("Appending to ", partition.name(), " failed: ", written.error().message);
+    partition_log_logger.error("Appending to ", partition.name(), " failed: ", written.error().message);
     return unexpected(written.error().error);
   }
   // With one replica, an append is committed immediately or, with group commit, after the sync.

@@ -9,7 +9,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-const Logger logger("kafka.server.ReplicaManager");
+const Logger manager_logger("kafka.server.ReplicaManager");
 
 }  // namespace
 
@@ -85,7 +85,7 @@ void PartitionManager::retire(const std::shared_ptr<Partition>& partition) {
   partition->retire();
   if (on_role_) on_role_(partition);
   if (const auto removed = logs_.remove(partition->name()); !removed) {
-    logger.error("Removing the log of ", partition->name(), " failed: ", removed.error().message);
+    manager_logger.error("Removing the log of ", partition->name(), " failed: ", removed.error().message);
   }
 }
 
@@ -141,7 +141,7 @@ void PartitionManager::apply(const controller::MetadataImage& image, const std::
   const TopicPointer shown = next;
   put(name, std::move(next));
   for (const auto& partition : moved_away) {
-    logger.info("The replica of ", partition->name(), " has moved to other brokers");
+    manager_logger.info("The replica of ", partition->name(), " has moved to other brokers");
     retire(partition);
   }
   if (on_role_)
@@ -162,7 +162,7 @@ std::shared_ptr<Partition> PartitionManager::open(const controller::TopicImage& 
     // A full disk is logged only once, because the creation is retried until there is space.
     const bool is_full = log.error().code == storage::StorageErrorCode::kNoSpace;
     if (!is_full || without_space_.insert(name).second)
-      logger.error("Opening the log of ", name, " failed: ", log.error().message);
+      manager_logger.error("Opening the log of ", name, " failed: ", log.error().message);
     return nullptr;
   }
   without_space_.erase(name);

@@ -11,7 +11,7 @@ namespace {
 using std::chrono::milliseconds;
 using storage::StorageErrorCode;
 
-const Logger logger("kafka.server.ReplicaAlterLogDirsManager");
+const Logger moves_logger("kafka.server.ReplicaAlterLogDirsManager");
 
 constexpr std::int64_t kCopyBytes = 1 << 20;
 constexpr int kCopiesPerStep = 8;
@@ -29,7 +29,7 @@ storage::StorageResult<void> ReplicaMoves::begin(const TopicPartition& partition
   if (before && (!now || now->to != before->to)) tell(partition, *before->log, before->from, [](bool) {});
   if (!begun) return std::unexpected(begun.error());
   if (!*begun) return {};
-  logger.info("Moving ", partition, " to ", path);
+  moves_logger.info("Moving ", partition, " to ", path);
   add(partition);
   return {};
 }
@@ -95,7 +95,7 @@ void ReplicaMoves::step(const TopicPartition& partition, Stage stage) {
   if (complete)
     if (auto done = environment_.logs.finish_move(partition); !done) complete = std::unexpected(done.error());
   if (!complete) return failed(partition, *move, complete.error());
-  logger.info("Moved ", partition, " to ", move->log->directory());
+  moves_logger.info("Moved ", partition, " to ", move->log->directory());
   forget(partition);
 }
 
@@ -167,10 +167,10 @@ void ReplicaMoves::failed(const TopicPartition& partition, const storage::LogMan
       code == StorageErrorCode::kClosed)
     return repeat_after(kUntilRepeated, partition);
   if (code == StorageErrorCode::kNoSpace) {
-    logger.warn("Moving ", partition, " waits for disk space: ", error.message);
+    moves_logger.warn("Moving ", partition, " waits for disk space: ", error.message);
     return repeat_after(kUntilSpaceIsFree, partition);
   }
-  logger.error("Moving ", partition, " has failed: ", error.to_string());
+  moves_logger.error("Moving ", partition, " has failed: ", error.to_string());
   forget(partition);
   // If the original's disk has failed, the next start may take the copy instead.
   if (move.log->is_offline()) return;

@@ -10,7 +10,7 @@
 namespace barnabas::broker {
 namespace {
 
-const Logger logger("kafka.server.AlterPartitionManager");
+const Logger proposals_logger("kafka.server.AlterPartitionManager");
 
 constexpr std::chrono::milliseconds kProposalRetryDelay(50);
 
@@ -66,8 +66,8 @@ void InSyncProposals::count(const Proposal& proposal) {
   const std::size_t members = proposal.wanted.isr.size();
   if (members < proposal.members_before) shrinks_.add();
   if (members > proposal.members_before) expansions_.add();
-  logger.info("In-sync replicas of ", proposal.partition->name(), ": ",
-              text_of(proposal.partition->watermark().in_sync()));
+  proposals_logger.info("In-sync replicas of ", proposal.partition->name(), ": ",
+                        text_of(proposal.partition->watermark().in_sync()));
 }
 
 void InSyncProposals::answered(
@@ -76,7 +76,8 @@ void InSyncProposals::answered(
   std::map<std::pair<Uuid, std::int32_t>, const controller::AlteredPartition*> replies;
   if (reply)
     for (const controller::AlteredPartition& one : *reply) replies[{one.topic_id, one.partition}] = &one;
-  if (!reply) logger.info("The controller has not changed the in-sync replicas yet: ", reply.error().message);
+  if (!reply)
+    proposals_logger.info("The controller has not changed the in-sync replicas yet: ", reply.error().message);
   for (const Proposal& proposal : sent) {
     const auto found = replies.find({proposal.wanted.topic_id, proposal.wanted.partition});
     if (found == replies.end() || !proposal.partition->altered(proposal.wanted, *found->second))

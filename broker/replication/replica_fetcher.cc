@@ -14,7 +14,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-const Logger logger("kafka.server.ReplicaFetcherThread");
+const Logger fetcher_logger("kafka.server.ReplicaFetcherThread");
 
 // After a leader could not be reached. It has probably failed, and the controller names another one soon.
 constexpr std::chrono::milliseconds kUnreachablePause(100);
@@ -27,8 +27,8 @@ constexpr std::chrono::milliseconds kShortWait(20);
 // Between two looks at all partitions. Retention and full disks change them without a response.
 constexpr std::chrono::milliseconds kSweep(250);
 constexpr int kFailuresToLog = 5;
-constexpr std::int64_t kLatest = -1;
-constexpr std::int64_t kEarliest = -2;
+constexpr std::int64_t kAskLatest = -1;
+constexpr std::int64_t kAskEarliest = -2;
 
 }  // namespace
 
@@ -147,17 +147,17 @@ void ReplicaFetcher::answered(Result<protocol::FetchResponse, client::Error> res
     if (response.error().kind == client::Error::Kind::kStopped)
       return fetch_after({});  // given up by hurry()
     if (std::exchange(is_reachable_, false))
-      logger.warn("Cannot fetch from broker ", leader_, ": ", response.error().to_string());
+      fetcher_logger.warn("Cannot fetch from broker ", leader_, ": ", response.error().to_string());
     return fetch_after(kUnreachablePause);
   }
-  if (!std::exchange(is_reachable_, true)) logger.info("Fetching from broker ", leader_, " again");
+  if (!std::exchange(is_reachable_, true)) fetcher_logger.info("Fetching from broker ", leader_, " again");
   const ErrorCode error = protocol::error_from_wire(response->error_code);
   if (!session_.answered(error, response->session_id)) {
     const bool is_session = error == ErrorCode::kFetchSessionIdNotFound ||
                             error == ErrorCode::kInvalidFetchSessionEpoch ||
                             error == ErrorCode::kFetchSessionTopicIdError;
     if (is_session) return fetch();
-    logger.warn("Broker ", leader_, " refuses to be followed: ", protocol::error_name(error));
+    fetcher_logger.warn("Broker ", leader_, " refuses to be followed: ", protocol::error_name(error));
     return fetch_after(settings_.backoff);
   }
   responses_.add();
@@ -185,8 +185,8 @@ void ReplicaFetcher::pause(Source& source, std::string_view why) {
   // The first failures are usual after a change of leaders: one of the two brokers does not know it yet.
   const auto delay = std::min(kFirstPause * (1 << std::min(source.failures, 10)), settings_.backoff);
   if (++source.failures == kFailuresToLog)
-    logger.warn("Cannot copy ", source.partition->name(), " from broker ", leader_, " in epoch ",
-                source.leader_epoch, ": ", why);
+    fetcher_logger.warn("Cannot copy ", source.partition->name(), " from broker ", leader_, " in epoch ",
+                        source.leader_epoch, ": ", why);
   source.not_before = std::chrono::steady_clock::now() + delay;
 }
 
@@ -208,8 +208,8 @@ void ReplicaFetcher::take(const ReplicaKey& key, const protocol::FetchResponse::
       return find_range(key, source);
     case ErrorCode::kFencedLeaderEpoch:
       // There is a newer leader, which the metadata will name.
-      logger.info("The leader of ", source.partition->name(), " has changed after epoch ",
-                  source.leader_epoch);
+      fetcher_logger.info("The leader of ", source.partition->name(), " has changed after epoch ",
+                          source.leader_epoch);
       sources_.erase(found);
       return;
     default:
@@ -225,11 +225,12 @@ void ReplicaFetcher::copy(Source& source, const protocol::FetchResponse::Partiti
     work.emplace_back([partition, epoch, end] {
       const std::int64_t before = partition->log().log_end_offset();
       const auto done = partition->truncate(epoch, end);
-      if (!done) return logger.warn("Truncating ", partition->name(), " failed: ", done.error().message);
+      if (!done)
+        return fetcher_logger.warn("Truncating ", partition->name(), " failed: ", done.error().message);
       const std::int64_t after = partition->log().log_end_offset();
       if (after < before)
-        logger.info("Truncated ", partition->name(), " from offset ", before, " to ", after,
-                    ", where the leader's epoch ", end.epoch, " ends");
+        fetcher_logger.info("Truncated ", partition->name(), " from offset ", before, " to ", after,
+                            ", where the leader's epoch ", end.epoch, " ends");
     });
     return;
   }
@@ -278,11 +279,11 @@ void ReplicaFetcher::ask_offset(const Source& source, std::int64_t timestamp,
 void ReplicaFetcher::find_range(const ReplicaKey& key, const Source& source) {
   sources_.at(key).not_before = Time::max();
   const std::int32_t epoch = source.leader_epoch;
-  ask_offset(source, kLatest, [self = shared_from_this(), key, epoch](std::optional<std::int64_t> end) {
+  ask_offset(source, kAskLatest, [self = shared_from_this(), key, epoch](std::optional<std::int64_t> end) {
     const auto found = self->sources_.find(key);
     if (found == self->sources_.end() || found->second.leader_epoch != epoch) return;
     if (!end) return self->pause(found->second, "its offsets are unknown");
-    self->ask_offset(found->second, kEarliest, [self, key, epoch, end](std::optional<std::int64_t> start) {
+    self->ask_offset(found->second, kAskEarliest, [self, key, epoch, end](std::optional<std::int64_t> start) {
       const auto still = self->sources_.find(key);
       if (still == self->sources_.end() || still->second.leader_epoch != epoch) return;
       if (!start) return self->pause(still->second, "its offsets are unknown");
@@ -299,9 +300,10 @@ void ReplicaFetcher::match_range(const ReplicaKey& key, std::int32_t leader_epoc
     const bool is_behind = own_end < start;
     const auto done =
         is_behind ? partition->restart(leader_epoch, start) : partition->truncate(leader_epoch, {-1, end});
-    logger.warn("The leader of ", partition->name(), " has offsets ", start, " to ", end,
-                ", this replica ended at ", own_end, ": continuing at ", partition->log().log_end_offset(),
-                done ? std::string() : concat("; failed: ", done.error().message));
+    fetcher_logger.warn("The leader of ", partition->name(), " has offsets ", start, " to ", end,
+                        ", this replica ended at ", own_end, ": continuing at ",
+                        partition->log().log_end_offset(),
+                        done ? std::string() : concat("; failed: ", done.error().message));
     self->environment_.loop->post([self, key] {
       if (const auto found = self->sources_.find(key); found != self->sources_.end())
         found->second.not_before = {};

@@ -13,7 +13,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-const Logger logger("kafka.server.share.SharePartition");
+const Logger partition_logger("kafka.server.share.SharePartition");
 
 // The maximum number of reads in one call that skip aborted, deleted or compacted records. Longer ranges need
 // several calls, because the partition is locked during a call.
@@ -120,8 +120,8 @@ void HostedPartition::on_loaded(PartitionState&& state) {
   }
   environment_.counts.load_time_ms->record(environment_.clock.monotonic_ms() - load_start_ms_);
   if (result.error != ErrorCode::kNone) {
-    logger.error("Failed to initialize the share partition ", key_.group_id, ":", partition_->name().topic,
-                 "-", key_.partition, ": ", result.error_message);
+    partition_logger.error("Failed to initialize the share partition ", key_.group_id, ":",
+                           partition_->name().topic, "-", key_.partition, ": ", result.error_message);
     lost_(*this);
   } else if (state.start_offset < 0 && partition_->watermark().is_replicated()) {
     // Otherwise the next leader would begin at its own log end, and skip the records in between.
@@ -321,8 +321,8 @@ void HostedPartition::pump() {
 void HostedPartition::on_written(StateResult&& result) {
   const bool persisted = result.error == ErrorCode::kNone;
   if (!persisted) {
-    logger.error("Failed to write the share group state for share partition ", key_.group_id, ":",
-                 partition_->name().topic, "-", key_.partition, ": ", result.error_message);
+    partition_logger.error("Failed to write the share group state for share partition ", key_.group_id, ":",
+                           partition_->name().topic, "-", key_.partition, ": ", result.error_message);
   }
   const StateResult told = client_error(std::move(result));
   std::vector<PendingWrite> written;

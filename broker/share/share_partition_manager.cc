@@ -7,7 +7,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-const Logger logger("kafka.server.share.SharePartitionManager");
+const Logger share_manager_logger("kafka.server.share.SharePartitionManager");
 
 }  // namespace
 
@@ -45,7 +45,8 @@ void SharePartitionManager::release(const std::string& group_id, const std::stri
     if (!hosted) continue;
     hosted->release(member_id, [](StateResult&& result) {
       if (result.error != ErrorCode::kNone) {
-        logger.info("Failed to release the records of a closed share session: ", result.error_message);
+        share_manager_logger.info("Failed to release the records of a closed share session: ",
+                                  result.error_message);
       }
     });
   }

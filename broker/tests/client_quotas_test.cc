@@ -5,6 +5,7 @@
 #include "broker/handlers/produce.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
+#include "broker/tests/support/stand_ins.h"
 #include "protocol/messages/heartbeat_request.h"
 #include "protocol/messages/heartbeat_response.h"
 
@@ -23,14 +24,6 @@ using protocol::ProduceResponse;
 using std::chrono::milliseconds;
 
 constexpr std::int64_t kBatchBytes = 10'000;
-
-class UncountedTraffic final : public TopicTraffic {
- public:
-  void produced(std::string_view, std::int64_t, std::int64_t) override {}
-  void produce_failed(std::string_view, std::int64_t) override {}
-  void fetched(std::string_view, std::int64_t) override {}
-  void fetch_failed(std::string_view) override {}
-};
 
 QuotaMap of_client(const std::string& key, double limit) {
   return {{QuotaEntity{{"client-id", "tester"}}, {{key, limit}}}};
@@ -86,7 +79,7 @@ class QuotaTest : public ::testing::Test {
   testing::PartitionWorld world;
   MetricsRegistry metrics{world.clock};
   ClientQuotas quotas{world.clock, metrics, {}};
-  UncountedTraffic traffic;
+  NoTraffic traffic;
   testing::ScriptedGate gate;
   TransactionVerifier verifier{gate, world.clock, world.scheduler, {.enabled = [] { return true; }}};
   ProduceService produce_service{*world.partitions, world.clock, traffic, verifier};

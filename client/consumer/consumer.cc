@@ -14,7 +14,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-const Logger logger("org.apache.kafka.clients.consumer");
+const Logger consumer_logger("org.apache.kafka.clients.consumer");
 
 }  // namespace
 
@@ -236,8 +236,8 @@ Consumer::Step Consumer::take_records(const Positions& asked, const protocol::Fe
 
 Consumer::Step Consumer::take_error(const TopicPartition& partition, const Error& error) {
   if (error.code == ErrorCode::kOffsetOutOfRange && options_.reset) {
-    logger.info("Fetch position ", positions_[partition], " is out of range for partition ", partition,
-                ", resetting offset");
+    consumer_logger.info("Fetch position ", positions_[partition], " is out of range for partition ",
+                         partition, ", resetting offset");
     positions_[partition] = *options_.reset;
     return 0;
   }

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "common/json.h"
 #include "common/letter_case.h"
 #include "common/text.h"
 #include "protocol/acl_names.h"
@@ -56,7 +57,7 @@ std::optional<AclRule> resource_at(std::string_view path) {
   return resource;
 }
 
-std::optional<AclRule> rule_in(const nlohmann::json& entry, AclRule rule) {
+std::optional<AclRule> rule_in(const json::Value& entry, AclRule rule) {
   const auto text = [&entry](const char* key) {
     const auto found = entry.find(key);
     return found != entry.end() && found->is_string() ? found->get<std::string>() : std::string();
@@ -76,9 +77,9 @@ std::optional<AclRule> rule_in(const nlohmann::json& entry, AclRule rule) {
 // Appends the rules of a node. Returns false if it is damaged.
 bool add_rules(std::string_view data, AclRule resource, std::vector<AclRule>& rules) {
   if (data.empty()) return true;
-  const auto json = nlohmann::json::parse(data, nullptr, false);
+  const auto json = json::parse_or_null(data);
   const std::size_t before = rules.size();
-  const auto add = [&](const nlohmann::json& entry) {
+  const auto add = [&](const json::Value& entry) {
     auto rule = rule_in(entry, resource);
     if (rule) rules.push_back(std::move(*rule));
     return rule.has_value();
@@ -95,16 +96,15 @@ bool add_rules(std::string_view data, AclRule resource, std::vector<AclRule>& ru
 
 std::string data_of(const std::vector<AclRule>& rules) {
   if (rules.empty()) return {};
-  auto entries = nlohmann::json::array();
+  auto entries = json::Value::array();
   for (const AclRule& rule : rules) {
     entries.push_back(
-        {{"principal", rule.principal},
-         {"permissionType", rule.allows ? "Allow" : "Deny"},
+        {{"host", rule.host},
          {"operation", stored_name(protocol::kAclOperations[static_cast<std::size_t>(rule.operation)])},
-         {"host", rule.host}});
+         {"permissionType", rule.allows ? "Allow" : "Deny"},
+         {"principal", rule.principal}});
   }
-  return nlohmann::json{{"version", 1}, {"acls", entries}}.dump(-1, ' ', false,
-                                                                nlohmann::json::error_handler_t::replace);
+  return json::print({{"acls", entries}, {"version", 1}});
 }
 
 Result<void, Error> change_once(const Nodes& nodes, const AclRule& resource, const AclChange& change) {

@@ -1,4 +1,4 @@
-// Standard headers that nearly every file includes; no headers of the project and no heavy ones.
+// Standard headers that nearly every file includes. Headers of the program do not belong here.
 #pragma once
 #include <algorithm>
 #include <array>
@@ -27,3 +27,7 @@
 #include <utility>
 #include <variant>
 #include <vector>
+
+#if defined(__clang__) && !defined(__clang_analyzer__)  // clang-tidy has no precompiled header
+#include "cmake/precompiled/templates.h"
+#endif

@@ -8,7 +8,7 @@ namespace barnabas::controller {
 
 namespace {
 
-std::unexpected<std::string> refuse(auto&&... parts) {
+std::unexpected<std::string> refuse_record(auto&&... parts) {
   return unexpected(concat(parts...));
 }
 
@@ -75,8 +75,8 @@ ReplayResult ImageBuilder::replay(const protocol::FeatureLevelRecord& record) {
 
 ReplayResult ImageBuilder::replay(const protocol::ProducerIdsRecord& record) {
   if (record.next_producer_id <= next_.next_producer_id_ && next_.next_producer_id_ != 0) {
-    return refuse("next producer id ", record.next_producer_id, " does not rise above ",
-                  next_.next_producer_id_);
+    return refuse_record("next producer id ", record.next_producer_id, " does not rise above ",
+                         next_.next_producer_id_);
   }
   next_.next_producer_id_ = record.next_producer_id;
   changes_.producer_ids = true;
@@ -98,7 +98,8 @@ ReplayResult ImageBuilder::replay(const protocol::AccessControlEntryRecord& reco
 }
 
 ReplayResult ImageBuilder::replay(const protocol::RemoveAccessControlEntryRecord& record) {
-  if (!next_.acls_.erase(record.id)) return refuse("no access control entry ", record.id, " to remove");
+  if (!next_.acls_.erase(record.id))
+    return refuse_record("no access control entry ", record.id, " to remove");
   changes_.acls.insert(record.id);
   return {};
 }
@@ -117,7 +118,8 @@ ReplayResult ImageBuilder::replay(const protocol::UserScramCredentialRecord& rec
 
 ReplayResult ImageBuilder::replay(const protocol::RemoveUserScramCredentialRecord& record) {
   const ScramKey key(record.name, record.mechanism);
-  if (open(next_.scram_).erase(key) == 0) return refuse("no SCRAM credential of ", record.name, " to remove");
+  if (open(next_.scram_).erase(key) == 0)
+    return refuse_record("no SCRAM credential of ", record.name, " to remove");
   changes_.scram_credentials.insert(key);
   return {};
 }
@@ -168,15 +170,15 @@ ReplayResult ImageBuilder::replay(const protocol::ZkMigrationStateRecord& record
 }
 
 ReplayResult ImageBuilder::replay(const protocol::BeginTransactionRecord&) {
-  return refuse("a metadata transaction begins inside another");
+  return refuse_record("a metadata transaction begins inside another");
 }
 
 ReplayResult ImageBuilder::replay(const protocol::EndTransactionRecord&) {
-  return refuse("the end of a metadata transaction without its begin");
+  return refuse_record("the end of a metadata transaction without its begin");
 }
 
 ReplayResult ImageBuilder::replay(const protocol::AbortTransactionRecord&) {
-  return refuse("the abort of a metadata transaction without its begin");
+  return refuse_record("the abort of a metadata transaction without its begin");
 }
 
 }  // namespace barnabas::controller

@@ -11,7 +11,7 @@ namespace barnabas::controller {
 
 namespace {
 
-const Logger logger("controller.MetadataLog");
+const Logger metadata_log_logger("controller.MetadataLog");
 constexpr std::string_view kQuorumState = "quorum-state";
 // Rebuilt from the records at each start. The stored one lacks the epochs of records that clean() has hidden,
 // and those are back after a start. Wrong epochs would elect a leader without the committed records.
@@ -90,8 +90,8 @@ bool MetadataLog::is_behind(const SnapshotId& snapshot) const {
 
 Result<void, std::string> MetadataLog::check_snapshots() {
   if (!snapshots_.empty() && is_behind(snapshots_.back())) {
-    logger.info("Snapshot ", snapshot_name(snapshots_.back()),
-                " is ahead of the metadata log; the log restarts at the end of the snapshot");
+    metadata_log_logger.info("Snapshot ", snapshot_name(snapshots_.back()),
+                             " is ahead of the metadata log; the log restarts at the end of the snapshot");
     if (auto moved = log_->truncate_fully_and_start_at(snapshots_.back().end_offset); !moved) {
       return failed("metadata log", moved.error());
     }
@@ -263,7 +263,8 @@ Result<void, std::string> MetadataLog::write_snapshot(const SnapshotId& id, Byte
     return failed("snapshot", noted(storage::to_storage_error(done.error())));
   }
   if (snapshots_.empty() || snapshots_.back() < id) snapshots_.push_back(id);
-  logger.info("Wrote the metadata snapshot ", snapshot_name(id), " (", content.size(), " bytes)");
+  metadata_log_logger.info("Wrote the metadata snapshot ", snapshot_name(id), " (", content.size(),
+                           " bytes)");
   return {};
 }
 

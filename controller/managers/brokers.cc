@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "common/contains.h"
 #include "common/text.h"
 #include "controller/features.h"
 #include "controller/image/image_records.h"
@@ -16,10 +17,6 @@ using protocol::ErrorCode;
 namespace {
 
 constexpr std::int32_t kProducerIdBlockSize = 1000;
-
-bool has(const std::vector<std::int32_t>& brokers, std::int32_t broker) {
-  return std::find(brokers.begin(), brokers.end(), broker) != brokers.end();
-}
 
 protocol::BrokerRegistrationChangeRecord change_record(std::int32_t broker, std::int64_t epoch) {
   protocol::BrokerRegistrationChangeRecord record;
@@ -70,8 +67,8 @@ void BrokerManager::remove_from_isrs(const MetadataImage& image, std::int32_t br
       const PartitionImage* partition = topic->partition(i);
       if (!partition) continue;
       const bool emptied = next != nullptr && is_emptied(*partition, *image.broker(broker), *next);
-      if (!has(partition->isr, broker) && !((unclean || emptied) && has(partition->elr, broker)) &&
-          !(emptied && has(partition->last_known_elr, broker)))
+      if (!contains(partition->isr, broker) && !((unclean || emptied) && contains(partition->elr, broker)) &&
+          !(emptied && contains(partition->last_known_elr, broker)))
         continue;
       PartitionChange change = change_without(view, *topic, i, broker);
       if (unclean || emptied) change.unclean_shutdown_replicas = {broker};
@@ -237,7 +234,7 @@ Decision<ApiError> BrokerManager::change_directories(const MetadataImage& image,
   image.for_each_topic([&](const std::shared_ptr<const TopicImage>& topic) {
     for (std::int32_t i = 0; i < topic->partition_count(); ++i) {
       const PartitionImage* partition = topic->partition(i);
-      if (!partition || !has(partition->isr, broker) || !is_offline(partition->directory_of(broker)))
+      if (!partition || !contains(partition->isr, broker) || !is_offline(partition->directory_of(broker)))
         continue;
       PartitionChange change = change_without(view, *topic, i, broker);
       if (auto record = change.build()) decision.records.emplace_back(std::move(*record));
@@ -254,7 +251,7 @@ MetadataRecords BrokerManager::relieve(const MetadataImage& image, std::int32_t 
   image.for_each_topic([&](const std::shared_ptr<const TopicImage>& topic) {
     for (std::int32_t i = 0; i < topic->partition_count(); ++i) {
       const PartitionImage* partition = topic->partition(i);
-      if (!partition || partition->isr.size() < 2 || !has(partition->isr, broker)) continue;
+      if (!partition || partition->isr.size() < 2 || !contains(partition->isr, broker)) continue;
       const Uuid directory = partition->directory_of(broker);
       if (names_directory(directory) && std::ranges::count(full, directory) == 0) continue;
       if (auto record = change_without(view, *topic, i, broker).build())

@@ -16,7 +16,7 @@ constexpr std::string_view kKraftVersion = "kraft.version";
 // Levels of metadata.version that added metadata. A downgrade below one of them could lose it.
 constexpr std::int16_t kRecordLevels[] = {6, 7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33};
 
-ApiError invalid(const FeatureUpdate& update, std::string_view why) {
+ApiError invalid_update(const FeatureUpdate& update, std::string_view why) {
   return {ErrorCode::kInvalidUpdateVersion,
           concat("Invalid update version ", update.level, " for feature ", update.name, ". ", why)};
 }
@@ -54,10 +54,10 @@ bool loses_records(std::int16_t from, std::int16_t to) {
 ApiError check_metadata_version(const FeatureUpdate& update, std::int16_t current) {
   if (update.level >= current || !loses_records(current, update.level)) return {};
   if (update.type == FeatureUpgrade::kUnsafeDowngrade) {
-    return invalid(update, "Unsafe metadata downgrade is not supported in this version.");
+    return invalid_update(update, "Unsafe metadata downgrade is not supported in this version.");
   }
-  return invalid(update,
-                 "Refusing to perform the requested downgrade because it might delete metadata information.");
+  return invalid_update(
+      update, "Refusing to perform the requested downgrade because it might delete metadata information.");
 }
 
 // Kafka's only dependency between features: records of eligible replicas need a metadata.version. The other
@@ -71,8 +71,8 @@ ApiError check_dependencies(const MetadataImage& image, const UpdateFeaturesComm
     if (other.name == kMetadataVersionFeature) metadata_version = other.level;
   }
   if (metadata_version >= kLevelOfElrRecords) return {};
-  return invalid(update, concat(update.name, " could not be set to ", update.level,
-                                " because it depends on metadata.version level ", kLevelOfElrRecords));
+  return invalid_update(update, concat(update.name, " could not be set to ", update.level,
+                                       " because it depends on metadata.version level ", kLevelOfElrRecords));
 }
 
 ApiError check(const MetadataImage& image, const UpdateFeaturesCommand& command,
@@ -80,20 +80,21 @@ ApiError check(const MetadataImage& image, const UpdateFeaturesCommand& command,
   const std::int16_t current =
       update.name == kKraftVersion ? image.kraft_version() : image.feature(update.name);
   if (update.type == FeatureUpgrade::kUnknown) {
-    return invalid(update, "The controller does not support the given upgrade type.");
+    return invalid_update(update, "The controller does not support the given upgrade type.");
   }
-  if (update.level < 0) return invalid(update, "A feature version cannot be less than 0.");
-  if (std::string why = unsupported(image, update); !why.empty()) return invalid(update, why);
+  if (update.level < 0) return invalid_update(update, "A feature version cannot be less than 0.");
+  if (std::string why = unsupported(image, update); !why.empty()) return invalid_update(update, why);
   if (update.level < current && update.type == FeatureUpgrade::kUpgrade) {
-    return invalid(update,
-                   "Can't downgrade the version of this feature without setting the upgrade type to either "
-                   "safe or unsafe downgrade.");
+    return invalid_update(
+        update,
+        "Can't downgrade the version of this feature without setting the upgrade type to either "
+        "safe or unsafe downgrade.");
   }
   if (update.level > current && update.type != FeatureUpgrade::kUpgrade) {
-    return invalid(update, "Can't downgrade to a newer version.");
+    return invalid_update(update, "Can't downgrade to a newer version.");
   }
   if (update.name == kKraftVersion && update.level < current) {
-    return invalid(update, "Can't downgrade the version of this feature.");
+    return invalid_update(update, "Can't downgrade the version of this feature.");
   }
   if (update.name == kMetadataVersionFeature) {
     if (ApiError error = check_metadata_version(update, current); !error.ok()) return error;

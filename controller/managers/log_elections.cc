@@ -8,7 +8,7 @@
 namespace barnabas::controller {
 namespace {
 
-const Logger logger("controller.Elections");
+const Logger elections_logger("controller.Elections");
 
 constexpr std::int64_t kBetweenWarningsMs = 30'000;
 
@@ -94,16 +94,16 @@ void LogElections::elect(const MetadataImage& image, const TopicImage& topic, st
       awaited != partition.replicas.end()) {
     if (!is_late || now_ms < next_warning_ms_) return;
     next_warning_ms_ = now_ms + kBetweenWarningsMs;
-    return logger.warn("Partition ", topic.name, "-", number,
-                       " has no replica that is known to be complete, ", "and waits for the log of broker ",
-                       *awaited, ". Start that broker, or accept a loss ",
-                       "with kafka-leader-election --election-type unclean");
+    return elections_logger.warn(
+        "Partition ", topic.name, "-", number, " has no replica that is known to be complete, ",
+        "and waits for the log of broker ", *awaited, ". Start that broker, or accept a loss ",
+        "with kafka-leader-election --election-type unclean");
   }
   PartitionChange change = change_of(view, topic, number);
   change.most_recent = most_recent(image, topic, number);
   if (!has_keepers) change.election = Election::kUnclean;
-  logger.info("Broker ", *change.most_recent, " leads ", topic.name, "-", number,
-              ": it has the most recent of ", logs.size(), " logs");
+  elections_logger.info("Broker ", *change.most_recent, " leads ", topic.name, "-", number,
+                        ": it has the most recent of ", logs.size(), " logs");
   if (auto record = change.build()) records.emplace_back(std::move(*record));
 }
 

@@ -2,16 +2,13 @@
 
 #include <algorithm>
 #include <set>
+#include "common/contains.h"
 
 namespace barnabas::controller {
 
 namespace {
 
 using Brokers = std::vector<std::int32_t>;
-
-bool has(const Brokers& brokers, std::int32_t broker) {
-  return std::find(brokers.begin(), brokers.end(), broker) != brokers.end();
-}
 
 // Without eligible leader replicas, the last in-sync replica stays in the set. If it has crashed, the
 // partition is marked as recovering while it has no leader. Other controllers elect that replica as usual.
@@ -64,13 +61,13 @@ class Draft {
   bool has_others() const { return assignment_.replicas.size() > 1; }
 
   void complete_reassignment() {
-    const auto is_removed = [this](std::int32_t broker) { return has(assignment_.removing, broker); };
+    const auto is_removed = [this](std::int32_t broker) { return contains(assignment_.removing, broker); };
     if (assignment_.removing.empty() && assignment_.adding.empty()) return;
     Brokers replicas = assignment_.replicas;
     Brokers isr = isr_;
     std::erase_if(replicas, is_removed);
     std::erase_if(isr, is_removed);
-    const auto in_sync = [&isr](std::int32_t broker) { return has(isr, broker); };
+    const auto in_sync = [&isr](std::int32_t broker) { return contains(isr, broker); };
     if (replicas.empty() || isr.empty() || !std::ranges::all_of(replicas, in_sync)) return;
     assignment_ = {std::move(replicas), {}, {}};
     isr_ = std::move(isr);
@@ -84,7 +81,7 @@ class Draft {
     record_.replicas = assignment_.replicas;
     std::vector<Uuid> directories;
     for (const std::int32_t broker : assignment_.replicas) {
-      const bool is_new = !has(partition_.replicas, broker);
+      const bool is_new = !contains(partition_.replicas, broker);
       directories.push_back(is_new ? change_.default_directory(broker) : partition_.directory_of(broker));
     }
     // Without them in the record, Kafka keeps the old list, even if it has another length. Only clusters from
@@ -94,7 +91,7 @@ class Draft {
     if (has_ids && directories != partition_.directories) record_.directories = std::move(directories);
     // Removed replicas must not accept records of the old epoch.
     const bool removes = !std::ranges::all_of(
-        partition_.replicas, [this](std::int32_t broker) { return has(assignment_.replicas, broker); });
+        partition_.replicas, [this](std::int32_t broker) { return contains(assignment_.replicas, broker); });
     if (removes && record_.leader == blank().leader) record_.leader = partition_.leader;
   }
 
@@ -117,8 +114,9 @@ class Draft {
     candidates.insert(partition_.isr.begin(), partition_.isr.end());
     elr_.clear();
     for (const std::int32_t broker : candidates) {
-      const bool is_in_doubt = has_others() && (is_marked_ || has(change_.unclean_shutdown_replicas, broker));
-      if (!has(isr_, broker) && !is_in_doubt) elr_.push_back(broker);
+      const bool is_in_doubt =
+          has_others() && (is_marked_ || contains(change_.unclean_shutdown_replicas, broker));
+      if (!contains(isr_, broker) && !is_in_doubt) elr_.push_back(broker);
     }
     update_last_known(candidates);
   }
@@ -132,10 +130,10 @@ class Draft {
       known.insert(known.begin(), partition_.leader);
     }
     for (const std::int32_t broker : had_everything) {
-      if (!has(elr_, broker) && !has(known, broker)) known.push_back(broker);
+      if (!contains(elr_, broker) && !contains(known, broker)) known.push_back(broker);
     }
     std::erase_if(known, [this](std::int32_t broker) {
-      return has(isr_, broker) || !has(assignment_.replicas, broker);
+      return contains(isr_, broker) || !contains(assignment_.replicas, broker);
     });
   }
 
@@ -159,8 +157,8 @@ class Draft {
   }
 
   bool may_lead(std::int32_t broker) const {
-    const bool in_sync = has(isr_, broker) && !is_marked_;
-    const bool eligible = change_.elr_enabled && isr_.empty() && has(elr_, broker);
+    const bool in_sync = contains(isr_, broker) && !is_marked_;
+    const bool eligible = change_.elr_enabled && isr_.empty() && contains(elr_, broker);
     return (in_sync || eligible) && change_.is_acceptable_leader(broker);
   }
 
@@ -197,7 +195,7 @@ class Draft {
     if (elected.unclean) {
       record_.isr = Brokers{elected.leader};
       set_recovery_state(LeaderRecoveryState::kRecovering);
-    } else if (elected.leader != kNoLeader && (is_marked_ || !has(isr_, elected.leader))) {
+    } else if (elected.leader != kNoLeader && (is_marked_ || !contains(isr_, elected.leader))) {
       isr_ = {elected.leader};
       // A leader that commits alone leaves all others behind.
       const auto is_void = [&](std::int32_t one) { return one == elected.leader || change_.min_isr <= 1; };

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "common/text.h"
+#include "common/topic_partition.h"
 #include "controller/image/image_records.h"
 #include "controller/managers/assignment.h"
 #include "controller/managers/cluster_view.h"
@@ -16,8 +17,6 @@ namespace barnabas::controller {
 using protocol::ErrorCode;
 
 namespace {
-
-constexpr std::string_view kMetadataTopic = "__cluster_metadata";
 
 ApiError too_many_partitions() {
   return {ErrorCode::kPolicyViolation, "Excessively large number of partitions per request."};

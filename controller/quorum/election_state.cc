@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/json.h"
 #include "common/text.h"
 
 namespace barnabas::controller {
@@ -25,7 +26,7 @@ std::string election_state_text(const ElectionState& state, std::int16_t kraft_v
 }
 
 Result<ElectionState, std::string> parse_election_state(std::string_view text) {
-  const auto json = nlohmann::json::parse(text, nullptr, false);
+  const auto json = json::parse_or_null(text);
   if (!json.is_object()) return unexpected(std::string("quorum-state is not a JSON object"));
   const auto number = [&](const char* name) -> std::optional<std::int32_t> {
     const auto found = json.find(name);

@@ -276,12 +276,12 @@ TEST(VotersTest, RefusesChangesThatWouldHarmTheQuorum) {
   all.start_three();
   ActiveController& leader = all.at(1);
   Voter newcomer = all.voter(4);
-  newcomer.key.directory_id = Uuid::reserved(300);
+  newcomer.key.directory_id = Uuid::reserved(44);
   EXPECT_EQ(leader.add_voter(newcomer).code, ErrorCode::kRequestTimedOut) << "it has not caught up";
   newcomer.kraft_version = {0, 0};
   EXPECT_EQ(leader.add_voter(newcomer).code, ErrorCode::kInvalidRequest);
   EXPECT_EQ(leader.add_voter(all.voter(2)).code, ErrorCode::kDuplicateVoter);
-  EXPECT_EQ(leader.remove_voter({2, Uuid::reserved(300)}).code, ErrorCode::kVoterNotFound);
+  EXPECT_EQ(leader.remove_voter({2, Uuid::reserved(44)}).code, ErrorCode::kVoterNotFound);
   EXPECT_EQ(all.at(2).remove_voter(all.key(3)).code, ErrorCode::kNotLeaderOrFollower);
   EXPECT_EQ(leader.remove_voter(all.key(3)), ApiError());
   EXPECT_EQ(leader.remove_voter(all.key(2)).code, ErrorCode::kRequestTimedOut) << "one change at a time";

@@ -10,7 +10,7 @@
 namespace barnabas::groups {
 namespace {
 
-const Logger logger("broker.groups.ClassicGroup");
+const Logger classic_group_logger("broker.groups.ClassicGroup");
 
 bool may_follow(GroupState from, GroupState to) {
   switch (to) {
@@ -83,8 +83,8 @@ ClassicGroup::ClassicGroup(std::string id, std::uint64_t incarnation,
     const bool doubled =
         members_.contains(member.id) || (member.instance_id && static_members_.contains(*member.instance_id));
     if (doubled) {
-      logger.warn("The record of group ", id_, " contains member ", member.id,
-                  " twice; ignoring the second entry.");
+      classic_group_logger.warn("The record of group ", id_, " contains member ", member.id,
+                                " twice; ignoring the second entry.");
       continue;
     }
     add(std::move(member), value.protocol_type);
@@ -204,8 +204,8 @@ bool ClassicGroup::elect_joined_leader() {
   if (current != nullptr && current->awaits_join()) return true;
   for (const auto& [id, member] : members_) {
     if (!member.awaits_join()) continue;
-    logger.info("Member ", id, " leads group ", id_, " now, because leader ", *leader_,
-                " did not rejoin before the rebalance time-out.");
+    classic_group_logger.info("Member ", id, " leads group ", id_, " now, because leader ", *leader_,
+                              " did not rejoin before the rebalance time-out.");
     leader_ = id;
     return true;
   }
@@ -293,8 +293,8 @@ void ClassicGroup::find_topics() {
     const Buffer* metadata = protocol_name_ ? member.metadata(*protocol_name_) : nullptr;
     auto subscribed = metadata != nullptr ? subscribed_topics(*metadata) : std::nullopt;
     if (!subscribed) {
-      logger.warn("The subscription of member ", id, " of group ", id_,
-                  " cannot be parsed; keeping the offsets of all topics.");
+      classic_group_logger.warn("The subscription of member ", id, " of group ", id_,
+                                " cannot be parsed; keeping the offsets of all topics.");
       return;
     }
     topics.insert(std::make_move_iterator(subscribed->begin()), std::make_move_iterator(subscribed->end()));

@@ -8,7 +8,7 @@
 namespace barnabas::groups {
 namespace {
 
-const Logger logger("broker.groups.ClassicProtocol");
+const Logger join_logger("broker.groups.ClassicProtocol");
 
 void refuse(JoinAnswerer answerer, ErrorCode error, std::string member_id, Effects& effects) {
   effects.answer(std::move(answerer), JoinReply{.error = error, .member_id = std::move(member_id)});
@@ -75,8 +75,8 @@ void ClassicProtocol::join_new(JoinCommand&& command, JoinAnswerer answerer, Cla
                           coordination::random_uuid_text(random_));
   if (command.instance_id) {
     if (const std::string* holder = group.static_member(*command.instance_id)) {
-      logger.info("Static member ", *command.instance_id, " rejoins group ", group.id(), "; member id ", id,
-                  " replaces ", *holder, ".");
+      join_logger.info("Static member ", *command.instance_id, " rejoins group ", group.id(), "; member id ",
+                       id, " replaces ", *holder, ".");
       std::string old_id = *holder;
       return replace_static_member(std::move(command), std::move(old_id), std::move(id), std::move(answerer),
                                    group, now, effects);
@@ -84,7 +84,8 @@ void ClassicProtocol::join_new(JoinCommand&& command, JoinAnswerer answerer, Cla
   } else if (command.needs_known_member_id) {
     return ask_to_rejoin(command, std::move(id), std::move(answerer), group, now, effects);
   }
-  logger.info("Member ", id, " joins group ", group.id(), " in state ", group_state_name(group.state()), ".");
+  join_logger.info("Member ", id, " joins group ", group.id(), " in state ", group_state_name(group.state()),
+                   ".");
   add_member(std::move(command), std::move(id), std::move(answerer), group, now, effects);
 }
 
@@ -252,8 +253,8 @@ void ClassicProtocol::persist_replacement(bool can_skip_assignment, std::string 
 void ClassicProtocol::revert_replacement(const std::string& old_id, const std::string& new_id,
                                          ClassicMember& before, const std::string& leader, ErrorCode error,
                                          ClassicGroup& group, Instant now, Effects& effects) {
-  logger.warn("Static member ", new_id, " of group ", group.id(),
-              " could not be stored; restoring the previous member id ", old_id, ".");
+  join_logger.warn("Static member ", new_id, " of group ", group.id(),
+                   " could not be stored; restoring the previous member id ", old_id, ".");
   ClassicMember& member = *group.find(new_id);
   JoinReply reply = current_generation(group, "");
   reply.error = error;
@@ -281,7 +282,7 @@ void ClassicProtocol::persist_new_group(ClassicGroup& group, Effects& effects) {
                                                                           Effects& more) {
     ClassicGroup* current = table_.find(id, incarnation);
     if (error == ErrorCode::kNone || current == nullptr) return;
-    logger.warn("New group ", id, " could not be stored; its members have to join again.");
+    join_logger.warn("New group ", id, " could not be stored; its members have to join again.");
     for (auto& [member_id, member] : current->members()) {
       answer_join(*current, member, {.error = coordination::coordinator_error(error)}, more);
     }

@@ -6,7 +6,7 @@
 namespace barnabas::groups {
 namespace {
 
-const Logger logger("broker.groups.ClassicProtocol");
+const Logger leave_logger("broker.groups.ClassicProtocol");
 
 }  // namespace
 
@@ -66,8 +66,8 @@ ErrorCode ClassicProtocol::remove_leaving(const LeavingMember& leaving, ClassicG
     const ErrorCode error = group.validate(id, leaving.instance_id);
     if (error != ErrorCode::kNone) return error;
   }
-  logger.info("Member ", id, " has left group ", group.id(),
-              "; client reason: ", leaving.reason.empty() ? "not provided" : leaving.reason);
+  leave_logger.info("Member ", id, " has left group ", group.id(),
+                    "; client reason: ", leaving.reason.empty() ? "not provided" : leaving.reason);
   drop_member(group, id, with_reason("The member left.", leaving.reason), now, effects);
   return ErrorCode::kNone;
 }

@@ -9,7 +9,7 @@
 namespace barnabas::groups {
 namespace {
 
-const Logger logger("broker.groups.ClassicProtocol");
+const Logger rebalance_logger("broker.groups.ClassicProtocol");
 
 // The minimum wait for static members if no member has rejoined. Their rebalance timeout may be 0, and then
 // the deadline would expire again and again.
@@ -47,8 +47,8 @@ void ClassicProtocol::prepare_rebalance(ClassicGroup& group, std::string_view re
                     .remaining_ms = std::max(group.rebalance_timeout_ms() - delay_ms, 0)});
   }
   group.transition_to(GroupState::kPreparingRebalance, now.wall_ms);
-  logger.info("Preparing to rebalance group ", group.id(), " with old generation ", group.generation_id(),
-              " (reason: ", reason, ").");
+  rebalance_logger.info("Preparing to rebalance group ", group.id(), " with old generation ",
+                        group.generation_id(), " (reason: ", reason, ").");
   if (initial) return;
   if (group.all_joined()) {
     complete_join(group, now, effects);
@@ -76,19 +76,20 @@ void ClassicProtocol::complete_join(ClassicGroup& group, Instant now, Effects& e
     if (!member.awaits_join() && !member.is_static()) missing.push_back(id);
   }
   for (const std::string& id : missing) {
-    logger.info("Group ", group.id(), " removed member ", id, ", which has not rejoined in time.");
+    rebalance_logger.info("Group ", group.id(), " removed member ", id, ", which has not rejoined in time.");
     drop_member(group, id, "The member did not join again within its rebalance timeout.", now, effects);
   }
   if (!group.elect_joined_leader() && group.size() > 0) {
     // Only static members are left and none has rejoined: wait for them or for
     // their sessions to end.
-    logger.warn("Group ", group.id(), " could not complete the rebalance because no member rejoined.");
+    rebalance_logger.warn("Group ", group.id(),
+                          " could not complete the rebalance because no member rejoined.");
     await_joins(group, std::max(group.rebalance_timeout_ms(), kMinWaitForStaticMembersMs), now);
     return;
   }
   group.start_generation(now.wall_ms);
   if (group.in(GroupState::kEmpty)) {
-    logger.info("Group ", group.id(), " with generation ", group.generation_id(), " is now empty.");
+    rebalance_logger.info("Group ", group.id(), " with generation ", group.generation_id(), " is now empty.");
     Write& write = effects.add_write();
     write.records.push_back(group.record(nullptr));
     write.replay = false;
@@ -96,14 +97,15 @@ void ClassicProtocol::complete_join(ClassicGroup& group, Instant now, Effects& e
       // If the broker restarts before the next rebalance, it restores the previous generation, whose members
       // then time out.
       if (error != ErrorCode::kNone)
-        logger.warn("Group ", id,
-                    " is empty, but this could not be stored; a restart restores its previous members until "
-                    "they time out.");
+        rebalance_logger.warn(
+            "Group ", id,
+            " is empty, but this could not be stored; a restart restores its previous members until "
+            "they time out.");
     };
     return;
   }
-  logger.info("Stabilized group ", group.id(), " generation ", group.generation_id(), " with ", group.size(),
-              " members.");
+  rebalance_logger.info("Stabilized group ", group.id(), " generation ", group.generation_id(), " with ",
+                        group.size(), " members.");
   answer_joins(group, now, effects);
 }
 
@@ -199,15 +201,15 @@ void ClassicProtocol::end_initial_delay(const DeadlineEvent& event, ClassicGroup
 void ClassicProtocol::expire_session(ClassicGroup& group, const std::string& member_id, Instant now,
                                      Effects& effects) {
   if (group.pending_members.contains(member_id)) {
-    logger.info("Pending member ", member_id, " of group ", group.id(),
-                " has not joined within its session.");
+    rebalance_logger.info("Pending member ", member_id, " of group ", group.id(),
+                          " has not joined within its session.");
     remove_member(group, member_id, effects);
     if (group.in(GroupState::kPreparingRebalance) && group.all_joined()) complete_join(group, now, effects);
     return;
   }
   ClassicMember* member = group.find(member_id);
   if (member == nullptr || member->proves_life()) return;
-  logger.info("Member ", member_id, " of group ", group.id(), " has failed, removing it.");
+  rebalance_logger.info("Member ", member_id, " of group ", group.id(), " has failed, removing it.");
   drop_member(group, member_id, "The member sent no heartbeat within its session timeout.", now, effects);
   if (group.in(GroupState::kStable) || group.in(GroupState::kCompletingRebalance)) {
     rebalance_or_complete_join(group, concat("removing member ", member_id, " on heartbeat expiration"), now,

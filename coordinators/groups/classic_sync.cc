@@ -7,7 +7,7 @@
 namespace barnabas::groups {
 namespace {
 
-const Logger logger("broker.groups.ClassicProtocol");
+const Logger sync_logger("broker.groups.ClassicProtocol");
 
 // How long the leader's answer may wait until the other members have sent SyncGroup. A leader that gives up
 // partitions joins again at once, and members that have not sent SyncGroup by then never learn of the
@@ -74,9 +74,9 @@ void ClassicProtocol::sync_in_completing(SyncCommand&& command, SyncAnswerer ans
   member.waiting_sync = std::move(answerer);
   has_synced(group, command.member_id);
   if (!group.is_leader(command.member_id)) return;
-  logger.info("Assignment received from leader ", command.member_id, " for group ", group.id(),
-              " for generation ", group.generation_id(), ". The group has ", group.size(), " members, ",
-              group.static_members(), " of which are static.");
+  sync_logger.info("Assignment received from leader ", command.member_id, " for group ", group.id(),
+                   " for generation ", group.generation_id(), ". The group has ", group.size(), " members, ",
+                   group.static_members(), " of which are static.");
   Write& write = effects.add_write();
   write.records.push_back(group.record(&command.assignments));
   write.replay = false;

@@ -7,7 +7,7 @@
 namespace barnabas::groups {
 namespace {
 
-const Logger logger("broker.groups.GroupShard");
+const Logger consumer_requests_logger("broker.groups.GroupShard");
 
 // Enough for most heartbeats: the records of a member, of epochs, and of the targets in a small group.
 constexpr std::size_t kMostKeptRecords = 32;
@@ -97,7 +97,8 @@ void GroupShard::consumer_heartbeat(consumer::HeartbeatCommand&& command,
   if (upgrades) classic_.interrupt(*classic, effects);
   if (classic != nullptr) {
     if (!upgrades) {
-      logger.info("[GroupId ", command.group_id, "] Converted the empty classic group to a consumer group.");
+      consumer_requests_logger.info("[GroupId ", command.group_id,
+                                    "] Converted the empty classic group to a consumer group.");
     }
     effects.add_write().records.emplace_back(group_tombstone(command.group_id));
   }
@@ -123,7 +124,8 @@ void GroupShard::join(JoinCommand&& command, JoinAnswerer answerer, Instant now,
 
 void GroupShard::make_way(JoinCommand&& command, JoinAnswerer answerer, const consumer::Group& group,
                           Effects& effects) {
-  logger.info("[GroupId ", group.id(), "] Converted the empty consumer group to a classic group.");
+  consumer_requests_logger.info("[GroupId ", group.id(),
+                                "] Converted the empty consumer group to a classic group.");
   consumer::Records tombstones;
   group.add_tombstones(tombstones);
   const std::string group_id = group.id();

@@ -11,7 +11,7 @@
 namespace barnabas::groups {
 namespace {
 
-const Logger logger("broker.groups.GroupShard");
+const Logger group_queries_logger("broker.groups.GroupShard");
 
 bool passes(const std::vector<std::string>& filter, std::string_view value) {
   return filter.empty() || std::find(filter.begin(), filter.end(), value) != filter.end();
@@ -132,7 +132,7 @@ void GroupShard::delete_groups(const std::vector<std::string>& group_ids,
     results.push_back({id, delete_group(id, records)});
   }
   if (records.empty()) return effects.answer(std::move(answerer), std::move(results));
-  logger.info("Deleting groups with ", records.size(), " tombstones.");
+  group_queries_logger.info("Deleting groups with ", records.size(), " tombstones.");
   effects.add_write().records = std::move(records);
   effects.write->done = [answerer = std::move(answerer), results = std::move(results)](
                             ErrorCode error, Instant, Effects& more) mutable {
@@ -165,13 +165,14 @@ void GroupShard::write_removal(std::vector<GroupRecord>&& records, share::Record
                                Effects& effects) {
   for (share::Record& record : of_shares) records.emplace_back(std::move(record));
   if (records.empty()) return;
-  logger.info("Removing ", records.size(),
-              " records of deleted topics: committed offsets and state of share groups.");
+  group_queries_logger.info("Removing ", records.size(),
+                            " records of deleted topics: committed offsets and state of share groups.");
   Write& write = effects.add_write();
   write.records = std::move(records);
   write.atomic = false;
   write.done = [](ErrorCode error, Instant, Effects&) {
-    if (error != ErrorCode::kNone) logger.warn("Offsets of deleted topics could not be removed.");
+    if (error != ErrorCode::kNone)
+      group_queries_logger.warn("Offsets of deleted topics could not be removed.");
   };
 }
 

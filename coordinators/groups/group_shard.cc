@@ -7,7 +7,7 @@
 namespace barnabas::groups {
 namespace {
 
-const Logger logger("broker.groups.GroupShard");
+const Logger group_shard_logger("broker.groups.GroupShard");
 
 }  // namespace
 
@@ -79,7 +79,7 @@ void GroupShard::loaded(Instant now, Effects& effects) {
   // Topics may have been deleted during the load, or while no broker led the partition.
   deadlines_.set(orphans_, now.mono_ms, {.kind = DeadlineKind::kFindOrphans});
   if (!table_.groups().empty()) {
-    logger.info("Loaded ", table_.groups().size(), " groups with ", offsets_.size(), " offsets.");
+    group_shard_logger.info("Loaded ", table_.groups().size(), " groups with ", offsets_.size(), " offsets.");
   }
 }
 
@@ -146,13 +146,13 @@ void GroupShard::expire_offsets(Instant now, Effects& effects) {
   expire_offsets_of<streams::Records>(streams_.groups(), now, records);
   await_expiry(now);
   if (records.empty()) return;
-  logger.info("Removing ", records.size(), " expired offsets and groups.");
+  group_shard_logger.info("Removing ", records.size(), " expired offsets and groups.");
   Write& write = effects.add_write();
   write.records = std::move(records);
   write.atomic = false;
   write.done = [](ErrorCode error, Instant, Effects&) {
     if (error != ErrorCode::kNone)
-      logger.warn("Expired offsets could not be removed; retrying at the next expiry check.");
+      group_shard_logger.warn("Expired offsets could not be removed; retrying at the next expiry check.");
   };
 }
 

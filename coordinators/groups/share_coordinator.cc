@@ -18,7 +18,7 @@ using coordination::shared;
 using Results = std::vector<StateResult>;
 using Hosts = std::weak_ptr<ShardHost>;
 
-const Logger logger("broker.groups.GroupCoordinator");
+const Logger groups_share_coordinator_logger("broker.groups.GroupCoordinator");
 
 // Partitions of topics, in the order of the requests to the persister.
 using Places = std::vector<std::pair<Uuid, std::int32_t>>;
@@ -62,8 +62,9 @@ void initialize(Persister* persister, Hosts host, const std::string& group_id,
       const bool ok = results[i].error == ErrorCode::kNone;
       (ok ? made : not_made)[states[i].topic_id].push_back(states[i].partition);
       if (ok) continue;
-      logger.warn("[GroupId ", group_id, "] The state of ", states[i].topic_id.to_string(), "-",
-                  states[i].partition, " could not be initialized: ", protocol::error_name(results[i].error));
+      groups_share_coordinator_logger.warn(
+          "[GroupId ", group_id, "] The state of ", states[i].topic_id.to_string(), "-", states[i].partition,
+          " could not be initialized: ", protocol::error_name(results[i].error));
     }
     for (TopicPartitions* topics : {&made, &not_made}) {
       for (auto& [topic, partitions] : *topics) std::sort(partitions.begin(), partitions.end());

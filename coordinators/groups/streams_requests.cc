@@ -6,7 +6,7 @@
 namespace barnabas::groups {
 namespace {
 
-const Logger logger("broker.groups.GroupShard");
+const Logger streams_requests_logger("broker.groups.GroupShard");
 
 }  // namespace
 
@@ -28,7 +28,8 @@ void GroupShard::streams_heartbeat(const streams::HeartbeatCommand& command,
   if (records.empty()) return effects.answer(std::move(answerer), std::move(reply));
   Write& write = effects.add_write();
   if (makes_way) {
-    logger.info("[GroupId ", group_id, "] Converted the empty classic group to a streams group.");
+    streams_requests_logger.info("[GroupId ", group_id,
+                                 "] Converted the empty classic group to a streams group.");
     write.records.emplace_back(group_tombstone(group_id));
   }
   for (streams::Record& record : records) write.records.emplace_back(std::move(record));
@@ -37,7 +38,8 @@ void GroupShard::streams_heartbeat(const streams::HeartbeatCommand& command,
 
 void GroupShard::make_way(JoinCommand&& command, JoinAnswerer answerer, const streams::Group& group,
                           Effects& effects) {
-  logger.info("[GroupId ", group.id(), "] Converted the empty streams group to a classic group.");
+  streams_requests_logger.info("[GroupId ", group.id(),
+                               "] Converted the empty streams group to a classic group.");
   streams::Records tombstones;
   group.add_tombstones(tombstones);
   Write& write = effects.add_write();

@@ -15,7 +15,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-const Logger logger("kafka.coordinator.share.ShareCoordinatorService");
+const Logger share_coordinator_logger("kafka.coordinator.share.ShareCoordinatorService");
 
 constexpr std::string_view kShareVersion = "share.version";
 
@@ -162,8 +162,8 @@ void ShareStateCoordinator::on_topics_deleted(const std::vector<Uuid>& topic_ids
           write.atomic = false;
           write.done = [](ErrorCode error, Instant, ShareStateShard::Effects&) {
             if (error == ErrorCode::kNone) return;
-            logger.error("Received error while trying to cleanup deleted topics: ",
-                         protocol::error_name(error));
+            share_coordinator_logger.error("Received error while trying to cleanup deleted topics: ",
+                                           protocol::error_name(error));
           };
         },
         [](ErrorCode) {});
@@ -189,8 +189,9 @@ void ShareStateCoordinator::prune(std::int32_t shard) {
         if (!offset) return;
         effects.answers.emplace_back([this, shard, offset = *offset] {
           if (const auto pruned = log_.prune(shard, offset); !pruned) {
-            logger.error("Exception while deleting records in ", kShareGroupStateTopic, "-", shard,
-                         " till offset ", offset, ": ", protocol::error_name(pruned.error()));
+            share_coordinator_logger.error("Exception while deleting records in ", kShareGroupStateTopic, "-",
+                                           shard, " till offset ", offset, ": ",
+                                           protocol::error_name(pruned.error()));
             return;
           }
           const MutexLock lock(pruned_mutex_);

@@ -11,7 +11,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-const Logger logger("kafka.coordinator.share.ShareCoordinatorShard");
+const Logger share_shard_logger("kafka.coordinator.share.ShareCoordinatorShard");
 
 constexpr std::string_view kNegativePartition = "The partition id cannot be a negative number.";
 constexpr std::string_view kWriteUninitialized =
@@ -59,8 +59,8 @@ Decision<StateResult> ShareStateShard::initialize(const SharePartitionKey& key, 
   if (key.partition < 0) return {refused(kNegativePartition)};
   const SharePartition* before = partition(key);
   if (before != nullptr && is_old(state_epoch, before->highest_state_epoch)) {
-    logger.info("Initialize request state epoch is smaller than last recorded current: ",
-                before->highest_state_epoch, ", requested: ", state_epoch, ".");
+    share_shard_logger.info("Initialize request state epoch is smaller than last recorded current: ",
+                            before->highest_state_epoch, ", requested: ", state_epoch, ".");
     return {refused(ErrorCode::kFencedStateEpoch)};
   }
   if (!topic_partition_exists(key)) return {refused(ErrorCode::kUnknownTopicOrPartition)};
@@ -82,8 +82,8 @@ Decision<PartitionState> ShareStateShard::read(const SharePartitionKey& key, std
   const SharePartition* known = partition(key);
   if (known == nullptr) return fail(refused(kReadUninitialized));
   if (is_old(leader_epoch, known->highest_leader_epoch)) {
-    logger.error("Read request leader epoch is smaller than last recorded current: ",
-                 known->highest_leader_epoch, ", requested: ", leader_epoch, ".");
+    share_shard_logger.error("Read request leader epoch is smaller than last recorded current: ",
+                             known->highest_leader_epoch, ", requested: ", leader_epoch, ".");
     return fail(refused(ErrorCode::kFencedLeaderEpoch));
   }
   if (!topic_partition_exists(key)) return fail(refused(ErrorCode::kUnknownTopicOrPartition));
@@ -91,8 +91,8 @@ Decision<PartitionState> ShareStateShard::read(const SharePartitionKey& key, std
   Decision<PartitionState> decision;
   decision.answer = {{}, state.state_epoch, state.start_offset, state.batches};
   if (leader_epoch == kUncheckedEpoch || leader_epoch == known->highest_leader_epoch) return decision;
-  logger.info("Read with leader epoch update call for key ", key_text(key), " having new leader epoch ",
-              leader_epoch, ".");
+  share_shard_logger.info("Read with leader epoch update call for key ", key_text(key),
+                          " having new leader epoch ", leader_epoch, ".");
   StateWrite write;
   write.start_offset = state.start_offset;
   write.delivery_complete_count = state.delivery_complete_count;
@@ -116,13 +116,13 @@ Decision<StateResult> ShareStateShard::write(const SharePartitionKey& key, const
   const SharePartition* known = partition(key);
   if (known == nullptr) return {refused(kWriteUninitialized)};
   if (is_old(state.leader_epoch, known->highest_leader_epoch)) {
-    logger.error("Write request leader epoch is smaller than last recorded current: ",
-                 known->highest_leader_epoch, ", requested: ", state.leader_epoch, ".");
+    share_shard_logger.error("Write request leader epoch is smaller than last recorded current: ",
+                             known->highest_leader_epoch, ", requested: ", state.leader_epoch, ".");
     return {refused(ErrorCode::kFencedLeaderEpoch)};
   }
   if (is_old(state.state_epoch, known->highest_state_epoch)) {
-    logger.info("Write request state epoch is smaller than last recorded current: ",
-                known->highest_state_epoch, ", requested: ", state.state_epoch, ".");
+    share_shard_logger.info("Write request state epoch is smaller than last recorded current: ",
+                            known->highest_state_epoch, ", requested: ", state.state_epoch, ".");
     return {refused(ErrorCode::kFencedStateEpoch)};
   }
   if (!topic_partition_exists(key)) return {refused(ErrorCode::kUnknownTopicOrPartition)};
@@ -160,7 +160,7 @@ Decision<StateResult> ShareStateShard::remove(const SharePartitionKey& key) cons
   if (key.partition < 0) return {refused(kNegativePartition)};
   if (!topic_partition_exists(key)) return {refused(ErrorCode::kUnknownTopicOrPartition)};
   if (partition(key) == nullptr) {
-    logger.warn("Attempted to delete non-existent share partition ", key_text(key), ".");
+    share_shard_logger.warn("Attempted to delete non-existent share partition ", key_text(key), ".");
     return {};
   }
   return {{}, ShareStateRecord{key, std::monostate()}};

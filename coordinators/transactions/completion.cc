@@ -9,7 +9,7 @@
 namespace barnabas::transactions {
 namespace {
 
-const Logger logger("kafka.coordinator.transaction.TransactionMarkerChannelManager");
+const Logger completion_logger("kafka.coordinator.transaction.TransactionMarkerChannelManager");
 
 constexpr std::int64_t kRetryMinMs = 20;
 constexpr std::int64_t kRetryMaxMs = 1'000;
@@ -77,13 +77,14 @@ void TransactionShard::markers_written(const std::string& transactional_id, cons
       if (error == ErrorCode::kNone) continue;
     }
     if (error == ErrorCode::kTransactionCoordinatorFenced) {
-      logger.info("Sending ", transactional_id, "'s transaction marker for partition ", partition.to_string(),
-                  " has permanently failed with error ", protocol::error_name(error),
-                  " with the current coordinator epoch ", marker.coordinator_epoch,
-                  "; cancel sending any more transaction markers.");
+      completion_logger.info("Sending ", transactional_id, "'s transaction marker for partition ",
+                             partition.to_string(), " has permanently failed with error ",
+                             protocol::error_name(error), " with the current coordinator epoch ",
+                             marker.coordinator_epoch, "; cancel sending any more transaction markers.");
     } else if (transaction->attempts % kAttemptsBetweenWarnings == 0) {
-      logger.warn("Writing the marker of transactionalId ", transactional_id, " to ", partition.to_string(),
-                  " failed: ", protocol::error_name(error), is_settled(error) ? "." : "; retrying.");
+      completion_logger.warn("Writing the marker of transactionalId ", transactional_id, " to ",
+                             partition.to_string(), " failed: ", protocol::error_name(error),
+                             is_settled(error) ? "." : "; retrying.");
     }
   }
   std::sort(settled.begin(), settled.end());

@@ -5,7 +5,7 @@
 namespace barnabas::transactions {
 namespace {
 
-const Logger logger("kafka.coordinator.transaction.TransactionCoordinator");
+const Logger end_txn_logger("kafka.coordinator.transaction.TransactionCoordinator");
 
 Asked answer(Answerer<ProducerReply>& answerer, const ProducerReply& reply,
              coordination::Effects<TransactionRecord>& effects) {
@@ -161,11 +161,11 @@ void TransactionShard::time_out(const std::string& transactional_id, ProducerIde
         [this, transactional_id](ErrorCode error, Instant, Effects&) {
           if (error == ErrorCode::kNone) {
             ++timed_out_;
-            logger.info("Completed rollback of ongoing transaction for transactionalId ", transactional_id,
-                        " due to timeout");
+            end_txn_logger.info("Completed rollback of ongoing transaction for transactionalId ",
+                                transactional_id, " due to timeout");
           } else {
-            logger.warn("Rollback of ongoing transaction for transactionalId ", transactional_id,
-                        " due to timeout failed: ", protocol::error_name(error));
+            end_txn_logger.warn("Rollback of ongoing transaction for transactionalId ", transactional_id,
+                                " due to timeout failed: ", protocol::error_name(error));
           }
         });
 }

@@ -5,7 +5,7 @@
 namespace barnabas::transactions {
 namespace {
 
-const Logger logger("kafka.coordinator.transaction.TransactionCoordinator");
+const Logger init_producer_logger("kafka.coordinator.transaction.TransactionCoordinator");
 
 // A producer that sends its identity must be the current one, or the previous one with used-up epochs: then
 // the response with the new producer id may have been lost.
@@ -61,9 +61,9 @@ Asked TransactionShard::init_producer(const InitProducerCommand& command,
       [this, id = command.transactional_id, reply, answerer = std::move(answerer)](ErrorCode error, Instant,
                                                                                    Effects& more) mutable {
         if (error == ErrorCode::kNone) {
-          logger.info("Initialized transactionalId ", id, " with producerId ", reply.producer_id,
-                      " and producer epoch ", reply.producer_epoch, " on partition __transaction_state-",
-                      shard_);
+          init_producer_logger.info("Initialized transactionalId ", id, " with producerId ",
+                                    reply.producer_id, " and producer epoch ", reply.producer_epoch,
+                                    " on partition __transaction_state-", shard_);
         }
         more.answer(std::move(answerer), error == ErrorCode::kNone ? reply : ProducerReply{.error = error});
       });

@@ -12,7 +12,7 @@ namespace {
 
 using coordination::Gathering;
 
-const Logger logger("kafka.coordinator.transaction.TransactionStateManager");
+const Logger lost_records_logger("kafka.coordinator.transaction.TransactionStateManager");
 
 bool by_producer(const OpenTransaction& left, const OpenTransaction& right) {
   return left.producer_id < right.producer_id;
@@ -36,8 +36,9 @@ void TransactionShard::use_up_doubtful_epochs() {
     if (!transaction.metadata.preparing()) use_up_epochs(transaction.metadata);
   }
   if (doubtful == 0) return;
-  logger.warn("Records of __transaction_state partition ", shard_, " are lost. Fencing the producers of ",
-              doubtful, " transactional ids; they get new producer ids.");
+  lost_records_logger.warn("Records of __transaction_state partition ", shard_,
+                           " are lost. Fencing the producers of ", doubtful,
+                           " transactional ids; they get new producer ids.");
 }
 
 void TransactionShard::await_forgotten(Instant now) {
@@ -98,8 +99,9 @@ void TransactionCoordinator::end_unknown(std::int32_t shard, const std::vector<O
     const OpenTransaction& one = asked[i];
     if (known[i] || !std::binary_search(still_open.begin(), still_open.end(), one)) continue;
     none = false;
-    logger.warn("Aborting the transaction of producer ", one.producer_id, " at offset ", one.first_offset,
-                " of ", one.partition.to_string(), ": its transactional id is lost.");
+    lost_records_logger.warn("Aborting the transaction of producer ", one.producer_id, " at offset ",
+                             one.first_offset, " of ", one.partition.to_string(),
+                             ": its transactional id is lost.");
     const Marker abort{one.producer_id, one.producer_epoch, std::max(one.coordinator_epoch, 0)};
     markers_.write(abort, {one.partition}, [](auto) {});  // the next check finds it again if this fails
   }

@@ -14,7 +14,7 @@ namespace {
 using coordination::Gathering;
 using coordination::shared;
 
-const Logger logger("kafka.coordinator.transaction.TransactionCoordinator");
+const Logger txn_logger("kafka.coordinator.transaction.TransactionCoordinator");
 
 PartitionResults for_all(std::vector<TopicPartition> partitions, ErrorCode error) {
   PartitionResults results;
@@ -230,8 +230,8 @@ void TransactionCoordinator::time_out_with_new_producer(std::int32_t shard,
     const HostPtr host = shards_.host(shard);
     if (host == nullptr) return;
     if (!id) {
-      logger.warn("No producer id for the rollback of transactionalId ", transactional_id, ": ",
-                  protocol::error_name(id.error()), "; retrying at the next time-out check.");
+      txn_logger.warn("No producer id for the rollback of transactionalId ", transactional_id, ": ",
+                      protocol::error_name(id.error()), "; retrying at the next time-out check.");
       return;
     }
     host->run(

@@ -6,7 +6,7 @@
 namespace barnabas::transactions {
 namespace {
 
-const Logger logger("kafka.coordinator.transaction.TransactionStateManager");
+const Logger txn_shard_logger("kafka.coordinator.transaction.TransactionStateManager");
 
 }  // namespace
 
@@ -91,8 +91,8 @@ void TransactionShard::loaded(Instant now, Effects&) {
                    {.kind = DeadlineKind::kFinish, .transactional_id = id});
   }
   if (!transactions_.empty()) {
-    logger.info("Loaded ", transactions_.size(), " transactional ids of partition ", shard_, ", ", unfinished,
-                " of them with unwritten markers.");
+    txn_shard_logger.info("Loaded ", transactions_.size(), " transactional ids of partition ", shard_, ", ",
+                          unfinished, " of them with unwritten markers.");
   }
 }
 
@@ -159,7 +159,7 @@ void TransactionShard::expire_ids(Instant now, Effects& effects) {
     if (idle && metadata.last_update_ms <= now.wall_ms - settings_.id_expiration_ms) expired.push_back(id);
   }
   if (expired.empty()) return;
-  logger.info("Removing ", expired.size(), " expired transactional ids of partition ", shard_, ".");
+  txn_shard_logger.info("Removing ", expired.size(), " expired transactional ids of partition ", shard_, ".");
   auto& write = effects.add_write();
   for (const std::string& id : expired) {
     pending_.insert(id);
@@ -169,7 +169,7 @@ void TransactionShard::expire_ids(Instant now, Effects& effects) {
   write.done = [this, expired = std::move(expired)](ErrorCode error, Instant, Effects&) {
     for (const std::string& id : expired) pending_.erase(id);
     if (error != ErrorCode::kNone)
-      logger.warn("Removing expired transactional ids failed; retrying at the next check.");
+      txn_shard_logger.warn("Removing expired transactional ids failed; retrying at the next check.");
   };
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "common/json.h"
 #include "common/text.h"
 
 namespace barnabas::node {
@@ -17,7 +18,7 @@ constexpr const char* kFounderPath = "/barnabas/founder";
 constexpr const char* kMembersPath = "/barnabas/members";
 constexpr const char* kRivalPath = "/barnabas/rival";
 
-std::string text_in(const nlohmann::json& json, const char* key) {
+std::string text_in(const json::Value& json, const char* key) {
   const auto found = json.find(key);
   return found != json.end() && found->is_string() ? found->get<std::string>() : std::string();
 }
@@ -29,17 +30,17 @@ bool is_host(std::string_view text) {
   });
 }
 
-std::int64_t number_in(const nlohmann::json& json, const char* key) {
+std::int64_t number_in(const json::Value& json, const char* key) {
   const auto found = json.find(key);
   return found != json.end() && found->is_number_integer() ? found->get<std::int64_t>() : -1;
 }
 
-nlohmann::ordered_json json_of(const client::Address& address) {
+json::Value json_of(const client::Address& address) {
   return {{"host", address.host}, {"port", address.port}};
 }
 
 // nullopt if `json` has no address with that name.
-std::optional<client::Address> address_in(const nlohmann::json& json, const char* key) {
+std::optional<client::Address> address_in(const json::Value& json, const char* key) {
   if (!json.is_object() || !json.contains(key) || !json[key].is_object()) return std::nullopt;
   const std::int64_t port = number_in(json[key], "port");
   std::string host = text_in(json[key], "host");
@@ -48,23 +49,23 @@ std::optional<client::Address> address_in(const nlohmann::json& json, const char
 }
 
 std::string json_of(const Founding::Member& member, const std::string& cluster_id) {
-  nlohmann::ordered_json json{{"version", 1}, {"cluster_id", cluster_id}};
+  json::Value json{{"version", 1}, {"cluster_id", cluster_id}};
   if (member.controller) json["controller"] = json_of(*member.controller);
-  return json.dump();
+  return json::print(json);
 }
 
 }  // namespace
 
 std::string json_of(const Founder& founder) {
-  const nlohmann::ordered_json json{{"version", 1},
-                                    {"cluster_id", founder.cluster_id},
-                                    {"node_id", founder.node_id},
-                                    {"controller", json_of(founder.controller)}};
-  return json.dump();
+  const json::Value json{{"version", 1},
+                         {"cluster_id", founder.cluster_id},
+                         {"node_id", founder.node_id},
+                         {"controller", json_of(founder.controller)}};
+  return json::print(json);
 }
 
 std::optional<Founder> parse_founder(std::string_view text) {
-  const auto json = nlohmann::json::parse(text, nullptr, false);
+  const auto json = json::parse_or_null(text);
   const auto controller = address_in(json, "controller");
   if (!controller) return std::nullopt;
   const std::int64_t node_id = number_in(json, "node_id");
@@ -115,7 +116,7 @@ Result<std::vector<Founding::Member>, Error> Founding::others_of(const Founder& 
     if (!id || *id == founder.node_id || *id == self) continue;
     const auto member = nodes_.get(concat(kMembersPath, "/", name));
     if (!member && member.error().kind != Error::Kind::kNoNode) return unexpected(member.error());
-    const auto json = nlohmann::json::parse(member ? member->data : "", nullptr, false);
+    const auto json = json::parse_or_null(member ? member->data : "");
     if (json.is_object() && text_in(json, "cluster_id") == founder.cluster_id)
       others.push_back({*id, address_in(json, "controller")});
   }

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "common/json.h"
 #include "common/logging.h"
 #include "common/text.h"
 #include "common/xxhash.h"
@@ -12,11 +13,11 @@
 namespace barnabas::node {
 
 using client::zookeeper::Error;
-using Json = nlohmann::ordered_json;
+using Json = json::Value;
 
 namespace {
 
-const Logger logger("apps.Publication");
+const Logger publication_logger("apps.Publication");
 
 constexpr const char* kClusterId = "/cluster/id";
 constexpr const char* kBrokers = "/brokers/ids";
@@ -31,7 +32,7 @@ std::string_view protocol_of(const controller::Endpoint& endpoint) {
 
 // A text in a JSON object; empty if there is none.
 std::string field_of(const std::string& data, const char* key) {
-  const auto json = nlohmann::json::parse(data, nullptr, false);
+  const auto json = json::parse_or_null(data);
   const bool has_text = json.is_object() && json.contains(key) && json[key].is_string();
   return has_text ? json[key].get<std::string>() : std::string();
 }
@@ -60,7 +61,7 @@ std::string broker_json(const controller::BrokerRegistration& registration, std:
             {"writer", kWriter}};
   if (registration.rack) json["rack"] = *registration.rack;
   if (!bound_address.empty()) json["bound_address"] = bound_address;
-  return json.dump();
+  return json::print(json);
 }
 
 std::string topic_json(const controller::TopicImage& topic) {
@@ -74,12 +75,11 @@ std::string topic_json(const controller::TopicImage& topic) {
     if (!partition->adding_replicas.empty()) adding[concat(number)] = partition->adding_replicas;
     if (!partition->removing_replicas.empty()) removing[concat(number)] = partition->removing_replicas;
   }
-  return Json{{"removing_replicas", std::move(removing)},
-              {"partitions", std::move(partitions)},
-              {"topic_id", topic.id.to_string()},
-              {"adding_replicas", std::move(adding)},
-              {"version", 3}}
-      .dump();
+  return json::print({{"removing_replicas", std::move(removing)},
+                      {"partitions", std::move(partitions)},
+                      {"topic_id", topic.id.to_string()},
+                      {"adding_replicas", std::move(adding)},
+                      {"version", 3}});
 }
 
 void Publication::begin_session() {
@@ -92,8 +92,9 @@ Result<void, Error> Publication::update(std::shared_ptr<const controller::Metada
   if (!place) return unexpected(place.error());
   if (*place == Place::kUsedByKafka) {
     if (!std::exchange(told_of_kafka_, true))
-      logger.warn("Brokers of Apache Kafka use this ZooKeeper, so programs that read it do not find broker ",
-                  node_id_);
+      publication_logger.warn(
+          "Brokers of Apache Kafka use this ZooKeeper, so programs that read it do not find broker ",
+          node_id_);
     return unexpected(Error{Error::Kind::kNodeExists, "other brokers are registered"});
   }
   const bool is_ours = *place == Place::kOurs;
@@ -130,7 +131,7 @@ Result<Publication::Place, Error> Publication::examine(const std::string& cluste
   }
   if (!has_controller)
     return unexpected(Error{Error::Kind::kNoNode, "the controller has not registered yet"});
-  const std::string text = Json{{"version", "1"}, {"id", cluster_id}, {"writer", kWriter}}.dump();
+  const std::string text = json::print({{"version", "1"}, {"id", cluster_id}, {"writer", kWriter}});
   if (auto done = put_node(nodes_, kClusterId, text); !done) return unexpected(done.error());
   return Place::kOurs;
 }
@@ -158,7 +159,7 @@ Result<void, Error> Publication::register_broker(const controller::MetadataImage
 
 Result<void, Error> Publication::register_controller(bool counts_epoch) {
   const std::string text =
-      Json{{"version", 1}, {"brokerid", node_id_}, {"timestamp", concat(clock_.wall_ms())}}.dump();
+      json::print({{"version", 1}, {"brokerid", node_id_}, {"timestamp", concat(clock_.wall_ms())}});
   if (auto done = replace_ephemeral("/controller", text); !done || !counts_epoch) return done;
   const auto epoch = nodes_.get("/controller_epoch");
   if (!epoch && epoch.error().kind != Error::Kind::kNoNode) return unexpected(epoch.error());

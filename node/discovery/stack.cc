@@ -24,7 +24,7 @@ using Kind = Founding::Outcome::Kind;
 
 namespace {
 
-const Logger logger("apps.Stack");
+const Logger stack_logger("apps.Stack");
 
 constexpr milliseconds kBetweenLooks{50};
 constexpr milliseconds kTimeForLone{1'000};   // for the one attempt of a broker that is probably alone
@@ -89,7 +89,7 @@ void Stack::connect() {
   options.on_failure = [this](const std::string& why) {
     const MutexLock lock(mutex_);
     if (std::exchange(is_connected_, false))
-      logger.info("The connection to ZooKeeper has ended: ", why, ". The broker goes on without it");
+      stack_logger.info("The connection to ZooKeeper has ended: ", why, ". The broker goes on without it");
     failure_ = why;
     changed_.notify_all();
   };
@@ -148,8 +148,8 @@ Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
       return known;
   }
   if (!founds_) {
-    logger.info("Broker ", node_id_, " joins cluster ", founder_.cluster_id, ", which broker ",
-                founder_.node_id, " has founded, at ", founder_.controller.to_string());
+    stack_logger.info("Broker ", node_id_, " joins cluster ", founder_.cluster_id, ", which broker ",
+                      founder_.node_id, " has founded, at ", founder_.controller.to_string());
   }
   return {};
 }
@@ -206,7 +206,7 @@ Result<void, std::string> Stack::choose_id(const HeldData& held) {
       const auto taken = Founding(*nodes_).take_id(*settings_.lowest_id);
       if (taken) {
         node_id_ = *taken;
-        logger.info("No broker.id is set, so this broker takes ", node_id_, " from ZooKeeper");
+        stack_logger.info("No broker.id is set, so this broker takes ", node_id_, " from ZooKeeper");
         return {};
       }
       refusal = concat("ZooKeeper gives this broker no id: ", taken.error().message, ". Set broker.id");
@@ -231,7 +231,7 @@ Result<void, std::string> Stack::wait_for_founder(const HeldData& held) {
     }
     const auto waited = Clock::now() - began;
     if (known && waited >= (had_connection ? settings_.connection_timeout : kTimeForKnown)) {
-      logger.info("The controller is expected where it was before, since ZooKeeper does not name it");
+      stack_logger.info("The controller is expected where it was before, since ZooKeeper does not name it");
       founder_ = *known;
       controllers_ = {known->controller};
       founds_ = false;
@@ -240,7 +240,7 @@ Result<void, std::string> Stack::wait_for_founder(const HeldData& held) {
     if (!had_connection && waited >= settings_.connection_timeout) {
       const bool can_be_alone = held.kind == HeldData::Kind::kNothing && !settings_.is_replicated;
       if (!can_be_alone) return unexpected(explain_silence());
-      logger.warn(explain_silence(), ". It starts as a cluster of its own");
+      stack_logger.warn(explain_silence(), ". It starts as a cluster of its own");
       return {};
     }
     if (had_connection && waited >= settings_.connection_timeout)
@@ -253,7 +253,7 @@ Result<void, std::string> Stack::wait_for_founder(const HeldData& held) {
 bool Stack::is_connected() {
   const MutexLock lock(mutex_);
   if (!is_connected_ && !failure_.empty() && !std::exchange(told_silence_, true))
-    logger.info("Waiting for ZooKeeper at ", settings_.ensemble.to_string(), ": ", failure_);
+    stack_logger.info("Waiting for ZooKeeper at ", settings_.ensemble.to_string(), ": ", failure_);
   return is_connected_;
 }
 
@@ -332,8 +332,8 @@ void Stack::keep_published() {
       if (stops_) return;
       if (!is_connected_) {
         if (!failure_.empty() && !std::exchange(told_silence_, true))
-          logger.info("ZooKeeper at ", settings_.ensemble.to_string(), " does not answer: ", failure_,
-                      ". The broker runs without it, and will publish itself there later");
+          stack_logger.info("ZooKeeper at ", settings_.ensemble.to_string(), " does not answer: ", failure_,
+                            ". The broker runs without it, and will publish itself there later");
         continue;
       }
       if (std::exchange(has_new_session_, false)) publication_->begin_session();

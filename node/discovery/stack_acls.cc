@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/file_reader.h"
+#include "common/json.h"
 #include "common/logging.h"
 #include "common/text.h"
 #include "storage/posix_file_system.h"
@@ -13,7 +14,7 @@
 namespace barnabas::node {
 namespace {
 
-const Logger logger("apps.StackAcls");
+const Logger acls_logger("apps.StackAcls");
 
 constexpr std::chrono::seconds kAfterRefusal{10};
 
@@ -35,7 +36,7 @@ Result<void, std::string> StackAcls::follow(const client::zookeeper::Nodes& node
         "The ACLs in ZooKeeper are not known, and with allow.everyone.if.no.acl.found=true their resources "
         "would be open to everybody. Start ZooKeeper and let this broker read them; or remove "
         "zookeeper.connect");
-  logger.warn("The ACLs in ZooKeeper are not known yet. They apply as soon as they can be read");
+  acls_logger.warn("The ACLs in ZooKeeper are not known yet. They apply as soon as they can be read");
   return {};
 }
 
@@ -51,7 +52,7 @@ std::optional<std::chrono::milliseconds> StackAcls::read(const client::zookeeper
   if (!is_known_ || *found != nodes_) {
     apply(std::move(*found));
     is_saved_ = false;
-    logger.info("ZooKeeper has ACLs for ", nodes_.size(), " resources");
+    acls_logger.info("ZooKeeper has ACLs for ", nodes_.size(), " resources");
   }
   if (!is_saved_) save();
   return RepeatedRead::pause_after(2 * nodes_.size());
@@ -70,15 +71,14 @@ void StackAcls::apply(client::zookeeper::AclNodes nodes) {
 
 void StackAcls::load() {
   const auto content = storage::read_file(*storage::posix_file_system(), file());
-  const auto json = nlohmann::json::parse(content ? as_text(*content) : "", nullptr, false);
-  is_saved_ = json.is_object() && std::ranges::all_of(json, &nlohmann::json::is_string);
+  const auto json = json::parse_or_null(content ? as_text(*content) : "");
+  is_saved_ = json.is_object() && std::ranges::all_of(json, &json::Value::is_string);
   if (is_saved_) apply(json.get<client::zookeeper::AclNodes>());
 }
 
 void StackAcls::save() {
   if (!path_exists(concat(directory_, "/meta.properties"))) return;  // the server has not formatted it yet
-  const std::string text =
-      nlohmann::json(nodes_).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  const std::string text = json::print(nodes_);
   const auto written = storage::replace_file(*storage::posix_file_system(), file(), as_bytes(text));
   is_saved_ = written.has_value();
   if (!written)
@@ -90,7 +90,7 @@ std::string StackAcls::file() const {
 }
 
 void StackAcls::warn(std::string text) {
-  if (text != warning_) logger.warn(text);
+  if (text != warning_) acls_logger.warn(text);
   warning_ = std::move(text);
 }
 

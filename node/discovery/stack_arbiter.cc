@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/zookeeper/nodes.h"
+#include "common/json.h"
 
 namespace barnabas::node {
 namespace {
@@ -10,29 +11,28 @@ namespace {
 using controller::ArbiterState;
 
 std::string arbiter_text(const ArbiterState& state) {
-  auto pair = nlohmann::ordered_json::array();
+  auto pair = json::Value::array();
   for (const controller::ReplicaKey& voter : state.pair)
     pair.push_back({{"node_id", voter.id}, {"directory_id", voter.directory_id.to_string()}});
-  return nlohmann::ordered_json{{"version", 1},
-                                {"epoch", state.epoch},
-                                {"pair", pair},
-                                {"committed_offset", state.committed.offset},
-                                {"committed_epoch", state.committed.epoch},
-                                {"survivor", state.survivor}}
-      .dump();
+  return json::print({{"version", 1},
+                      {"epoch", state.epoch},
+                      {"pair", pair},
+                      {"committed_offset", state.committed.offset},
+                      {"committed_epoch", state.committed.epoch},
+                      {"survivor", state.survivor}});
 }
 
 // Unknown content permits nothing, until a leader replaces it.
 ArbiterState parse_arbiter(std::string_view text) {
   try {
-    const auto json = nlohmann::json::parse(text);
+    const auto json = json::parse_or_null(text);
     ArbiterState state{
         json.at("epoch"), {}, {json.at("committed_offset"), json.at("committed_epoch")}, json.at("survivor")};
     for (const auto& voter : json.at("pair"))
       state.pair.push_back(
           {voter.at("node_id"), Uuid::parse(voter.at("directory_id").get<std::string>()).value_or(Uuid())});
     return state;
-  } catch (const nlohmann::json::exception&) {
+  } catch (const json::Value::exception&) {
     return {};
   }
 }

@@ -4,13 +4,14 @@
 #include <vector>
 
 #include "admin/http.h"
+#include "common/json.h"
 #include "common/logging.h"
 #include "common/text.h"
 
 namespace barnabas::node {
 namespace {
 
-const Logger logger("apps.StackUsers");
+const Logger users_logger("apps.StackUsers");
 
 }  // namespace
 
@@ -36,8 +37,8 @@ std::optional<StackUsers::Users> StackUsers::read(const client::zookeeper::Nodes
   const auto has_failed = [this](const auto& answer) {
     const bool is_refused = !answer && answer.error().kind == client::zookeeper::Error::Kind::kRefused;
     if (is_refused && !std::exchange(has_warned_, true))
-      logger.warn("The users in ZooKeeper cannot be read: ", answer.error().message,
-                  ". Give this broker the login or the certificate with which they were written");
+      users_logger.warn("The users in ZooKeeper cannot be read: ", answer.error().message,
+                        ". Give this broker the login or the certificate with which they were written");
     return client::zookeeper::has_failed(answer);
   };
   const auto names = nodes.children("/config/users");
@@ -48,7 +49,7 @@ std::optional<StackUsers::Users> StackUsers::read(const client::zookeeper::Nodes
     if (has_failed(node)) return std::nullopt;
     const auto user = admin::percent_decode(name, false);
     if (!node || !user) continue;
-    const auto json = nlohmann::json::parse(node->data, nullptr, false);
+    const auto json = json::parse_or_null(node->data);
     if (!json.contains("config")) continue;
     for (const security::ScramHash hash : security::kScramHashes) {
       const auto text = json["config"].find(security::mechanism_of(hash));

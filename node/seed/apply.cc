@@ -29,7 +29,7 @@ using admin::cluster::Requester;
 using protocol::ErrorCode;
 using Step = Outcome<admin::Done>;
 
-const Logger logger("apps.Seed");
+const Logger seed_logger("apps.Seed");
 
 constexpr std::chrono::seconds kLongestWait{30};
 
@@ -151,8 +151,8 @@ Result<void, std::string> apply_seed(const Seed& seed, client::Sender& cluster, 
       return unexpected(concat("seed: topic ", topic.topic.name, ": ", done.error().message));
   // New partitions have leaders. So this cluster is older, and the node must start to help it recover.
   if (const auto offline = offline_partition(cluster, seed)) {
-    logger.warn("The seed's records and offsets are not applied at this start: partition ", *offline,
-                " has no leader");
+    seed_logger.warn("The seed's records and offsets are not applied at this start: partition ", *offline,
+                     " has no leader");
     return {};
   }
   client::FromRegistry<std::vector<SeedTopic>> encoded;
@@ -161,8 +161,8 @@ Result<void, std::string> apply_seed(const Seed& seed, client::Sender& cluster, 
     if (encoded) break;
     if (!encoded.error().may_pass()) return unexpected("seed: " + encoded.error().message);
     if (patience.pause()) continue;
-    logger.warn("The seed's schemas, records and offsets are not applied at this start: ",
-                encoded.error().message);
+    seed_logger.warn("The seed's schemas, records and offsets are not applied at this start: ",
+                     encoded.error().message);
     return {};
   }
   std::size_t records = 0;
@@ -175,8 +175,8 @@ Result<void, std::string> apply_seed(const Seed& seed, client::Sender& cluster, 
   for (const SeedGroup& group : seed.groups)
     if (const Step done = repeat([&](Requester& at) { return commit_offsets(at, group); }); !done)
       return unexpected(concat("seed: offsets of group ", group.id, ": ", done.error().message));
-  logger.info("Seed applied: ", seed.topics.size(), " topics, ", records, " records, ", seed.groups.size(),
-              " groups");
+  seed_logger.info("Seed applied: ", seed.topics.size(), " topics, ", records, " records, ",
+                   seed.groups.size(), " groups");
   return {};
 }
 

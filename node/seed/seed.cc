@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/file_reader.h"
+#include "common/json.h"
 #include "common/letter_case.h"
 #include "common/name_hint.h"
 #include "common/text.h"
@@ -16,8 +17,6 @@
 
 namespace barnabas::node {
 namespace {
-
-using Json = nlohmann::json;
 
 constexpr std::size_t kMostSeedBytes = std::size_t{64} << 20;
 constexpr int kMostValueLevels = 500;
@@ -30,9 +29,9 @@ std::string scalar_json(const YAML::Node& node) {
   if (!is_text) {
     if (text == "true" || text == "True" || text == "TRUE") return "true";
     if (text == "false" || text == "False" || text == "FALSE") return "false";
-    if (text.find_first_not_of("0123456789+-.eE") == std::string::npos && Json::accept(text)) return text;
+    if (text.find_first_not_of("0123456789+-.eE") == std::string::npos && json::is_valid(text)) return text;
   }
-  return Json(text).dump();
+  return json::print(text);
 }
 
 // Aliases can make a short file endless, so size and depth have limits.
@@ -48,7 +47,7 @@ void append_json(const YAML::Node& node, int level, std::string& out) {
     if (node.IsMap()) {
       if (!entry.first.IsScalar() || !is_utf8(entry.first.Scalar()))
         throw YAML::Exception(entry.first.Mark(), "a name in a value must be text");
-      out += Json(entry.first.Scalar()).dump() + ':';
+      out += json::print(entry.first.Scalar()) + ':';
     }
     append_json(node.IsMap() ? entry.second : YAML::Node(entry), level + 1, out);
     out += ',';
@@ -59,7 +58,7 @@ void append_json(const YAML::Node& node, int level, std::string& out) {
 
 // JSON escapes characters above U+FFFF as two halves, which yaml-cpp refuses. Writes them as characters.
 std::string without_surrogates(const std::string& text) {
-  if (!text.contains("\\u") || !Json::accept(text)) return text;
+  if (!text.contains("\\u") || !json::is_valid(text)) return text;
   constexpr std::size_t kPairBytes = 12;
   std::string out;
   for (std::size_t at = 0; at < text.size();) {
@@ -67,7 +66,7 @@ std::string without_surrogates(const std::string& text) {
     const bool is_pair = rest.starts_with("\\u") && (rest[2] == 'd' || rest[2] == 'D') && rest[3] >= '8';
     const std::string_view taken = rest.substr(0, is_pair ? kPairBytes : rest.front() == '\\' ? 2 : 1);
     if (is_pair)
-      out += Json::parse(concat('"', taken, '"')).get<std::string>();
+      out += json::parse_or_null(concat('"', taken, '"')).get<std::string>();
     else
       out += taken;
     at += taken.size();

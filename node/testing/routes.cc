@@ -1,12 +1,13 @@
 #include <nlohmann/json.hpp>
 
+#include "common/json.h"
 #include "common/text.h"
 #include "node/testing/test_controls.h"
 
 namespace barnabas::node {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = json::Value;
 using admin::Request;
 using NodeState = TestControls::NodeState;
 using Acted = TestControls::Outcome;
@@ -33,7 +34,7 @@ admin::Response state_of(TestControls& controls) {
                    {"snapshots", std::move(snapshots)},
                    {"faults", controls.faults().rules()},
                    {"injected_faults", controls.faults().injected.value()}};
-  return {.body = state.dump(-1, ' ', false, Json::error_handler_t::replace)};
+  return {.body = json::print(state)};
 }
 
 // Continues with `text` as a number from 0 on.

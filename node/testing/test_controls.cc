@@ -10,7 +10,7 @@
 namespace barnabas::node {
 namespace {
 
-const Logger logger("apps.TestControls");
+const Logger controls_logger("apps.TestControls");
 
 constexpr std::size_t kSnapshotsMax = 100;
 constexpr std::size_t kSnapshotNameBytes = 100;
@@ -49,7 +49,7 @@ TestControls::TestControls(LocalCluster& cluster) : cluster_(cluster), routes_(t
     endpoint.use_token(members_.front()->endpoint.token());  // one token for all nodes
     server.use_test_controls(endpoint, faults_);
   });
-  logger.warn(
+  controls_logger.warn(
       "barnabas.test.controls is on: the token of the HTTP endpoint can erase all data, and nothing is "
       "synced to disk");
 }
@@ -130,7 +130,7 @@ TestControls::Outcome TestControls::stop_all() {
 
 TestControls::Outcome TestControls::start_all(bool fills) {
   if (const auto started = cluster_.start(fills); !started) {
-    logger.error("The start has failed: ", started.error());
+    controls_logger.error("The start has failed: ", started.error());
     return refused(500, concat("The start has failed: ", started.error()));
   }
   // Each broker has given away its partitions when it stopped.
@@ -167,14 +167,14 @@ TestControls::Outcome TestControls::go_back(const std::vector<LogFiles>* snapsho
 }
 
 TestControls::Outcome TestControls::reset() {
-  logger.info("Reset: erasing all data");
+  controls_logger.info("Reset: erasing all data");
   return go_back(nullptr);
 }
 
 TestControls::Outcome TestControls::restore(const std::string& name) {
   const auto found = snapshots_.find(name);
   if (found == snapshots_.end()) return no_snapshot(name);
-  logger.info("Restoring a snapshot: replacing all data");
+  controls_logger.info("Restoring a snapshot: replacing all data");
   return go_back(&found->second);
 }
 

@@ -13,7 +13,7 @@ OneLog::OneLog() : files_(storage::posix_file_system()), directory_(fresh_direct
   logs = std::make_unique<storage::LogManager>(*files_, clock, *random_, config);
   EXPECT_TRUE(logs->open_directories("test-cluster", 1));
   const auto rules = std::make_shared<storage::LogConfig>();
-  EXPECT_TRUE(logs->load({rules, {}, {}}));
+  EXPECT_TRUE(logs->load({rules, {}, {}, {}}));
   log = *logs->get_or_create({"t", 0}, topic_id, rules);
 }
 

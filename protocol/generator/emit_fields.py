@@ -1,73 +1,60 @@
-"""Emits headers that describe the fields of messages, for protocol/fields.h."""
+"""Emits the constant tables of protocol/fields.h, for the APIs that brokers serve."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
-from cpp import BANNER, nested_in_order, present
+from cpp import nested_in_order, present
 from emit_lists import NOTE
-from model import Api, Field, Message, SchemaFile, Struct
-from names import constant, header_stem, snake
+from model import Api, Message, SchemaFile, Struct
+from names import constant, snake
 
 _ENTITIES = {"topicName": "kTopic", "groupId": "kGroup", "transactionalId": "kTransactionalId",
              "producerId": "kProducerId", "brokerId": "kBroker"}
-_KINDS = ("request", "response", "data")
 
 
-def described(file: SchemaFile) -> list[Message]:
-    return [message for message in file.messages if message.kind in _KINDS]
-
-
-def field_type(field: Field) -> str:
-    entity = f", Entity::{_ENTITIES[field.entity]}" if field.entity else ""
-    return f'Field<"{snake(field.name)}"{entity}>'
+def served_api(file: SchemaFile) -> Api | None:
+    return file.api if file.api and "broker" in file.api.listeners else None
 
 
 def struct_lines(message: Message, struct: Struct) -> Iterator[str]:
+    fields = present(message, struct)
     name = message.name if struct is message.body else f"{message.name}::{struct.name}"
     yield "template <>"
-    yield f"struct Fields<{name}> {{"
-    yield "  template <class Self, class Visit>"
-    yield "  static void visit([[maybe_unused]] Self& self, [[maybe_unused]] Visit&& visit) {"
-    for field in present(message, struct):
-        yield f"    visit({field_type(field)}(), self.{snake(field.name)});"
-    yield "  }"
+    yield f"struct Described<{name}> {{"
+    yield f"  using T = {name};"
+    if fields:
+        yield "  static constexpr Shape::Member kMembers[] = {"
+        for field in fields:
+            member, entity = snake(field.name), f", Entity::{_ENTITIES[field.entity]}" if field.entity else ""
+            yield (f'      {{"{member}", &Described<decltype(T::{member})>::kShape, offsetof(T, {member}), '
+                   f"{field.versions.low}, {field.versions.high}{entity}}},")
+        yield "  };"
+    yield f"  static constexpr Shape kShape = struct_shape<T>({'kMembers' if fields else '{}'});"
     yield "};"
     yield ""
 
 
-def header_of(file: SchemaFile, base: str, messages: list[Message],
-              lines_of: Callable[[Message, Struct], Iterator[str]]) -> str:
-    """A header with lines_of() for each struct of the messages, inner ones first; `base` is included."""
-    lines = [BANNER.format(stem=file.stem) + "#pragma once", "", f'#include "protocol/{base}"']
-    lines += [f'#include "protocol/messages/{header_stem(message.name)}.h"' for message in messages]
-    lines += ["", "namespace barnabas::protocol {", ""]
-    for message in messages:
+def tables(file: SchemaFile) -> str:
+    """Text to append to the codec of the file, with which the tables share their templates."""
+    api = served_api(file)
+    if api is None:
+        return ""
+    lines = ["", '#include "protocol/wire/shapes.h"', "",
+             "// The offsets are valid, because no message has a base class.",
+             '#pragma GCC diagnostic ignored "-Winvalid-offsetof"', "", "namespace barnabas::protocol {", ""]
+    for message in (api.request, api.response):
         for struct in [*nested_in_order(message), message.body]:
-            lines += lines_of(message, struct)
-    return "\n".join([*lines, "}  // namespace barnabas::protocol", ""])
-
-
-def header(file: SchemaFile) -> str:
-    return header_of(file, "fields.h", described(file), struct_lines)
+            lines += struct_lines(message, struct)
+    shapes = f"kMessageShape<{api.request.name}>, kMessageShape<{api.response.name}>"
+    return "\n".join([*lines, f"extern constexpr ApiShapes {constant(api.name)}Shapes{{{shapes}}};",
+                      "", "}  // namespace barnabas::protocol", ""])
 
 
 def by_api(files: list[SchemaFile]) -> str:
-    """A function that selects the messages of an API by its key."""
-    served: list[tuple[str, Api]] = sorted(
-        ((file.stem, file.api) for file in files if file.api and "broker" in file.api.listeners),
-        key=lambda each: each[1].key)
-    lines = [NOTE + "#pragma once", "", '#include "protocol/api_key.h"']
-    lines += [f'#include "protocol/fields/{stem}.h"' for stem in sorted(stem for stem, _ in served)]
-    lines += ["", "namespace barnabas::protocol {", "",
-              "// Returns visit.operator()<Request, Response>() with the messages of an API that brokers",
-              "// serve, or a default value for other APIs.",
-              "template <class Visit>",
-              "auto with_messages(ApiKey key, const Visit& visit) {",
-              "  switch (key) {"]
-    for _, api in served:
-        lines += [f"    case ApiKey::{constant(api.name)}:",
-                  f"      return visit.template operator()<{api.request.name}, {api.response.name}>();"]
-    first = served[0][1]
-    result = f"decltype(visit.template operator()<{first.request.name}, {first.response.name}>())"
-    lines += ["    default:", f"      return {result}();", "  }", "}", "",
-              "}  // namespace barnabas::protocol", ""]
-    return "\n".join(lines)
+    """The function that finds the tables of an API by its key."""
+    names = [constant(api.name) for file in files if (api := served_api(file))]
+    return "\n".join([
+        NOTE + '#include "protocol/fields.h"', "", "namespace barnabas::protocol {", "",
+        *(f"extern const ApiShapes {name}Shapes;" for name in names), "",
+        "const ApiShapes* shapes_of(ApiKey key) {", "  switch (key) {",
+        *(f"    case ApiKey::{name}: return &{name}Shapes;" for name in names),
+        "    default: return nullptr;", "  }", "}", "", "}  // namespace barnabas::protocol", ""])

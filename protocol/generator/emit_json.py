@@ -3,11 +3,10 @@
 import re
 from collections.abc import Iterator
 
-from cpp import condition, differs_from_default, present, scope
-from emit_fields import header_of
+from cpp import BANNER, condition, differs_from_default, nested_in_order, present, scope
 from emit_lists import NOTE
 from model import Field, Message, SchemaFile, Struct
-from names import snake
+from names import header_stem, snake
 
 _KINDS = ("data", "metadata", "coordinator-key", "coordinator-value")
 # The coordinators whose records have common types, and the schema files of their records.
@@ -51,7 +50,13 @@ def struct_lines(message: Message, struct: Struct) -> Iterator[str]:
 
 
 def header(file: SchemaFile) -> str:
-    return header_of(file, "json_fields.h", described(file), struct_lines)
+    lines = [BANNER.format(stem=file.stem) + "#pragma once", "", '#include "protocol/json_fields.h"']
+    lines += [f'#include "protocol/messages/{header_stem(message.name)}.h"' for message in described(file)]
+    lines += ["", "namespace barnabas::protocol {", ""]
+    for message in described(file):
+        for struct in [*nested_in_order(message), message.body]:
+            lines += struct_lines(message, struct)
+    return "\n".join([*lines, "}  // namespace barnabas::protocol", ""])
 
 
 def selection(name: str, comment: str, cases: dict[int, str]) -> Iterator[str]:

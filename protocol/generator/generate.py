@@ -1,6 +1,6 @@
 """Generates the codec: generate.py SCHEMAS OUT [--list FILE]. Does not rewrite unchanged files.
 
-OUT becomes an include directory with OUT/protocol/{messages,fields,json}/*, OUT/protocol/api_key.h,
+OUT becomes an include directory with OUT/protocol/{messages,json}/*, OUT/protocol/api_key.h, fields.cc,
 api_list.{h,cc} and error_code.{h,cc}; protocol/testing/*.cc is for tests only. --list only writes the names
 of the generated files to FILE.
 """
@@ -26,7 +26,7 @@ def outputs(schemas: pathlib.Path) -> dict[str, str]:
     made = {}
     for file in files:
         made.update(outputs_of(file))
-    made["protocol/fields/apis.h"] = emit_fields.by_api(files)
+    made["protocol/fields.cc"] = emit_fields.by_api(files)
     made["protocol/json/records.h"] = emit_json.by_type(files)
     made["protocol/testing/registry.cc"] = emit_testing.registry(files)
     apis = sorted((file.api for file in files if file.api), key=lambda api: api.key)
@@ -42,11 +42,9 @@ def outputs(schemas: pathlib.Path) -> dict[str, str]:
 def outputs_of(file: SchemaFile) -> dict[str, str]:
     made = {f"protocol/messages/{header_stem(message.name)}.h": emit_header.header(file, message)
             for message in file.messages}
-    if emit_fields.described(file):
-        made[f"protocol/fields/{file.stem}.h"] = emit_fields.header(file)
     if emit_json.described(file):
         made[f"protocol/json/{file.stem}.h"] = emit_json.header(file)
-    made[f"protocol/messages/{file.stem}.cc"] = emit_codec.source(file)
+    made[f"protocol/messages/{file.stem}.cc"] = emit_codec.source(file) + emit_fields.tables(file)
     made[f"protocol/testing/{file.stem}.cc"] = emit_testing.source(file)
     return made
 

@@ -10,7 +10,7 @@ constexpr std::size_t kBlockOverhead = 32;
 // Strings up to this size need no allocation.
 constexpr std::size_t kInlineText = 15;
 
-std::int64_t zigzag(std::uint64_t bits) {
+std::int64_t from_zigzag(std::uint64_t bits) {
   return static_cast<std::int64_t>(bits >> 1) ^ -static_cast<std::int64_t>(bits & 1);
 }
 }  // namespace
@@ -58,11 +58,11 @@ std::uint32_t Reader::unsigned_varint() {
 
 std::int32_t Reader::varint() {
   const std::uint32_t bits = unsigned_varint();
-  return static_cast<std::int32_t>(zigzag(bits));
+  return static_cast<std::int32_t>(from_zigzag(bits));
 }
 
 std::int64_t Reader::varlong() {
-  return zigzag(varint_bits(10));
+  return from_zigzag(varint_bits(10));
 }
 
 std::int64_t Reader::length(bool compact, bool wide) {

@@ -3,14 +3,15 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "common/json.h"
 #include "common/logging.h"
 
 namespace barnabas::proxy::compare {
 namespace {
 
-const Logger logger("proxy.compare");
+const Logger difference_logger("proxy.compare");
 
-using Json = nlohmann::ordered_json;
+using Json = json::Value;
 
 Json json_of(const Value& value) {
   if (std::holds_alternative<std::monostate>(value)) return nullptr;
@@ -59,7 +60,7 @@ void DifferenceLog::add(std::string_view api, std::int16_t version, const Differ
   Json line{{"cluster", cluster_}};
   line.update(json_of(api, version, difference));
   if (unwritten_ > 0) line["not_logged_before"] = std::exchange(unwritten_, 0);
-  logger.info(line.dump(-1, ' ', false, Json::error_handler_t::replace));
+  difference_logger.info(json::print(line));
 }
 
 std::vector<SeenDifference> DifferenceLog::latest() const {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/clock.h"
+#include "common/json.h"
 #include "common/mutex.h"
 #include "proxy/compare/differences.h"
 
@@ -22,7 +23,7 @@ struct SeenDifference {
   std::int64_t last_ms = 0;  // since 1970
 };
 
-nlohmann::ordered_json to_json(const SeenDifference& seen);
+json::Value to_json(const SeenDifference& seen);
 
 // Any thread.
 class DifferenceLog {

@@ -22,22 +22,16 @@ class Comparer {
  public:
   Comparer(protocol::ApiKey api, Identifiers& identifiers) : api_(api), identifiers_(identifiers) {}
 
-  void compare(Node& first, Node& second, const std::string& path) {
-    if (first.kind != second.kind) {
+  void compare(const Field& first, const Field& second, const std::string& path) {
+    if (first.is_null() != second.is_null()) {
       if (!may_be_partial(api_)) add(path, describe(first), describe(second));
       return;
     }
-    switch (first.kind) {
-      case Node::Kind::kNull:
-        return;
-      case Node::Kind::kStruct:
-        return compare_fields(first, second, path);
-      case Node::Kind::kArray:
-        return compare_items(first, second, path);
-      case Node::Kind::kValue:
-        if (first.records() != nullptr) return compare_records(first, second, path);
-        if (first.value() != second.value()) add(path, first.value(), second.value());
-    }
+    if (first.is_null()) return;
+    if (first.is(Shape::Kind::kStruct)) return compare_fields(first, second, path);
+    if (first.is(Shape::Kind::kList)) return compare_items(first, second, path);
+    if (first.records() != nullptr) return compare_records(first, second, path);
+    if (value_of(first) != value_of(second)) add(path, value_of(first), value_of(second));
   }
 
   std::vector<Difference> found;
@@ -47,30 +41,29 @@ class Comparer {
     if (found.size() < kDifferencesMax) found.push_back({path, std::move(first), std::move(second)});
   }
 
-  static Value describe(const Node& node) {
-    if (node.kind == Node::Kind::kArray) return concat(node.children.size(), " items");
-    if (node.kind == Node::Kind::kStruct) return "present";
-    return node.value();
+  static Value describe(const Field& field) {
+    if (field.is_null() || has_value(field)) return value_of(field);
+    return field.is(Shape::Kind::kList) ? concat(field.size(), " items") : "present";
   }
 
-  void compare_fields(Node& first, Node& second, const std::string& path) {
+  void compare_fields(const Field& first, const Field& second, const std::string& path) {
     identifiers_.learn(first, second);
     const std::vector<FoundId> ids = ids_of(first);
-    for (std::size_t i = 0; i < first.children.size(); ++i) {
-      Node& field = first.children[i];
+    for (std::size_t i = 0; i < first.member_count(); ++i) {
+      const Field field = first.member(i);
       if (is_left_out(api_, field)) continue;
       const bool is_made_up = std::ranges::any_of(
-          ids, [&field](const FoundId& one) { return one.id == &field || one.epoch == &field; });
+          ids, [&field](const FoundId& one) { return one.id == field || one.epoch == field; });
       // An identifier on one side only is a difference.
-      if (is_made_up && identifies(second, field.name)) continue;
-      compare(field, second.children[i], join(path, field.name));
+      if (is_made_up && identifies(second, field.name())) continue;
+      compare(field, second.member(i), join(path, field.name()));
     }
   }
 
   // Whether the field `name` has an identifier or its epoch.
-  static bool identifies(Node& fields, std::string_view name) {
+  static bool identifies(const Field& fields, std::string_view name) {
     return std::ranges::any_of(ids_of(fields), [name](const FoundId& one) {
-      return one.id->name == name || (one.epoch != nullptr && one.epoch->name == name);
+      return one.id.name() == name || (one.epoch && one.epoch.name() == name);
     });
   }
 
@@ -83,15 +76,15 @@ class Comparer {
     std::string label;  // for the path
   };
   // Empty if the item has no key field. `is_first`: the item is from the first cluster.
-  ItemKey key_of(Node& item, bool is_first) const {
+  ItemKey key_of(const Field& item, bool is_first) const {
     ItemKey key;
     const std::vector<FoundId> ids = ids_of(item);
     for (const std::string_view name : kKeyFields) {
-      const Node* field = item.find(name);
-      if (field == nullptr || field->kind != Node::Kind::kValue) continue;
+      const Field field = item[name];
+      if (!has_value(field)) continue;
       // Versions have either the topic's name or its id.
       if (name == "topic_id" && !key.text.empty()) continue;
-      Value value = field->value();
+      Value value = value_of(field);
       std::string label = to_text(value);
       const auto id = std::ranges::find(ids, field, &FoundId::id);
       if (id != ids.end() && is_first) {
@@ -105,29 +98,25 @@ class Comparer {
     return key;
   }
 
-  void compare_items(Node& first, Node& second, const std::string& path) {
-    const bool has_structs =
-        std::ranges::any_of(first.children.empty() ? second.children : first.children,
-                            [](const Node& item) { return item.kind == Node::Kind::kStruct; });
-    if (!has_structs) {
+  void compare_items(const Field& first, const Field& second, const std::string& path) {
+    if (first.shape().item->kind != Shape::Kind::kStruct) {
       const std::string left = list_text(first), right = list_text(second);
       if (left != right) add(path, left.substr(0, kListTextMax), right.substr(0, kListTextMax));
       return;
     }
     const bool partial = may_be_partial(api_);
-    if (!partial && first.children.size() != second.children.size())
-      add(path, describe(first), describe(second));
-    std::multimap<std::string, Node*> by_key;
-    for (Node& item : second.children) by_key.emplace(key_of(item, false).text, &item);
-    const bool same_size = first.children.size() == second.children.size();
-    for (std::size_t i = 0; i < first.children.size(); ++i) {
-      Node& item = first.children[i];
+    if (!partial && first.size() != second.size()) add(path, describe(first), describe(second));
+    std::multimap<std::string, Field> by_key;
+    second.for_each([&](const Field& item) { by_key.emplace(key_of(item, false).text, item); });
+    const bool same_size = first.size() == second.size();
+    for (std::size_t i = 0; i < first.size(); ++i) {
+      const Field item = first.item(i);
       const ItemKey key = key_of(item, true);
       const std::string at = concat(path, "[", key.text.empty() ? std::to_string(i) : key.label, "]");
       if (key.text.empty()) {
-        if (i < second.children.size()) compare(item, second.children[i], at);
+        if (i < second.size()) compare(item, second.item(i), at);
       } else if (const auto match = by_key.find(key.text); match != by_key.end()) {
-        compare(item, *match->second, at);
+        compare(item, match->second, at);
         by_key.erase(match);
       } else if (!partial && same_size) {
         add(at, "present", "missing");
@@ -136,9 +125,9 @@ class Comparer {
   }
 
   // Sets such as those of partitions have no order.
-  static std::string list_text(const Node& array) {
+  static std::string list_text(const Field& array) {
     std::vector<Value> values;
-    for (const Node& item : array.children) values.push_back(item.value());
+    array.for_each([&](const Field& item) { values.push_back(value_of(item)); });
     std::ranges::sort(values);
     std::string text;
     for (const Value& value : values) text += concat(text.empty() ? "" : ",", to_text(value));
@@ -146,7 +135,7 @@ class Comparer {
   }
 
   // Only offsets that both responses have: the other records may be in the next ones.
-  void compare_records(const Node& first, const Node& second, const std::string& path) {
+  void compare_records(const Field& first, const Field& second, const std::string& path) {
     const auto ours = describe_batches(first.records()->contiguous());
     const auto others = describe_batches(second.records()->contiguous());
     for (const auto& [offset, text] : ours) {
@@ -162,7 +151,7 @@ class Comparer {
 
 }  // namespace
 
-std::vector<Difference> find_differences(protocol::ApiKey api, Node& first, Node& second,
+std::vector<Difference> find_differences(protocol::ApiKey api, const Field& first, const Field& second,
                                          Identifiers& identifiers) {
   Comparer comparer(api, identifiers);
   comparer.compare(first, second, "");

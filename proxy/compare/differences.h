@@ -6,7 +6,7 @@
 
 #include "protocol/api_key.h"
 #include "proxy/compare/identifiers.h"
-#include "proxy/compare/message.h"
+#include "proxy/compare/value.h"
 
 namespace barnabas::proxy::compare {
 
@@ -20,7 +20,7 @@ struct Difference {
 
 // Compares two responses of the same API and version, and learns their identifiers. Items of arrays are
 // matched by their names or numbers, whatever their order. Returns at most kDifferencesMax.
-std::vector<Difference> find_differences(protocol::ApiKey api, Node& first, Node& second,
+std::vector<Difference> find_differences(protocol::ApiKey api, const Field& first, const Field& second,
                                          Identifiers& identifiers);
 
 constexpr std::size_t kDifferencesMax = 20;

@@ -4,6 +4,7 @@
 #include <array>
 #include <optional>
 
+#include "common/contains.h"
 #include "common/text.h"
 #include "proxy/compare/record_batches.h"
 
@@ -27,16 +28,16 @@ constexpr std::array<std::string_view, 3> kTopicNames{"name", "topic", "topic_na
 // Epochs of leaders count elections, which each cluster has at its own times. -1 asks for no check.
 constexpr std::array<std::string_view, 2> kLeaderEpochs{"current_leader_epoch", "last_fetched_epoch"};
 
-std::optional<IdKind> kind_of(const Node& field) {
-  if (field.entity == protocol::Entity::kProducerId) return IdKind::kProducer;
-  if (field.entity != protocol::Entity::kNone) return std::nullopt;
-  const auto* row = std::ranges::find(kIdFields, field.name, [](const auto& each) { return each.first; });
+std::optional<IdKind> kind_of(const Field& field) {
+  if (field.entity() == protocol::Entity::kProducerId) return IdKind::kProducer;
+  if (field.entity() != protocol::Entity::kNone) return std::nullopt;
+  const auto* row = std::ranges::find(kIdFields, field.name(), [](const auto& each) { return each.first; });
   return row == kIdFields.end() ? std::nullopt : std::optional(row->second);
 }
 
 // The kind of a field with names that both clusters share.
-std::optional<IdKind> name_kind_of(const Node& field) {
-  switch (field.entity) {
+std::optional<IdKind> name_kind_of(const Field& field) {
+  switch (field.entity()) {
     case protocol::Entity::kTopic:
       return IdKind::kTopicName;
     case protocol::Entity::kGroup:
@@ -57,41 +58,34 @@ bool is_set(IdKind kind, const Value& id) {
 }
 
 // "producer_epoch" for "producer_id", also with a prefix.
-Node* epoch_of(Node& fields, const Node& id, IdKind kind) {
-  if (kind == IdKind::kProducer && id.name.ends_with("_id"))
-    return fields.find(concat(id.name.substr(0, id.name.size() - 2), "epoch"));
-  if (kind != IdKind::kMember || id.name != "member_id") return nullptr;
+Field epoch_of(const Field& fields, const Field& id, IdKind kind) {
+  if (kind == IdKind::kProducer && id.name().ends_with("_id"))
+    return fields[concat(id.name().substr(0, id.name().size() - 2), "epoch")];
+  if (kind != IdKind::kMember || id.name() != "member_id") return {};
   for (const std::string_view name : kMemberEpochs) {
-    if (Node* epoch = fields.find(name); epoch != nullptr) return epoch;
+    if (const Field epoch = fields[name]) return epoch;
   }
-  return nullptr;
+  return {};
 }
 
-std::int64_t number_in(const Node* field) {
-  if (field == nullptr) return -1;
-  const Value value = field->value();
-  const auto* number = std::get_if<std::int64_t>(&value);
-  return number == nullptr ? -1 : *number;
+std::int64_t number_in(const Field& field) {
+  return field.is(Shape::Kind::kNumber) ? field.number() : -1;
 }
 
-template <class Visit>
-void for_each_struct(Node& node, const Visit& visit) {
-  if (node.kind == Node::Kind::kStruct) visit(node);
-  for (Node& child : node.children) {
-    if (child.kind == Node::Kind::kStruct || child.kind == Node::Kind::kArray) for_each_struct(child, visit);
-  }
+void for_each_struct(const Field& field, FunctionRef<void(const Field&)> visit) {
+  if (field.member_count() > 0) visit(field);
+  field.for_each([&](const Field& inner) { for_each_struct(inner, visit); });
 }
 
 }  // namespace
 
-std::vector<FoundId> ids_of(Node& fields) {
+std::vector<FoundId> ids_of(const Field& fields) {
   std::vector<FoundId> found;
-  for (Node& field : fields.children) {
-    if (field.kind != Node::Kind::kValue) continue;
-    const auto kind = kind_of(field);
-    if (kind && is_set(*kind, field.value()))
-      found.push_back({*kind, &field, epoch_of(fields, field, *kind)});
-  }
+  fields.for_each([&](const Field& field) {
+    const auto kind = has_value(field) ? kind_of(field) : std::nullopt;
+    if (kind && is_set(*kind, value_of(field)))
+      found.push_back({*kind, field, epoch_of(fields, field, *kind)});
+  });
   return found;
 }
 
@@ -100,21 +94,20 @@ const Identifiers::Known* Identifiers::find(IdKind kind, const Value& first) con
   return found == known_.end() ? nullptr : &found->second;
 }
 
-void Identifiers::learn(Node& first, Node& second) {
+void Identifiers::learn(const Field& first, const Field& second) {
   for (const FoundId& one : ids_of(first)) {
-    const Node* other = second.find(one.id->name);
-    if (one.id->name == kGroupLeader || other == nullptr || !is_set(one.kind, other->value())) continue;
-    const Subject key{one.kind, one.id->value()};
+    const Field other = second[one.id.name()];
+    if (one.id.name() == kGroupLeader || !is_set(one.kind, value_of(other))) continue;
+    const Subject key{one.kind, value_of(one.id)};
     const auto [known, is_new] = known_.try_emplace(key);
-    known->second.counterpart = other->value();
+    known->second.counterpart = value_of(other);
     if (const std::int64_t epoch = number_in(one.epoch); epoch >= 0) {
       known->second.first_epoch = epoch;
-      known->second.second_epoch = number_in(second.find(one.epoch->name));
+      known->second.second_epoch = number_in(second[one.epoch.name()]);
     }
     if (one.kind == IdKind::kTopic) {
       for (const std::string_view name : kTopicNames) {
-        if (const Node* topic = first.find(name); topic != nullptr && !to_text(topic->value()).empty())
-          known->second.topic = to_text(topic->value());
+        if (const std::string_view topic = first[name].view(); !topic.empty()) known->second.topic = topic;
       }
     }
     if (!is_new) continue;
@@ -133,27 +126,27 @@ std::int64_t Identifiers::translated_epoch(IdKind kind, const Known& known, std:
   return std::max(known.second_epoch + epoch - known.first_epoch, least);
 }
 
-bool Identifiers::translate(Node& request) const {
+bool Identifiers::translate(const Field& request) const {
   bool complete = true;
-  for_each_struct(request, [&](Node& fields) {
+  for_each_struct(request, [&](const Field& fields) {
     for (const FoundId& one : ids_of(fields)) {
-      const Known* known = find(one.kind, one.id->value());
+      const Known* known = find(one.kind, value_of(one.id));
       if (known == nullptr) {
         complete = complete && one.kind != IdKind::kTopic;
         continue;
       }
-      if (one.epoch != nullptr) one.epoch->set(translated_epoch(one.kind, *known, number_in(one.epoch)));
-      one.id->set(known->counterpart);
+      one.epoch.set(translated_epoch(one.kind, *known, number_in(one.epoch)));
+      set_value(one.id, known->counterpart);
     }
-    for (Node& field : fields.children) {
-      if (std::ranges::find(kLeaderEpochs, field.name) != kLeaderEpochs.end()) field.set(std::int64_t{-1});
+    fields.for_each([&](const Field& field) {
+      if (contains(kLeaderEpochs, field.name())) field.set(std::int64_t{-1});
       if (field.records() != nullptr) replace_producers_in(field);
-    }
+    });
   });
   return complete;
 }
 
-void Identifiers::replace_producers_in(Node& records) const {
+void Identifiers::replace_producers_in(const Field& records) const {
   Payload& payload = *records.records();
   Buffer changed = replace_producers(payload.contiguous(), [this](Producer first) -> Producer {
     const Known* known = find(IdKind::kProducer, first.id);
@@ -174,37 +167,37 @@ std::string Identifiers::topic_name(const Value& first) const {
   return known == nullptr ? "" : known->topic;
 }
 
-std::vector<Subject> Identifiers::subjects_of(Node& request) const {
+std::vector<Subject> Identifiers::subjects_of(const Field& request) const {
   std::vector<Subject> subjects;
-  for_each_struct(request, [&](Node& fields) {
+  for_each_struct(request, [&](const Field& fields) {
     for (const FoundId& one : ids_of(fields)) {
-      subjects.emplace_back(one.kind, one.id->value());
-      if (std::string topic = one.kind == IdKind::kTopic ? topic_name(one.id->value()) : ""; !topic.empty())
+      subjects.emplace_back(one.kind, value_of(one.id));
+      if (std::string topic = one.kind == IdKind::kTopic ? topic_name(value_of(one.id)) : ""; !topic.empty())
         subjects.emplace_back(IdKind::kTopicName, std::move(topic));
     }
-    for (const Node& field : fields.children) {
+    fields.for_each([&](const Field& field) {
       if (field.records() != nullptr) {
         replace_producers(field.records()->contiguous(), [&](Producer producer) {
           subjects.emplace_back(IdKind::kProducer, producer.id);
           return producer;
         });
       } else if (const auto kind = name_kind_of(field)) {
-        if (field.kind == Node::Kind::kValue) subjects.emplace_back(*kind, field.value());
-        for (const Node& item : field.children) subjects.emplace_back(*kind, item.value());
+        if (has_value(field)) subjects.emplace_back(*kind, value_of(field));
+        field.for_each([&](const Field& item) { subjects.emplace_back(*kind, value_of(item)); });
       }
-    }
+    });
   });
   std::erase_if(subjects, [](const Subject& each) { return each.second == Value(std::string()); });
   return subjects;
 }
 
-std::vector<Subject> Identifiers::news_in(Node& response) const {
+std::vector<Subject> Identifiers::news_in(const Field& response) const {
   std::vector<Subject> news;
-  for_each_struct(response, [&](Node& fields) {
+  for_each_struct(response, [&](const Field& fields) {
     for (const FoundId& one : ids_of(fields)) {
-      const Known* known = find(one.kind, one.id->value());
-      if (known == nullptr || (one.epoch != nullptr && known->first_epoch != number_in(one.epoch)))
-        news.emplace_back(one.kind, one.id->value());
+      const Known* known = find(one.kind, value_of(one.id));
+      if (known == nullptr || (one.epoch && known->first_epoch != number_in(one.epoch)))
+        news.emplace_back(one.kind, value_of(one.id));
     }
   });
   return news;

@@ -43,11 +43,11 @@ std::span<const LeftOut> left_out() {
   return kLeftOut;
 }
 
-bool is_left_out(ApiKey api, const Node& field) {
+bool is_left_out(ApiKey api, const Field& field) {
   return std::ranges::any_of(kLeftOut, [&](const LeftOut& row) {
     if (row.api && row.api != api) return false;
-    return is_word_of(row.fields, field.name) ||
-           (row.entity != protocol::Entity::kNone && row.entity == field.entity);
+    return is_word_of(row.fields, field.name()) ||
+           (row.entity != protocol::Entity::kNone && row.entity == field.entity());
   });
 }
 

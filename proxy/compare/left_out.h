@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "protocol/api_key.h"
-#include "proxy/compare/message.h"
+#include "proxy/compare/value.h"
 
 namespace barnabas::proxy::compare {
 
@@ -18,7 +18,7 @@ struct LeftOut {
 };
 
 std::span<const LeftOut> left_out();
-bool is_left_out(protocol::ApiKey api, const Node& field);
+bool is_left_out(protocol::ApiKey api, const Field& field);
 
 // Whether an array may have more items on one side, or be absent: a Fetch response has what arrived in time.
 bool may_be_partial(protocol::ApiKey api);

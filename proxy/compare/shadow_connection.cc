@@ -40,13 +40,13 @@ class ShadowConnection::RepeatedCall final : public client::Call {
 
   void encode(protocol::Writer& writer, std::int16_t version) override {
     if (version != exchange_->version) return writer.fail("the second cluster does not serve this version");
-    exchange_->request->encode(writer, version);
+    exchange_->request->encode(writer);
     exchange_->request.reset();
   }
   bool decode(protocol::Reader& reader, std::int16_t version) override {
     exchange_->charges.emplace_back(owner_->context_->budget, static_cast<std::int64_t>(reader.remaining()));
-    exchange_->second = make_response(exchange_->api.key);
-    return exchange_->second->decode(reader, version);
+    exchange_->second = Message::make_response(exchange_->api.key, version);
+    return exchange_->second->decode(reader);
   }
   void for_each_error(FunctionRef<void(std::int16_t)>) const override {}
   void succeed() override { owner_->answered(exchange_); }
@@ -66,8 +66,7 @@ void ShadowConnection::take_request(CopiedFrame frame) {
   const ExchangePtr exchange = context_->is_on && !gave_up_ ? read_request(frame) : nullptr;
   if (!exchange) return context_->counters.skipped.add();
   exchange->charges.push_back(std::move(frame.charge));
-  Node request = exchange->request->tree();
-  exchange->subjects = context_->identifiers.subjects_of(request);
+  exchange->subjects = context_->identifiers.subjects_of(exchange->request->root());
   exchange->needs = context_->order.needed_by(exchange->api, exchange->subjects);
   context_->order.arrive(exchange->number, exchange->api, exchange->subjects);
   unsent_.push_back(exchange);
@@ -83,21 +82,18 @@ ShadowConnection::ExchangePtr ShadowConnection::read_request(const CopiedFrame& 
   if (api == nullptr || !api->knows(version)) return nullptr;
   // Tokens without a header follow.
   if (api->key == ApiKey::kSaslHandshake && version == 0) gave_up_ = true;
-  auto request = make_request(api->key);
+  auto request = Message::make_request(api->key, version);
   protocol::Reader reader(frame.bytes.slice(kFrameLengthBytes, bytes.size() - kFrameLengthBytes));
   protocol::RequestHeader header;
   if (gave_up_ || !request || !header.decode(reader, protocol::request_header_version(*api, version)) ||
-      !request->decode(reader, version))
+      !request->decode(reader))
     return nullptr;
   if (header.client_id && client_id_.empty()) client_id_ = *header.client_id;
   authenticated_ = authenticated_ || api->key == ApiKey::kSaslAuthenticate;
   auto exchange = std::make_shared<Exchange>(
       Exchange{.api = *api, .version = version, .correlation_id = header.correlation_id});
   exchange->number = ++context_->last_exchange;
-  if (api->key == ApiKey::kProduce) {
-    Node fields = request->tree();
-    exchange->has_response = fields.find("acks")->value() != Value(std::int64_t{0});
-  }
+  if (api->key == ApiKey::kProduce) exchange->has_response = (*request)["acks"].number() != 0;
   exchange->request = std::move(request);
   return exchange;
 }
@@ -113,8 +109,7 @@ void ShadowConnection::advance() {
       return;
     }
     unsent_.pop_front();
-    Node request = next->request->tree();
-    if (context_->identifiers.translate(request) && open()) {
+    if (context_->identifiers.translate(next->request->root()) && open()) {
       connection_->send(std::make_unique<RepeatedCall>(shared_from_this(), next));
     } else {
       skip(next);
@@ -147,18 +142,18 @@ void ShadowConnection::take_response(const CopiedFrame& frame) {
   });
   if (found == open_.end()) return;  // its request was skipped
   const ExchangePtr exchange = *found;
-  auto response = make_response(exchange->api.key);
   protocol::Reader reader(frame.bytes.slice(kFrameLengthBytes, bytes.size() - kFrameLengthBytes));
   protocol::ResponseHeader header;
   if (!frame.is_whole ||
-      !header.decode(reader, protocol::response_header_version(exchange->api, exchange->version)) ||
-      !response->decode(reader, client::response_version(exchange->api, exchange->version, reader.rest())))
+      !header.decode(reader, protocol::response_header_version(exchange->api, exchange->version)))
     return skip(exchange);
+  auto response = Message::make_response(
+      exchange->api.key, client::response_version(exchange->api, exchange->version, reader.rest()));
+  if (!response->decode(reader)) return skip(exchange);
   exchange->first = std::move(response);
   if (exchange->second) return answered(exchange);
-  Node fields = exchange->first->tree();
   context_->order.begin(exchange->number, exchange->api, std::move(exchange->subjects),
-                        context_->identifiers.news_in(fields));
+                        context_->identifiers.news_in(exchange->first->root()));
 }
 
 void ShadowConnection::answered(const ExchangePtr& exchange) {
@@ -180,10 +175,8 @@ void ShadowConnection::failed(const ExchangePtr& exchange, const client::Error& 
 }
 
 void ShadowConnection::compare(Exchange& exchange) {
-  Node first = exchange.first->tree();
-  Node second = exchange.second->tree();
-  const std::vector<Difference> differences =
-      find_differences(exchange.api.key, first, second, context_->identifiers);
+  const std::vector<Difference> differences = find_differences(
+      exchange.api.key, exchange.first->root(), exchange.second->root(), context_->identifiers);
   for (const Difference& each : differences) context_->log.add(exchange.api.name, exchange.version, each);
   if (!differences.empty()) context_->counters.different.add();
   context_->counters.compared.add();  // last, for those who wait for it

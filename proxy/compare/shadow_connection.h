@@ -12,8 +12,8 @@
 #include "common/bytes.h"
 #include "network/memory_budget.h"
 #include "protocol/api_list.h"
-#include "proxy/compare/message.h"
 #include "proxy/compare/shadow_context.h"
+#include "proxy/compare/value.h"
 
 namespace barnabas::proxy::compare {
 

@@ -4,12 +4,13 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "common/json.h"
 #include "common/logging.h"
 
 namespace barnabas::proxy {
 namespace {
 
-const Logger logger("proxy.audit");
+const Logger audit_logger("proxy.audit");
 
 }  // namespace
 
@@ -48,12 +49,12 @@ void Audit::write(const Requester& who, const AuditEvent& event) {
     }
     left_out = std::exchange(left_out_, 0);
   }
-  nlohmann::ordered_json line;
+  json::Value line;
   for (const auto& [key, text] : fields)
     if (!text.empty()) line[key] = text.substr(0, kTextBytesMax);
   if (repeats > 0) line["repeats"] = repeats;
   if (left_out > 0) line["left_out"] = left_out;
-  logger.info(line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
+  audit_logger.info(json::print(line));
 }
 
 void Audit::remember(std::size_t hash, std::span<const std::pair<const char*, std::string_view>> fields) {

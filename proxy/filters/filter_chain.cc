@@ -45,7 +45,7 @@ bool has_items(Message& request) {
 
 // Whether the broker has something to say even if all items are refused.
 bool needs_broker(Message& response) {
-  return response.api != ApiKey::kFetch && response["error_code"];
+  return response.api == ApiKey::kMetadata || (response.api != ApiKey::kFetch && response["error_code"]);
 }
 
 }  // namespace

@@ -3,13 +3,14 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
+#include "common/json.h"
 #include "common/logging.h"
 #include "proxy/filters/filters.h"
 
 namespace barnabas::proxy {
 namespace {
 
-const Logger logger("proxy.trace");
+const Logger trace_logger("proxy.trace");
 
 // Longer requests and responses pass as they arrive; their line has no names or errors.
 constexpr std::size_t kTracedBytesMax = 1024 * 1024;
@@ -67,14 +68,13 @@ class TraceFilter final : public Filter {
     const auto in_ms = [](std::int64_t ns) { return static_cast<double>(ns / 1000) / 1000; };
     const LiveConnection::Names names = passage.client->live->names();
     const std::string_view api = passage.api_name();
-    nlohmann::ordered_json line{
-        {"cluster", cluster_},
-        {"client", names.client},
-        {"principal", passage.who.principal},
-        {"client_id", names.client_id},
-        {"upstream", names.upstream},
-        {"api", api.empty() ? std::to_string(static_cast<int>(passage.api)) : std::string(api)},
-        {"version", passage.version}};
+    json::Value line{{"cluster", cluster_},
+                     {"client", names.client},
+                     {"principal", passage.who.principal},
+                     {"client_id", names.client_id},
+                     {"upstream", names.upstream},
+                     {"api", api.empty() ? std::to_string(static_cast<int>(passage.api)) : std::string(api)},
+                     {"version", passage.version}};
     if (!traced->topics.empty()) line["topics"] = traced->topics;
     if (!traced->group.empty()) line["group"] = traced->group;
     if (!traced->transactional_id.empty()) line["transactional_id"] = traced->transactional_id;
@@ -84,7 +84,7 @@ class TraceFilter final : public Filter {
       line["errors"][std::string(protocol::error_name(protocol::error_from_wire(code)))] = count;
     line["upstream_ms"] = in_ms(traced->upstream_ns);
     line["total_ms"] = in_ms(passage.response_bytes == 0 ? 0 : clock_.monotonic_ns() - traced->began_ns);
-    logger.info(line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
+    trace_logger.info(json::print(line));
   }
 
  private:

@@ -7,6 +7,7 @@
 #include "admin/openapi.h"
 #include "admin/routes/own_list.h"
 #include "admin/time_text.h"
+#include "common/json.h"
 #include "common/metrics.h"
 #include "common/text.h"
 #include "protocol/api_list.h"
@@ -16,7 +17,7 @@
 namespace barnabas::proxy {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = json::Value;
 using admin::RequestPtr;
 using admin::Responder;
 
@@ -29,7 +30,7 @@ constexpr std::string_view kDescription =
     "token for reading as well, except for health, metrics and this document.";
 
 admin::Response json_response(const Json& json) {
-  return {.status = 200, .body = json.dump(-1, ' ', false, Json::error_handler_t::replace)};
+  return {.status = 200, .body = json::print(json)};
 }
 
 Json broker_json(const KnownBroker& broker) {

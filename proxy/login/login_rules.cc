@@ -13,7 +13,7 @@
 namespace barnabas::proxy {
 namespace {
 
-const Logger logger("proxy.Login");
+const Logger login_rules_logger("proxy.Login");
 
 constexpr std::chrono::seconds kBetweenLooks(5);  // as for certificates
 
@@ -67,11 +67,11 @@ void LoginRules::look() {
   if (rules && (*rules)->mechanisms.empty() != rules_->mechanisms.empty())
     wrong = "SASL begins or ends only with a restart";
   if (!wrong.empty()) {
-    logger.warn("Clients of ", cluster_, " still log in by the previous settings: ", wrong);
+    login_rules_logger.warn("Clients of ", cluster_, " still log in by the previous settings: ", wrong);
     return;
   }
   rules_ = std::move(*rules);
-  logger.info("Clients of ", cluster_, " log in by the new settings in ", file_);
+  login_rules_logger.info("Clients of ", cluster_, " log in by the new settings in ", file_);
 }
 
 Result<ListenerLoginPtr, std::string> read_login_rules(const std::string& name, const std::string& file,

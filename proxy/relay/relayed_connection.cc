@@ -14,7 +14,7 @@
 namespace barnabas::proxy {
 namespace {
 
-const Logger logger("proxy.RelayedConnection");
+const Logger connection_logger("proxy.RelayedConnection");
 
 // Fits into the processor's cache, so that the bytes are still there when they are sent.
 constexpr std::size_t kReadBytes = 256 * 1024;
@@ -348,9 +348,9 @@ void RelayedConnection::end(std::string_view reason, bool is_error) {
                                   upstream_.host.empty() ? "" : concat(" to ", upstream_), ": ", reason);
   if (is_error) {
     group_->closed_on_error.add(1);
-    logger.info(text);
+    connection_logger.info(text);
   } else {
-    logger.debug(text);
+    connection_logger.debug(text);
   }
   stop_expecting();
   route_.context.connections.remove(info_.id);

@@ -11,7 +11,7 @@
 namespace barnabas::proxy {
 namespace {
 
-const Logger logger("proxy.Login");
+const Logger login_logger("proxy.Login");
 
 using Versions = Result<protocol::ApiVersionsResponse, client::Error>;
 
@@ -149,8 +149,8 @@ void RelayedConnection::fail_login(std::string_view reason) {
   std::int64_t logged = credentials_->failure_logged_ns;
   if ((logged == 0 || now - logged > kBetweenLinesNs) &&
       credentials_->failure_logged_ns.compare_exchange_strong(logged, now)) {
-    logger.error("The proxy cannot log in to ", upstream_, " of ", route_.context.cluster, " with ",
-                 credentials_->file, ": ", reason, ". Its clients are disconnected and try again");
+    login_logger.error("The proxy cannot log in to ", upstream_, " of ", route_.context.cluster, " with ",
+                       credentials_->file, ": ", reason, ". Its clients are disconnected and try again");
   }
   end("the proxy cannot log in to the broker", false);
 }

@@ -15,7 +15,7 @@
 namespace barnabas::proxy {
 namespace {
 
-const Logger logger("proxy.RelayedConnection");
+const Logger upstream_logger("proxy.RelayedConnection");
 
 constexpr std::chrono::milliseconds kConnectTimeout(10'000);
 
@@ -96,7 +96,7 @@ std::string RelayedConnection::check_upstream(const network::SocketAddress& addr
   if (!route_.upstreams.is_own(address)) return {};
   leads_here_ = true;
   if (route_.context.metrics.redirected.value() == 0) {
-    logger.warn(
+    upstream_logger.warn(
         "A broker of ", route_.context.cluster, " advertises ", upstream_,
         ", an address of this proxy. Connections for it go to the bootstrap servers; with several brokers, "
         "change advertised.listeners of the brokers to their own addresses, or see upstream_addresses");

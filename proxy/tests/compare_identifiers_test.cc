@@ -23,16 +23,17 @@ std::unique_ptr<Message> wrapped(const T& content, std::int16_t version, bool is
   protocol::Writer writer;
   content.encode(writer, version);
   EXPECT_FALSE(writer.failed()) << writer.error();
-  auto message = is_request ? make_request(T::kApiKey) : make_response(T::kApiKey);
+  auto message =
+      is_request ? Message::make_request(T::kApiKey, version) : Message::make_response(T::kApiKey, version);
   protocol::Reader reader(SharedBytes::own(writer.finish().to_buffer()));
-  EXPECT_TRUE(message->decode(reader, version)) << reader.error();
+  EXPECT_TRUE(message->decode(reader)) << reader.error();
   return message;
 }
 
 template <class T>
 T unwrapped(const Message& message, std::int16_t version) {
   protocol::Writer writer;
-  message.encode(writer, version);
+  message.encode(writer);
   protocol::Reader reader(SharedBytes::own(writer.finish().to_buffer()));
   T content;
   EXPECT_TRUE(content.decode(reader, version));
@@ -43,8 +44,7 @@ template <class Response>
 std::vector<Difference> differences_of(const Response& first, const Response& second, std::int16_t version,
                                        Identifiers& identifiers) {
   const auto left = wrapped(first, version, false), right = wrapped(second, version, false);
-  Node left_tree = left->tree(), right_tree = right->tree();
-  return find_differences(Response::kApiKey, left_tree, right_tree, identifiers);
+  return find_differences(Response::kApiKey, left->root(), right->root(), identifiers);
 }
 
 protocol::JoinGroupResponse joined(std::string member, std::int32_t generation) {
@@ -61,7 +61,7 @@ TEST(CompareIdentifiers, MembersAndGenerationsAreReplacedInRequests) {
   heartbeat.member_id = "a-1";
   heartbeat.generation_id = 7;
   const auto request = wrapped(heartbeat, 4, true);
-  Node fields = request->tree();
+  const Field fields = request->root();
   EXPECT_TRUE(identifiers.translate(fields));
   const auto sent = unwrapped<protocol::HeartbeatRequest>(*request, 4);
   EXPECT_EQ(sent.member_id, "b-1");
@@ -85,7 +85,7 @@ TEST(CompareIdentifiers, ProducersAreReplacedInRecords) {
   protocol::ProduceRequest produce;
   produce.topic_data.emplace_back().partition_data.emplace_back().records = Payload::own(batch.build());
   const auto request = wrapped(produce, 9, true);
-  Node fields = request->tree();
+  const Field fields = request->root();
   EXPECT_TRUE(identifiers.translate(fields));
   const auto sent = unwrapped<protocol::ProduceRequest>(*request, 9);
   const records::BatchView view(sent.topic_data[0].partition_data[0].records->contiguous());
@@ -100,11 +100,11 @@ TEST(CompareOrder, ARequestNeedsExchangesThatItsClientKnowsToBeFinished) {
   const protocol::ApiInfo& fetch = *protocol::find_api(static_cast<std::int16_t>(ApiKey::kFetch));
   const Identifiers identifiers;
   const auto response = wrapped(joined("a-1", 1), 7, false);
-  Node named = response->tree();
+  const Field named = response->root();
   protocol::HeartbeatRequest heartbeat;
   heartbeat.member_id = "a-1";
   const auto request = wrapped(heartbeat, 4, true);
-  Node fields = request->tree();
+  const Field fields = request->root();
   const std::vector<Subject> subjects = identifiers.subjects_of(fields);
   const Subject billing(IdKind::kGroup, "billing"), orders(IdKind::kTopicName, "orders");
 

@@ -9,7 +9,7 @@ namespace barnabas::proxy {
 namespace {
 
 // The errors for a cluster with these keys.
-std::string errors_of(std::string_view keys) {
+std::string filter_errors_of(std::string_view keys) {
   const auto settings = parse_settings(
       concat("clusters:\n- {bootstrap_servers: 'kafka:9092', listen: ':19092', ", keys, "}"), "file");
   return settings ? "" : settings.error().front();
@@ -54,8 +54,10 @@ TEST(FilterSettings, WhatWouldGuardNothingIsAnError) {
            {"limits: bytes_in=1025GiB", "from 1 to 2^40"},
            {"report_only: access", "is not a policy"},
            {"audit: all, newer_requests: transparent", "transparent would pass"}})
-    EXPECT_THAT(errors_of(keys), ::testing::HasSubstr(error)) << keys;
-  EXPECT_EQ(errors_of("access: [deny Create api=Metadata, deny Delete group=*], tenants: '*=u.{user}.'"), "");
+    EXPECT_THAT(filter_errors_of(keys), ::testing::HasSubstr(error)) << keys;
+  EXPECT_EQ(
+      filter_errors_of("access: [deny Create api=Metadata, deny Delete group=*], tenants: '*=u.{user}.'"),
+      "");
 }
 
 TEST(FilterSettings, ARangeTakesNoLimitToBeInfinite) {

@@ -6,7 +6,7 @@
 namespace barnabas::security {
 namespace {
 
-const Logger logger("kafka.authorizer.logger");
+const Logger authorizer_logger("kafka.authorizer.logger");
 
 // By code.
 constexpr std::string_view kOperationNames[] = {"UNKNOWN",
@@ -110,7 +110,7 @@ bool AclAuthorizer::allows(const Subject& subject, Operation operation, Resource
       verdict = {false, "DefaultDeny"};
   }
   const LogLevel level = level_of(verdict.allowed, audit);
-  if (logger.writes(level)) {
+  if (authorizer_logger.writes(level)) {
     write_log(level, "kafka.authorizer.logger",
               concat("Principal = ", subject.principal, " is ", verdict.allowed ? "Allowed" : "Denied",
                      " operation = ", name_of(operation), " from host = ", subject.host,

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/file_reader.h"
+#include "common/json.h"
 #include "common/letter_case.h"
 #include "common/text.h"
 #include "security/oauth/json.h"
@@ -62,7 +63,7 @@ Found issued(Keys keys, const std::string& expiration, std::string_view source, 
 
 Found from_json(const Body& body, std::string_view source, const Surroundings& around) {
   if (!body) return unexpected(body.error());
-  const Json json = Json::parse(*body, nullptr, false);
+  const Json json = json::parse_or_null(*body);
   return issued(
       {json_text(json, "AccessKeyId"), json_text(json, "SecretAccessKey"), json_text(json, "Token")},
       json_text(json, "Expiration"), source, around);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base64.h"
+#include "common/json.h"
 #include "common/letter_case.h"
 #include "common/logging.h"
 #include "common/text.h"
@@ -14,7 +15,7 @@
 namespace barnabas::security::aws {
 namespace {
 
-const Logger logger("security.MskLogin");
+const Logger login_logger("security.MskLogin");
 
 constexpr std::string_view kOwnMechanism = "AWS_MSK_IAM";
 constexpr std::string_view kUserAgent = "barnabas";
@@ -48,7 +49,7 @@ NewLogin own_login(const std::string& host, const std::string& region, const Key
   Json message{{"version", "2020_10_22"}, {"host", host}, {"user-agent", kUserAgent}};
   for (const auto& [name, value] : connect_query(host, region, keys, now_ms))
     message[lower_case(name)] = value;
-  return std::make_unique<MskClient>(message.dump(-1, ' ', false, Json::error_handler_t::replace));
+  return std::make_unique<MskClient>(json::print(message));
 }
 
 // The token is a signed address, which nobody requests.
@@ -72,7 +73,7 @@ bool is_msk_login(std::string_view mechanism, const SettingLookup& settings) {
 BeginLogin msk_logins(std::string_view mechanism, JaasEntry entry, Surroundings around) {
   const auto source = std::make_shared<Renewed<Keys>>([entry = std::move(entry), around] {
     auto keys = find_keys(entry, around);
-    if (!keys) logger.warn(keys.error());
+    if (!keys) login_logger.warn(keys.error());
     return keys;
   });
   return [source, is_own = mechanism == kOwnMechanism, around = std::move(around)](const std::string& host,

@@ -8,10 +8,10 @@
 namespace barnabas::security {
 namespace {
 
-using Parts = std::vector<std::string_view>;  // the realm, then the components of the name
+using NameParts = std::vector<std::string_view>;  // the realm, then the components of the name
 
 // Puts the parts into a text such as "$1@$0"; nullopt if one does not exist.
-std::optional<std::string> fill(std::string_view format, const Parts& parts) {
+std::optional<std::string> fill(std::string_view format, const NameParts& parts) {
   std::string text;
   while (!format.empty()) {
     const std::size_t dollar = format.find('$');
@@ -28,15 +28,15 @@ std::optional<std::string> fill(std::string_view format, const Parts& parts) {
 }
 
 // A principal has a realm and at most two components.
-std::optional<Parts> parts_of(std::string_view principal) {
+std::optional<NameParts> parts_of(std::string_view principal) {
   const std::size_t at = principal.find('@');
   if (at == std::string_view::npos) return std::nullopt;
   const std::string_view name = principal.substr(0, at), realm = principal.substr(at + 1);
   const std::size_t slash = name.find('/');
   if (realm.find_first_of("/@") != std::string_view::npos) return std::nullopt;
-  if (slash == std::string_view::npos) return Parts{realm, name};
+  if (slash == std::string_view::npos) return NameParts{realm, name};
   if (name.find('/', slash + 1) != std::string_view::npos) return std::nullopt;
-  return Parts{realm, name.substr(0, slash), name.substr(slash + 1)};
+  return NameParts{realm, name.substr(0, slash), name.substr(slash + 1)};
 }
 
 }  // namespace

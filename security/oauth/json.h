@@ -3,10 +3,11 @@
 
 #include <nlohmann/json.hpp>
 #include <string>
+#include "common/json.h"
 
 namespace barnabas::security {
 
-using Json = nlohmann::json;
+using Json = json::Value;
 
 // The member if it is a text, else an empty string.
 inline std::string json_text(const Json& object, const std::string& name) {

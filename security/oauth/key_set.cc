@@ -12,6 +12,7 @@
 #include <optional>
 
 #include "common/base64.h"
+#include "common/json.h"
 #include "common/logging.h"
 #include "common/text.h"
 #include "security/oauth/json.h"
@@ -19,7 +20,7 @@
 namespace barnabas::security {
 namespace {
 
-const Logger logger("security.KeySet");
+const Logger key_set_logger("security.KeySet");
 
 using NumberPtr = std::unique_ptr<BIGNUM, OpensslDeleter<BN_free>>;
 
@@ -158,7 +159,7 @@ bool is_right_signature(EVP_PKEY& key, std::string_view algorithm, const EVP_MD*
 }  // namespace
 
 Result<std::vector<PublicKey>, std::string> parse_key_set(std::string_view json, bool with_secrets) {
-  const Json set = Json::parse(json, nullptr, false);
+  const Json set = json::parse_or_null(json);
   const auto found = set.is_object() ? set.find("keys") : set.end();
   if (!set.is_object() || found == set.end() || !found->is_array())
     return unexpected(std::string("this is not a JSON Web Key Set"));
@@ -201,10 +202,11 @@ struct KeySet::State : std::enable_shared_from_this<State> {
   bool load() {
     auto found = fetch();
     if (!found) {
-      logger.warn("Cannot get the keys that check tokens: ", found.error());
+      key_set_logger.warn("Cannot get the keys that check tokens: ", found.error());
       return false;
     }
-    if (found->empty()) logger.warn("The key set has no key for signatures, so all tokens are refused");
+    if (found->empty())
+      key_set_logger.warn("The key set has no key for signatures, so all tokens are refused");
     const MutexLock lock(mutex);
     keys = std::move(*found);
     return !keys.empty();

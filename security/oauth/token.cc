@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base64.h"
+#include "common/json.h"
 #include "common/letter_case.h"
 #include "common/text.h"
 #include "security/oauth/json.h"
@@ -26,13 +27,8 @@ std::optional<Json> decoded(std::string_view part) {
   const auto bytes = base64_decode(part, Base64::kUrlSafe);
   if (!bytes) return std::nullopt;
   // Readers would differ on the value of a name that stands twice.
-  std::size_t names = 0;
-  const auto count = [&names](int depth, Json::parse_event_t event, const Json&) {
-    names += depth == 1 && event == Json::parse_event_t::key ? 1 : 0;
-    return true;
-  };
-  Json json = Json::parse(bytes->begin(), bytes->end(), count, false);
-  return json.is_object() && json.size() == names ? std::optional(std::move(json)) : std::nullopt;
+  auto value = json::parse(as_text(*bytes));
+  return value && value->is_object() ? std::optional(std::move(*value)) : std::nullopt;
 }
 
 Result<Parts, std::string> split_token(std::string_view token) {
@@ -53,8 +49,7 @@ Result<Parts, std::string> split_token(std::string_view token) {
 
 std::optional<std::int64_t> time_ms(const Json& claims, const std::string& name) {
   const auto found = claims.find(name);
-  if (found == claims.end() || !found->is_number()) return std::nullopt;
-  const double seconds = found->get<double>();
+  const double seconds = found == claims.end() ? -1 : json::number_of(*found).value_or(-1);
   constexpr double kMost = 1e15;  // keeps the result within 64 bits
   if (!(seconds >= 0)) return std::nullopt;
   return static_cast<std::int64_t>(std::min(seconds, kMost) * 1000);
@@ -152,7 +147,7 @@ Result<AcceptedToken, std::string> check_claims(const Json& claims, const TokenR
 }
 
 std::string encoded(const Json& json) {
-  return base64_encode(as_bytes(json.dump()), Base64::kUrlSafe);
+  return base64_encode(as_bytes(json::print(json)), Base64::kUrlSafe);
 }
 
 }  // namespace

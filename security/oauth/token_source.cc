@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base64.h"
+#include "common/json.h"
 #include "common/logging.h"
 #include "common/text.h"
 #include "http/urls.h"
@@ -17,7 +18,7 @@
 namespace barnabas::security {
 namespace {
 
-const Logger logger("security.TokenSource");
+const Logger token_logger("security.TokenSource");
 
 constexpr std::int64_t kDefaultSeconds = 300;  // if the provider does not say how long a token lasts
 
@@ -26,7 +27,7 @@ using IssuedToken = Issued<std::string>;
 Result<IssuedToken, std::string> ask_for_token(const http::Request& request) {
   const auto document = read_document(request);
   if (!document) return unexpected(concat("cannot get a token: ", document.error()));
-  const Json json = Json::parse(*document, nullptr, false);
+  const Json json = json::parse_or_null(*document);
   IssuedToken token;
   if (json.is_object()) token.secret = json_text(json, "access_token");
   if (token.secret.empty())
@@ -74,7 +75,7 @@ Result<BeginLogin, std::string> from_provider(http::Request request, Extensions 
   if (!first) return unexpected(std::move(first.error()));
   const auto ask = [request = std::move(request)] {
     auto token = ask_for_token(request);
-    if (!token) logger.warn(token.error());
+    if (!token) token_logger.warn(token.error());
     return token;
   };
   const auto tokens = std::make_shared<Renewed<std::string>>(ask, std::move(*first));

@@ -82,8 +82,8 @@ TEST_F(MskLoginTest, SignsTheBrokersNameAsAwsDoes) {
                   {"x-amz-date", "20231114T221320Z"},
                   {"x-amz-expires", "900"},
                   {"x-amz-security-token", "made up/token+="},
-                  {"x-amz-signedheaders", "host"},
-                  {"x-amz-signature", "b1b1debfcad624f6fb336804922aa843c87c84945c625f6f6d59bbf87d867952"}}));
+                  {"x-amz-signature", "b1b1debfcad624f6fb336804922aa843c87c84945c625f6f6d59bbf87d867952"},
+                  {"x-amz-signedheaders", "host"}}));
 }
 
 TEST_F(MskLoginTest, TheTokenIsASignedAddress) {

@@ -9,7 +9,7 @@
 namespace barnabas::security {
 namespace {
 
-const Logger logger("security.Tls");
+const Logger tls_logger("security.Tls");
 
 constexpr std::chrono::seconds kBetweenLooks(5), kBetweenLooksOfClients(1);
 
@@ -67,7 +67,7 @@ Result<std::shared_ptr<const TlsContext>, std::string> RenewedTls::load(const Tl
 void RenewedTls::adopt(std::shared_ptr<const TlsContext> context) {
   // The output of tools stays that of Kafka's.
   if (scheduler_ != nullptr)
-    for (const std::string& weakness : context->weaknesses()) logger.warn(owner_, ": ", weakness);
+    for (const std::string& weakness : context->weaknesses()) tls_logger.warn(owner_, ": ", weakness);
   const MutexLock lock(mutex_);
   context_ = std::move(context);
 }
@@ -103,7 +103,7 @@ std::unique_ptr<network::Transport> RenewedTls::connect(int socket, const std::s
 // they do not match, and the next look finds both.
 void RenewedTls::look() {
   const auto settings = settings_();
-  if (!settings) return logger.warn(owner_, " keeps its TLS settings: ", settings.error());
+  if (!settings) return tls_logger.warn(owner_, " keeps its TLS settings: ", settings.error());
   const std::string stamp = stamp_of(*settings);
   {
     const MutexLock lock(mutex_);
@@ -111,10 +111,10 @@ void RenewedTls::look() {
   }
   auto context = load(*settings);
   if (!context)
-    return logger.warn(owner_,
-                       " keeps its certificate, because the new one cannot be used: ", context.error());
+    return tls_logger.warn(owner_,
+                           " keeps its certificate, because the new one cannot be used: ", context.error());
   adopt(std::move(*context));
-  logger.info(owner_, " uses its new certificate and settings");
+  tls_logger.info(owner_, " uses its new certificate and settings");
 }
 
 void RenewedTls::look_soon() {

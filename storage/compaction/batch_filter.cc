@@ -9,9 +9,6 @@ namespace {
 using records::BatchView;
 using records::RecordFault;
 
-// Records of any size are read, since the log accepted them.
-constexpr records::RecordLimits kNoLimits{.max_batch_bytes = INT32_MAX, .max_record_bytes = INT32_MAX};
-
 records::BatchOptions options_of(const BatchView& batch) {
   records::BatchOptions options;
   options.base_offset = batch.base_offset();

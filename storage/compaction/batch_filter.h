@@ -16,6 +16,8 @@
 
 namespace barnabas::storage {
 
+inline constexpr records::RecordLimits kNoLimits{.max_batch_bytes = INT32_MAX, .max_record_bytes = INT32_MAX};
+
 // The last record of an active producer. Its batch stays, without records if need be, because it holds the
 // last sequence number.
 struct LastRecord {

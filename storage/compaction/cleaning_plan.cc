@@ -8,7 +8,7 @@
 namespace barnabas::storage {
 namespace {
 
-const Logger logger("storage.LogCleaner");
+const Logger plan_logger("storage.LogCleaner");
 constexpr std::int64_t kOffsetSpan = std::numeric_limits<std::int32_t>::max();
 
 std::int64_t bytes_of(std::span<const std::shared_ptr<Segment>> segments) {
@@ -25,8 +25,8 @@ void choose_start(const Log& log, std::optional<std::int64_t> checkpoint, Cleani
   if (plan.first_dirty >= start && plan.first_dirty <= plan.view.log_end_offset) return;
   // With cleanup.policy=compact,delete retention regularly moves the log start, which needs no warning.
   if (plan.first_dirty > plan.view.log_end_offset || !log.config()->cleanup_delete)
-    logger.warn("Resetting first dirty offset of ", log.partition(), " to log start offset ", start,
-                " since the checkpointed offset ", plan.first_dirty, " is invalid");
+    plan_logger.warn("Resetting first dirty offset of ", log.partition(), " to log start offset ", start,
+                     " since the checkpointed offset ", plan.first_dirty, " is invalid");
   plan.first_dirty = start;
   plan.checkpoint_was_wrong = true;
 }

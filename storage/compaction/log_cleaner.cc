@@ -13,7 +13,7 @@
 namespace barnabas::storage {
 namespace {
 
-const Logger logger("storage.LogCleaner");
+const Logger cleaner_logger("storage.LogCleaner");
 // The nice value of cleaner threads: on a busy machine, requests have priority.
 constexpr int kNice = 10;
 // On a new thread, or later on the caller's if no thread can be created.
@@ -111,7 +111,7 @@ std::optional<CleaningPlan> LogCleaner::plan_of(Log& log, const OffsetMap& check
   if (cut_below) checkpoint = *cut;
   auto plan = plan_cleaning(log, checkpoint, clock_.wall_ms());
   if (!plan) {
-    logger.error("Cannot check whether to compact ", log.partition(), ": ", plan.error().to_string());
+    cleaner_logger.error("Cannot check whether to compact ", log.partition(), ": ", plan.error().to_string());
     return std::nullopt;
   }
   if (cut_below || plan->checkpoint_was_wrong) logs_.write_cleaner_offset(log.partition(), plan->first_dirty);
@@ -199,13 +199,13 @@ void LogCleaner::finished(const Job& job, const CleaningReport& report, std::int
   // The log may have been truncated after the last replacement of segments.
   if (job.log->allows_cleaning(job.plan.view)) logs_.write_cleaner_offset(job.log->partition(), report.end);
   const double seconds = static_cast<double>(clock_.monotonic_ms() - begun_ms) / 1000;
-  logger.info("Cleaned ", job.log->partition(), " from offset ", report.first_dirty, " to ", report.end,
-              " in ", clock_.monotonic_ms() - begun_ms, " ms: ", report.bytes_read, " bytes became ",
-              report.bytes_written, ", ", report.records.records_read, " records ",
-              report.records.records_kept);
+  cleaner_logger.info("Cleaned ", job.log->partition(), " from offset ", report.first_dirty, " to ",
+                      report.end, " in ", clock_.monotonic_ms() - begun_ms, " ms: ", report.bytes_read,
+                      " bytes became ", report.bytes_written, ", ", report.records.records_read, " records ",
+                      report.records.records_kept);
   if (report.records.records_without_key > 0)
-    logger.warn("Removed ", report.records.records_without_key, " records without a key from ",
-                job.log->partition());
+    cleaner_logger.warn("Removed ", report.records.records_without_key, " records without a key from ",
+                        job.log->partition());
   const MutexLock lock(mutex_);
   status_.last_clean_seconds = seconds;
   status_.last_map_utilization = report.map_utilization;
@@ -218,17 +218,17 @@ bool LogCleaner::failed(const Job& job, const StorageError& error) {
   switch (error.code) {
     case StorageErrorCode::kClosed:
     case StorageErrorCode::kNotFound:
-      logger.info("Stopped compacting ", job.log->partition(), ": ", error.message);
+      cleaner_logger.info("Stopped compacting ", job.log->partition(), ": ", error.message);
       break;
     case StorageErrorCode::kNoSpace:
-      logger.warn("Not enough disk space to compact ", job.log->partition(), ": ", error.message);
+      cleaner_logger.warn("Not enough disk space to compact ", job.log->partition(), ": ", error.message);
       break;
     case StorageErrorCode::kIo:
     case StorageErrorCode::kDirectoryOffline:
-      logger.error("Failed to compact ", job.log->partition(), ": ", error.to_string());
+      cleaner_logger.error("Failed to compact ", job.log->partition(), ": ", error.to_string());
       break;
     default: {
-      logger.warn("Marking ", job.log->partition(), " as uncleanable: ", error.to_string());
+      cleaner_logger.warn("Marking ", job.log->partition(), " as uncleanable: ", error.to_string());
       const MutexLock lock(mutex_);
       uncleanable_[job.log->partition()] = job.log;
     }

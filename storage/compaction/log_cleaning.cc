@@ -7,14 +7,14 @@
 #include "common/logging.h"
 #include "common/text.h"
 #include "records/record.h"
+#include "storage/compaction/batch_filter.h"
 #include "storage/compaction/chunk_reader.h"
 #include "storage/compaction/compacted_offsets.h"
 
 namespace barnabas::storage {
 namespace {
 
-const Logger logger("storage.LogCleaner");
-constexpr records::RecordLimits kNoLimits{.max_batch_bytes = INT32_MAX, .max_record_bytes = INT32_MAX};
+const Logger cleaning_logger("storage.LogCleaner");
 
 }  // namespace
 
@@ -30,7 +30,7 @@ LogCleaning::LogCleaning(Log& log, CleaningPlan plan, const CleaningLimits& limi
       keys_(limits.key_bytes, limits.load_factor, limits.secret, plan_.first_dirty) {}
 
 StorageResult<CleaningReport> LogCleaning::run() {
-  logger.info("Cleaning ", log_.partition(), " from offset ", plan_.first_dirty, " to ", plan_.end);
+  cleaning_logger.info("Cleaning ", log_.partition(), " from offset ", plan_.first_dirty, " to ", plan_.end);
   report_.first_dirty = plan_.first_dirty;
   if (auto done = collect_aborted(); !done) return std::unexpected(done.error());
   if (auto done = build_map(); !done) return std::unexpected(done.error());
@@ -74,8 +74,8 @@ StorageResult<void> LogCleaning::build_map() {
     const auto more = map_segment(*dirty[i], transactions);
     if (!more) return std::unexpected(more.error());
     if (!*more) {
-      logger.info("Key map is full at offset ", keys_.latest_offset(), " of ", log_.partition(),
-                  ": the rest is compacted next time (see log.cleaner.dedupe.buffer.size)");
+      cleaning_logger.info("Key map is full at offset ", keys_.latest_offset(), " of ", log_.partition(),
+                           ": the rest is compacted next time (see log.cleaner.dedupe.buffer.size)");
       return {};
     }
     keys_.update_latest_offset((i + 1 < dirty.size() ? dirty[i + 1]->base_offset() : plan_.end) - 1);

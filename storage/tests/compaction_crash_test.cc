@@ -16,10 +16,10 @@
 namespace barnabas::storage {
 namespace {
 
-constexpr std::int64_t kNow = 1'700'000'000'000;
+constexpr std::int64_t kCrashTime = 1'700'000'000'000;
 
-struct Machine {
-  explicit Machine(std::uint64_t seed) : files(seed), harness(files) {
+struct CleanedMachine {
+  explicit CleanedMachine(std::uint64_t seed) : files(seed), harness(files) {
     harness.config->segment_bytes = 1500;
     harness.config->index_interval_bytes = 150;
     harness.config->file_delete_delay_ms = 0;
@@ -111,10 +111,10 @@ Before state_of(const Log& log) {
   return before;
 }
 
-void clean_twice(Machine& machine, Log& log) {
-  (void)compact(log, {.now_ms = kNow});
+void clean_twice(CleanedMachine& machine, Log& log) {
+  (void)compact(log, {.now_ms = kCrashTime});
   machine.harness.deletions.run(machine.files, machine.harness.clock.monotonic_ms());
-  (void)compact(log, {.now_ms = kNow + 1000});
+  (void)compact(log, {.now_ms = kCrashTime + 1000});
   machine.harness.deletions.run(machine.files, machine.harness.clock.monotonic_ms());
 }
 
@@ -136,12 +136,12 @@ void check(const Log& log, const Before& before) {
   EXPECT_EQ(above->records.to_buffer(), before.above) << "NothingAboveIsChanged";
 }
 
-void check_life_goes_on(Machine& machine, std::shared_ptr<Log> log, Before before) {
+void check_life_goes_on(CleanedMachine& machine, std::shared_ptr<Log> log, Before before) {
   const auto more = append(*log, keyed("new", "1"));
   ASSERT_TRUE(more) << "LifeGoesOn";
   EXPECT_EQ(more->first_offset, before.log_end) << "LifeGoesOn";
   ASSERT_TRUE(log->roll()) << "LifeGoesOn";
-  const auto report = compact(*log, {.now_ms = kNow + 2000});
+  const auto report = compact(*log, {.now_ms = kCrashTime + 2000});
   ASSERT_TRUE(report) << "LifeGoesOn " << report.error().to_string();
   auto values = before.committed;
   std::erase(values, "a=4");
@@ -159,7 +159,7 @@ void check_life_goes_on(Machine& machine, std::shared_ptr<Log> log, Before befor
     EXPECT_FALSE(path.ends_with(".cleaned") || path.ends_with(".swap")) << path;
 }
 
-std::shared_ptr<Log> filled(Machine& machine) {
+std::shared_ptr<Log> filled(CleanedMachine& machine) {
   EXPECT_TRUE(make_directories(machine.files, machine.harness.directory));
   auto log = machine.harness.open({.is_new = true}).value();
   fill(*log);
@@ -177,7 +177,7 @@ TEST_P(CompactionCrash, AtEveryOperationKeepsLastValues) {
   const auto [loss, seed] = GetParam();
   std::uint64_t first = 0, last = 0;
   {
-    Machine machine(seed);
+    CleanedMachine machine(seed);
     const auto log = filled(machine);
     first = machine.files.operations();
     clean_twice(machine, *log);
@@ -187,7 +187,7 @@ TEST_P(CompactionCrash, AtEveryOperationKeepsLastValues) {
   }
   for (std::uint64_t stop = first + 1; stop <= last + 1 && !HasFailure(); ++stop) {
     SCOPED_TRACE("stopped at operation " + std::to_string(stop) + ", seed " + std::to_string(seed));
-    Machine machine(seed * 1000 + stop);
+    CleanedMachine machine(seed * 1000 + stop);
     auto log = filled(machine);
     const Before before = state_of(*log);
     machine.files.stop_at(stop);
@@ -215,7 +215,7 @@ TEST(CompactionFailure, FullDiskOrIoErrorAtEveryOperationLosesNothing) {
   for (const int code : {ENOSPC, EIO}) {
     std::uint64_t first = 0, last = 0;
     {
-      Machine machine(1);
+      CleanedMachine machine(1);
       const auto log = filled(machine);
       first = machine.files.operations();
       clean_twice(machine, *log);
@@ -223,7 +223,7 @@ TEST(CompactionFailure, FullDiskOrIoErrorAtEveryOperationLosesNothing) {
     }
     for (std::uint64_t at = first + 1; at <= last && !::testing::Test::HasFailure(); ++at) {
       SCOPED_TRACE("operation " + std::to_string(at) + " fails with " + std::to_string(code));
-      Machine machine(at);
+      CleanedMachine machine(at);
       auto log = filled(machine);
       const Before before = state_of(*log);
       machine.files.fail_at(at, code);

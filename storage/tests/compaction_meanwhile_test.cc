@@ -125,7 +125,7 @@ TEST(CompactionRecovery, TransactionStaysCommittedAfterItsMarkerIsRemoved) {
   const auto start = [&] {
     auto logs = std::make_unique<LogManager>(files, clock, *random, config);
     EXPECT_TRUE(logs->open_directories("cluster", 1));
-    EXPECT_TRUE(logs->load({log_config, {}, {}}));
+    EXPECT_TRUE(logs->load({log_config, {}, {}, {}}));
     return logs;
   };
   auto logs = start();

@@ -13,7 +13,7 @@
 namespace barnabas::storage {
 namespace {
 
-class Pool final : public Scheduler {
+class CrashPool final : public Scheduler {
  public:
   TimerId after(std::chrono::milliseconds, Task) override { return 0; }
   bool cancel(TimerId) override { return false; }
@@ -43,7 +43,7 @@ Buffer batch_number(int number) {
 }
 
 void live(SimulatedFileSystem& files, LogHarness& harness, Told& told) {
-  Pool pool;
+  CrashPool pool;
   auto log = harness.open({.is_new = true});
   if (!log) return;
   const auto commit = std::make_shared<GroupCommit>(*log, pool, [] {});

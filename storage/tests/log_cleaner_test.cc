@@ -10,7 +10,7 @@
 namespace barnabas::storage {
 namespace {
 
-const TopicPartition kA{"a", 0}, kB{"b", 3};
+const TopicPartition kCleanedA{"a", 0}, kCleanedB{"b", 3};
 constexpr const char* kCheckpoint = "/d1/cleaner-offset-checkpoint";
 
 class Cleaner : public ::testing::Test {
@@ -63,7 +63,7 @@ class Cleaner : public ::testing::Test {
 };
 
 TEST_F(Cleaner, CleansDirtiestLogFirstAndWritesCheckpoint) {
-  const auto a = create(kA), b = create(kB);
+  const auto a = create(kCleanedA), b = create(kCleanedB);
   fill(*a, 10);
   fill(*b, 4);
   ASSERT_TRUE(cleaner->clean_one());
@@ -71,24 +71,24 @@ TEST_F(Cleaner, CleansDirtiestLogFirstAndWritesCheckpoint) {
   EXPECT_FALSE(cleaner->clean_one());
   EXPECT_EQ(stored_records(*a).size(), 1u);
   EXPECT_EQ(stored_records(*b).size(), 1u);
-  EXPECT_EQ(logs->cleaner_offsets(), (OffsetMap{{kA, 10}, {kB, 4}}));
+  EXPECT_EQ(logs->cleaner_offsets(), (OffsetMap{{kCleanedA, 10}, {kCleanedB, 4}}));
   restart();
-  EXPECT_EQ(logs->cleaner_offsets(), (OffsetMap{{kA, 10}, {kB, 4}}));
+  EXPECT_EQ(logs->cleaner_offsets(), (OffsetMap{{kCleanedA, 10}, {kCleanedB, 4}}));
   EXPECT_FALSE(cleaner->clean_one());
 }
 
 TEST_F(Cleaner, CleanRecordsAreDurableEvenIfNothingIsRemoved) {
-  const auto log = create(kA);
+  const auto log = create(kCleanedA);
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(append(*log, keyed("key-" + std::to_string(i), "value")));
   ASSERT_TRUE(log->roll());
   ASSERT_EQ(log->recovery_point(), 0);
   ASSERT_TRUE(cleaner->clean_one());
-  EXPECT_EQ(logs->cleaner_offsets(), (OffsetMap{{kA, 20}}));
+  EXPECT_EQ(logs->cleaner_offsets(), (OffsetMap{{kCleanedA, 20}}));
   EXPECT_EQ(log->recovery_point(), 20);
 }
 
 TEST_F(Cleaner, WaitsForTheDirtyRatio) {
-  const auto log = create(kA);
+  const auto log = create(kCleanedA);
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(append(*log, keyed("key-" + std::to_string(i), "value")));
   ASSERT_TRUE(log->roll());
   ASSERT_TRUE(cleaner->clean_one());
@@ -102,7 +102,7 @@ TEST_F(Cleaner, WaitsForTheDirtyRatio) {
 
 TEST_F(Cleaner, MaxCompactionLagOverridesTheRatio) {
   log_config->max_compaction_lag_ms = 1000;
-  const auto log = create(kA);
+  const auto log = create(kCleanedA);
   for (int i = 0; i < 20; ++i)
     ASSERT_TRUE(append(*log, keyed_batch({{"key-" + std::to_string(i), "value", clock.wall_ms()}})));
   ASSERT_TRUE(log->roll());
@@ -115,7 +115,7 @@ TEST_F(Cleaner, MaxCompactionLagOverridesTheRatio) {
 
 TEST_F(Cleaner, MinCompactionLagKeepsYoungSegments) {
   log_config->min_compaction_lag_ms = 1000;
-  const auto log = create(kA);
+  const auto log = create(kCleanedA);
   fill(*log, 5);
   clock.advance_ms(600);
   fill(*log, 5);
@@ -131,7 +131,7 @@ TEST_F(Cleaner, MinCompactionLagKeepsYoungSegments) {
 
 TEST_F(Cleaner, RecordsWithoutTimestampsAreAsOldAsTheirFile) {
   log_config->min_compaction_lag_ms = 1000;
-  const auto log = create(kA);
+  const auto log = create(kCleanedA);
   for (int i = 0; i < 5; ++i)
     ASSERT_TRUE(append(*log, keyed_batch({{"k", std::to_string(i), records::kNoTimestamp}})));
   ASSERT_TRUE(log->roll());
@@ -142,7 +142,7 @@ TEST_F(Cleaner, RecordsWithoutTimestampsAreAsOldAsTheirFile) {
 }
 
 TEST_F(Cleaner, IgnoresLogsWithoutCompactPolicy) {
-  const auto log = create(kA);
+  const auto log = create(kCleanedA);
   fill(*log, 5);
   auto other = std::make_shared<LogConfig>(*log_config);
   other->cleanup_compact = false;
@@ -153,14 +153,14 @@ TEST_F(Cleaner, IgnoresLogsWithoutCompactPolicy) {
 }
 
 TEST_F(Cleaner, MarksUnreadableLogAndCleansOthers) {
-  const auto bad = create(kA);
+  const auto bad = create(kCleanedA);
   fill(*bad, 10);
   const std::string path = "/d1/a-0/00000000000000000000.log";
   Buffer bytes = *files.content(path);
   bytes[8] = 0x7f;  // a length beyond the file
   auto file = files.open(path, OpenMode::kReadWrite).value();
   ASSERT_TRUE(file->write_at(0, ByteView(bytes)));
-  const auto good = create(kB);
+  const auto good = create(kCleanedB);
   fill(*good, 4);
   // Both logs are equally dirty, so the order is undefined.
   EXPECT_NE(cleaner->clean_one(), cleaner->clean_one());
@@ -173,44 +173,44 @@ TEST_F(Cleaner, MarksUnreadableLogAndCleansOthers) {
 
 TEST_F(Cleaner, TruncationLowersTheCheckpoint) {
   log_config->min_cleanable_dirty_ratio = 0.1;
-  const auto log = create(kA);
+  const auto log = create(kCleanedA);
   fill(*log, 5);
   fill(*log, 5, "other");
   ASSERT_TRUE(cleaner->clean_one());
-  ASSERT_EQ(logs->cleaner_offsets().at(kA), 10);
+  ASSERT_EQ(logs->cleaner_offsets().at(kCleanedA), 10);
   ASSERT_TRUE(log->truncate_to(7));
   fill(*log, 6);
   ASSERT_TRUE(cleaner->clean_one());
   EXPECT_EQ(picture(*log), "12:k=5");
-  EXPECT_EQ(logs->cleaner_offsets().at(kA), 13);
+  EXPECT_EQ(logs->cleaner_offsets().at(kCleanedA), 13);
 }
 
 TEST_F(Cleaner, RemovalOfAPartitionForgetsItsCheckpoint) {
-  const auto log = create(kA);
+  const auto log = create(kCleanedA);
   fill(*log, 5);
-  fill(*create(kB), 5);
+  fill(*create(kCleanedB), 5);
   ASSERT_TRUE(cleaner->clean_one());
   ASSERT_TRUE(cleaner->clean_one());
   EXPECT_NE(checkpoint().find("a 0 5\n"), std::string::npos);
-  ASSERT_TRUE(logs->remove(kA));
+  ASSERT_TRUE(logs->remove(kCleanedA));
   EXPECT_EQ(checkpoint(), "0\n1\nb 3 5\n");
 }
 
 TEST_F(Cleaner, BrokenCheckpointMakesEverythingDirty) {
-  const auto log = create(kA);
+  const auto log = create(kCleanedA);
   fill(*log, 5);
   ASSERT_TRUE(cleaner->clean_one());
   files.put(kCheckpoint, as_bytes("0\n9\nwhat"));
   restart();
   EXPECT_TRUE(logs->cleaner_offsets().empty());
-  ASSERT_EQ(logs->find(kA)->log_end_offset(), 5);
+  ASSERT_EQ(logs->find(kCleanedA)->log_end_offset(), 5);
   EXPECT_TRUE(cleaner->clean_one());
-  EXPECT_EQ(logs->cleaner_offsets().at(kA), 5);
+  EXPECT_EQ(logs->cleaner_offsets().at(kCleanedA), 5);
 }
 
 TEST_F(Cleaner, DeleteRecordsMovesTheStartOfTheNextCleaning) {
   log_config->min_cleanable_dirty_ratio = 0.1;
-  const auto log = create(kA);
+  const auto log = create(kCleanedA);
   fill(*log, 5);
   ASSERT_TRUE(cleaner->clean_one());
   fill(*log, 20);
@@ -227,10 +227,10 @@ TEST_F(Cleaner, ThreadsCleanByThemselvesAndStopAtOnce) {
   fast.threads = 2;
   fast.backoff_ms = 1;
   LogCleaner threads(*logs, system, *random, fast);
-  const auto log = create(kA);
+  const auto log = create(kCleanedA);
   fill(*log, 50);
   threads.start();
-  while (!logs->cleaner_offsets().contains(kA)) std::this_thread::yield();
+  while (!logs->cleaner_offsets().contains(kCleanedA)) std::this_thread::yield();
   fast.threads = 1;
   fast.backoff_ms = 60'000;
   threads.reconfigure(fast);
@@ -243,16 +243,16 @@ TEST_F(Cleaner, ThrottleDelaysCleaning) {
   LogCleanerConfig slow;
   slow.io_max_bytes_per_second = 1;
   LogCleaner threads(*logs, system, *random, slow);
-  const auto log = create(kA);
+  const auto log = create(kCleanedA);
   fill(*log, 50);
   threads.start();
   std::this_thread::sleep_for(std::chrono::milliseconds(20));
-  EXPECT_FALSE(logs->cleaner_offsets().contains(kA));
+  EXPECT_FALSE(logs->cleaner_offsets().contains(kCleanedA));
   threads.stop();
   EXPECT_EQ(stored_records(*log).size(), 50u);
   threads.start();
   threads.reconfigure({});
-  while (!logs->cleaner_offsets().contains(kA)) std::this_thread::yield();
+  while (!logs->cleaner_offsets().contains(kCleanedA)) std::this_thread::yield();
   threads.stop();
   EXPECT_EQ(stored_records(*log).size(), 1u);
   for (const std::string& path : files.paths()) EXPECT_FALSE(path.ends_with(".cleaned")) << path;

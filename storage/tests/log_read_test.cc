@@ -33,10 +33,10 @@ TEST_F(LogRead, EveryOffsetIsFoundAtEverySize) {
   const Buffer batch = make_batch({.count = 3, .value_bytes = 30});
   const auto size = static_cast<std::int64_t>(batch.size());
   harness.config->segment_bytes = size * 7;
-  constexpr std::int64_t kBatches = 40;
-  for (int i = 0; i < kBatches; ++i) ASSERT_TRUE(append(*log, batch));
+  constexpr std::int64_t kReadBatches = 40;
+  for (int i = 0; i < kReadBatches; ++i) ASSERT_TRUE(append(*log, batch));
   ASSERT_GT(log->segments().size(), 4u);
-  for (std::int64_t offset = 0; offset < kBatches * 3; ++offset) {
+  for (std::int64_t offset = 0; offset < kReadBatches * 3; ++offset) {
     for (const std::int64_t bytes : {std::int64_t{0}, size - 1, size, 2 * size + 5, std::int64_t{1} << 30}) {
       const auto result = read(offset, bytes);
       ASSERT_TRUE(result);
@@ -46,7 +46,7 @@ TEST_F(LogRead, EveryOffsetIsFoundAtEverySize) {
       EXPECT_EQ(result->next_offset, found.back() + 3);
       const auto in_segment = static_cast<std::int64_t>(7 - offset / 3 % 7);
       EXPECT_EQ(static_cast<std::int64_t>(found.size()),
-                std::clamp<std::int64_t>(bytes / size, 1, std::min(in_segment, kBatches - offset / 3)));
+                std::clamp<std::int64_t>(bytes / size, 1, std::min(in_segment, kReadBatches - offset / 3)));
       if (bytes < size) {
         const auto none = read(offset, bytes, false);
         ASSERT_TRUE(none);

@@ -6,7 +6,7 @@
 namespace barnabas::storage {
 namespace {
 
-const TopicPartition kA{"a", 0}, kB{"b", 0};
+const TopicPartition kUnloadedA{"a", 0}, kUnloadedB{"b", 0};
 const std::string kMetadata = "/d1/a-0/partition.metadata";
 
 class Unloaded : public ::testing::Test {
@@ -52,15 +52,15 @@ class Unloaded : public ::testing::Test {
 
 TEST_F(Unloaded, CheckpointsKeepEntriesOfUnloadedLogs) {
   ASSERT_TRUE(start());
-  for (int i = 0; i < 9; ++i) ASSERT_TRUE(append(*create(kA), make_batch({.count = 1})));
-  create(kB);
-  ASSERT_TRUE(logs->find(kA)->delete_records_before(5));
+  for (int i = 0; i < 9; ++i) ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 1})));
+  create(kUnloadedB);
+  ASSERT_TRUE(logs->find(kUnloadedA)->delete_records_before(5));
   logs->checkpoint_recovery_points();
   stop();
   const Buffer good = *files.content(kMetadata);
   files.put(kMetadata, Buffer{'?'});
   ASSERT_TRUE(start());
-  ASSERT_EQ(logs->find(kA), nullptr);
+  ASSERT_EQ(logs->find(kUnloadedA), nullptr);
   logs->checkpoint_recovery_points();
   logs->checkpoint_high_watermarks();
   EXPECT_EQ(text("/d1/log-start-offset-checkpoint"), "0\n1\na 0 5\n");
@@ -68,43 +68,43 @@ TEST_F(Unloaded, CheckpointsKeepEntriesOfUnloadedLogs) {
   kill();
   files.put(kMetadata, good);
   ASSERT_TRUE(start());
-  EXPECT_EQ(create(kA)->log_start_offset(), 5);
+  EXPECT_EQ(create(kUnloadedA)->log_start_offset(), 5);
 }
 
 TEST_F(Unloaded, LoadsLogOnceCauseOfFailureIsGone) {
   ASSERT_TRUE(start());
-  ASSERT_TRUE(append(*create(kA), make_batch({.count = 3})));
+  ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 3})));
   stop();
   const Buffer good = *files.content(kMetadata);
   files.put(kMetadata, Buffer{'?'});
   ASSERT_TRUE(start());
-  EXPECT_FALSE(logs->get_or_create(kA, Uuid::reserved(150), log_config));
+  EXPECT_FALSE(logs->get_or_create(kUnloadedA, Uuid::reserved(150), log_config));
   files.put(kMetadata, good);
-  EXPECT_EQ(create(kA)->log_end_offset(), 3);
+  EXPECT_EQ(create(kUnloadedA)->log_end_offset(), 3);
   EXPECT_EQ(logs->size(), 1u);
 }
 
 TEST_F(Unloaded, UnloadedLogCanBeRemoved) {
   ASSERT_TRUE(start());
-  ASSERT_TRUE(append(*create(kA), make_batch({.count = 3})));
+  ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 3})));
   stop();
   files.put(kMetadata, Buffer{'?'});
   ASSERT_TRUE(start());
-  ASSERT_TRUE(logs->remove(kA));
+  ASSERT_TRUE(logs->remove(kUnloadedA));
   logs->sync_removals();
-  EXPECT_EQ(create(kA)->log_end_offset(), 0);
+  EXPECT_EQ(create(kUnloadedA)->log_end_offset(), 0);
 }
 
 TEST_F(Unloaded, LeftoversOfDeletedTopicDoNotBlockNewOne) {
   ASSERT_TRUE(start());
-  ASSERT_TRUE(append(*create(kA), make_batch({.count = 3})));
-  logs->write_cleaner_offset(kA, 2);
+  ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 3})));
+  logs->write_cleaner_offset(kUnloadedA, 2);
   stop();
   const Buffer good = *files.content(kMetadata);
   files.put(kMetadata, Buffer{'?'});
   ASSERT_TRUE(start());
   files.put(kMetadata, good);
-  const auto log = logs->get_or_create(kA, Uuid::reserved(151), log_config);
+  const auto log = logs->get_or_create(kUnloadedA, Uuid::reserved(151), log_config);
   ASSERT_TRUE(log) << log.error().to_string();
   EXPECT_EQ((*log)->log_end_offset(), 0);
   EXPECT_EQ((*log)->topic_id(), Uuid::reserved(151));
@@ -118,13 +118,13 @@ TEST_F(Unloaded, LeftoversOfDeletedTopicDoNotBlockNewOne) {
 
 TEST_F(Unloaded, RemovalDeletesCleanerOffset) {
   ASSERT_TRUE(start());
-  ASSERT_TRUE(append(*create(kA), make_batch({.count = 3})));
-  logs->write_cleaner_offset(kA, 2);
+  ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 3})));
+  logs->write_cleaner_offset(kUnloadedA, 2);
   stop();
   files.put(kMetadata, Buffer{'?'});
   ASSERT_TRUE(start());
   ASSERT_EQ(logs->cleaner_offsets().size(), 1u);
-  ASSERT_TRUE(logs->remove(kA));
+  ASSERT_TRUE(logs->remove(kUnloadedA));
   EXPECT_TRUE(logs->cleaner_offsets().empty());
 }
 

@@ -58,6 +58,13 @@ client::Admin AdminClient::admin() const {
            [retries = settings_.retries] { return retries && !stop_is_overdue(); }}};
 }
 
+void AdminClient::wait_for(std::future<void> arrival) {
+  const auto began = std::chrono::steady_clock::now();
+  while (arrival.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready)
+    if (stop_is_overdue(began)) stop();
+  arrival.get();
+}
+
 void AdminClient::stop() {
   if (cluster_) cluster_->stop();
   if (controllers_) controllers_->stop();

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <future>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -64,15 +65,16 @@ class AdminClient {
   // Calls `begin` with a callback, and returns what that gets.
   template <class T, class Begin>
   Result<T, client::Error> await(Begin begin) {
-    std::promise<Result<T, client::Error>> promise;
-    auto outcome = promise.get_future();
-    begin([promise = std::move(promise)](Result<T, client::Error> got) mutable {
-      promise.set_value(std::move(got));
+    // A promise for each type of response would be slow to compile.
+    const auto outcome = std::make_shared<std::optional<Result<T, client::Error>>>();
+    std::promise<void> promise;
+    std::future<void> arrival = promise.get_future();
+    begin([outcome, promise = std::move(promise)](Result<T, client::Error> got) mutable {
+      outcome->emplace(std::move(got));
+      promise.set_value();
     });
-    const auto began = std::chrono::steady_clock::now();
-    while (outcome.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready)
-      if (stop_is_overdue(began)) stop();
-    return outcome.get();
+    wait_for(std::move(arrival));
+    return std::move(**outcome);
   }
 
   // Throws the Failure for an error of this client.
@@ -93,6 +95,8 @@ class AdminClient {
 
  private:
   client::Admin admin() const;
+  // Stops the client if a stop signal is overdue meanwhile.
+  void wait_for(std::future<void> arrival);
 
   AdminSettings settings_;
   network::IoThreads threads_{{.threads = 1, .blocking_threads = 1, .name = "admin"}};

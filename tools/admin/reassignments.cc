@@ -15,7 +15,7 @@
 namespace barnabas::tools {
 namespace {
 
-const Logger logger("org.apache.kafka.tools.reassign.ReassignPartitionsCommand");
+const Logger reassignments_logger("org.apache.kafka.tools.reassign.ReassignPartitionsCommand");
 
 }  // namespace
 
@@ -127,8 +127,8 @@ std::set<Replica> move_to_log_dirs(AdminClient& admin, const std::map<Replica, s
         if (error == ErrorCode::kNone) {
           accepted.insert(replica);
         } else if (error != ErrorCode::kReplicaNotAvailable) {
-          logger.error("Broker ", broker, " refuses to move ", replica.partition, " to ",
-                       log_dirs.at(replica), ": ", Failure(error).to_string());
+          reassignments_logger.error("Broker ", broker, " refuses to move ", replica.partition, " to ",
+                                     log_dirs.at(replica), ": ", Failure(error).to_string());
           throw Failure("org.apache.kafka.tools.AdminCommandFailedException",
                         concat("Failed to alter dir for ", replica));
         }

@@ -13,7 +13,7 @@
 namespace barnabas::tools {
 namespace {
 
-const Logger logger("org.apache.kafka.clients.ClientUtils");
+const Logger settings_logger("org.apache.kafka.clients.ClientUtils");
 
 constexpr std::string_view kConfigException = "org.apache.kafka.common.config.ConfigException";
 
@@ -39,7 +39,7 @@ std::optional<client::Address> parse_address(std::string_view text) {
 }
 
 [[noreturn]] void refuse_creation(std::string_view client, std::string_view reason) {
-  logger.error(reason);
+  settings_logger.error(reason);
   throw Failure("org.apache.kafka.common.KafkaException", concat("Failed to ", client));
 }
 
@@ -53,8 +53,9 @@ std::vector<client::Address> parse_servers(std::string_view list, std::string_vi
     if (const auto found = network::resolve_for_connecting(address->host, address->port)) {
       servers.push_back(std::move(*address));
     } else {
-      logger.warn("Couldn't resolve server ", text, " from bootstrap.servers as DNS resolution failed for ",
-                  address->host, ": ", found.error());
+      settings_logger.warn("Couldn't resolve server ", text,
+                           " from bootstrap.servers as DNS resolution failed for ", address->host, ": ",
+                           found.error());
     }
   }
   if (servers.empty()) refuse_creation(client, "No resolvable bootstrap urls given in bootstrap.servers");

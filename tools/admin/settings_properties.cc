@@ -8,7 +8,7 @@
 namespace barnabas::tools {
 namespace {
 
-const Logger logger("org.apache.kafka.common.config.AbstractConfig");
+const Logger properties_logger("org.apache.kafka.common.config.AbstractConfig");
 
 // Sets of ClientKind.
 constexpr unsigned kOfAdmin = 1, kOfProducer = 2, kOfConsumer = 4, kOfShareConsumer = 8;
@@ -95,10 +95,11 @@ Properties client_properties(const Properties& properties, ClientKind kind) {
   ConfigTexts texts;
   for (const auto& [name, value] : properties) texts[name] = value;
   const ResolvedConfigs resolved = ConfigProviders(texts, provider_sources()).resolve(texts);
-  for (const auto& [name, reason] : resolved.failures) logger.warn(reason, "; the value stays as it is");
+  for (const auto& [name, reason] : resolved.failures)
+    properties_logger.warn(reason, "; the value stays as it is");
   for (const auto& [name, value] : resolved.texts)
     if (has_no_effect(name, trim(value), kind))
-      logger.warn("The setting ", name, " has no effect in this tool");
+      properties_logger.warn("The setting ", name, " has no effect in this tool");
   return {resolved.texts.begin(), resolved.texts.end()};
 }
 

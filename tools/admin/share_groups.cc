@@ -16,7 +16,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-const Logger logger("org.apache.kafka.clients.admin");
+const Logger share_groups_logger("org.apache.kafka.clients.admin");
 
 template <class T>
 std::optional<T> unless_negative(T value) {
@@ -67,8 +67,8 @@ std::map<TopicPartition, std::optional<ShareOffset>> share_offsets(AdminClient& 
       for (const auto& partition : topic.partitions) {
         const TopicPartition name{topic.topic_name, partition.partition_index};
         if (partition.error_code != 0) {
-          logger.warn("Skipping return offset for ", name, " due to error ", partition.error_code, ": ",
-                      partition.error_message.value_or("null"), ".");
+          share_groups_logger.warn("Skipping return offset for ", name, " due to error ",
+                                   partition.error_code, ": ", partition.error_message.value_or("null"), ".");
           continue;
         }
         auto& offset = offsets[name];

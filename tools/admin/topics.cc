@@ -17,8 +17,6 @@ namespace {
 
 using protocol::ErrorCode;
 
-constexpr std::int32_t kServerTimeoutMs = 30'000;
-
 // The operations of IncrementalAlterConfigs.
 enum class ConfigOperation : std::int8_t { kSet = 0, kDelete = 1 };
 

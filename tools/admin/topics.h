@@ -15,6 +15,8 @@
 
 namespace barnabas::tools {
 
+inline constexpr std::int32_t kServerTimeoutMs = 30'000;
+
 using client::Brokers;
 using client::Partition;
 using client::Topic;

@@ -6,6 +6,7 @@
 
 #include "client/listens.h"
 #include "common/host_port.h"
+#include "common/json.h"
 #include "tools/admin/settings.h"
 #include "tools/admin/zookeeper_session.h"
 
@@ -20,8 +21,8 @@ bool accepts_connections(std::string_view address) {
 }
 
 // `broker` is the content of /brokers/ids/N. Empty if no PLAINTEXT listener can be reached from here.
-std::string reachable_address(const nlohmann::json& broker) {
-  const auto protocols = broker.value("listener_security_protocol_map", nlohmann::json::object());
+std::string reachable_address(const json::Value& broker) {
+  const auto protocols = broker.value("listener_security_protocol_map", json::Value::object());
   for (const std::string& endpoint : broker.value("endpoints", std::vector<std::string>())) {
     const auto slashes = endpoint.find("://");
     if (slashes == std::string::npos) continue;
@@ -39,9 +40,9 @@ std::string registered_broker(const client::zookeeper::Nodes& nodes) {
     const auto node = nodes.get("/brokers/ids/" + id);
     if (!node) continue;
     try {
-      if (std::string address = reachable_address(nlohmann::json::parse(node->data)); !address.empty())
+      if (std::string address = reachable_address(json::parse_or_null(node->data)); !address.empty())
         return address;
-    } catch (const nlohmann::json::exception& error) {
+    } catch (const json::Value::exception& error) {
       throw Failure(std::string(kIllegalArgument),
                     concat("/brokers/ids/", id, " in ZooKeeper describes no broker: ", error.what()));
     }

@@ -12,7 +12,7 @@ namespace {
 using protocol::ErrorCode;
 using std::chrono::steady_clock;
 
-const Logger logger("org.apache.kafka.clients.consumer.internals.ConsumerHeartbeatRequestManager");
+const Logger member_logger("org.apache.kafka.clients.consumer.internals.ConsumerHeartbeatRequestManager");
 
 // Member epochs with a meaning of their own.
 constexpr std::int32_t kJoin = 0;
@@ -35,7 +35,7 @@ AssignedMember::~AssignedMember() {
   try {
     send(std::move(request));
   } catch (const Failure& failure) {
-    logger.warn("Cannot leave group ", settings_.group, ": ", failure.message());
+    member_logger.warn("Cannot leave group ", settings_.group, ": ", failure.message());
   }
   generation_ = -1;  // the classic protocol has nothing to leave
 }

@@ -18,7 +18,7 @@ namespace {
 using protocol::ErrorCode;
 using std::chrono::steady_clock;
 
-const Logger logger("org.apache.kafka.clients.consumer.internals.ConsumerCoordinator");
+const Logger group_client_logger("org.apache.kafka.clients.consumer.internals.ConsumerCoordinator");
 
 constexpr std::int16_t kLeaveOneMember = 2;  // the newest version of LeaveGroup without a list of members
 constexpr std::chrono::milliseconds kLeaveTimeout{1000};
@@ -45,7 +45,7 @@ GroupClient::~GroupClient() {
   try {
     ask<protocol::LeaveGroupResponse>("leaveGroup", request, kLeaveOneMember);
   } catch (const Failure& failure) {
-    logger.warn("Cannot leave group ", settings_.group, ": ", failure.message());
+    group_client_logger.warn("Cannot leave group ", settings_.group, ": ", failure.message());
   }
 }
 
@@ -148,7 +148,7 @@ void GroupClient::commit(const Positions& positions, bool now) {
     commit_offsets(admin_, settings_.group, changed, {member_, generation_, settings_.instance_id});
     for (const auto& [partition, committed] : changed) committed_[partition] = committed.offset;
   } catch (const Failure& failure) {
-    logger.warn("Offset commit failed for group ", settings_.group, ": ", failure.message());
+    group_client_logger.warn("Offset commit failed for group ", settings_.group, ": ", failure.message());
   }
 }
 

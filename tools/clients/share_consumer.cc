@@ -15,7 +15,7 @@ namespace {
 using protocol::ErrorCode;
 using std::chrono::steady_clock;
 
-const Logger logger("org.apache.kafka.clients.consumer");
+const Logger share_consumer_logger("org.apache.kafka.clients.consumer");
 
 constexpr std::int32_t kLastEpoch = -1;  // of sessions and members: ends them
 constexpr std::chrono::milliseconds kCloseTimeout{2000};
@@ -188,7 +188,7 @@ std::size_t ShareConsumer::take(const Answer& answer, See see) {
   for (const auto& topic : response.responses) {
     for (const auto& data : topic.partitions) {
       if (data.acknowledge_error_code != 0) {
-        logger.warn(
+        share_consumer_logger.warn(
             "Cannot acknowledge records of ", settings_.topic, "-", data.partition_index, ": ",
             Failure(protocol::error_from_wire(data.acknowledge_error_code), data.acknowledge_error_message)
                 .message());
@@ -266,7 +266,8 @@ void ShareConsumer::close() {
     request.member_epoch = kLastEpoch;
     group_admin_.ask<protocol::ShareGroupHeartbeatResponse>("shareGroupHeartbeat", coordinator_, request);
   } catch (const Failure& failure) {
-    logger.warn("Cannot leave share group ", settings_.group, " in order: ", failure.message());
+    share_consumer_logger.warn("Cannot leave share group ", settings_.group,
+                               " in order: ", failure.message());
   }
 }
 

@@ -11,7 +11,7 @@
 namespace barnabas::tools {
 namespace {
 
-const Logger logger("org.apache.kafka.tools.ClientMetricsCommand");
+const Logger metrics_logger("org.apache.kafka.tools.ClientMetricsCommand");
 
 constexpr std::chrono::milliseconds kMetricsTimeout{30'000};
 
@@ -132,7 +132,7 @@ int run_client_metrics(Arguments arguments) {
       return 0;
     } catch (const Failure& failure) {
       print_line("Error while executing client metrics command : ", failure.message());
-      logger.error(failure.to_string());
+      metrics_logger.error(failure.to_string());
     }
   } catch (const Failure& failure) {
     print_error_line(failure.message());

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 
+#include "common/contains.h"
 #include "network/socket_address.h"
 #include "tools/commands/configs.h"
 #include "tools/framework/print.h"
@@ -27,10 +28,6 @@ constexpr TypeOption kDefaults[] = {{"client-defaults", "clients"},
 
 [[noreturn]] void refuse(std::string message) {
   throw Failure(std::string(kIllegalArgument), std::move(message));
-}
-
-bool contains(const std::vector<std::string>& list, std::string_view value) {
-  return std::ranges::find(list, value) != list.end();
 }
 
 void check_types(const std::vector<std::string>& types) {

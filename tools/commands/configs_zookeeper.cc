@@ -1,6 +1,7 @@
 // The SCRAM credentials of users in ZooKeeper. Older stacks create them there before their brokers start.
 #include <nlohmann/json.hpp>
 
+#include "common/json.h"
 #include "http/urls.h"
 #include "tools/admin/zookeeper_session.h"
 #include "tools/commands/configs.h"
@@ -12,14 +13,14 @@ namespace zookeeper = client::zookeeper;
 
 // Keeps the other settings of the user's node.
 std::string with_credentials(const std::string& data, const ConfigChanges& changes) {
-  const auto old = nlohmann::json::parse(data, nullptr, false);
-  auto config = nlohmann::json::object();
+  const auto old = json::parse_or_null(data);
+  auto config = json::Value::object();
   if (old.contains("config"))
     for (const auto& item : old["config"].items())
       if (item.value().is_string()) config[item.key()] = item.value();
   for (const std::string& mechanism : changes.removed) config.erase(mechanism);
   for (const auto& [mechanism, text] : changes.set) config[mechanism] = stored_credential(mechanism, text);
-  return nlohmann::json{{"version", 1}, {"config", config}}.dump();
+  return json::print({{"config", config}, {"version", 1}});
 }
 
 }  // namespace

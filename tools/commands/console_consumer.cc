@@ -17,7 +17,7 @@ namespace {
 
 using std::chrono::steady_clock;
 
-const Logger logger("org.apache.kafka.tools.consumer.ConsoleConsumer");
+const Logger console_consumer_logger("org.apache.kafka.tools.consumer.ConsoleConsumer");
 
 // How long a call may wait without looking for a signal.
 constexpr std::chrono::milliseconds kPollTime{100};
@@ -111,7 +111,8 @@ int print_records(const Plan& plan, const RecordPrinter& printer, Consumer& cons
       printer.print(received, output.text());
     } catch (const Failure& failure) {
       if (!plan.skips_errors) throw;
-      logger.error("Error processing message, skipping this message: \n", failure.to_string());
+      console_consumer_logger.error("Error processing message, skipping this message: \n",
+                                    failure.to_string());
     }
     readable = output.flush_if_large();
     const bool is_interrupted = stop_signal() != 0 || (subscription != nullptr && subscription->must_join());
@@ -140,8 +141,8 @@ int print_records(const Plan& plan, const RecordPrinter& printer, Consumer& cons
     if (arrived > 0) {
       last = now;
     } else if (plan.timeout && now - last > *plan.timeout) {
-      logger.error("Error processing message, terminating consumer process: \n",
-                   "org.apache.kafka.common.errors.TimeoutException");
+      console_consumer_logger.error("Error processing message, terminating consumer process: \n",
+                                    "org.apache.kafka.common.errors.TimeoutException");
       break;
     }
   }
@@ -207,7 +208,7 @@ int run_console_consumer(Arguments arguments) {
   try {
     code = consume(options, count);
   } catch (const Failure& failure) {
-    logger.error("Unknown error when running consumer: \n", failure.to_string());
+    console_consumer_logger.error("Unknown error when running consumer: \n", failure.to_string());
   }
   print_error_line("Processed a total of ", count, " messages");
   if (options.has("enable-systest-events")) print_line("shutdown_complete");

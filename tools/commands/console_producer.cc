@@ -14,7 +14,7 @@
 namespace barnabas::tools {
 namespace {
 
-const Logger logger("org.apache.kafka.clients.producer.internals.ErrorLoggingCallback");
+const Logger producer_logger("org.apache.kafka.clients.producer.internals.ErrorLoggingCallback");
 
 Syntax producer_syntax() {
   return connecting(
@@ -74,7 +74,7 @@ Properties producer_properties(const Options& options) {
     if (options.has(option)) properties.emplace_back(property, options.value(option));
   if (options.has("line-reader") && !options.value("line-reader").ends_with("LineMessageReader") &&
       !format_of_class(options.value("line-reader"), "Reader"))
-    logger.warn("The option --line-reader has no effect in this tool");
+    producer_logger.warn("The option --line-reader has no effect in this tool");
   if (options.has("compression-codec")) {
     const std::string codec = options.optional("compression-codec").value_or("");
     properties.emplace_back("compression.type", codec.empty() ? "gzip" : codec);
@@ -89,8 +89,9 @@ std::string size_text(std::int64_t bytes) {
 }
 
 void log_lost(const std::string& topic, const Delivery& record, const Failure& failure) {
-  logger.error("Error when sending message to topic ", topic, " with key: ", size_text(record.key_bytes),
-               ", value: ", size_text(record.value_bytes), " with error:\n", failure.to_string());
+  producer_logger.error("Error when sending message to topic ", topic,
+                        " with key: ", size_text(record.key_bytes),
+                        ", value: ", size_text(record.value_bytes), " with error:\n", failure.to_string());
 }
 
 // Writes all lines. With --sync, throws the error of the first record that is lost.

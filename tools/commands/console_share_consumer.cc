@@ -16,7 +16,7 @@ namespace {
 
 using std::chrono::steady_clock;
 
-const Logger logger("org.apache.kafka.tools.consumer.ConsoleShareConsumer");
+const Logger share_console_logger("org.apache.kafka.tools.consumer.ConsoleShareConsumer");
 
 // How long a call may wait without looking for a signal.
 constexpr std::chrono::milliseconds kSharePollTime{100};
@@ -118,7 +118,7 @@ void print_shared_records(const SharePlan& plan, const RecordPrinter& printer, S
       printer.print(received, output.text());
     } catch (const Failure& failure) {
       if (!plan.rejects_errors) throw;
-      logger.error("Error processing message, rejecting this message: ", failure.to_string());
+      share_console_logger.error("Error processing message, rejecting this message: ", failure.to_string());
       acknowledgement = Acknowledgement::kReject;
     }
     readable = output.flush_if_large();
@@ -148,8 +148,8 @@ void print_shared_records(const SharePlan& plan, const RecordPrinter& printer, S
     if (arrived > 0) {
       last = now;
     } else if (plan.timeout && now - last > *plan.timeout) {
-      return logger.error("Error processing message, terminating consumer process: ",
-                          "org.apache.kafka.common.errors.TimeoutException");
+      return share_console_logger.error("Error processing message, terminating consumer process: ",
+                                        "org.apache.kafka.common.errors.TimeoutException");
     }
   }
 }
@@ -172,10 +172,11 @@ int consume_shared(const Options& options, const Properties& properties, const s
     print_shared_records(plan, printer, consumer, count);
   } catch (const Failure& failure) {
     if (failure.code() == protocol::ErrorCode::kNone) {
-      logger.error("Unknown error when running consumer: ", failure.to_string());
+      share_console_logger.error("Unknown error when running consumer: ", failure.to_string());
       code = 1;
     } else {
-      logger.error("Error processing message, terminating consumer process: ", failure.to_string());
+      share_console_logger.error("Error processing message, terminating consumer process: ",
+                                 failure.to_string());
     }
   }
   consumer.close();
@@ -198,7 +199,7 @@ int run_console_share_consumer(Arguments arguments) {
     try {
       code = consume_shared(options, properties, group, printer);
     } catch (const Failure& failure) {
-      logger.error("Unknown error when running consumer: ", failure.to_string());
+      share_console_logger.error("Unknown error when running consumer: ", failure.to_string());
     }
   } catch (const Failure& failure) {
     print_error_line("Exception in thread \"main\" ", failure.to_string());

@@ -79,7 +79,7 @@ std::vector<Principal> principals(const Options& options, std::string_view optio
 }
 
 template <class Target>
-void put(const std::vector<Principal>& principals, std::vector<Target>& out) {
+void put_principals(const std::vector<Principal>& principals, std::vector<Target>& out) {
   for (const Principal& principal : principals) {
     Target& added = out.emplace_back();
     added.principal_type = principal.type;
@@ -150,7 +150,7 @@ void create_token(AdminClient& admin, const Options& options) {
   request.max_lifetime_ms = period(options, "max-life-time-period");
   print_line("Calling create token operation with renewers :[", joined(renewers, ", "),
              "] , max-life-time-period :", request.max_lifetime_ms);
-  put(renewers, request.renewers);
+  put_principals(renewers, request.renewers);
   if (const auto owners = principals(options, "owner-principal"); !owners.empty()) {
     request.owner_principal_type = owners.front().type;
     request.owner_principal_name = owners.front().name;
@@ -204,7 +204,7 @@ void describe_tokens(AdminClient& admin, const Options& options) {
     print_line("Calling describe token operation for owners: [", joined(owners, ", "), "]");
   protocol::DescribeDelegationTokenRequest request;
   request.owners.emplace();
-  put(owners, *request.owners);
+  put_principals(owners, *request.owners);
   auto described =
       admin.ask<protocol::DescribeDelegationTokenResponse>("describeDelegationToken", kAnyNode, request);
   throw_if_error(described.error_code);

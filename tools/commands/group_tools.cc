@@ -16,7 +16,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-const Logger logger("org.apache.kafka.tools.OffsetsUtils");
+const Logger group_tools_logger("org.apache.kafka.tools.OffsetsUtils");
 
 constexpr std::int64_t kDefaultTimeoutMs = 30'000;
 
@@ -37,12 +37,12 @@ NewOffsets limited(AdminClient& admin, NewOffsets wanted) {
     const std::int64_t start = starts.at(partition);
     const std::int64_t end = ends.at(partition);
     if (offset > end) {
-      logger.warn("New offset (", offset, ") is higher than latest offset for topic partition ", partition,
-                  ". Value will be set to ", end);
+      group_tools_logger.warn("New offset (", offset, ") is higher than latest offset for topic partition ",
+                              partition, ". Value will be set to ", end);
       offset = end;
     } else if (offset < start) {
-      logger.warn("New offset (", offset, ") is lower than earliest offset for topic partition ", partition,
-                  ". Value will be set to ", start);
+      group_tools_logger.warn("New offset (", offset, ") is lower than earliest offset for topic partition ",
+                              partition, ". Value will be set to ", start);
       offset = start;
     }
   }

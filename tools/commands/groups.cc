@@ -10,7 +10,7 @@
 namespace barnabas::tools {
 namespace {
 
-const Logger logger("org.apache.kafka.tools.GroupsCommand");
+const Logger groups_logger("org.apache.kafka.tools.GroupsCommand");
 
 Syntax all_groups_syntax() {
   return connecting("Lists groups of all kinds.",
@@ -67,7 +67,7 @@ int run_groups(Arguments arguments) {
     print_groups(admin, options);
   } catch (const Failure& failure) {
     print_line("Error while executing groups command : ", failure.message());
-    logger.error(failure.to_string());
+    groups_logger.error(failure.to_string());
     return 1;
   }
   return 0;

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "common/json.h"
 #include "protocol/messages/describe_log_dirs_request.h"
 #include "protocol/messages/describe_log_dirs_response.h"
 #include "tools/admin/client.h"
@@ -12,7 +13,7 @@
 namespace barnabas::tools {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = json::Value;
 
 // --broker-list has another meaning than in other tools.
 Syntax log_dirs_syntax() {
@@ -82,7 +83,7 @@ int run_log_dirs(Arguments arguments) {
         {{"broker", broker}, {"logDirs", describe_log_dirs(admin, broker, {names.begin(), names.end()})}});
   }
   print_line("Received log directory information from brokers ", joined(wanted));
-  print_line(Json{{"brokers", std::move(list)}, {"version", 1}}.dump());
+  print_line(json::print({{"brokers", std::move(list)}, {"version", 1}}));
   return 0;
 }
 

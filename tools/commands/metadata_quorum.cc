@@ -14,7 +14,7 @@ namespace barnabas::tools {
 namespace {
 
 using protocol::DescribeQuorumResponse;
-using Replica = DescribeQuorumResponse::ReplicaState;
+using QuorumReplica = DescribeQuorumResponse::ReplicaState;
 
 CommandSyntax quorum_syntax() {
   return {"kafka-metadata-quorum",
@@ -54,8 +54,9 @@ DescribeQuorumResponse describe_quorum(AdminClient& admin) {
   return response;
 }
 
-const Replica& leader_of(const DescribeQuorumResponse::PartitionData& partition) {
-  const auto found = std::ranges::find(partition.current_voters, partition.leader_id, &Replica::replica_id);
+const QuorumReplica& leader_of(const DescribeQuorumResponse::PartitionData& partition) {
+  const auto found =
+      std::ranges::find(partition.current_voters, partition.leader_id, &QuorumReplica::replica_id);
   if (found != partition.current_voters.end()) return *found;
   throw Failure("java.util.NoSuchElementException", "No value present");
 }
@@ -70,27 +71,27 @@ std::string text_of(std::int64_t timestamp_ms, bool as_distance) {
 void print_replication(AdminClient& admin, bool human_readable) {
   const auto response = describe_quorum(admin);
   const auto& partition = response.topics[0].partitions[0];
-  const Replica& leader = leader_of(partition);
+  const QuorumReplica& leader = leader_of(partition);
   std::vector<Row> rows{{"NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp",
                          "LastCaughtUpTimestamp", "Status"}};
-  const auto add = [&](const Replica& replica, std::string status) {
+  const auto add = [&](const QuorumReplica& replica, std::string status) {
     rows.push_back({concat(replica.replica_id), replica.replica_directory_id.to_string(),
                     concat(replica.log_end_offset), concat(leader.log_end_offset - replica.log_end_offset),
                     text_of(replica.last_fetch_timestamp, human_readable),
                     text_of(replica.last_caught_up_timestamp, human_readable), std::move(status)});
   };
   add(leader, "Leader");
-  for (const Replica& voter : partition.current_voters)
+  for (const QuorumReplica& voter : partition.current_voters)
     if (&voter != &leader) add(voter, "Follower");
-  for (const Replica& observer : partition.observers) add(observer, "Observer");
+  for (const QuorumReplica& observer : partition.observers) add(observer, "Observer");
   print(tabbed_table(rows));
 }
 
 // {"id": 1, "directoryId": "...", "endpoints": ["CONTROLLER://127.0.0.1:9093"]}
-std::string text_of(const std::vector<Replica>& replicas,
+std::string text_of(const std::vector<QuorumReplica>& replicas,
                     const std::vector<DescribeQuorumResponse::Node>& nodes) {
   std::vector<std::string> parts;
-  for (const Replica& replica : replicas) {
+  for (const QuorumReplica& replica : replicas) {
     std::string text = concat("{\"id\": ", replica.replica_id);
     if (!replica.replica_directory_id.is_zero())
       text += concat(", \"directoryId\": \"", replica.replica_directory_id, "\"");
@@ -112,8 +113,9 @@ std::string text_of(const std::vector<Replica>& replicas,
 void print_status(AdminClient& admin) {
   const auto response = describe_quorum(admin);
   const auto& partition = response.topics[0].partitions[0];
-  const Replica& leader = leader_of(partition);
-  const Replica& last = *std::ranges::min_element(partition.current_voters, {}, &Replica::log_end_offset);
+  const QuorumReplica& leader = leader_of(partition);
+  const QuorumReplica& last =
+      *std::ranges::min_element(partition.current_voters, {}, &QuorumReplica::log_end_offset);
   std::int64_t lag_ms = 0;
   if (last.log_end_offset != leader.log_end_offset) {
     const bool known = leader.last_caught_up_timestamp >= 0 && last.last_caught_up_timestamp >= 0;

@@ -18,8 +18,8 @@ namespace {
 
 using std::chrono::steady_clock;
 
-constexpr double kMebibyte = 1024.0 * 1024.0;
-constexpr std::chrono::seconds kReportInterval{5};
+constexpr double kBytesPerMegabyte = 1024.0 * 1024.0;
+constexpr std::chrono::seconds kReportPeriod{5};
 constexpr std::int64_t kMostSamples = 500'000;
 
 const CommandSyntax& perf_producer_syntax() {
@@ -159,7 +159,7 @@ class Statistics {
     const double seconds = std::chrono::duration<double>(steady_clock::now() - sum.began).count();
     const auto records = static_cast<double>(sum.records);
     return concat(decimal(records / seconds, rate_digits), " records/sec (",
-                  decimal(static_cast<double>(sum.bytes) / seconds / kMebibyte, 2), " MB/sec), ",
+                  decimal(static_cast<double>(sum.bytes) / seconds / kBytesPerMegabyte, 2), " MB/sec), ",
                   decimal(static_cast<double>(sum.latency) / std::max(records, 1.0), latency_digits),
                   " ms avg latency, ", decimal(static_cast<double>(sum.longest), latency_digits),
                   " ms max latency");

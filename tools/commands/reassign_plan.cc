@@ -4,12 +4,13 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "common/json.h"
 #include "tools/framework/print.h"
 
 namespace barnabas::tools {
 namespace {
 
-using nlohmann::ordered_json;
+using Json = json::Value;
 
 constexpr std::string_view kAnyLogDir = "any";
 
@@ -21,22 +22,22 @@ Failure bad_plan(std::string message) {
   return {"org.apache.kafka.tools.AdminCommandFailedException", std::move(message)};
 }
 
-ordered_json parse_version_one(const std::string& text) {
-  ordered_json json = ordered_json::parse(text, nullptr, false);
-  if (json.is_discarded() || !json.is_object()) throw bad_json("The input string is not a valid JSON");
+Json parse_version_one(const std::string& text) {
+  Json json = json::parse_or_null(text);
+  if (!json.is_object()) throw bad_json("The input string is not a valid JSON");
   const auto version = json.find("version");
   if (version != json.end() && *version != 1)
-    throw bad_json(concat("Not supported version field value ", version->dump()));
+    throw bad_json(concat("Not supported version field value ", json::print(*version)));
   return json;
 }
 
 // The field of an object, in a type of its own.
 template <class T>
-T field_of(const ordered_json& object, const char* name) {
+T field_of(const Json& object, const char* name) {
   try {
     return object.at(name).get<T>();
-  } catch (const ordered_json::exception&) {
-    throw bad_json(concat("Expected the field '", name, "' in ", object.dump()));
+  } catch (const Json::exception&) {
+    throw bad_json(concat("Expected the field '", name, "' in ", json::print(object)));
   }
 }
 
@@ -84,11 +85,11 @@ Brokers choose_replicas(const std::vector<client::Node>& brokers, std::size_t co
 }  // namespace
 
 ReassignmentFile parse_reassignment(const std::string& text) {
-  const ordered_json json = parse_version_one(text);
+  const Json json = parse_version_one(text);
   ReassignmentFile file;
   const auto partitions = json.find("partitions");
   if (partitions == json.end()) return file;
-  for (const ordered_json& entry : *partitions) {
+  for (const Json& entry : *partitions) {
     const TopicPartition partition{field_of<std::string>(entry, "topic"),
                                    field_of<std::int32_t>(entry, "partition")};
     const auto replicas = field_of<Brokers>(entry, "replicas");
@@ -131,10 +132,10 @@ void ReassignmentFile::check() const {
 }
 
 std::vector<std::string> parse_topics_to_move(const std::string& text) {
-  const ordered_json json = parse_version_one(text);
+  const Json json = parse_version_one(text);
   std::vector<std::string> topics;
   if (const auto found = json.find("topics"); found != json.end())
-    for (const ordered_json& entry : *found) topics.push_back(field_of<std::string>(entry, "topic"));
+    for (const Json& entry : *found) topics.push_back(field_of<std::string>(entry, "topic"));
   if (const auto repeated = repeated_in(topics); !repeated.empty())
     throw bad_plan(
         concat("List of topics to reassign contains duplicate entries: [", joined(repeated, ", "), "]"));
@@ -142,7 +143,7 @@ std::vector<std::string> parse_topics_to_move(const std::string& text) {
 }
 
 std::string reassignment_json(const Assignment& assignment, const std::map<Replica, std::string>& log_dirs) {
-  ordered_json partitions = ordered_json::array();
+  Json partitions = Json::array();
   for (const auto& [partition, brokers] : assignment) {
     std::vector<std::string> dirs;
     for (const std::int32_t broker : brokers) {
@@ -154,7 +155,7 @@ std::string reassignment_json(const Assignment& assignment, const std::map<Repli
                           {"replicas", brokers},
                           {"log_dirs", std::move(dirs)}});
   }
-  return ordered_json{{"version", 1}, {"partitions", std::move(partitions)}}.dump();
+  return json::print({{"version", 1}, {"partitions", std::move(partitions)}});
 }
 
 Assignment propose_assignment(const Assignment& current, const std::vector<client::Node>& brokers,

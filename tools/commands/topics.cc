@@ -15,11 +15,10 @@
 namespace barnabas::tools {
 namespace {
 
-const Logger logger("org.apache.kafka.tools.TopicCommand");
+const Logger topics_logger("org.apache.kafka.tools.TopicCommand");
 
 constexpr std::string_view kUseConfigs =
     " (To alter topic configurations, the kafka-configs tool can be used.)";
-constexpr std::int32_t kServerTimeoutMs = 30'000;
 
 Syntax topics_syntax() {
   return connecting(
@@ -247,7 +246,7 @@ int run_topics(Arguments arguments) {
       delete_topics(admin, options);
   } catch (const Failure& failure) {
     print_line("Error while executing topic command : ", failure.message());
-    logger.error(failure.to_string());
+    topics_logger.error(failure.to_string());
     return 1;
   }
   return 0;

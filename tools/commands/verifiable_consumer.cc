@@ -16,9 +16,9 @@
 namespace barnabas::tools {
 namespace {
 
-const Logger logger("org.apache.kafka.tools.VerifiableConsumer");
+const Logger verifiable_consumer_logger("org.apache.kafka.tools.VerifiableConsumer");
 
-constexpr std::chrono::milliseconds kReadTime{100};
+constexpr std::chrono::milliseconds kPollTime{100};
 constexpr std::int64_t kMostRecords = 500;  // max.poll.records
 constexpr std::string_view kRangeAssignor = "org.apache.kafka.clients.consumer.RangeAssignor";
 
@@ -201,7 +201,7 @@ int read_and_report(const CommandLine& line) {
     try {
       while ((limit < 0 || count < limit) && stop_signal() == 0) {
         subscription.maintain(consumer);
-        consumer.poll(std::chrono::steady_clock::now() + kReadTime, [&](const ReceivedRecord& received) {
+        consumer.poll(std::chrono::steady_clock::now() + kPollTime, [&](const ReceivedRecord& received) {
           records.add(received);
           return ++count != limit && stop_signal() == 0 && !subscription.must_join();
         });
@@ -209,7 +209,8 @@ int read_and_report(const CommandLine& line) {
       }
       subscription.finish(consumer);
     } catch (const Failure& failure) {
-      logger.error("Error during processing, terminating consumer process: ", failure.to_string());
+      verifiable_consumer_logger.error("Error during processing, terminating consumer process: ",
+                                       failure.to_string());
     }
     if (stop_signal() != 0) print_event("shutdown_requested");
     revoke();

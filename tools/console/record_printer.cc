@@ -12,7 +12,7 @@
 namespace barnabas::tools {
 namespace {
 
-const Logger logger("org.apache.kafka.tools.consumer.DefaultMessageFormatter");
+const Logger printer_logger("org.apache.kafka.tools.consumer.DefaultMessageFormatter");
 
 constexpr std::string_view kSerialization = "org.apache.kafka.common.serialization.";
 
@@ -113,7 +113,7 @@ RecordPrinter::Deserializer RecordPrinter::find_deserializer(const Properties& p
   if (type == nullptr) return {};
   for (const NamedDeserializer& each : kDeserializers)
     if (*type == concat(kSerialization, each.name)) return each.read;
-  logger.error("Unable to instantiate a deserializer from ", *type, ": only Kafka's own are known");
+  printer_logger.error("Unable to instantiate a deserializer from ", *type, ": only Kafka's own are known");
   return {};
 }
 

@@ -1,11 +1,12 @@
 #include "tools/framework/json_text.h"
 
 #include <nlohmann/json.hpp>
+#include "common/json.h"
 
 namespace barnabas::tools {
 
 std::string json_text(std::string_view text) {
-  return nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  return json::print(text);
 }
 
 }  // namespace barnabas::tools

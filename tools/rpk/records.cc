@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "common/json.h"
 #include "tools/admin/topics.h"
 #include "tools/clients/consumer_settings.h"
 #include "tools/clients/producer_settings.h"
@@ -97,7 +98,7 @@ OutgoingRecord record_of_flags(const Call& call) {
 }
 
 std::string as_json(const Call& call, const Fields& fields, const records::RecordView& record) {
-  nlohmann::ordered_json json{{"topic", fields.topic}};
+  json::Value json{{"topic", fields.topic}};
   if (!fields.key.empty()) json["key"] = fields.key;
   if (record.value && !call.is_on("meta-only")) json["value"] = fields.value;
   record.headers.for_each([&json](const records::HeaderView& header) {
@@ -107,7 +108,7 @@ std::string as_json(const Call& call, const Fields& fields, const records::Recor
   json["partition"] = fields.partition;
   json["offset"] = fields.offset;
   const int indent = call.value("pretty-print") == "false" ? -1 : 2;
-  return json.dump(indent, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
+  return json::print_indented(json, indent) + "\n";
 }
 
 // `text` is start, end, an offset, or +N and -N from these ends.

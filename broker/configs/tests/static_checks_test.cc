@@ -20,7 +20,7 @@ ConfigTexts working(const ConfigTexts& changes) {
   return texts;
 }
 
-std::string error(const ConfigTexts& changes) {
+std::string static_error(const ConfigTexts& changes) {
   const auto checked = check_static_configs(all_options(), working(changes));
   return checked ? "ok" : checked.error();
 }
@@ -34,84 +34,85 @@ TEST(CheckStaticConfigs, AcceptsAValidNode) {
 }
 
 TEST(CheckStaticConfigs, RefusesBadValuesWithKeyValueAndRange) {
-  EXPECT_EQ(error({{"num.partitions", "0"}}),
+  EXPECT_EQ(static_error({{"num.partitions", "0"}}),
             "Invalid value 0 for configuration num.partitions: Value must be at least 1");
-  EXPECT_EQ(error({{"listener.name.plaintext.max.connections", "x"}}),
+  EXPECT_EQ(static_error({{"listener.name.plaintext.max.connections", "x"}}),
             "Invalid value x for configuration max.connections: Not a number of type INT");
-  EXPECT_EQ(error({{"offsets.topic.compression.codec", "9"}}), "Unknown compression type id: 9");
+  EXPECT_EQ(static_error({{"offsets.topic.compression.codec", "9"}}), "Unknown compression type id: 9");
 }
 
 TEST(CheckStaticConfigs, ChecksTheNodeAgainstItsQuorum) {
-  EXPECT_EQ(error({{"broker.id", "2"}}), "You must set `node.id` to the same value as `broker.id`.");
-  EXPECT_EQ(error({{"node.id", "2"}}),
+  EXPECT_EQ(static_error({{"broker.id", "2"}}), "You must set `node.id` to the same value as `broker.id`.");
+  EXPECT_EQ(static_error({{"node.id", "2"}}),
             "requirement failed: If process.roles contains the 'controller' role, the node id 2 must be "
             "included in the "
             "set of voters controller.quorum.voters=Set(1)");
-  EXPECT_EQ(error({{"controller.quorum.voters", "1@a:1,2@b:1,3@c:1"}}), "ok");
-  EXPECT_THAT(error({{"process.roles", "broker"}}),
+  EXPECT_EQ(static_error({{"controller.quorum.voters", "1@a:1,2@b:1,3@c:1"}}), "ok");
+  EXPECT_THAT(static_error({{"process.roles", "broker"}}),
               HasSubstr("the node id 1 must not be included in the set of voters"));
-  EXPECT_THAT(error({{"process.roles", "broker"}, {"controller.quorum.voters", ""}}),
+  EXPECT_THAT(static_error({{"process.roles", "broker"}, {"controller.quorum.voters", ""}}),
               HasSubstr("controller.quorum.bootstrap.servers must contain"));
   EXPECT_THAT(check_static_configs(all_options(), {{"process.roles", "broker"}, {"node.id", "3"}}).error(),
               HasSubstr("controller.listener.names must contain at least one value"));
-  EXPECT_THAT(error({{"process.roles", "broker"}, {"controller.quorum.voters", "9@a:1"}}),
+  EXPECT_THAT(static_error({{"process.roles", "broker"}, {"controller.quorum.voters", "9@a:1"}}),
               HasSubstr("must not contain a value appearing in the 'listeners'"));
-  EXPECT_EQ(error({{"process.roles", "x"}}),
+  EXPECT_EQ(static_error({{"process.roles", "x"}}),
             "Invalid value x for configuration process.roles: String must be one of: broker, controller");
 }
 
 TEST(CheckStaticConfigs, RefusesWhatKafkaRefuses) {
   const std::string failed = "requirement failed: ";
-  EXPECT_EQ(error({{"log.retention.hours", "0"}}),
+  EXPECT_EQ(static_error({{"log.retention.hours", "0"}}),
             failed + "log.retention.ms must be unlimited (-1) or, greater than or equal to 1");
-  EXPECT_EQ(error({{"log.retention.minutes", "-1"}}), "ok");
-  EXPECT_EQ(error({{"log.roll.ms", "0"}}), failed + "log.roll.ms must be greater than or equal to 1");
-  EXPECT_EQ(error({{"queued.max.request.bytes", "5"}}),
+  EXPECT_EQ(static_error({{"log.retention.minutes", "-1"}}), "ok");
+  EXPECT_EQ(static_error({{"log.roll.ms", "0"}}), failed + "log.roll.ms must be greater than or equal to 1");
+  EXPECT_EQ(static_error({{"queued.max.request.bytes", "5"}}),
             failed + "queued.max.request.bytes must be larger or equal to socket.request.max.bytes");
-  EXPECT_EQ(error({{"connection.failed.authentication.delay.ms", "600000"}}),
+  EXPECT_EQ(static_error({{"connection.failed.authentication.delay.ms", "600000"}}),
             failed +
                 "connection.failed.authentication.delay.ms=600000 should always be less than "
                 "connections.max.idle.ms=600000 to prevent failed authentication responses from timing out");
-  EXPECT_EQ(error({{"replica.fetch.wait.max.ms", "60000"}}),
+  EXPECT_EQ(static_error({{"replica.fetch.wait.max.ms", "60000"}}),
             failed +
                 "replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent "
                 "unnecessary "
                 "socket timeouts");
   EXPECT_EQ(
-      error({{"cordoned.log.dirs", "/x"}}),
+      static_error({{"cordoned.log.dirs", "/x"}}),
       failed +
           "All entries in cordoned.log.dirs must be present in log.dirs or log.dir. Missing entries : /x");
-  EXPECT_EQ(error({{"log.dirs", "/x,/y"}, {"cordoned.log.dirs", "/x"}}), "ok");
-  EXPECT_EQ(error({{"max.connections.per.ip", "0"}}),
+  EXPECT_EQ(static_error({{"log.dirs", "/x,/y"}, {"cordoned.log.dirs", "/x"}}), "ok");
+  EXPECT_EQ(static_error({{"max.connections.per.ip", "0"}}),
             failed +
                 "max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property "
                 "is set.");
-  EXPECT_EQ(error({{"log.cleaner.dedupe.buffer.size", "5"}}),
+  EXPECT_EQ(static_error({{"log.cleaner.dedupe.buffer.size", "5"}}),
             failed + "log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.");
-  EXPECT_EQ(error({{"group.consumer.session.timeout.ms", "1"}}),
+  EXPECT_EQ(static_error({{"group.consumer.session.timeout.ms", "1"}}),
             "group.consumer.session.timeout.ms must be greater than or equal to "
             "group.consumer.min.session.timeout.ms");
-  EXPECT_EQ(error({{"group.share.heartbeat.interval.ms", "60000"}}),
+  EXPECT_EQ(static_error({{"group.share.heartbeat.interval.ms", "60000"}}),
             "group.share.heartbeat.interval.ms must be less than or equal to "
             "group.share.max.heartbeat.interval.ms");
-  EXPECT_EQ(error({{"group.coordinator.rebalance.protocols", "consumer"}}),
+  EXPECT_EQ(static_error({{"group.coordinator.rebalance.protocols", "consumer"}}),
             "Disabling the 'classic' protocol is not supported.");
 }
 
 TEST(CheckStaticConfigs, RejectsUnreachableNodes) {
-  EXPECT_EQ(error({{"max.connections", "0"}}), "Invalid max.connections 0: no client could connect");
-  EXPECT_EQ(error({{"max.connections.per.ip.overrides", "a b:1"}}),
+  EXPECT_EQ(static_error({{"max.connections", "0"}}), "Invalid max.connections 0: no client could connect");
+  EXPECT_EQ(static_error({{"max.connections.per.ip.overrides", "a b:1"}}),
             "max.connections.per.ip.overrides contains invalid addresses : a b");
 }
 
 TEST(CheckStaticConfigs, RejectsUnsupportedFeatures) {
-  EXPECT_EQ(error({{"authorizer.class.name", "com.example.Mine"}}),
+  EXPECT_EQ(static_error({{"authorizer.class.name", "com.example.Mine"}}),
             "authorizer.class.name is com.example.Mine, but only "
             "org.apache.kafka.metadata.authorizer.StandardAuthorizer is known");
-  EXPECT_EQ(error({{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
-                   {"super.users", "User:ann;bob"}}),
-            "super.users: expected a string in format principalType:principalName but got bob");
-  EXPECT_THAT(error({{"remote.log.storage.system.enable", "true"}}), HasSubstr("tiered storage"));
+  EXPECT_EQ(
+      static_error({{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
+                    {"super.users", "User:ann;bob"}}),
+      "super.users: expected a string in format principalType:principalName but got bob");
+  EXPECT_THAT(static_error({{"remote.log.storage.system.enable", "true"}}), HasSubstr("tiered storage"));
 }
 
 TEST(CheckStaticConfigs, KnowsTheSettingsOfTheAuthorizer) {

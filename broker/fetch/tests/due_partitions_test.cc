@@ -21,7 +21,7 @@ class IgnoredTraffic final : public TopicTraffic {
   void fetch_failed(std::string_view) override {}
 };
 
-constexpr std::int16_t kByName = 12;
+constexpr std::int16_t kFetchByName = 12;
 constexpr std::int32_t kWidth = 4;  // partitions of a topic
 constexpr std::int64_t kSweepMs = 1'000'000;
 constexpr std::int32_t kWaitMs = 10;
@@ -50,14 +50,14 @@ struct SessionClient {
     partition.partition_max_bytes = 200;
   }
   void send() {
-    outcome = caller.send(request, kByName);
+    outcome = caller.send(request, kFetchByName);
     request.topics.clear();
     request.forgotten_topics_data.clear();
   }
   // Returns the response as text, and continues behind its records.
   std::string take() {
     const auto ended = std::exchange(outcome, {});  // has the bytes of the records
-    const auto response = api::testing::Caller::decode<FetchResponse>(*ended, kByName);
+    const auto response = api::testing::Caller::decode<FetchResponse>(*ended, kFetchByName);
     request.session_id = response.session_id;
     request.session_epoch = response.session_id == 0 ? 0 : request.session_epoch + 1;
     std::string text = concat(response.error_code, ":");

@@ -12,6 +12,7 @@
 #include "broker/handlers/produce.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
+#include "broker/tests/support/stand_ins.h"
 #include "records/batch_builder.h"
 #include "security/acl/acl_authorizer.h"
 
@@ -25,14 +26,6 @@ using protocol::MetadataRequest;
 using protocol::MetadataResponse;
 using protocol::ProduceRequest;
 using protocol::ProduceResponse;
-
-class UncountedTraffic final : public TopicTraffic {
- public:
-  void produced(std::string_view, std::int64_t, std::int64_t) override {}
-  void produce_failed(std::string_view, std::int64_t) override {}
-  void fetched(std::string_view, std::int64_t) override {}
-  void fetch_failed(std::string_view) override {}
-};
 
 class LimitedClient : public ::testing::Test {
  protected:
@@ -76,7 +69,7 @@ class LimitedClient : public ::testing::Test {
   }
 
   testing::PartitionWorld world;
-  UncountedTraffic traffic;
+  NoTraffic traffic;
   testing::ScriptedGate gate;
   TransactionVerifier verifier{gate, world.clock, world.scheduler, {.enabled = [] { return true; }}};
   MetadataCache metadata;
@@ -91,10 +84,7 @@ class LimitedClient : public ::testing::Test {
                              .scheduler = world.scheduler,
                              .traffic = traffic,
                              .metadata = &metadata};
-  class NoTopics final : public TopicCreator {
-   public:
-    void create(std::vector<std::string>, std::move_only_function<void(Outcome)> done) override { done({}); }
-  } creator;
+  NoTopics creator;
   AdvertisedAddresses addresses{testing::kBrokerId, {}};
   UnreachedAddresses unreached{world.scheduler};
   MetadataService metadata_service{metadata, creator, addresses, unreached, [] { return true; }};

@@ -19,7 +19,7 @@ class ReplicaMove : public ::testing::Test {
   ReplicaMove() : logs(files, world.clock, *world.random, log_config()) {
     apis.serve(handle_alter_replica_log_dirs, service);
     EXPECT_TRUE(logs.open_directories("cluster", testing::kBrokerId));
-    EXPECT_TRUE(logs.load({.default_config = std::make_shared<storage::LogConfig>()}));
+    EXPECT_TRUE(logs.load({std::make_shared<storage::LogConfig>(), {}, {}, {}}));
     logs.set_cordoned({"/d3"});
     world.create_topic("orders", 1);
     partitions.apply_topic(*world.image(), "orders");

@@ -5,6 +5,7 @@
 #include "broker/configs/live_configs.h"
 #include "broker/group_cluster_view.h"
 #include "broker/options/all_options.h"
+#include "broker/tests/support/stand_ins.h"
 #include "common/text.h"
 #include "controller/image/image_builder.h"
 #include "coordinators/internal_topics.h"
@@ -40,19 +41,15 @@ namespace {
 
 using protocol::ErrorCode;
 
-constexpr std::int32_t kBroker = 1;
-constexpr std::int32_t kPartitions = 5;
-
-std::int16_t code(ErrorCode error) {
-  return static_cast<std::int16_t>(error);
-}
+constexpr std::int32_t kCoordinator = 1;
+constexpr std::int32_t kOffsetsPartitions = 5;
 
 // Publishes metadata like the controller and creates __consumer_offsets.
 class MetadataWorld final : public TopicCreator {
  public:
   MetadataWorld() {
     protocol::RegisterBrokerRecord broker;
-    broker.broker_id = kBroker;
+    broker.broker_id = kCoordinator;
     broker.broker_epoch = 1;
     broker.fenced = false;
     auto& endpoint = broker.end_points.emplace_back();
@@ -72,9 +69,9 @@ class MetadataWorld final : public TopicCreator {
       protocol::PartitionRecord partition;
       partition.partition_id = number;
       partition.topic_id = topic.topic_id;
-      partition.replicas = {kBroker};
-      partition.isr = {kBroker};
-      partition.leader = kBroker;
+      partition.replicas = {kCoordinator};
+      partition.isr = {kCoordinator};
+      partition.leader = kCoordinator;
       partition.directories = {controller::kDirectoryUnassigned};
       records.emplace_back(partition);
     }
@@ -89,7 +86,7 @@ class MetadataWorld final : public TopicCreator {
   void create(std::vector<std::string> topics, std::move_only_function<void(Outcome)> done) override {
     ++creations;
     if (fail) return done({{topics.at(0), ErrorCode::kInvalidReplicationFactor}});
-    for (const std::string& topic : topics) add_topic(topic, kPartitions, 120);
+    for (const std::string& topic : topics) add_topic(topic, kOffsetsPartitions, 120);
     done({{topics.at(0), ErrorCode::kNone}});
   }
 
@@ -114,7 +111,7 @@ class GroupApisTest : public ::testing::Test {
   GroupApisTest() {
     world_.add_topic("orders", 2, 130);
     add_group_apis(apis_, groups_, world_.cache, lookup_);
-    for (std::int32_t i = 0; i < kPartitions; ++i) groups_.on_leader(i, 0);
+    for (std::int32_t i = 0; i < kOffsetsPartitions; ++i) groups_.on_leader(i, 0);
     scheduler_.run_pending();
   }
   ~GroupApisTest() override { groups_.shut_down(); }
@@ -186,7 +183,7 @@ class GroupApisTest : public ::testing::Test {
   std::unique_ptr<Random> random_ = seeded_random(5);
   coordination::MemoryLog log_;
   groups::GroupCoordinator groups_{
-      {.offsets_topic_partitions = kPartitions}, clock_, *random_, scheduler_, log_};
+      {.offsets_topic_partitions = kOffsetsPartitions}, clock_, *random_, scheduler_, log_};
   MetadataWorld world_;
   AdvertisedAddresses addresses_;
   CoordinatorLookup lookup_{world_.cache, world_, addresses_};
@@ -211,11 +208,11 @@ TEST_F(GroupApisTest, FindCoordinatorCreatesTheTopicAndNamesItsLeaderAtEveryVers
       EXPECT_EQ(response.coordinators[1].key, "b");
       EXPECT_EQ(response.coordinators[1].error_code, 0);
       EXPECT_EQ(response.coordinators[1].host, "broker.example");
-      EXPECT_EQ(response.coordinators[1].node_id, kBroker);
+      EXPECT_EQ(response.coordinators[1].node_id, kCoordinator);
       EXPECT_EQ(response.coordinators[1].port, 9092);
     } else {
       EXPECT_EQ(response.error_code, 0);
-      EXPECT_EQ(response.node_id, kBroker);
+      EXPECT_EQ(response.node_id, kCoordinator);
       EXPECT_EQ(response.host, "broker.example");
     }
   }
@@ -241,7 +238,7 @@ TEST_F(GroupApisTest, FindCoordinatorFindsSharePartitionsByTheirKey) {
   EXPECT_EQ(response.coordinators.at(0).error_code, code(ErrorCode::kInvalidRequest));
   EXPECT_EQ(response.coordinators.at(1).error_code, 0);
   EXPECT_EQ(response.coordinators.at(1).key, request.coordinator_keys[1]);
-  EXPECT_EQ(response.coordinators.at(1).node_id, kBroker);
+  EXPECT_EQ(response.coordinators.at(1).node_id, kCoordinator);
   EXPECT_EQ(world_.creations, 1);
   EXPECT_EQ(call<protocol::FindCoordinatorResponse>(request, 5).coordinators.at(1).error_code,
             code(ErrorCode::kInvalidRequest))
@@ -418,7 +415,7 @@ TEST_F(GroupApisTest, FetchOfAllOffsetsHasNullTopics) {
 }
 
 TEST_F(GroupApisTest, GroupErrorsOfOffsetFetchDependOnTheVersion) {
-  for (std::int32_t i = 0; i < kPartitions; ++i) groups_.on_resign(i);
+  for (std::int32_t i = 0; i < kOffsetsPartitions; ++i) groups_.on_resign(i);
   protocol::OffsetFetchRequest request;
   request.group_id = "g";
   auto& topic = request.topics->emplace_back();

@@ -6,6 +6,7 @@
 #include "broker/partition/partition_log.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
+#include "broker/tests/support/stand_ins.h"
 
 namespace barnabas::broker {
 namespace {
@@ -15,14 +16,6 @@ using protocol::FetchRequest;
 using protocol::FetchResponse;
 using protocol::ProduceRequest;
 using protocol::ProduceResponse;
-
-class NoTraffic final : public TopicTraffic {
- public:
-  void produced(std::string_view, std::int64_t, std::int64_t) override {}
-  void produce_failed(std::string_view, std::int64_t) override {}
-  void fetched(std::string_view, std::int64_t) override {}
-  void fetch_failed(std::string_view) override {}
-};
 
 class GroupCommitted : public ::testing::Test {
  protected:

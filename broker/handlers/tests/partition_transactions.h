@@ -10,6 +10,7 @@
 #include "broker/partition/marker_writer.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
+#include "broker/tests/support/stand_ins.h"
 #include "records/batch_builder.h"
 
 namespace barnabas::broker::testing {
@@ -28,14 +29,6 @@ using protocol::WriteTxnMarkersResponse;
 using transactions::TransactionGate;
 
 inline constexpr std::int16_t kOldErrors = 10, kAbortable = 11, kAdding = 12;
-
-class NoTraffic final : public TopicTraffic {
- public:
-  void produced(std::string_view, std::int64_t, std::int64_t) override {}
-  void produce_failed(std::string_view, std::int64_t) override {}
-  void fetched(std::string_view, std::int64_t) override {}
-  void fetch_failed(std::string_view) override {}
-};
 
 inline ErrorCode error_of(std::int16_t code) {
   return static_cast<ErrorCode>(code);

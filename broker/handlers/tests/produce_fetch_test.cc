@@ -9,6 +9,7 @@
 #include "broker/handlers/produce.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
+#include "broker/tests/support/stand_ins.h"
 #include "network/send_queue.h"
 #include "records/batch_builder.h"
 
@@ -22,14 +23,6 @@ using protocol::ProduceRequest;
 using protocol::ProduceResponse;
 using testing::batch_of;
 using testing::values_in;
-
-class NoTraffic final : public TopicTraffic {
- public:
-  void produced(std::string_view, std::int64_t, std::int64_t) override {}
-  void produce_failed(std::string_view, std::int64_t) override {}
-  void fetched(std::string_view, std::int64_t) override {}
-  void fetch_failed(std::string_view) override {}
-};
 
 class ProduceAndFetch : public ::testing::Test {
  protected:

@@ -16,7 +16,8 @@ namespace {
 
 using namespace protocol;  // NOLINT: requests and responses throughout
 
-constexpr std::int8_t kTopic = 2, kAny = 1, kMatch = 2, kLiteral = 3, kPrefixed = 4, kRead = 3, kAllow = 3;
+constexpr std::int8_t kTopicResource = 2, kAny = 1, kMatch = 2, kLiteral = 3, kPrefixed = 4, kRead = 3,
+                      kAllow = 3;
 
 // Sends encoded requests to the handlers, with a real controller on simulated files.
 class SecurityApis : public ::testing::Test, protected testing::ControllerWorld {
@@ -38,7 +39,7 @@ class SecurityApis : public ::testing::Test, protected testing::ControllerWorld 
 
   static void add(CreateAclsRequest& request, const std::string& topic, std::int8_t pattern) {
     auto& creation = request.creations.emplace_back();
-    creation.resource_type = kTopic;
+    creation.resource_type = kTopicResource;
     creation.resource_name = topic;
     creation.resource_pattern_type = pattern;
     creation.principal = "User:ann";
@@ -53,7 +54,7 @@ class SecurityApis : public ::testing::Test, protected testing::ControllerWorld 
   }
   static DescribeAclsRequest about(const std::string& topic, std::int8_t pattern = kMatch) {
     DescribeAclsRequest request;
-    request.resource_type_filter = kTopic;
+    request.resource_type_filter = kTopicResource;
     request.resource_name_filter = topic;
     request.pattern_type_filter = pattern;
     request.principal_filter = std::nullopt;

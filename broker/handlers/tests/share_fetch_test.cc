@@ -7,6 +7,7 @@
 #include "api/tests/support/call.h"
 #include "broker/handlers/share_acknowledge.h"
 #include "broker/tests/support/partition_world.h"
+#include "broker/tests/support/stand_ins.h"
 #include "coordinators/delivery/tests/fake_persister.h"
 #include "records/batch_builder.h"
 
@@ -21,20 +22,8 @@ using protocol::ShareFetchResponse;
 using testing::batch_of;
 using testing::values_in;
 
-constexpr std::int16_t kVersion = 2;
+constexpr std::int16_t kShareVersion = 2;
 constexpr std::int8_t kAccept = 1, kRelease = 2, kRenew = 4;
-
-class NoTraffic final : public TopicTraffic {
- public:
-  void produced(std::string_view, std::int64_t, std::int64_t) override {}
-  void produce_failed(std::string_view, std::int64_t) override {}
-  void fetched(std::string_view, std::int64_t) override {}
-  void fetch_failed(std::string_view) override {}
-};
-
-std::int16_t code(ErrorCode error) {
-  return static_cast<std::int16_t>(error);
-}
 
 class ShareFetching : public ::testing::Test {
  protected:
@@ -102,7 +91,7 @@ class ShareFetching : public ::testing::Test {
     return request;
   }
   ShareFetchResponse fetch(const std::string& member, std::int32_t epoch) {
-    return caller.call<ShareFetchResponse>(fetch_request(member, epoch, epoch == 0), kVersion);
+    return caller.call<ShareFetchResponse>(fetch_request(member, epoch, epoch == 0), kShareVersion);
   }
   static const ShareFetchResponse::PartitionData& only(const ShareFetchResponse& response) {
     return response.responses.at(0).partitions.at(0);
@@ -135,7 +124,7 @@ class ShareFetching : public ::testing::Test {
     batch.first_offset = first;
     batch.last_offset = last;
     batch.acknowledge_types = {type};
-    return caller.call<ShareAcknowledgeResponse>(request, kVersion);
+    return caller.call<ShareAcknowledgeResponse>(request, kShareVersion);
   }
   static std::int16_t only_error(const ShareAcknowledgeResponse& response) {
     return response.responses.at(0).partitions.at(0).error_code;
@@ -186,13 +175,13 @@ TEST_F(ShareFetching, StartsAtTheConfiguredOffset) {
 TEST_F(ShareFetching, FetchWaitsForRecords) {
   auto request = fetch_request("m1", 0);
   request.max_wait_ms = 500;
-  const auto waiting = caller.send(request, kVersion);
+  const auto waiting = caller.send(request, kShareVersion);
   EXPECT_FALSE(waiting->answered());
   EXPECT_EQ(service.waiting->value(), 1);
   produce({"a"});
   ASSERT_TRUE(waiting->answered());
   EXPECT_EQ(service.waiting->value(), 0);
-  EXPECT_EQ(values(api::testing::Caller::decode<ShareFetchResponse>(*waiting, kVersion)),
+  EXPECT_EQ(values(api::testing::Caller::decode<ShareFetchResponse>(*waiting, kShareVersion)),
             (std::vector<std::string>{"a"}));
 }
 
@@ -200,12 +189,12 @@ TEST_F(ShareFetching, FetchRespondsAfterMaxWait) {
   auto request = fetch_request("m1", 0);
   request.max_wait_ms = 500;
   request.min_bytes = 1 << 20;
-  const auto waiting = caller.send(request, kVersion);
+  const auto waiting = caller.send(request, kShareVersion);
   produce({"a"});
   world.scheduler.advance_ms(499);
   EXPECT_FALSE(waiting->answered());
   world.scheduler.advance_ms(1);
-  EXPECT_EQ(values(api::testing::Caller::decode<ShareFetchResponse>(*waiting, kVersion)),
+  EXPECT_EQ(values(api::testing::Caller::decode<ShareFetchResponse>(*waiting, kShareVersion)),
             (std::vector<std::string>{"a"}));
 }
 
@@ -215,7 +204,7 @@ TEST_F(ShareFetching, FirstReadyPartitionCompletesTheFetch) {
   auto request = fetch_request("m1", 0);
   request.max_wait_ms = 500;
   request.topics.at(0).partitions.emplace_back().partition_index = 1;
-  const auto first = caller.call<ShareFetchResponse>(request, kVersion);
+  const auto first = caller.call<ShareFetchResponse>(request, kShareVersion);
   EXPECT_EQ(first.responses.at(0).partitions.at(0).acquired_records.size(), 1u);
   EXPECT_TRUE(first.responses.at(0).partitions.at(1).acquired_records.empty());
   const auto second = fetch("m1", 1);
@@ -228,10 +217,10 @@ TEST_F(ShareFetching, AReleaseWakesTheNextMember) {
   fetch("m1", 0);
   auto request = fetch_request("m2", 0);
   request.max_wait_ms = 500;
-  const auto waiting = caller.send(request, kVersion);
+  const auto waiting = caller.send(request, kShareVersion);
   EXPECT_FALSE(waiting->answered());
   EXPECT_EQ(only_error(acknowledge("m1", 1, 0, 0, kRelease)), 0);
-  const auto response = api::testing::Caller::decode<ShareFetchResponse>(*waiting, kVersion);
+  const auto response = api::testing::Caller::decode<ShareFetchResponse>(*waiting, kShareVersion);
   EXPECT_EQ(only(response).acquired_records.at(0).delivery_count, 2);
 }
 
@@ -240,7 +229,7 @@ TEST_F(ShareFetching, AnExpiredLockWakesTheNextMember) {
   fetch("m1", 0);
   auto request = fetch_request("m2", 0);
   request.max_wait_ms = 60'000;
-  const auto waiting = caller.send(request, kVersion);
+  const auto waiting = caller.send(request, kShareVersion);
   world.scheduler.advance_ms(29'999);
   EXPECT_FALSE(waiting->answered());
   world.scheduler.advance_ms(1);
@@ -262,19 +251,20 @@ TEST_F(ShareFetching, FetchProcessesAcknowledgements) {
   fetch("m1", 0);
   auto request = fetch_request("m1", 1, false);
   acknowledge_in(request, 0, 1, kAccept);
-  const auto response = caller.call<ShareFetchResponse>(request, kVersion);
+  const auto response = caller.call<ShareFetchResponse>(request, kShareVersion);
   EXPECT_EQ(only(response).acknowledge_error_code, 0);
   EXPECT_EQ(stored().records.at(1).first, 2);
   auto again = fetch_request("m1", 2, false);
   acknowledge_in(again, 5, 6, kAccept);
-  EXPECT_EQ(only(caller.call<ShareFetchResponse>(again, kVersion)).acknowledge_error_code,
+  EXPECT_EQ(only(caller.call<ShareFetchResponse>(again, kShareVersion)).acknowledge_error_code,
             code(ErrorCode::kInvalidRecordState));
 }
 
 TEST_F(ShareFetching, RejectsAcknowledgementsWithoutSession) {
   auto request = fetch_request("m1", 0);
   acknowledge_in(request, 0, 1, kAccept);
-  EXPECT_EQ(caller.call<ShareFetchResponse>(request, kVersion).error_code, code(ErrorCode::kInvalidRequest));
+  EXPECT_EQ(caller.call<ShareFetchResponse>(request, kShareVersion).error_code,
+            code(ErrorCode::kInvalidRequest));
 }
 
 TEST_F(ShareFetching, RejectsAcknowledgementsWithTooFewTypes) {
@@ -282,7 +272,7 @@ TEST_F(ShareFetching, RejectsAcknowledgementsWithTooFewTypes) {
   auto request = fetch_request("m1", 1, false);
   acknowledge_in(request, -1, INT64_MAX, kAccept);
   request.topics[0].partitions[0].acknowledgement_batches[0].acknowledge_types = {kAccept, kAccept};
-  EXPECT_EQ(only(caller.call<ShareFetchResponse>(request, kVersion)).acknowledge_error_code,
+  EXPECT_EQ(only(caller.call<ShareFetchResponse>(request, kShareVersion)).acknowledge_error_code,
             code(ErrorCode::kInvalidRequest));
 }
 
@@ -307,7 +297,7 @@ TEST_F(ShareFetching, ClosedConnectionStopsItsFetch) {
   api::testing::Caller other(dispatcher);
   auto request = fetch_request("m1", 0);
   request.max_wait_ms = 60'000;
-  const auto waiting = other.send(request, kVersion);
+  const auto waiting = other.send(request, kShareVersion);
   EXPECT_EQ(service.waiting->value(), 1);
   std::exchange(other.client().on_close, nullptr)();
   EXPECT_EQ(service.waiting->value(), 0);
@@ -318,7 +308,7 @@ TEST_F(ShareFetching, ClosedConnectionStopsItsFetch) {
 TEST_F(ShareFetching, NewSessionStopsTheOldFetch) {
   auto request = fetch_request("m1", 0);
   request.max_wait_ms = 60'000;
-  const auto waiting = caller.send(request, kVersion);
+  const auto waiting = caller.send(request, kShareVersion);
   EXPECT_EQ(fetch("m1", 0).error_code, 0);
   EXPECT_TRUE(waiting->answered());
   produce({"a"});
@@ -336,9 +326,9 @@ TEST_F(ShareFetching, FetchThatSkipsManyRecordsRespondsEarly) {
     auto request = fetch_request("m1", epoch, false);
     request.max_wait_ms = 60'000;
     request.max_records = 1;
-    const auto response = caller.send(request, kVersion);
+    const auto response = caller.send(request, kShareVersion);
     ASSERT_TRUE(response->answered()) << epoch;
-    const auto decoded = api::testing::Caller::decode<ShareFetchResponse>(*response, kVersion);
+    const auto decoded = api::testing::Caller::decode<ShareFetchResponse>(*response, kShareVersion);
     if (!decoded.responses.empty())
       got = values(decoded);  // the first response can contain only the skipped transaction
   }
@@ -350,24 +340,28 @@ TEST_F(ShareFetching, SessionLimitErrorIsDelayed) {
   fetch("m2", 0);
   auto request = fetch_request("m3", 0);
   request.max_wait_ms = 500;
-  const auto waiting = caller.send(request, kVersion);
+  const auto waiting = caller.send(request, kShareVersion);
   EXPECT_FALSE(waiting->answered());
   world.scheduler.advance_ms(500);
-  EXPECT_EQ(api::testing::Caller::decode<ShareFetchResponse>(*waiting, kVersion).error_code,
+  EXPECT_EQ(api::testing::Caller::decode<ShareFetchResponse>(*waiting, kShareVersion).error_code,
             code(ErrorCode::kShareSessionLimitReached));
 }
 
 TEST_F(ShareFetching, WrongRequestsAreRefused) {
   auto request = fetch_request("", 0);
-  EXPECT_EQ(caller.call<ShareFetchResponse>(request, kVersion).error_code, code(ErrorCode::kInvalidRequest));
+  EXPECT_EQ(caller.call<ShareFetchResponse>(request, kShareVersion).error_code,
+            code(ErrorCode::kInvalidRequest));
   request = fetch_request(std::string(37, 'm'), 0);
-  EXPECT_EQ(caller.call<ShareFetchResponse>(request, kVersion).error_code, code(ErrorCode::kInvalidRequest));
+  EXPECT_EQ(caller.call<ShareFetchResponse>(request, kShareVersion).error_code,
+            code(ErrorCode::kInvalidRequest));
   request = fetch_request("m1", 0);
   request.group_id.reset();
-  EXPECT_EQ(caller.call<ShareFetchResponse>(request, kVersion).error_code, code(ErrorCode::kInvalidRequest));
+  EXPECT_EQ(caller.call<ShareFetchResponse>(request, kShareVersion).error_code,
+            code(ErrorCode::kInvalidRequest));
   request = fetch_request("m1", 0);
   request.is_renew_ack = true;
-  EXPECT_EQ(caller.call<ShareFetchResponse>(request, kVersion).error_code, code(ErrorCode::kInvalidRequest));
+  EXPECT_EQ(caller.call<ShareFetchResponse>(request, kShareVersion).error_code,
+            code(ErrorCode::kInvalidRequest));
   show(0);
   EXPECT_EQ(fetch("m1", 0).error_code, code(ErrorCode::kUnsupportedVersion));
 }
@@ -375,7 +369,7 @@ TEST_F(ShareFetching, WrongRequestsAreRefused) {
 TEST_F(ShareFetching, UnknownAndDeletedTopicsHavePartitionErrors) {
   auto request = fetch_request("m1", 0);
   request.topics.at(0).topic_id = Uuid::random(*world.random);
-  EXPECT_EQ(only(caller.call<ShareFetchResponse>(request, kVersion)).error_code,
+  EXPECT_EQ(only(caller.call<ShareFetchResponse>(request, kShareVersion)).error_code,
             code(ErrorCode::kUnknownTopicId));
   produce({"a"});
   fetch("m2", 0);
@@ -392,7 +386,7 @@ TEST_F(ShareFetching, UnknownAndDeletedTopicsHavePartitionErrors) {
   late.topics.emplace_back().topic_id = id;
   auto& batch = late.topics[0].partitions.emplace_back().acknowledgement_batches.emplace_back();
   batch.acknowledge_types = {kAccept};
-  EXPECT_EQ(only_error(caller.call<ShareAcknowledgeResponse>(late, kVersion)),
+  EXPECT_EQ(only_error(caller.call<ShareAcknowledgeResponse>(late, kShareVersion)),
             code(ErrorCode::kUnknownTopicId));
 }
 
@@ -403,7 +397,7 @@ TEST_F(ShareFetching, RecordLimitCoversAllPartitions) {
   request.topics.at(0).partitions.emplace_back().partition_index = 1;
   request.share_acquire_mode = 1;
   request.max_records = 4;
-  const auto response = caller.call<ShareFetchResponse>(request, kVersion);
+  const auto response = caller.call<ShareFetchResponse>(request, kShareVersion);
   ASSERT_EQ(response.responses.at(0).partitions.size(), 2u);
   EXPECT_EQ(response.responses[0].partitions[0].acquired_records.at(0).last_offset, 2);
   EXPECT_EQ(response.responses[0].partitions[1].acquired_records.at(0).last_offset, 0);
@@ -413,10 +407,11 @@ TEST_F(ShareFetching, SendsOnlyBatchesWithAcquiredRecords) {
   for (const char* value : {"a", "b", "c", "d"}) produce({value});
   auto request = fetch_request("m1", 0);
   request.max_records = 2;
-  EXPECT_EQ(values(caller.call<ShareFetchResponse>(request, kVersion)), (std::vector<std::string>{"a", "b"}));
+  EXPECT_EQ(values(caller.call<ShareFetchResponse>(request, kShareVersion)),
+            (std::vector<std::string>{"a", "b"}));
   request = fetch_request("m2", 0);
   request.max_records = 1;
-  EXPECT_EQ(values(caller.call<ShareFetchResponse>(request, kVersion)), (std::vector<std::string>{"c"}));
+  EXPECT_EQ(values(caller.call<ShareFetchResponse>(request, kShareVersion)), (std::vector<std::string>{"c"}));
 }
 
 TEST_F(ShareFetching, FailedWriteKeepsTheRecordAcquired) {

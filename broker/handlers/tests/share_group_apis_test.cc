@@ -12,6 +12,7 @@
 #include "broker/options/all_options.h"
 #include "broker/served_apis.h"
 #include "broker/tests/support/partition_world.h"
+#include "broker/tests/support/stand_ins.h"
 #include "common/text.h"
 #include "controller/image/image_builder.h"
 #include "coordinators/runtime/tests/memory_log.h"
@@ -41,11 +42,7 @@ using namespace protocol;  // NOLINT: requests and responses of a dozen APIs
 using share::SharePartitionKey;
 using share::StateResult;
 
-constexpr std::int32_t kPartitions = 3;
-
-std::int16_t code(ErrorCode error) {
-  return static_cast<std::int16_t>(error);
-}
+constexpr std::int32_t kShareGroupPartitions = 3;
 
 class MemoryPersister final : public share::Persister {
  public:
@@ -81,11 +78,6 @@ class MemoryPersister final : public share::Persister {
   ErrorCode error = ErrorCode::kNone;
 };
 
-class NoTopics final : public TopicCreator {
- public:
-  void create(std::vector<std::string>, std::move_only_function<void(Outcome)> done) override { done({}); }
-};
-
 class ShareGroupApis : public ::testing::Test {
  protected:
   void SetUp() override {
@@ -93,7 +85,7 @@ class ShareGroupApis : public ::testing::Test {
     groups_.use_persister(persister_);
     add_group_apis(apis_, groups_, metadata_, lookup_);
     add_share_group_apis(apis_, service_);
-    for (std::int32_t i = 0; i < kPartitions; ++i) groups_.on_leader(i, 0);
+    for (std::int32_t i = 0; i < kShareGroupPartitions; ++i) groups_.on_leader(i, 0);
     world_.scheduler.run_pending();
     set_share_version(1);
   }
@@ -175,8 +167,11 @@ class ShareGroupApis : public ::testing::Test {
 
   testing::PartitionWorld world_;
   coordination::MemoryLog log_;
-  groups::GroupCoordinator groups_{
-      {.offsets_topic_partitions = kPartitions}, world_.clock, *world_.random, world_.scheduler, log_};
+  groups::GroupCoordinator groups_{{.offsets_topic_partitions = kShareGroupPartitions},
+                                   world_.clock,
+                                   *world_.random,
+                                   world_.scheduler,
+                                   log_};
   MetadataCache metadata_;
   MemoryPersister persister_;
   NoTopics topics_;

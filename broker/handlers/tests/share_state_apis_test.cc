@@ -6,6 +6,7 @@
 #include "broker/partition/partition_log.h"
 #include "broker/served_apis.h"
 #include "broker/tests/support/partition_world.h"
+#include "broker/tests/support/stand_ins.h"
 #include "coordinators/internal_topics.h"
 #include "coordinators/share/coordinator.h"
 #include "records/batch.h"
@@ -15,16 +16,12 @@ namespace {
 
 using namespace protocol;  // NOLINT: requests and responses on every line
 
-constexpr std::int32_t kPartitions = 3;
-
-std::int16_t code(ErrorCode error) {
-  return static_cast<std::int16_t>(error);
-}
+constexpr std::int32_t kStatePartitions = 3;
 
 class ShareStateApis : public ::testing::Test {
  protected:
   void SetUp() override {
-    world.create_topic(std::string(kShareGroupStateTopic), kPartitions);
+    world.create_topic(std::string(kShareGroupStateTopic), kStatePartitions);
     world.create_topic("orders", 2);
     start(records::Codec::kNone);
   }
@@ -33,10 +30,10 @@ class ShareStateApis : public ::testing::Test {
     log_ = std::make_unique<PartitionLog>(*world.partitions, world.clock, std::string(kShareGroupStateTopic),
                                           0, 1 << 20, codec);
     coordinator = std::make_unique<share::ShareStateCoordinator>(
-        share::ShareStateSettings{.topic_partitions = kPartitions}, world.clock, world.scheduler, *log_);
+        share::ShareStateSettings{.topic_partitions = kStatePartitions}, world.clock, world.scheduler, *log_);
     coordinator->set_cluster(world.image());
-    coordinator->set_partition_count(kPartitions);
-    for (std::int32_t i = 0; i < kPartitions; ++i)
+    coordinator->set_partition_count(kStatePartitions);
+    for (std::int32_t i = 0; i < kStatePartitions; ++i)
       coordinator->on_leader(i, (*world.partitions->find(kShareGroupStateTopic, i))->leader_epoch());
     world.scheduler.run_pending();
     apis_ = std::make_unique<api::ApiTable>();

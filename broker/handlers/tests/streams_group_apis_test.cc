@@ -9,6 +9,7 @@
 #include "broker/options/all_options.h"
 #include "broker/served_apis.h"
 #include "broker/tests/support/partition_world.h"
+#include "broker/tests/support/stand_ins.h"
 #include "controller/image/image_builder.h"
 #include "coordinators/runtime/tests/memory_log.h"
 #include "protocol/messages/delete_groups_request.h"
@@ -33,16 +34,7 @@ namespace {
 
 using namespace protocol;  // NOLINT: requests and responses of a dozen APIs
 
-constexpr std::int32_t kPartitions = 3;
-
-std::int16_t code(ErrorCode error) {
-  return static_cast<std::int16_t>(error);
-}
-
-class NoTopics final : public TopicCreator {
- public:
-  void create(std::vector<std::string>, std::move_only_function<void(Outcome)> done) override { done({}); }
-};
+constexpr std::int32_t kStreamsPartitions = 3;
 
 class StreamsGroupApis : public ::testing::Test {
  protected:
@@ -50,7 +42,7 @@ class StreamsGroupApis : public ::testing::Test {
     world_.create_topic("lines", 2);
     add_group_apis(apis_, groups_, metadata_, lookup_);
     add_streams_group_apis(apis_, service_);
-    for (std::int32_t i = 0; i < kPartitions; ++i) groups_.on_leader(i, 0);
+    for (std::int32_t i = 0; i < kStreamsPartitions; ++i) groups_.on_leader(i, 0);
     world_.scheduler.run_pending();
     show(1);
   }
@@ -135,7 +127,7 @@ class StreamsGroupApis : public ::testing::Test {
   testing::PartitionWorld world_;
   coordination::MemoryLog log_;
   groups::GroupCoordinator groups_{
-      {.offsets_topic_partitions = kPartitions}, world_.clock, *world_.random, world_.scheduler, log_};
+      {.offsets_topic_partitions = kStreamsPartitions}, world_.clock, *world_.random, world_.scheduler, log_};
   MetadataCache metadata_;
   NoTopics no_topics_;
   AdvertisedAddresses addresses_;

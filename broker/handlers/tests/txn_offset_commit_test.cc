@@ -20,10 +20,10 @@ using protocol::TxnOffsetCommitRequest;
 using protocol::TxnOffsetCommitResponse;
 using transactions::TransactionGate;
 
-constexpr std::int32_t kPartitions = 2;
+constexpr std::int32_t kCommitPartitions = 2;
 constexpr std::int16_t kOldErrors = 3, kAbortable = 4, kAdding = 5;
 
-ErrorCode error_of(std::int16_t code) {
+ErrorCode commit_error_of(std::int16_t code) {
   return static_cast<ErrorCode>(code);
 }
 
@@ -35,7 +35,7 @@ class TxnOffsetCommit : public ::testing::Test {
     log.cleanup_compact = true;
     log.cleanup_delete = false;
     rules.log = std::make_shared<storage::LogConfig>(log);
-    world.create_topic(std::string(kGroupMetadataTopic), kPartitions, rules);
+    world.create_topic(std::string(kGroupMetadataTopic), kCommitPartitions, rules);
     world.create_topic("orders", 2);
     metadata.set(world.image());
     apis_.add<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(
@@ -53,9 +53,9 @@ class TxnOffsetCommit : public ::testing::Test {
     log_ =
         std::make_unique<PartitionLog>(*world.partitions, world.clock, std::string(kGroupMetadataTopic), 0);
     groups = std::make_unique<groups::GroupCoordinator>(
-        groups::GroupSettings{.offsets_topic_partitions = kPartitions}, world.clock, *world.random,
+        groups::GroupSettings{.offsets_topic_partitions = kCommitPartitions}, world.clock, *world.random,
         world.scheduler, *log_);
-    for (std::int32_t i = 0; i < kPartitions; ++i)
+    for (std::int32_t i = 0; i < kCommitPartitions; ++i)
       groups->on_leader(i, (*world.partitions->find(kGroupMetadataTopic, i))->leader_epoch());
     world.scheduler.run_pending();
     markers = std::make_unique<MarkerWriter>(
@@ -91,8 +91,8 @@ class TxnOffsetCommit : public ::testing::Test {
     const auto response = caller.call<TxnOffsetCommitResponse>(request, version);
     const auto& partitions = response.topics.at(0).partitions;
     EXPECT_EQ(partitions.at(1).partition_index, 9);
-    EXPECT_EQ(error_of(partitions.at(1).error_code), ErrorCode::kUnknownTopicOrPartition);
-    return error_of(partitions.at(0).error_code);
+    EXPECT_EQ(commit_error_of(partitions.at(1).error_code), ErrorCode::kUnknownTopicOrPartition);
+    return commit_error_of(partitions.at(0).error_code);
   }
   ErrorCode end(bool commits, std::int16_t epoch = 0, std::int32_t coordinator_epoch = 0,
                 std::int16_t transaction_version = 0) {
@@ -142,7 +142,7 @@ TEST_F(TxnOffsetCommit, IsPendingUntilTheMarkerAtEveryVersion) {
   for (std::int16_t version = 0; version <= 5; ++version) {
     const std::int64_t offset = 10 + version;
     EXPECT_EQ(commit(request_of(offset), version), ErrorCode::kNone) << version;
-    EXPECT_EQ(error_of(fetched(true).error_code), ErrorCode::kUnstableOffsetCommit);
+    EXPECT_EQ(commit_error_of(fetched(true).error_code), ErrorCode::kUnstableOffsetCommit);
     EXPECT_EQ(fetched().committed_offset, version == 0 ? -1 : offset - 1);
     EXPECT_EQ(end(true), ErrorCode::kNone);
     EXPECT_EQ(fetched(true).committed_offset, offset);
@@ -195,8 +195,8 @@ TEST_F(TxnOffsetCommit, FailsIfAMarkerIsWrittenDuringVerification) {
   ASSERT_EQ(end(false), ErrorCode::kNone);
   gate.answer(ErrorCode::kNone);
   const auto response = api::testing::Caller::decode<TxnOffsetCommitResponse>(*parked, kAdding);
-  EXPECT_EQ(error_of(response.topics.at(0).partitions.at(0).error_code), ErrorCode::kInvalidTxnState);
-  EXPECT_EQ(error_of(fetched(true).error_code), ErrorCode::kNone);
+  EXPECT_EQ(commit_error_of(response.topics.at(0).partitions.at(0).error_code), ErrorCode::kInvalidTxnState);
+  EXPECT_EQ(commit_error_of(fetched(true).error_code), ErrorCode::kNone);
 }
 
 TEST_F(TxnOffsetCommit, OldEpochsOfProducerAndCoordinatorAreRefused) {
@@ -211,7 +211,7 @@ TEST_F(TxnOffsetCommit, PendingOffsetsSurviveARestart) {
   ASSERT_EQ(commit(request_of(5)), ErrorCode::kNone);
   for (const bool clean : {true, false}) {
     restart(clean);
-    EXPECT_EQ(error_of(fetched(true).error_code), ErrorCode::kUnstableOffsetCommit);
+    EXPECT_EQ(commit_error_of(fetched(true).error_code), ErrorCode::kUnstableOffsetCommit);
     EXPECT_EQ(fetched().committed_offset, -1);
   }
   EXPECT_EQ(end(true), ErrorCode::kNone);
@@ -245,7 +245,7 @@ TEST_F(TxnOffsetCommit, SkipsVerificationWithoutExistingPartitions) {
   request.topics[0].name = "ghost";
   const auto response = caller.call<TxnOffsetCommitResponse>(request, kAdding);
   for (const auto& partition : response.topics.at(0).partitions)
-    EXPECT_EQ(error_of(partition.error_code), ErrorCode::kUnknownTopicOrPartition);
+    EXPECT_EQ(commit_error_of(partition.error_code), ErrorCode::kUnknownTopicOrPartition);
   EXPECT_EQ(gate.asked, 0);
 }
 

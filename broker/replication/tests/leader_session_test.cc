@@ -12,7 +12,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-constexpr std::int16_t kVersion = 17;
+constexpr std::int16_t kFetchVersion = 17;
 
 ReplicaKey key(std::uint64_t number) {
   return {Uuid::reserved(static_cast<std::uint8_t>(100 + number / 4)), static_cast<std::int32_t>(number % 4)};
@@ -45,7 +45,7 @@ TEST(LeaderSessionTest, TheLeaderAlwaysKnowsWhatIsWanted) {
         continue;
       }
       if (random->below(30) == 0) sessions.remove(request.session_id);
-      const auto plan = FetchPlan::make(request, kVersion, sessions);
+      const auto plan = FetchPlan::make(request, kFetchVersion, sessions);
       if (!plan) {
         EXPECT_EQ(plan.error(), ErrorCode::kFetchSessionIdNotFound);
         EXPECT_FALSE(session.answered(plan.error(), 0));

@@ -32,7 +32,7 @@ using storage::CrashLoss;
 using storage::SimulatedFileSystem;
 
 constexpr std::int32_t kReplicas = 3;
-constexpr const char* kTopic = "t";
+constexpr const char* kSimulatedTopic = "t";
 constexpr std::int64_t kLagMs = 600;  // replica.lag.time.max.ms
 constexpr std::int64_t kSessionMs = 400;
 constexpr std::int64_t kHeartbeatMs = 50;
@@ -53,7 +53,7 @@ class Replicas {
     }
     run(3 * kHeartbeatMs);
     controller::CreateTopicsCommand command;
-    command.topics.emplace_back().name = kTopic;
+    command.topics.emplace_back().name = kSimulatedTopic;
     command.topics.back().partitions = 1;
     command.topics.back().replication_factor = kReplicas;
     const auto created =
@@ -124,7 +124,7 @@ class Replicas {
   std::size_t acknowledged() const { return acknowledged_.size(); }
   // For the message of a failure.
   std::string describe() {
-    const auto* now = node_.image().topic(kTopic)->partition(0);
+    const auto* now = node_.image().topic(kSimulatedTopic)->partition(0);
     std::string text = concat("leader ", now->leader, " in epoch ", now->leader_epoch, ", in sync:");
     for (const std::int32_t id : now->isr) text += concat(" ", id);
     for (std::int32_t id = 1; id <= kReplicas; ++id) {
@@ -138,7 +138,7 @@ class Replicas {
     return text;
   }
   void check_end() {
-    const auto topic = node_.image().topic(kTopic);
+    const auto topic = node_.image().topic(kSimulatedTopic);
     EXPECT_EQ(topic->partition(0)->isr.size(), 3u) << "ThePartitionRecovers";
     const std::vector<std::string> first = values(1);
     for (const std::int32_t id : {2, 3}) EXPECT_EQ(values(id), first) << "ReplicasAgree: broker " << id;
@@ -168,7 +168,7 @@ class Replicas {
   Machine& at(std::int32_t id) { return machines_[static_cast<std::size_t>(id) - 1]; }
   std::shared_ptr<Partition> replica(std::int32_t id) {
     if (!at(id).partitions) return nullptr;
-    const auto found = at(id).partitions->find(kTopic, 0);
+    const auto found = at(id).partitions->find(kSimulatedTopic, 0);
     return found ? *found : nullptr;
   }
   bool is_lucky() const { return random_->below(100) >= faults_; }
@@ -208,7 +208,7 @@ class Replicas {
     Machine& machine = at(id);
     ++machine.life;
     machine.has_bad_disk = false;
-    const auto topic = node_.image().topic(kTopic);
+    const auto topic = node_.image().topic(kSimulatedTopic);
     // Kafka's records survive a loss of power on other brokers only.
     const bool has_copies = topic && std::ranges::count_if(topic->partition(0)->isr, [&](std::int32_t other) {
                                        return other != id && at(other).partitions && !at(other).is_cut_off;
@@ -246,12 +246,12 @@ class Replicas {
       fetch(id, *partition, *leader);
   }
   void see(Machine& machine, std::shared_ptr<const MetadataImage> image) {
-    const bool is_first = !machine.image->topic(kTopic) && machine.image->offset() < 0;
+    const bool is_first = !machine.image->topic(kSimulatedTopic) && machine.image->offset() < 0;
     machine.image = std::move(image);
     if (is_first)
       machine.partitions->apply_all(*machine.image);
     else
-      machine.partitions->apply_topic(*machine.image, kTopic);
+      machine.partitions->apply_topic(*machine.image, kSimulatedTopic);
   }
   void beat(std::int32_t id) {
     Machine& machine = at(id);
@@ -310,7 +310,7 @@ class Replicas {
     const int number = machine.fetch = ++fetches_;
     const Partition::Position position = partition.position();
     FetchPartition want;
-    want.key = {FetchTopic(partition.topic_id(), kTopic), 0};
+    want.key = {FetchTopic(partition.topic_id(), kSimulatedTopic), 0};
     want.fetch_offset = position.offset;
     want.last_fetched_epoch = position.last_epoch;
     want.log_start_offset = position.log_start_offset;

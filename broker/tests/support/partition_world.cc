@@ -26,7 +26,7 @@ void PartitionWorld::open() {
   logs = std::make_unique<storage::LogManager>(*files_, clock, *random, config);
   const auto opened = logs->open_directories("test-cluster", kBrokerId);
   EXPECT_TRUE(opened) << opened.error().message;
-  EXPECT_TRUE(logs->load({std::make_shared<storage::LogConfig>(), {}, {}}));
+  EXPECT_TRUE(logs->load({std::make_shared<storage::LogConfig>(), {}, {}, {}}));
   partitions = std::make_unique<PartitionManager>(
       kBrokerId, *logs,
       [this](const std::string& topic) {

@@ -24,6 +24,6 @@ def test_requests_with_content(options, tmp_path, stack):
     service = Service("kafka", tmp_path, [])
     stack.callback(service.stop)
     start_brokers(service, [kafka])
-    gtest.run(ROOT / "build/dev/apps_tests",
+    gtest.run(ROOT / "build/release/apps_tests",
               "ProxyEquivalenceTest.RequestsWithContentAreAnsweredAsByTheBroker",
               [word for word in options.word if not word.isdigit()], PROXY_TEST_UPSTREAM=str(kafka.port))

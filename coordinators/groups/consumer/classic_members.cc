@@ -11,7 +11,7 @@
 namespace barnabas::groups::consumer {
 namespace {
 
-const Logger logger("broker.groups.consumer.Protocol");
+const Logger members_logger("broker.groups.consumer.Protocol");
 
 bool speaks_with_all(const Group& group, const JoinCommand& command) {
   if (command.protocol_type != kConsumerProtocolType) return false;
@@ -136,10 +136,10 @@ LeaveReply Protocol::leave_classic(const LeaveCommand& command, const Group& gro
     if (member == nullptr) error = ErrorCode::kUnknownMemberId;
     reply.members.push_back({one.member_id, one.instance_id, error});
     if (error != ErrorCode::kNone) continue;
-    logger.info("[GroupId ", group.id(), "] Member ", member->id,
-                " has left group through explicit `LeaveGroup` request; client "
-                "reason: ",
-                one.reason);
+    members_logger.info("[GroupId ", group.id(), "] Member ", member->id,
+                        " has left group through explicit `LeaveGroup` request; client "
+                        "reason: ",
+                        one.reason);
     if (std::find(leaving.begin(), leaving.end(), member) == leaving.end()) leaving.push_back(member);
   }
   if (leaving.empty()) return reply;
@@ -194,7 +194,7 @@ HeartbeatReply Protocol::upgrade(const HeartbeatCommand& command, const ClassicG
     if (id == command.member_id) continue;
     start_session(timers(group->id(), id), group->id(), id, member.classic->session_timeout_ms, now);
   }
-  logger.info("[GroupId ", classic.id(), "] Converted the classic group to a consumer group.");
+  members_logger.info("[GroupId ", classic.id(), "] Converted the classic group to a consumer group.");
   return reply;
 }
 
@@ -226,7 +226,7 @@ bool Protocol::downgrade(const Group& group, const std::vector<const Member*>& l
     reason = "static member replacement with different subscription";
   }
   downgrade_ = Downgrade{downgraded(group, leaving, *view_(), now.wall_ms), reason};
-  logger.info("[GroupId ", group.id(), "] Converted the consumer group to a classic group.");
+  members_logger.info("[GroupId ", group.id(), "] Converted the consumer group to a classic group.");
   return true;
 }
 

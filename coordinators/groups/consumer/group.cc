@@ -8,7 +8,7 @@
 namespace barnabas::groups::consumer {
 namespace {
 
-const Logger logger("broker.groups.consumer.Group");
+const Logger consumer_group_logger("broker.groups.consumer.Group");
 
 void add_count(Subscriptions& subscriptions, const std::string& topic, std::int32_t names,
                std::int32_t regexes) {
@@ -210,8 +210,9 @@ void Group::occupy(const Assigned& assigned, std::int32_t epoch) {
       const auto [place, is_free] = epochs.try_emplace(partition, epoch);
       if (is_free) continue;
       if (place->second >= epoch) {
-        logger.error("[GroupId ", id_, "] Cannot set the epoch of ", topic.to_string(), "-", partition,
-                     " to ", epoch, " because the partition is still owned at epoch ", place->second, ".");
+        consumer_group_logger.error("[GroupId ", id_, "] Cannot set the epoch of ", topic.to_string(), "-",
+                                    partition, " to ", epoch,
+                                    " because the partition is still owned at epoch ", place->second, ".");
       }
       place->second = std::max(place->second, epoch);
     }

@@ -14,7 +14,7 @@
 namespace barnabas::groups::consumer {
 namespace {
 
-const Logger logger("broker.groups.consumer.Protocol");
+const Logger consumer_heartbeat_logger("broker.groups.consumer.Protocol");
 
 // Delays the answer to a changed subscription about as long as Kafka takes. librdkafka 2.15 loses its
 // subscription if partitions are revoked while the application, which has just changed the subscription,
@@ -121,8 +121,8 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
   std::optional<MemberReply> find_dynamic_member() {
     if (auto refused = start_from(group_.find(id_), id_)) return refused;
     if (joins()) {
-      logger.info("[GroupId ", group_.id(), "] Member ", id_,
-                  " joins the consumer group using the consumer protocol.");
+      consumer_heartbeat_logger.info("[GroupId ", group_.id(), "] Member ", id_,
+                                     " joins the consumer group using the consumer protocol.");
     }
     return check_epoch();
   }
@@ -135,8 +135,8 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
     if (is_new && known != nullptr) return replace_static_member(*known);
     if (is_new) {
       start_from(group_.find(id_), id_);
-      logger.info("[GroupId ", group_.id(), "] Static member ", id_, " with instance id ", instance_id,
-                  " joins the consumer group using the consumer protocol.");
+      consumer_heartbeat_logger.info("[GroupId ", group_.id(), "] Static member ", id_, " with instance id ",
+                                     instance_id, " joins the consumer group using the consumer protocol.");
       return std::nullopt;
     }
     if (auto refused = refuse_instance(known, id_, instance_id)) return refused;
@@ -168,10 +168,11 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
     records_.push_back(member_record(group_.id(), fresh_));
     records_.push_back(target_record(group_.id(), id_, group_.target(old.id)));
     records_.push_back(current_record(group_.id(), fresh_));
-    logger.info("[GroupId ", group_.id(), "] Static member with instance id ", *old.instance_id,
-                " re-joins the consumer group using the consumer protocol. "
-                "Created a new member ",
-                id_, " to replace the existing member ", old.id, ".");
+    consumer_heartbeat_logger.info("[GroupId ", group_.id(), "] Static member with instance id ",
+                                   *old.instance_id,
+                                   " re-joins the consumer group using the consumer protocol. "
+                                   "Created a new member ",
+                                   id_, " to replace the existing member ", old.id, ".");
     return std::nullopt;
   }
 
@@ -250,7 +251,7 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
     if (group_.find(updated_.id) == nullptr && !takes_place) ++members;
     homogeneous_ = is_homogeneous(regexes, subscriptions, members);
     const std::uint64_t hash = protocol_.hashes_.of(subscriptions, *cluster_);
-    update_epoch<EpochRecord>(logger, raise, hash, cluster_->version());
+    update_epoch<EpochRecord>(consumer_heartbeat_logger, raise, hash, cluster_->version());
     soft_.timing = timing_;
     if (group_.has_partition_metadata()) records_.push_back(tombstone<PartitionMetadataRecord>(group_.id()));
   }
@@ -273,8 +274,8 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
     target_epoch_ = epoch_;
     target_ =
         assign_target(group_, updated_, epoch_, homogeneous_, *assignor, *cluster_, now_.wall_ms, records_);
-    logger.info("[GroupId ", group_.id(), "] Computed a new target assignment for epoch ", epoch_, " with '",
-                assignor->name(), "' assignor.");
+    consumer_heartbeat_logger.info("[GroupId ", group_.id(), "] Computed a new target assignment for epoch ",
+                                   epoch_, " with '", assignor->name(), "' assignor.");
   }
 
   std::optional<MemberReply> take_assignment(bool subscription_changed) {

@@ -9,7 +9,7 @@
 namespace barnabas::groups::consumer {
 namespace {
 
-const Logger logger("broker.groups.consumer.Protocol");
+const Logger consumer_leave_logger("broker.groups.consumer.Protocol");
 
 // Enough to recognize members that return within milliseconds.
 constexpr std::size_t kRememberedLeavers = 16;
@@ -41,7 +41,7 @@ HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Instant now, Rec
   auto reply = accepted<HeartbeatReply>(member->id, command.member_epoch);
   reply.delay_ms = kGoodbyeDelayMs;
   if (command.member_epoch == kLeaveEpoch) {
-    logger.info("[GroupId ", group.id(), "] Member ", member->id, " left the consumer group.");
+    consumer_leave_logger.info("[GroupId ", group.id(), "] Member ", member->id, " left the consumer group.");
     std::deque<std::string>& left = soft_[group.id()].left;
     left.push_back(member->id);
     if (left.size() > kRememberedLeavers) left.pop_front();
@@ -49,8 +49,8 @@ HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Instant now, Rec
     fence(group, {member}, now, records);
     return reply;
   }
-  logger.info("[GroupId ", group.id(), "] Static member ", member->id, " with instance id ",
-              *member->instance_id, " temporarily left the consumer group.");
+  consumer_leave_logger.info("[GroupId ", group.id(), "] Static member ", member->id, " with instance id ",
+                             *member->instance_id, " temporarily left the consumer group.");
   Member away = *member;
   away.epoch = kStaticLeaveEpoch;
   away.pending_revocation.clear();
@@ -78,7 +78,7 @@ void Protocol::fence(const Group& group, const std::vector<const Member*>& membe
     if (const ResolvedRegex* resolved = group.resolved(regex)) add_regex(subscriptions, *resolved, -1);
   }
   const std::uint64_t hash = hashes_.of(subscriptions, *view_());
-  raise_epoch<EpochRecord>(logger, group.id(), group.epoch() + 1, hash, records);
+  raise_epoch<EpochRecord>(consumer_leave_logger, group.id(), group.epoch() + 1, hash, records);
 }
 
 std::optional<Expressions> Protocol::expressions(const std::string& group_id) {
@@ -121,7 +121,7 @@ void Protocol::resolve(const Expressions& expressions, MatchingTopics&& found, I
   const std::uint64_t hash = hashes_.of(subscriptions, *cluster);
   if (!raise && hash == group.metadata_hash()) return;
   const std::int32_t epoch = group.epoch() + 1;
-  raise_epoch<EpochRecord>(logger, group.id(), epoch, hash, records);
+  raise_epoch<EpochRecord>(consumer_leave_logger, group.id(), epoch, hash, records);
   causes_.note(group.id(), "Other topics match the regular expressions of the group.", now);
   soft.set_checked(cluster->version(), epoch);
   soft.timing = cluster->timing(group.id());
@@ -132,15 +132,15 @@ void Protocol::resolve(const Expressions& expressions, MatchingTopics&& found, I
 void Protocol::run(const TimerEvent& event, Instant now, Records& records) {
   const Member* member = overdue_member(event);
   if (member == nullptr) return;
-  logger.info("[GroupId ", event.group_id, "] Member ", member->id, " fenced from the group because ",
-              timeout_reason(event, *member));
+  consumer_leave_logger.info("[GroupId ", event.group_id, "] Member ", member->id,
+                             " fenced from the group because ", timeout_reason(event, *member));
   note_timeout(event, *member, now);
   fence(*find(event.group_id), {member}, now, records);
 }
 
 void Protocol::loaded(Instant now) {
   const auto timeout_ms = [this](const std::string& id) { return view_()->timing(id).session_timeout_ms; };
-  start_sessions(logger, kGroupType, timeout_ms, now);
+  start_sessions(consumer_leave_logger, kGroupType, timeout_ms, now);
   start_rebalances(now);
 }
 

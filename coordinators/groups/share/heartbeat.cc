@@ -13,7 +13,7 @@
 namespace barnabas::groups::share {
 namespace {
 
-const Logger logger("broker.groups.share.Protocol");
+const Logger share_heartbeat_logger("broker.groups.share.Protocol");
 
 // The length of a UUID as text (KafkaApis.isMemberIdValid).
 constexpr std::size_t kMaxMemberIdUnits = 36;
@@ -88,8 +88,8 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
     if (auto refused = start_from(known, id)) return refused;
     if (auto refused = check_epoch(*before_, command_.member_epoch)) return refused;
     if (joins()) {
-      logger.info("[GroupId ", group_.id(), "] Member ", id,
-                  " joins the share group using the share protocol.");
+      share_heartbeat_logger.info("[GroupId ", group_.id(), "] Member ", id,
+                                  " joins the share group using the share protocol.");
     }
     return std::nullopt;
   }
@@ -103,7 +103,7 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
     if (group_.target_epoch() >= epoch_) raise |= assignment_pending(group_, *cluster_);
     if (!raise && soft_.is_checked(cluster_->version(), epoch_)) return false;
     const std::uint64_t hash = protocol_.hashes_.of(subscriptions_, *cluster_);
-    return update_epoch<EpochRecord>(logger, raise, hash, cluster_->version());
+    return update_epoch<EpochRecord>(share_heartbeat_logger, raise, hash, cluster_->version());
   }
 
   void update_target() {
@@ -118,7 +118,8 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
     const bool homogeneous = consumer::is_homogeneous({}, subscriptions_, members);
     target_epoch_ = epoch_;
     target_ = assign_target(group_, updated_, epoch_, homogeneous, *cluster_, now_.wall_ms, records_);
-    logger.info("[GroupId ", group_.id(), "] Computed a new target assignment for epoch ", epoch_, ".");
+    share_heartbeat_logger.info("[GroupId ", group_.id(), "] Computed a new target assignment for epoch ",
+                                epoch_, ".");
   }
 
   // Takes effect at once, because members of a share group do not wait for each other.

@@ -7,7 +7,7 @@
 namespace barnabas::groups::share {
 namespace {
 
-const Logger logger("broker.groups.share.Protocol");
+const Logger share_leave_logger("broker.groups.share.Protocol");
 
 }  // namespace
 
@@ -16,7 +16,7 @@ HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Instant now, Rec
   if (group == nullptr) return not_found("Group", command.group_id);
   const Member* member = group->find(command.member_id);
   if (member == nullptr) return unknown_member(command.member_id, group->id());
-  logger.info("[GroupId ", group->id(), "] Member ", member->id, " left the share group.");
+  share_leave_logger.info("[GroupId ", group->id(), "] Member ", member->id, " left the share group.");
   note_left(group->id(), *member, now);
   fence(*group, *member, records);
   return accepted<HeartbeatReply>(command.member_id, command.member_epoch);
@@ -25,15 +25,15 @@ HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Instant now, Rec
 void Protocol::fence(const Group& group, const Member& member, Records& records) {
   add_member_tombstones<CurrentRecord, TargetRecord, MemberRecord>(group.id(), member.id, records);
   const std::uint64_t hash = hashes_.of(group.subscriptions_with(&member, nullptr), *view_());
-  raise_epoch<EpochRecord>(logger, group.id(), group.epoch() + 1, hash, records);
+  raise_epoch<EpochRecord>(share_leave_logger, group.id(), group.epoch() + 1, hash, records);
   cancel(group.id(), member.id);
 }
 
 void Protocol::run(const TimerEvent& event, Instant now, Records& records) {
   const Member* member = overdue_member(event);
   if (member == nullptr) return;
-  logger.info("[GroupId ", event.group_id, "] Member ", member->id,
-              " fenced from the group because the member session expired.");
+  share_leave_logger.info("[GroupId ", event.group_id, "] Member ", member->id,
+                          " fenced from the group because the member session expired.");
   note_timeout(event, *member, now);
   fence(*find(event.group_id), *member, records);
 }
@@ -42,7 +42,7 @@ void Protocol::loaded(Instant now) {
   const auto timeout_ms = [this](const std::string& id) {
     return view_()->share_timing(id).session_timeout_ms;
   };
-  start_sessions(logger, kGroupType, timeout_ms, now);
+  start_sessions(share_leave_logger, kGroupType, timeout_ms, now);
 }
 
 }  // namespace barnabas::groups::share

@@ -10,7 +10,7 @@
 namespace barnabas::groups::share {
 namespace {
 
-const Logger logger("broker.groups.share.Protocol");
+const Logger states_logger("broker.groups.share.Protocol");
 
 // Handles one topic of AlterShareGroupOffsets. Adds its valid partitions to `starting` and `out`.
 AlteredTopic alter_topic(const AlterTopic& topic, const consumer::ClusterView& cluster, StateTopics& starting,
@@ -134,8 +134,8 @@ void Protocol::states_made(const std::string& group_id, const TopicPartitions& m
   next.made(made, *view_());
   next.not_made(not_made);
   if (!not_made.empty()) {
-    logger.warn("[GroupId ", group_id, "] States of ", not_made.size(),
-                " topics could not be initialized; retrying at a later heartbeat.");
+    states_logger.warn("[GroupId ", group_id, "] States of ", not_made.size(),
+                       " topics could not be initialized; retrying at a later heartbeat.");
   }
   if (next != *group->states()) records.push_back(state_record(group_id, next));
 }

@@ -7,7 +7,7 @@
 namespace barnabas::groups::streams {
 namespace {
 
-const Logger logger("broker.groups.streams.Group");
+const Logger streams_group_logger("broker.groups.streams.Group");
 
 using Processes = std::map<std::string, std::map<std::int32_t, std::multiset<std::string>>>;
 
@@ -133,8 +133,9 @@ void Group::occupy(const AssignedTasks& tasks, const std::string& process_id) {
     for (const auto& [number, epoch] : numbers) {
       auto [place, is_free] = active_processes_[subtopology].try_emplace(number, process_id);
       if (is_free) continue;
-      logger.debug("[GroupId ", id_, "] Setting the process ID of ", subtopology, "-", number, " to ",
-                   process_id, " even though the partition is still owned by process ID ", place->second);
+      streams_group_logger.debug("[GroupId ", id_, "] Setting the process ID of ", subtopology, "-", number,
+                                 " to ", process_id,
+                                 " even though the partition is still owned by process ID ", place->second);
       place->second = process_id;
     }
   }

@@ -13,7 +13,7 @@
 namespace barnabas::groups::streams {
 namespace {
 
-const Logger logger("broker.groups.streams.Protocol");
+const Logger streams_heartbeat_logger("broker.groups.streams.Protocol");
 
 std::optional<MemberReply> check_tasks(const std::optional<TaskSet>& owned,
                                        const std::map<std::string, ConfiguredSubtopology>& subtopologies) {
@@ -70,7 +70,7 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
 
   template <class... Parts>
   void log(const Parts&... parts) const {
-    logger.info("[GroupId ", group_.id(), "][MemberId ", command_.member_id, "]", parts...);
+    streams_heartbeat_logger.info("[GroupId ", group_.id(), "][MemberId ", command_.member_id, "]", parts...);
   }
 
   // --- The member ---

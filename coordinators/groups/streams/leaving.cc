@@ -8,7 +8,7 @@
 namespace barnabas::groups::streams {
 namespace {
 
-const Logger logger("broker.groups.streams.Protocol");
+const Logger streams_leave_logger("broker.groups.streams.Protocol");
 
 }  // namespace
 
@@ -18,8 +18,8 @@ HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Instant now, Rec
   if (command.shuts_application_down) ask_to_shut_down(group->id(), command.member_id);
   const Member* member = group->find(command.member_id);
   if (member == nullptr) return unknown_member(command.member_id, group->id());
-  logger.info("[GroupId ", group->id(), "][MemberId ", member->id, "] Member ", member->id,
-              " left the streams group.");
+  streams_leave_logger.info("[GroupId ", group->id(), "][MemberId ", member->id, "] Member ", member->id,
+                            " left the streams group.");
   note_left(group->id(), *member, now);
   fence(*group, *member, records);
   return accepted<HeartbeatReply>(command.member_id, command.member_epoch);
@@ -35,23 +35,24 @@ void Protocol::fence(const Group& group, const Member& member, Records& records)
 void Protocol::ask_to_shut_down(const std::string& group_id, const std::string& member_id) {
   auto& asked = soft_[group_id].shut_down_by;
   if (asked) return;
-  logger.info("[GroupId ", group_id, "][MemberId ", member_id,
-              "] Shutdown requested for the streams application.");
+  streams_leave_logger.info("[GroupId ", group_id, "][MemberId ", member_id,
+                            "] Shutdown requested for the streams application.");
   asked = member_id;
 }
 
 // Runs without a request. Members learn of the assignment with their next heartbeat.
 void Protocol::assign_after_delay(const Group& group, Instant now, Records& records) {
   if (group.members().empty()) {
-    logger.info("[GroupId ", group.id(), "] Skipping delayed target assignment: group is empty");
+    streams_leave_logger.info("[GroupId ", group.id(),
+                              "] Skipping delayed target assignment: group is empty");
     return;
   }
   const auto topology = soft_[group.id()].topology;
   if (topology == nullptr || group.epoch() <= group.target_epoch()) return;
   if (group.is_too_early(view_()->streams_config(group.id()).assignment_interval_ms, now.wall_ms)) return;
   assign_target(group, nullptr, group.epoch(), *topology, group.last_configs(), now.wall_ms, records);
-  logger.info("[GroupId ", group.id(), "] Computed a new target assignment for epoch ", group.epoch(),
-              " with 'sticky' assignor.");
+  streams_leave_logger.info("[GroupId ", group.id(), "] Computed a new target assignment for epoch ",
+                            group.epoch(), " with 'sticky' assignor.");
 }
 
 // --- Deadlines ---
@@ -65,8 +66,9 @@ void Protocol::run(const TimerEvent& event, Instant now, Records& records) {
   }
   const Member* member = overdue_member(event);
   if (member == nullptr) return;
-  logger.info("[GroupId ", event.group_id, event.timer == Timer::kSession ? "] Streams member " : "] Member ",
-              member->id, " fenced from the group because ", timeout_reason(event, *member));
+  streams_leave_logger.info("[GroupId ", event.group_id,
+                            event.timer == Timer::kSession ? "] Streams member " : "] Member ", member->id,
+                            " fenced from the group because ", timeout_reason(event, *member));
   note_timeout(event, *member, now);
   fence(*find(event.group_id), *member, records);
 }
@@ -75,7 +77,7 @@ void Protocol::loaded(Instant now) {
   const auto timeout_ms = [this](const std::string& id) {
     return view_()->streams_config(id).session_timeout_ms;
   };
-  start_sessions(logger, kGroupType, timeout_ms, now);
+  start_sessions(streams_leave_logger, kGroupType, timeout_ms, now);
   start_rebalances(now);
 }
 

@@ -6,7 +6,7 @@
 namespace barnabas::groups::streams {
 namespace {
 
-const Logger logger("broker.groups.streams.Protocol");
+const Logger streams_queries_logger("broker.groups.streams.Protocol");
 
 std::vector<InternalTopic> values_of(const std::map<std::string, InternalTopic>& topics) {
   std::vector<InternalTopic> out;
@@ -53,7 +53,8 @@ void Protocol::replay(const Record& record) {
   if (!is_tombstone(record) || !group->members().empty()) return;
   const auto soft = soft_.find(group->id());
   if (soft == soft_.end() || !soft->second.shut_down_by) return;
-  logger.info("[GroupId ", group->id(), "] Clearing shutdown requested for the streams application.");
+  streams_queries_logger.info("[GroupId ", group->id(),
+                              "] Clearing shutdown requested for the streams application.");
   soft->second.shut_down_by.reset();
 }
 

@@ -10,7 +10,7 @@
 namespace barnabas::groups::streams {
 namespace {
 
-const Logger logger("broker.groups.streams.StickyTaskAssignor");
+const Logger assignor_logger("broker.groups.streams.StickyTaskAssignor");
 
 struct TaskId {
   std::size_t subtopology = 0;  // index in GroupSpec::subtopologies, which is in order
@@ -215,11 +215,11 @@ class Assignment {
         return !processes_[entry.second].tasks.contains(one.task);
       });
       if (place == by_load_.end()) {
-        logger.warn("Unable to assign ", one.replicas - i, " of ", group_.standby_replicas,
-                    " standby tasks for task [", group_.subtopologies[one.task.subtopology].id, "_",
-                    one.task.number,
-                    "]. There is not enough available capacity. You should increase the number of threads "
-                    "and/or application instances to maintain the requested number of standby replicas.");
+        assignor_logger.warn(
+            "Unable to assign ", one.replicas - i, " of ", group_.standby_replicas,
+            " standby tasks for task [", group_.subtopologies[one.task.subtopology].id, "_", one.task.number,
+            "]. There is not enough available capacity. You should increase the number of threads "
+            "and/or application instances to maintain the requested number of standby replicas.");
         return;
       }
       give(least_loaded_member(processes_[place->second]), one.task, false);

@@ -7,8 +7,6 @@
 namespace barnabas::groups {
 namespace {
 
-constexpr std::int64_t kDayMs = 24ll * 60 * 60 * 1'000;
-
 class ConsumerRequestsTest : public testing::Test {
  protected:
   Answered<consumer::HeartbeatReply> heartbeat(const std::string& member_id, std::int32_t epoch) {

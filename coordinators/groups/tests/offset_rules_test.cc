@@ -5,8 +5,6 @@
 namespace barnabas::groups {
 namespace {
 
-constexpr std::int64_t kDayMs = 24ll * 60 * 60 * 1'000;
-
 const Uuid kTopicId = Uuid::reserved(150);
 const Uuid kOtherId = Uuid::reserved(151);
 

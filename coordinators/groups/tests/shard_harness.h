@@ -12,6 +12,8 @@
 
 namespace barnabas::groups {
 
+inline constexpr std::int64_t kDayMs = 24ll * 60 * 60 * 1'000;
+
 // Holds one answer, which may arrive at once, later or never. Counts how often it arrived.
 template <class Answer>
 class Answered {

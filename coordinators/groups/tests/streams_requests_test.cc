@@ -7,8 +7,6 @@
 namespace barnabas::groups {
 namespace {
 
-constexpr std::int64_t kDayMs = 24ll * 60 * 60 * 1'000;
-
 class StreamsRequestsTest : public testing::Test {
  protected:
   StreamsRequestsTest() {

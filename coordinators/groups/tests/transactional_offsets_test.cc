@@ -6,8 +6,6 @@
 namespace barnabas::groups {
 namespace {
 
-constexpr std::int64_t kDayMs = 24ll * 60 * 60 * 1'000;
-
 TEST(CommitInTransactionTest, OffsetsCountFromTheCommitOn) {
   ShardHarness harness;
   ASSERT_EQ(harness.commit("t", 0, 5), ErrorCode::kNone);

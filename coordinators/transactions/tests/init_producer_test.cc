@@ -6,7 +6,7 @@
 namespace barnabas::transactions {
 namespace {
 
-void expect_reply(const ProducerReply& reply, std::int64_t id, int epoch) {
+void expect_producer(const ProducerReply& reply, std::int64_t id, int epoch) {
   EXPECT_EQ(reply.error, ErrorCode::kNone);
   EXPECT_EQ(reply.producer_id, id);
   EXPECT_EQ(reply.producer_epoch, epoch);
@@ -27,8 +27,8 @@ TransactionMetadata idle(std::int64_t producer_id, std::int16_t epoch) {
 
 TEST(InitProducer, NewIdGetsAProducerWithEpochZero) {
   TransactionHarness harness;
-  expect_reply(harness.init("x"), 1'000, 0);
-  expect_reply(harness.init("y"), 1'001, 0);
+  expect_producer(harness.init("x"), 1'000, 0);
+  expect_producer(harness.init("y"), 1'001, 0);
   const TransactionMetadata& state = harness.state("x");
   EXPECT_EQ(state.state, TransactionState::kEmpty);
   EXPECT_EQ(state.previous_producer_id, 1'000);
@@ -41,23 +41,23 @@ TEST(InitProducer, NewIdGetsAProducerWithEpochZero) {
 
 TEST(InitProducer, UnknownIdWithExpectedProducerGetsANewProducer) {
   TransactionHarness harness;
-  expect_reply(harness.init({.expected = ProducerIdentity{77, 12}}), 1'000, 0);
+  expect_producer(harness.init({.expected = ProducerIdentity{77, 12}}), 1'000, 0);
 }
 
 TEST(InitProducer, KnownIdGetsTheNextEpochAndTheNewTimeout) {
   TransactionHarness harness;
   harness.init();
-  expect_reply(harness.init({.timeout_ms = 5'000}), 1'000, 1);
+  expect_producer(harness.init({.timeout_ms = 5'000}), 1'000, 1);
   EXPECT_EQ(harness.state().timeout_ms, 5'000);
-  expect_reply(harness.init(), 1'000, 2);
+  expect_producer(harness.init(), 1'000, 2);
 }
 
 TEST(InitProducer, RecoveryBumpsTheEpochAndCanBeRetried) {
   TransactionHarness harness;
   const ProducerReply first = harness.init();
-  expect_reply(harness.init({.expected = identity(first)}), 1'000, 1);
-  expect_reply(harness.init({.expected = identity(first)}), 1'000, 1);
-  expect_reply(harness.init({.expected = ProducerIdentity{1'000, 1}}), 1'000, 2);
+  expect_producer(harness.init({.expected = identity(first)}), 1'000, 1);
+  expect_producer(harness.init({.expected = identity(first)}), 1'000, 1);
+  expect_producer(harness.init({.expected = ProducerIdentity{1'000, 1}}), 1'000, 2);
   EXPECT_EQ(harness.init({.expected = identity(first)}).error, ErrorCode::kProducerFenced);
   EXPECT_EQ(harness.init({.expected = ProducerIdentity{1'000, 9}}).error, ErrorCode::kProducerFenced);
   EXPECT_EQ(harness.init({.expected = ProducerIdentity{999, 2}}).error, ErrorCode::kProducerFenced);
@@ -73,7 +73,7 @@ TEST(InitProducer, NewProducerFencesRecoveryOfThePreviousOne) {
 TEST(InitProducer, ExhaustedEpochsBringANewProducerIdAndKeepThePreviousOne) {
   TransactionHarness harness;
   harness.put("t", idle(5, kExhaustedEpoch));
-  expect_reply(harness.init(), 1'000, 0);
+  expect_producer(harness.init(), 1'000, 0);
   EXPECT_EQ(harness.state().previous_producer_id, 5);
   EXPECT_EQ(harness.state().last_producer_epoch, -1);
 }
@@ -82,9 +82,9 @@ TEST(InitProducer, RecoveryOverExhaustedEpochsCanBeRetried) {
   TransactionHarness harness;
   harness.put("t", idle(5, kExhaustedEpoch));
   const ProducerIdentity last{5, kExhaustedEpoch};
-  expect_reply(harness.init({.expected = last}), 1'000, 0);
+  expect_producer(harness.init({.expected = last}), 1'000, 0);
   EXPECT_EQ(harness.state().last_producer_epoch, kExhaustedEpoch);
-  expect_reply(harness.init({.expected = last}), 1'000, 0);
+  expect_producer(harness.init({.expected = last}), 1'000, 0);
   EXPECT_EQ(harness.init({.expected = ProducerIdentity{5, 12}}).error, ErrorCode::kProducerFenced);
 }
 
@@ -109,7 +109,7 @@ TEST_P(InitOverOngoing, AbortsTheTransactionAndMakesTheClientRetry) {
     EXPECT_EQ(written.marker.producer_epoch, 1) << "the marker has a higher epoch than the old producer";
     EXPECT_EQ(written.marker.transaction_version, GetParam() >= 2 ? GetParam() : 0);
   }
-  expect_reply(harness.init(), 1'000, 2);
+  expect_producer(harness.init(), 1'000, 2);
   EXPECT_EQ(harness.add(old, {kA0}), ErrorCode::kProducerFenced);
   EXPECT_EQ(harness.end(old, true, 0).error, ErrorCode::kProducerFenced);
   EXPECT_EQ(harness.end(old, true, 2).error, ErrorCode::kProducerFenced);
@@ -152,7 +152,7 @@ TEST(InitProducer, FailsWhileMarkersAreWritten) {
   EXPECT_EQ(harness.init().error, ErrorCode::kConcurrentTransactions);
   EXPECT_EQ(harness.init({.expected = identity(committed)}).error, ErrorCode::kConcurrentTransactions);
   harness.deliver_markers();
-  expect_reply(harness.init(), 1'000, 2);
+  expect_producer(harness.init(), 1'000, 2);
 }
 
 TEST(InitProducer, FailsWhileAWriteIsUncommitted) {
@@ -162,7 +162,7 @@ TEST(InitProducer, FailsWhileAWriteIsUncommitted) {
   EXPECT_FALSE(*first);
   EXPECT_EQ(harness.init().error, ErrorCode::kConcurrentTransactions);
   harness.release_commits();
-  expect_reply(first->value(), 1'000, 0);
+  expect_producer(first->value(), 1'000, 0);
 }
 
 TEST(InitProducer, LogErrorsBecomeCoordinatorErrors) {

@@ -15,7 +15,7 @@ using testing::wrapper;
 
 constexpr Codec kOldCodecs[] = {Codec::kGzip, Codec::kSnappy, Codec::kLz4};
 
-testing::Text text_of(const std::optional<ByteView>& bytes) {
+testing::Text nullable_text_of(const std::optional<ByteView>& bytes) {
   return bytes ? testing::Text(as_text(*bytes)) : std::nullopt;
 }
 
@@ -25,7 +25,8 @@ std::vector<SampleMessage> records_of(const Buffer& bytes) {
   BatchRecords walk(batch);
   std::vector<SampleMessage> found;
   while (const RecordView* record = walk.next())
-    found.push_back({walk.offset(), walk.timestamp(), text_of(record->key), text_of(record->value)});
+    found.push_back(
+        {walk.offset(), walk.timestamp(), nullable_text_of(record->key), nullable_text_of(record->value)});
   EXPECT_EQ(walk.fault(), RecordFault::kNone);
   return found;
 }

@@ -1,4 +1,0 @@
-// Headers that most files of proxy/http/ include.
-#pragma once
-#include "cmake/precompiled/standard.h"
-#include "proxy/proxy.h"
