@@ -9,14 +9,20 @@ RUN apt-get update -qq \
  && apt-get install -qqy --no-install-recommends busybox-static ca-certificates binutils \
       curl iproute2 openssl procps >/dev/null
 WORKDIR /src
+
+# The compiler is installed before the sources are copied, so that an edit does not install it again.
+ARG PREBUILT=
+COPY dev ./
+COPY dev.d/lib.sh dev.d/packages.txt dev.d/
+COPY dev.d/verbs/deps dev.d/verbs/
+RUN [ -n "$PREBUILT" ] || bash dev deps build
+
 COPY . .
-# build/image/barnabas is there when ./dev image has compiled it outside.
-RUN if [ ! -x build/image/barnabas ]; then \
-      ./dev build release barnabas && mkdir -p build/image && cp build/release/barnabas build/image/ \
-      && packaging/notices.sh >build/image/copyright; fi \
- && docker/libraries.sh build/image/barnabas >/tmp/packages \
- && if [ -s /tmp/packages ]; then apt-get update -qq \
-      && apt-get install -qqy --no-install-recommends $(cat /tmp/packages) >/dev/null; fi \
+# With PREBUILT, ./dev image has put the program into build/image. The compiler's cache would never be read here.
+ARG BARNABAS_JOBS=
+RUN if [ -z "$PREBUILT" ]; then \
+      CCACHE_DISABLE=1 bash dev build release barnabas && mkdir -p build/image \
+      && cp build/release/barnabas build/image/ && packaging/notices.sh >build/image/copyright; fi \
  && docker/rootfs.sh build/image/barnabas /rootfs \
  && install -D -m 644 build/image/copyright /rootfs/usr/share/doc/barnabas/copyright
 
