@@ -2,7 +2,8 @@ barnabas_folder(NAME apps NEEDS node tools proxy_http)
 
 # The program. Only its main file is outside the folder's library, so that tests can start servers.
 add_executable(barnabas main/main.cc)
-target_link_libraries(barnabas PRIVATE apps)
+# Of the copies of an inline function, the linker keeps the first. It must not be one that was optimized for size alone.
+target_link_libraries(barnabas PRIVATE ${BARNABAS_HOT_TARGETS} protocol broker coordinators client proxy apps)
 barnabas_program_code(barnabas)
 
 # Only this small file is compiled again after a commit.

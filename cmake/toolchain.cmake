@@ -27,8 +27,10 @@ add_link_options(-pie LINKER:-z,relro LINKER:-z,now LINKER:-z,noexecstack)
 
 find_program(BARNABAS_MOLD mold)
 if(BARNABAS_MOLD AND NOT CMAKE_CROSSCOMPILING) # a cross compiler does not find it
-  # Code for errors and for static initialization stays apart from the rest, so that fewer pages are loaded.
-  add_link_options(-fuse-ld=mold LINKER:-z,keep-text-section-prefix)
+  # Code for errors and for static initialization stays apart from the rest, and equal or unused functions are left
+  # out, so that fewer pages are loaded.
+  add_link_options(-fuse-ld=mold LINKER:-z,keep-text-section-prefix
+                   $<$<CONFIG:Release>:LINKER:--gc-sections> $<$<CONFIG:Release>:LINKER:--icf=safe>)
 endif()
 find_program(BARNABAS_CCACHE ccache)
 if(BARNABAS_CCACHE)
