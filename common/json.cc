@@ -52,8 +52,9 @@ struct JsonBuilder final : Value::json_sax_t {
   bool number_integer(std::int64_t number) override { return add(number); }
   bool number_unsigned(std::uint64_t number) override { return add(number); }
   bool number_float(double number, const std::string& written) override {
-    return add(Value(number).dump() == written ? Value(number)
-                                               : Value::binary({written.begin(), written.end()}));
+    return add(!rules.keeps_number_text || Value(number).dump() == written
+                   ? Value(number)
+                   : Value::binary({written.begin(), written.end()}));
   }
   bool string(std::string& content) override { return add(std::move(content)); }
   bool binary(Value::binary_t&) override { return false; }  // not in JSON text
@@ -82,7 +83,7 @@ struct JsonBuilder final : Value::json_sax_t {
       const auto& [name, name_end] = level.names[at];
       const auto [known, is_new] = indexes.try_emplace(name, object.size());
       if (is_new) object.emplace_back(name, nullptr);
-      if (!is_new && rules.refuses_duplicates) {
+      if (!is_new && rules.refuses_duplicates && (open.empty() || !rules.allows_nested_duplicates)) {
         std::size_t quote = text.rfind('"', name_end - 2);
         while (text[quote - 1] == '\\') quote = text.rfind('"', quote - 1);
         error = concat("Duplicate field '", name.substr(0, kShownFieldBytes), "' at ", place_of(text, quote),
@@ -151,7 +152,8 @@ Result<Value, std::string> parse(std::string_view text, const Rules& rules) {
 }
 
 Value parse_or_null(std::string_view text) {
-  auto value = parse(text, {.depth_max = 500, .refuses_duplicates = false});
+  auto value = parse(text.substr(0, text.find('\0')),
+                     {.depth_max = 500, .refuses_duplicates = false, .keeps_number_text = false});
   return value ? std::move(*value) : Value();
 }
 

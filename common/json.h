@@ -23,6 +23,8 @@ struct Rules {
   std::size_t depth_max = 64;          // printing is recursive
   bool refuses_duplicates = true;      // otherwise the last member of a name counts
   bool allows_comments = false;
+  bool allows_nested_duplicates = false;  // restricts refuses_duplicates to the outermost object
+  bool keeps_number_text = true;          // otherwise such a number becomes the nearest double
 };
 
 // Exactly one value. The error is a sentence with line and column, both counted in characters from 1.
@@ -30,7 +32,8 @@ Result<Value, std::string> parse(std::string_view text, const Rules& rules = {})
 // Consecutive values, with or without white space between them; at least one.
 Result<std::vector<Value>, std::string> parse_stream(std::string_view text, const Rules& rules = {});
 // For the documents of other programs, where the caller needs no reason: null if the text is not one value
-// with at most 500 levels. The last member of a name counts.
+// with at most 500 levels. The last member of a name counts, numbers are never kept as text, and the text
+// ends at a zero byte.
 Value parse_or_null(std::string_view text);
 // Whether the text is one value, of any depth. Builds nothing.
 bool is_valid(std::string_view text);

@@ -27,7 +27,7 @@ std::optional<Json> decoded(std::string_view part) {
   const auto bytes = base64_decode(part, Base64::kUrlSafe);
   if (!bytes) return std::nullopt;
   // Readers would differ on the value of a name that stands twice.
-  auto value = json::parse(as_text(*bytes));
+  auto value = json::parse(as_text(*bytes), {.depth_max = 500, .allows_nested_duplicates = true});
   return value && value->is_object() ? std::optional(std::move(*value)) : std::nullopt;
 }
 

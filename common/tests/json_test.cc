@@ -1,0 +1,41 @@
+#include "common/json.h"
+
+#include <gtest/gtest.h>
+
+#include <nlohmann/json.hpp>
+
+namespace barnabas {
+namespace {
+
+TEST(JsonOfOtherPrograms, NumbersAreNumbersHoweverTheyAreWritten) {
+  const json::Value value = json::parse_or_null(R"({"version": 1.00, "time": 1.7E9})");
+  EXPECT_EQ(value.at("version"), 1);
+  EXPECT_EQ(value.at("time").get<std::int64_t>(), 1'700'000'000);
+}
+
+TEST(JsonOfOtherPrograms, AByteOrderMarkAndZerosAtTheEndAreIgnored) {
+  EXPECT_EQ(json::print(json::parse_or_null("\xEF\xBB\xBF{\"a\":1}\r\n" + std::string(3, '\0'))),
+            R"({"a":1})");
+}
+
+TEST(JsonOfOtherPrograms, TheLastMemberOfANameCounts) {
+  EXPECT_EQ(json::parse_or_null(R"({"a":1,"a":2})").at("a"), 2);
+}
+
+TEST(JsonOfOtherPrograms, InvalidAndTooDeepTextIsNull) {
+  const auto nested = [](std::size_t depth) { return std::string(depth, '[') + std::string(depth, ']'); };
+  EXPECT_TRUE(json::parse_or_null(nested(500)).is_array());
+  for (const std::string& text : {nested(501), std::string(), std::string("{} x"), std::string("[1,]")})
+    EXPECT_TRUE(json::parse_or_null(text).is_null()) << text;
+  EXPECT_TRUE(json::is_valid(nested(501)));
+  EXPECT_FALSE(json::is_valid("01"));
+}
+
+TEST(JsonRules, DuplicatesCanBeRefusedInTheOutermostObjectAlone) {
+  EXPECT_FALSE(json::parse(R"({"x":{"a":1,"a":2}})"));
+  EXPECT_TRUE(json::parse(R"({"x":{"a":1,"a":2}})", {.allows_nested_duplicates = true}));
+  EXPECT_FALSE(json::parse(R"({"x":{},"x":{}})", {.allows_nested_duplicates = true}));
+}
+
+}  // namespace
+}  // namespace barnabas
