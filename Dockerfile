@@ -2,8 +2,15 @@
 # for other images of Kafka call.
 #
 #   docker build -t barnabas .     compiles in the image's build stage
+#                                  (--build-arg BARNABAS_JOBS=N overrides the number of compilers)
 #   ./dev image                    compiles here, with the caches of this machine, and packs the outcome
 ARG BASE=debian:bookworm
+
+# Sets the commit apart from the sources, so that a new commit alone does not compile them again.
+FROM $BASE AS context
+COPY . /src
+RUN mkdir -p /src/.git && mv /src/.git /git
+
 FROM $BASE AS build
 RUN apt-get update -qq \
  && apt-get install -qqy --no-install-recommends busybox-static ca-certificates binutils \
@@ -17,11 +24,16 @@ COPY dev.d/lib.sh dev.d/packages.txt dev.d/
 COPY dev.d/verbs/deps dev.d/verbs/
 RUN [ -n "$PREBUILT" ] || bash dev deps build
 
-COPY . .
 # With PREBUILT, ./dev image has put the program into build/image. The compiler's cache would never be read here.
+COPY --from=context /src ./
 ARG BARNABAS_JOBS=
+ENV CCACHE_DISABLE=1
+RUN [ -n "$PREBUILT" ] || bash dev build release barnabas
+
+# The program is linked again, with its commit.
+COPY --from=context /git .git
 RUN if [ -z "$PREBUILT" ]; then \
-      CCACHE_DISABLE=1 bash dev build release barnabas && mkdir -p build/image \
+      bash dev build release barnabas && mkdir -p build/image \
       && cp build/release/barnabas build/image/ && packaging/notices.sh >build/image/copyright; fi \
  && docker/rootfs.sh build/image/barnabas /rootfs \
  && install -D -m 644 build/image/copyright /rootfs/usr/share/doc/barnabas/copyright

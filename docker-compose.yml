@@ -1,12 +1,14 @@
-# A broker, a topic, a producer and a consumer. `docker-compose up --build`, and
-# `docker-compose logs -f consumer` shows the messages arrive. Programs on the host reach the broker as
-# localhost:9092, or another port with BARNABAS_PORT=19092 docker-compose up. Its state is at http://localhost:9080.
+# A broker, a topic, a producer and a consumer. `docker compose up --build` builds the image and starts them, and
+# `docker compose logs -f consumer` shows the messages arrive. On Debian 12, the command is `docker-compose`. Programs
+# on the host reach the broker as localhost:9092, or at the port in BARNABAS_PORT. The console is at
+# http://localhost:9080. The image is built here, so Compose must not try to pull it.
 version: "3.8"
 
 services:
   broker:
     build: .
     image: barnabas
+    pull_policy: never
     environment:
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://broker:29092,HOST://localhost:${BARNABAS_PORT:-9092}
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT
@@ -20,6 +22,7 @@ services:
 
   producer:
     image: barnabas
+    pull_policy: never
     init: true
     command:
       - bash
@@ -31,6 +34,7 @@ services:
 
   consumer:
     image: barnabas
+    pull_policy: never
     command: kafka-console-consumer --bootstrap-server broker:29092 --topic greetings --group readers --from-beginning
     depends_on: [broker]
 
