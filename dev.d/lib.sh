@@ -60,6 +60,7 @@ missing_packages() {
   local group package command
   while read -r group package command; do
     case " $* " in *" $group "*) ;; *) continue ;; esac
+    [ "$group $command" != "build clang++-19" ] || command=${CXX:-$command} # the user's choice of compiler
     if [ -n "$command" ] && command -v "$command" >/dev/null; then continue; fi
     package=$(choose_package "$package")
     is_installed "$package" || echo "$package"
@@ -147,6 +148,8 @@ build_preset() {
       *) options+=("$1"); shift ;;
     esac
   done
+  # A build directory keeps its compiler, and those of version 0.1.0 have the slower g++.
+  if grep -qsx 'CMAKE_PROJECT_VERSION:STATIC=0.1.0' "build/$preset/CMakeCache.txt"; then options+=(--fresh); fi
   if [ ! -f "build/$preset/build.ninja" ] || [ ${#options[@]} -gt 0 ]; then
     mkdir -p build
     cmake --preset "$preset" "${options[@]}" >"build/$preset.configure.log" 2>&1 </dev/null ||

@@ -18,7 +18,7 @@ namespace {
 
 const Logger verifiable_consumer_logger("org.apache.kafka.tools.VerifiableConsumer");
 
-constexpr std::chrono::milliseconds kPollTime{100};
+constexpr std::chrono::milliseconds kVerifiedPollTime{100};
 constexpr std::int64_t kMostRecords = 500;  // max.poll.records
 constexpr std::string_view kRangeAssignor = "org.apache.kafka.clients.consumer.RangeAssignor";
 
@@ -201,10 +201,11 @@ int read_and_report(const CommandLine& line) {
     try {
       while ((limit < 0 || count < limit) && stop_signal() == 0) {
         subscription.maintain(consumer);
-        consumer.poll(std::chrono::steady_clock::now() + kPollTime, [&](const ReceivedRecord& received) {
-          records.add(received);
-          return ++count != limit && stop_signal() == 0 && !subscription.must_join();
-        });
+        consumer.poll(std::chrono::steady_clock::now() + kVerifiedPollTime,
+                      [&](const ReceivedRecord& received) {
+                        records.add(received);
+                        return ++count != limit && stop_signal() == 0 && !subscription.must_join();
+                      });
         records.finish();
       }
       subscription.finish(consumer);
