@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 # clang compiles the project much faster than g++. CXX in the environment names another compiler.
-if(NOT DEFINED ENV{CXX} AND NOT CMAKE_TOOLCHAIN_FILE)
+if(NOT DEFINED ENV{CXX} AND NOT CMAKE_CXX_COMPILER AND NOT CMAKE_TOOLCHAIN_FILE)
   find_program(BARNABAS_CLANG clang++-19)
   if(BARNABAS_CLANG)
     set(CMAKE_CXX_COMPILER ${BARNABAS_CLANG} CACHE FILEPATH "The C++ compiler")
