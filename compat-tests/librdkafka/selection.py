@@ -8,7 +8,9 @@ from librdkafka.scenarios import SCENARIOS, Setup, scenario_of
 
 HERE = Path(__file__).resolve().parent
 LISTS = {"classic": HERE / "required.txt", "consumer": HERE / "required-consumer.txt"}
-ALONE = {"0127"}  # allows 30 ms for a fetch
+# 0054 fails if librdkafka's main thread loses its processor for one round trip: that thread lets the producer
+# send before it replaces the entry "unknown topic" in its cache. 0127 allows 30 ms for a fetch.
+ALONE = {"0054:old-records", "0127"}
 # 0033 deletes its topics while its consumer asks for them with automatic creation. A busy Apache Kafka can
 # handle that request after the deletions, which take a few milliseconds, and create the topics again.
 # 0055 allows 5 ms for a write, which Apache Kafka can miss while other tests run.
