@@ -21,7 +21,7 @@ const Logger publication_logger("apps.Publication");
 
 constexpr const char* kClusterId = "/cluster/id";
 constexpr const char* kBrokers = "/brokers/ids";
-constexpr const char* kTopics = "/brokers/topics";
+constexpr const char* kTopicsPath = "/brokers/topics";
 constexpr std::string_view kWriter = "barnabas";  // a field that Kafka does not have and ignores
 constexpr int kWithoutJmx = -1;
 
@@ -151,7 +151,8 @@ Result<void, Error> Publication::register_broker(const controller::MetadataImage
   const controller::BrokerRegistration* self = image.broker(node_id_);
   if (self == nullptr) return unexpected(Error{Error::Kind::kNoNode, "this broker has not registered yet"});
   // Other programs expect these, even if they are empty.
-  for (const char* parent : {kBrokers, kTopics, "/config/topics", "/config/changes", "/admin/delete_topics"})
+  for (const char* parent :
+       {kBrokers, kTopicsPath, "/config/topics", "/config/changes", "/admin/delete_topics"})
     if (auto done = put_node(nodes_, parent, ""); !done) return done;
   return replace_ephemeral(concat(kBrokers, "/", node_id_),
                            broker_json(*self, clock_.wall_ms(), bound_address_));
@@ -176,7 +177,7 @@ Result<void, Error> Publication::replace_ephemeral(const std::string& path, std:
 
 Result<void, Error> Publication::update_topics(const controller::MetadataImage& image) {
   if (!knows_topics_) {
-    const auto names = nodes_.children(kTopics);
+    const auto names = nodes_.children(kTopicsPath);
     if (!names) return unexpected(names.error());
     for (const std::string& name : *names) topics_.try_emplace(name, 0);
     knows_topics_ = true;
@@ -192,7 +193,7 @@ Result<void, Error> Publication::update_topics(const controller::MetadataImage& 
     const std::uint64_t hash = xxh3_64(as_bytes(json));
     if (const auto known = topics_.find(topic->name); known != topics_.end() && known->second == hash)
       continue;
-    if (auto done = put_node(nodes_, concat(kTopics, "/", topic->name), json); !done) return done;
+    if (auto done = put_node(nodes_, concat(kTopicsPath, "/", topic->name), json); !done) return done;
     topics_[topic->name] = hash;
   }
   for (auto at = topics_.begin(); at != topics_.end();) {
@@ -200,7 +201,7 @@ Result<void, Error> Publication::update_topics(const controller::MetadataImage& 
       ++at;
       continue;
     }
-    const auto removed = nodes_.remove(concat(kTopics, "/", at->first));
+    const auto removed = nodes_.remove(concat(kTopicsPath, "/", at->first));
     if (!removed && removed.error().kind != Error::Kind::kNoNode) return removed;
     at = topics_.erase(at);
   }
