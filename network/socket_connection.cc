@@ -253,7 +253,8 @@ void SocketConnection::pump() {
     const bool delivered = deliver();
     coalescing_.took(next_request() - next);
     if (!open_ || !flush()) break;
-    if (delivered && may_deliver() && input_.ready()) continue;
+    // Sending may have ended the backlog that held back the buffered frames. No event announces them again.
+    if ((delivered || !pump_scheduled_) && may_deliver() && input_.ready()) continue;
     if (read || !readable_ || !may_deliver() || input_.ready() || end_seen_) break;
     if (wait_for_budget()) break;
     read = true;

@@ -1,4 +1,5 @@
 // Framing, response order and completion over real sockets.
+#include <fcntl.h>
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -163,7 +164,7 @@ TEST(Connection, PipeliningClientGetsAllResponses) {
   TestServer server(handler);
   auto client = server.connect();
   constexpr int kRequests = 3000;
-  std::thread sender([&] {
+  const std::jthread sender([&] {
     const std::string padding(16 * 1024, '.');
     for (int number = 0; number < kRequests; ++number)
       ASSERT_TRUE(client.send_frame(std::to_string(number) + padding));
@@ -173,7 +174,27 @@ TEST(Connection, PipeliningClientGetsAllResponses) {
     ASSERT_TRUE(answer);
     ASSERT_EQ(answer->substr(0, answer->find('.')), std::to_string(number));
   }
-  sender.join();
+}
+
+TEST(Connection, DeliversTheNextRequestAfterALargeResponseThatLeavesAtOnce) {
+  TestHandler handler;
+  SlotBox slots;
+  handler.on_frame_do = [&](Connection&, SharedBytes frame, ResponseSlot slot) {
+    if (as_text(frame.view) == "large") return slots.put(std::move(slot));
+    slot.send(Payload(std::move(frame)));
+  };
+  // A blocking socket takes the whole response in one call, as a socket with a large buffer does.
+  const auto blocking = [](int socket) {
+    ::fcntl(socket, F_SETFL, 0);
+    return std::make_unique<PlainTransport>(socket);
+  };
+  TestServer server(handler, {.make_transport = blocking});
+  auto client = server.connect();
+  ASSERT_TRUE(client.send(framed("large") + framed("next")));
+  const std::string large(2 << 20, 'x');
+  slots.take().send(Payload::own(Buffer(large.begin(), large.end())));
+  EXPECT_TRUE(client.read_frame() == large);
+  EXPECT_EQ(client.read_frame(), "next");
 }
 
 TEST(Connection, CompletionFromOtherThreadsKeepsOrder) {
