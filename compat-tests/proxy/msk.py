@@ -28,6 +28,12 @@ REGION, HOST = "eu-west-1", "localhost"
 HANDSHAKE, VERSIONS, AUTHENTICATE = 17, 18, 36
 ENDS: dict[str, int] = {}  # of each key, in seconds since 1970
 SIGNING = threading.Lock()  # the signers' clock is global
+PRINTING = threading.Lock()  # print writes a line in parts, which another thread can separate
+
+
+def say(line: str) -> None:
+    with PRINTING:
+        print(line, flush=True)
 
 
 def credentials(key: str) -> Credentials:
@@ -104,7 +110,7 @@ class Session(socketserver.BaseRequestHandler):
         start = body.index(b"n,," if self.mechanism == "OAUTHBEARER" else b'{"')
         key = key_of(self.mechanism, body[start:].rstrip(b"\0").decode())
         self.ends = ENDS[key] + 30  # a busy machine may delay a renewal
-        print("login", self.client_address[1], key, flush=True)
+        say(f"login {self.client_address[1]} {key}")
         answer = b"" if self.mechanism == "OAUTHBEARER" else b'{"version":"2020_10_22","request-id":"1"}'
         lifetime = struct.pack(">q", max(int((ENDS[key] - time.time()) * 1000), 100))
         if is_flexible:
@@ -127,7 +133,7 @@ class Session(socketserver.BaseRequestHandler):
                     send_frame(broker, frame)
                     send_frame(client, read_frame(broker))
         except ValueError as reason:
-            print("refused", reason, flush=True)
+            say(f"refused {reason}")
         except OSError:
             return
 
@@ -138,7 +144,7 @@ def main() -> None:
     keys = socketserver.TCPServer(("127.0.0.1", int(sys.argv[3])), Keys)
     for server in (front, keys):
         threading.Thread(target=server.serve_forever, daemon=True).start()
-    print("ready", flush=True)
+    say("ready")
     sys.stdin.read()
 
 
