@@ -5,6 +5,7 @@
 #include "broker/fetch/fetch_plan.h"
 #include "broker/handlers/fetch.h"
 #include "broker/tests/support/partition_world.h"
+#include "broker/tests/support/stand_ins.h"
 #include "security/acl/acl_authorizer.h"
 
 namespace barnabas::broker {
@@ -12,14 +13,6 @@ namespace {
 
 using protocol::FetchRequest;
 using protocol::FetchResponse;
-
-class IgnoredTraffic final : public TopicTraffic {
- public:
-  void produced(std::string_view, std::int64_t, std::int64_t) override {}
-  void produce_failed(std::string_view, std::int64_t) override {}
-  void fetched(std::string_view, std::int64_t) override {}
-  void fetch_failed(std::string_view) override {}
-};
 
 constexpr std::int16_t kFetchByName = 12;
 constexpr std::int32_t kWidth = 4;  // partitions of a topic
@@ -77,7 +70,7 @@ struct SessionClient {
     return text;
   }
 
-  IgnoredTraffic traffic;
+  NoTraffic traffic;
   FetchSessionCache sessions;
   FetchService service;
   api::ApiTable apis;
