@@ -295,6 +295,8 @@ void Connection::on_writable() {
 void Connection::on_readable() {
   if (std::exchange(flush_wants_read_, false)) flush();
   receive();
+  // The end of a TLS handshake may have arrived between the two calls. No further event follows it.
+  if (std::exchange(flush_wants_read_, false)) flush();
 }
 
 void Connection::receive() {

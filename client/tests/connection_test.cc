@@ -76,6 +76,47 @@ std::string framed(const Payload& payload) {
   return frame.append(as_text(body));
 }
 
+// Its handshake is a copy of the first request and the answer. Only receive() completes it.
+class LateHandshake final : public network::Transport {
+ public:
+  explicit LateHandshake(int socket) : plain_(socket) {}
+
+  network::IoResult receive(std::span<const iovec> into) override {
+    const network::IoResult got = plain_.receive(into);
+    if (is_done_ || got.status != network::IoResult::Status::kOk) return got;
+    is_done_ = true;
+    return {network::IoResult::Status::kWantRead};
+  }
+  network::IoResult send(std::span<const iovec> from, bool more) override {
+    if (is_done_) return plain_.send(from, more);
+    if (!std::exchange(has_begun_, true)) plain_.send(from, false);
+    return {network::IoResult::Status::kWantRead};
+  }
+  std::size_t peek(std::span<std::uint8_t> into) override { return plain_.peek(into); }
+  network::IoResult send_file(int file, std::int64_t position, std::size_t bytes) override {
+    return plain_.send_file(file, position, bytes);
+  }
+
+ private:
+  network::PlainTransport plain_;
+  bool has_begun_ = false;
+  bool is_done_ = false;
+};
+
+TEST_F(ConnectionTest, SendsAfterAHandshakeThatEndsWhileItReceives) {
+  FakeServer server;
+  server.answer<HeartbeatRequest, HeartbeatResponse>(echo);
+  const auto security = std::make_shared<security::ClientSecurity>();
+  security->make_transport = [](int socket, const std::string&) {
+    return std::make_unique<LateHandshake>(socket);
+  };
+  thread.run([&] {
+    connection = Connection::open(thread.context(),
+                                  {.host = "127.0.0.1", .port = server.port(), .security = security});
+  });
+  EXPECT_TRUE(ask<HeartbeatResponse>(numbered(1)));
+}
+
 TEST_F(ConnectionTest, PipelinesRequestsInOrder) {
   std::mutex mutex;
   std::vector<std::pair<Received, network::ResponseSlot>> held;

@@ -42,6 +42,7 @@ void RelayedConnection::Side::on_readable() {
 void RelayedConnection::Side::on_writable() {
   write_armed = false;
   connection.go_on_after_flush(*this);
+  if (std::exchange(read_wants_write, false)) connection.read_from(*this);
 }
 
 // Sends what waits for the side's socket, and then reads more for it.
@@ -156,9 +157,11 @@ void RelayedConnection::read_from(Side& side) {
     const std::span<std::uint8_t> room = group_->arena().room();
     const iovec into{room.data(), std::min(room.size(), kReadBytes)};
     const network::IoResult got = side.transport->receive({&into, 1});
-    if (got.status == network::IoResult::Status::kWantRead ||
-        got.status == network::IoResult::Status::kWantWrite)
-      return arm_read(side);
+    if (got.status == network::IoResult::Status::kWantRead) return arm_read(side);
+    if (got.status == network::IoResult::Status::kWantWrite) {
+      side.read_wants_write = true;
+      return arm_write(side);
+    }
     if (&side == &server_ && got.status != network::IoResult::Status::kOk) explain_end_of_upstream();
     if (got.status == network::IoResult::Status::kEnd) return finish_side(side);
     if (got.status == network::IoResult::Status::kFailed)

@@ -63,6 +63,7 @@ class RelayedConnection final : public network::GroupMember,
     bool read_armed = false;
     bool write_armed = false;
     bool flush_wants_read = false;  // TLS is shaking hands
+    bool read_wants_write = false;  // the same
     bool ended = false;             // the peer sends no more
   };
 
