@@ -1,5 +1,6 @@
 #include "broker/auto_topic_creator.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/logging.h"
@@ -58,6 +59,12 @@ controller::CreateTopic AutoTopicCreator::description(std::string name) const {
         "segment.bytes", std::to_string(layers->integer("share.coordinator.state.topic.segment.bytes")));
     topic.configs.emplace_back("retention.ms", "-1");
   } else {
+    // As in Kafka 4.3, the controller's values apply only where this broker has none.
+    if (layers->is_set("num.partitions"))
+      topic.partitions = static_cast<std::int32_t>(layers->integer("num.partitions"));
+    if (layers->is_set("default.replication.factor"))
+      topic.replication_factor = static_cast<std::int16_t>(
+          std::clamp<std::int64_t>(layers->integer("default.replication.factor"), INT16_MIN, INT16_MAX));
     topic.cap_replication_factor = layers->flag("barnabas.replication.factor.cap");
   }
   return topic;

@@ -54,6 +54,14 @@ TEST(AutoTopicCreatorTest, InternalTopicsWaitForTheBrokersThatTheirFactorNeeds) 
   }
 }
 
+TEST(AutoTopicCreatorTest, DefaultsOfTheBrokerComeBeforeThoseOfTheController) {
+  StartingCluster cluster({.has_other_nodes = true},
+                          {{"default.replication.factor", "2"}, {"num.partitions", "4"}});
+  cluster.join(2);
+  ASSERT_EQ(cluster.replicas_of("orders"), 2u);
+  EXPECT_EQ(cluster.metadata.get()->topic("orders")->partition_count(), 4);
+}
+
 TEST(AutoTopicCreatorTest, DefaultFactorFitsASmallCluster) {
   StartingCluster cluster({.has_other_nodes = true, .least_brokers = 2}, {});
   cluster.join(2);

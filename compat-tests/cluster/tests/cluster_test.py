@@ -274,3 +274,19 @@ def test_failures(cluster, options, note):
             what = f"{node.folder.name} was {kind} for {seconds:.1f} s"
             note(f"{what}, in sync after {cluster.wait_in_sync(what):.1f} s")
     note(writer.check())
+
+
+@pytest.mark.parametrize(("of_brokers", "of_controller", "partitions"), [
+    ({"default.replication.factor": 2, "num.partitions": 4}, {}, 4),
+    ({}, {"default.replication.factor": 2, "num.partitions": 5}, 5)], ids=["brokers", "controller"])
+def test_defaults_of_automatic_topics(tmp_path, of_brokers, of_controller, partitions):
+    """The broker's settings count. Those of the controller apply where the broker has none."""
+    with Cluster(tmp_path, LAYOUTS["barnabas"]) as cluster:
+        for node in cluster.nodes():
+            node.settings.pop("default.replication.factor", None)
+            node.change(of_brokers if node in cluster.brokers.values() else of_controller)
+        cluster.start()
+        cluster.write("first", 1)
+        address = cluster.brokers[1].address
+        eventually("the topic", lambda: calls.partitions(address))
+        assert [len(one["ReplicaNodes"]) for one in calls.partitions(address).values()] == [2] * partitions
