@@ -84,6 +84,34 @@ TEST(StackSettings, ReadsTimeoutsAndRejectsInvalidValues) {
   EXPECT_THAT(take_stack_settings(wrong).error(), HasSubstr("zookeeper.connection.timeout.ms"));
 }
 
+TEST(StackSettings, BrokersWaitAMinuteForZooKeeperUnlessTheyHaveATimeout) {
+  EXPECT_EQ(settings_of({}).start_timeout, std::chrono::seconds(60));
+  EXPECT_EQ(settings_of({{"zookeeper.session.timeout.ms", "6000"}}).start_timeout, std::chrono::seconds(60));
+  EXPECT_EQ(settings_of({{"zookeeper.session.timeout.ms", "90000"}}).start_timeout, std::chrono::seconds(90));
+  EXPECT_EQ(settings_of({{"zookeeper.connection.timeout.ms", "5000"}}).start_timeout,
+            std::chrono::seconds(5));
+}
+
+TEST(LocalClaim, OneBrokerHoldsTheClaimToAZooKeeperOfItsMachine) {
+  const std::string root = concat("/", ::getpid());
+  const auto claim = [&root](const char* start) {
+    return LocalClaim(*zookeeper::parse_ensemble(start + root));
+  };
+  LocalClaim second = claim("127.0.0.1:2181");
+  {
+    LocalClaim first = claim("localhost");
+    EXPECT_FALSE(second.is_held_by_another());
+    EXPECT_TRUE(first.take());
+    EXPECT_FALSE(first.is_held_by_another());
+    EXPECT_TRUE(second.is_held_by_another());
+    EXPECT_FALSE(second.take());
+    EXPECT_TRUE(claim("localhost:2182").take());
+    EXPECT_TRUE(claim("localhost/other").take());
+  }
+  EXPECT_FALSE(claim("localhost,zoo").take());
+  EXPECT_TRUE(second.take());
+}
+
 TEST(RoleSettings, FounderGetsAControllerListenerForOthers) {
   broker::ConfigTexts texts = embedded_defaults();
   texts["listeners"] = "INSIDE://127.0.0.1:41234,OUTSIDE://127.0.0.1:42234";

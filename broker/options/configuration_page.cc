@@ -115,8 +115,8 @@ std::string configuration_page(const OptionRegistry& registry) {
       "| `zookeeper.connect` | string | none | host:port, .../path | The ZooKeeper through which the brokers "
       "of "
       "a stack find each other. |\n"
-      "| `zookeeper.connection.timeout.ms` | int | that of `zookeeper.session.timeout.ms` | [100, ...] | "
-      "Longest wait for ZooKeeper before the start fails. |\n"
+      "| `zookeeper.connection.timeout.ms` | int | `60000`, or the session timeout if longer | [100, ...] | "
+      "Longest wait for ZooKeeper at the start. |\n"
       "| `zookeeper.session.timeout.ms` | int | `18000` | [100, ...] | Time after which ZooKeeper removes a "
       "broker "
       "that has ended without notice. |\n";

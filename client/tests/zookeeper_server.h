@@ -118,11 +118,13 @@ class TestServer {
     Buffer frame;
     if (!receive(socket, frame)) return;
     JuteReader greeting(frame);
-    greeting.skip(12);
+    greeting.skip(4);
+    const std::int64_t seen = greeting.int64();
     const std::int32_t timeout = greeting.int32();
     std::int64_t session = greeting.int64();
     {
       const std::lock_guard lock(mutex_);
+      if (seen > transaction_) return;  // as ZooKeeper does: this server may be behind the others
       const bool is_known = session == 0 || sessions_.contains(session);
       if (session == 0) sessions_.insert(session = ++last_session_);
       JuteWriter welcome;

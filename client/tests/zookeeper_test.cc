@@ -109,6 +109,18 @@ TEST_F(ZooKeeperClient, BeginsANewSessionAfterAnExpiredOne) {
   EXPECT_EQ(nodes->exists("/mine"), false);
 }
 
+TEST_F(ZooKeeperClient, BeginsANewSessionWithAServerThatHasLostItsData) {
+  std::optional<TestServer> server(std::in_place);
+  const std::uint16_t port = server->port();
+  open(server->address());
+  ASSERT_TRUE(connected());
+  ASSERT_TRUE(nodes->create("/mine", "", Lifetime::kEphemeral));
+  server.emplace(port);
+  ASSERT_TRUE(wait_until([this] { return sessions == 2; }));
+  EXPECT_EQ(nodes->exists("/mine"), false);
+  close();
+}
+
 TEST_F(ZooKeeperClient, WaitsForAServerThatStartsLater) {
   std::uint16_t port = 0;
   {

@@ -14,6 +14,8 @@ namespace {
 constexpr std::int32_t kAllPermissions = 31, kReadPermission = 1;
 constexpr std::chrono::milliseconds kShortestTimeout(1'000);
 constexpr std::chrono::milliseconds kGraceForClose(500);
+constexpr std::size_t kRefusalsPerServer = 2;
+constexpr std::string_view kWelcomeOfStandIn = "none";  // from docker/scripts/bin/zookeeper-server-start
 
 Error not_connected(const std::string& path) {
   return {Error::Kind::kNotConnected, concat(path, ": not connected to ZooKeeper")};
@@ -172,6 +174,10 @@ void Client::connect() {
   to.host = host_ = server.host;
   to.port = server.port;
   to.timeout = std::max(options_.session_timeout / 3, kShortestTimeout);
+  to.check = [self = shared_from_this()](const network::SocketAddress&) {
+    if (self->state_ == State::kConnecting && self->options_.on_resolved) self->options_.on_resolved();
+    return std::string();
+  };
   network::connect_to(threads_, loop_, std::move(to),
                       [self = shared_from_this()](Result<network::UniqueSocket, std::string> socket) {
                         if (self->state_ != State::kConnecting) return;
@@ -195,11 +201,13 @@ void Client::connected(network::UniqueSocket socket) {
 }
 
 void Client::greeted(ByteView frame) {
+  if (as_text(frame) == kWelcomeOfStandIn) return lose(std::string(kOnlyProbes));
   const auto welcome = read_welcome(frame);
   if (!welcome) return lose("the first answer is not of ZooKeeper's protocol");
+  refusals_ = 0;
   is_new_session_ |= session_.id == 0;
   if (welcome->timeout_ms <= 0) {
-    session_ = {};
+    forget_session();
     failures_ = 0;
     return lose("the session has expired");
   }
@@ -349,8 +357,18 @@ void Client::changed(JuteReader& reader) {
     options_.on_change(path->substr(options_.ensemble.root.size()));
 }
 
+// The ensemble's leader creates a session, so a new one sees all earlier changes without the transaction.
+void Client::forget_session() {
+  session_ = {};
+  last_transaction_ = 0;
+}
+
 void Client::lose(const std::string& why) {
   if (state_ == State::kClosing || state_ == State::kClosed) return end_connection(why);
+  // A server closes the connection of a client that has seen a later transaction than its own last one. After
+  // a loss of its data, it does so for good.
+  if (state_ == State::kGreeting && ++refusals_ >= kRefusalsPerServer * options_.ensemble.servers.size())
+    forget_session();
   const auto self = shared_from_this();
   end_connection(why);
   if (options_.on_failure) options_.on_failure(why);

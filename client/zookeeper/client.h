@@ -25,6 +25,9 @@
 
 namespace barnabas::client::zookeeper {
 
+// The failure at the image's zookeeper-server-start, which will never be a ZooKeeper.
+inline constexpr std::string_view kOnlyProbes = "the server only answers health checks";
+
 struct ClientOptions {
   Ensemble ensemble;
   Access access = {};
@@ -34,6 +37,7 @@ struct ClientOptions {
   // Connected. With `is_new`, the ephemeral nodes of an earlier session are gone, or soon will be. No watch
   // is left in any case.
   std::function<void(bool is_new)> on_connected = {};
+  std::function<void()> on_resolved = {};  // a server's name has an address, which is tried next
   std::function<void(const std::string& why)> on_failure = {};  // of each attempt and each connection
   std::function<void(const std::string& path)> on_change = {};  // of a node that get() watches
 };
@@ -107,6 +111,7 @@ class Client final : public network::Watcher, public std::enable_shared_from_thi
   void send(Buffer frame);
   void flush();
   void receive();
+  void forget_session();
   // Ends the connection and plans the next one.
   void lose(const std::string& why);
   void end_connection(const std::string& why);
@@ -119,7 +124,8 @@ class Client final : public network::Watcher, public std::enable_shared_from_thi
 
   State state_ = State::kWaiting;
   std::size_t next_server_;
-  int failures_ = 0;               // in a row
+  int failures_ = 0;          // in a row
+  std::size_t refusals_ = 0;  // connections that ended without a first answer, since the last one with it
   std::uint64_t connections_ = 0;  // counted, so that timers of earlier ones have no effect
   std::string host_;               // of the current server
   Session session_;

@@ -38,8 +38,8 @@ class Stack(Brokers):
     """Brokers and a ZooKeeper, none of which runs yet."""
 
     def __init__(self, folder: Path, settings: Settings, ids: Sequence[int] = (1, 2, 3),
-                 kind: type[StackBroker] = StackBroker) -> None:
-        self.zookeeper = ZooKeeper(folder / "zookeeper")
+                 kind: type[StackBroker] = StackBroker, host: str = "127.0.0.1") -> None:
+        self.zookeeper = ZooKeeper(folder / "zookeeper", host)
         super().__init__(folder, PROGRAM, {
             node: kind(folder / f"broker-{node}", node, self.zookeeper.address, settings) for node in ids})
 

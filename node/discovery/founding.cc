@@ -123,6 +123,10 @@ Result<std::vector<Founding::Member>, Error> Founding::others_of(const Founder& 
   return others;
 }
 
+Result<bool, Error> Founding::has_founder() const {
+  return nodes_.exists(kFounderPath);
+}
+
 Result<void, Error> Founding::note_member(const Member& member, const std::string& cluster_id) const {
   return put_node(nodes_, concat(kMembersPath, "/", member.node_id), json_of(member, cluster_id));
 }

@@ -59,6 +59,7 @@ class Founding {
     bool replaces_lost = true;
   };
   Result<Outcome, client::zookeeper::Error> decide(const Founder& self, Rights rights) const;
+  Result<bool, client::zookeeper::Error> has_founder() const;
   Result<void, client::zookeeper::Error> note_member(const Member& member,
                                                      const std::string& cluster_id) const;
   // Makes the caller a member without data, under the lowest id from `lowest` on that no member has had.

@@ -27,7 +27,11 @@ namespace {
 const Logger stack_logger("apps.Stack");
 
 constexpr milliseconds kBetweenLooks{50};
-constexpr milliseconds kTimeForLone{1'000};   // for the one attempt of a broker that is probably alone
+constexpr milliseconds kTimeForLone{1'000};  // for the one attempt of a broker that is known to be alone
+// Compose starts the containers of a stack together, and a name is known once its container runs.
+constexpr milliseconds kTimeForName{2'000};
+constexpr milliseconds kTimeForNeighbor{10'000};  // several times the longest pause between its attempts
+constexpr milliseconds kBetweenReminders{10'000};
 constexpr milliseconds kTimeToListen{2'000};  // of a founder, after it has published itself
 // A member that knows its controller from an earlier start needs ZooKeeper only if the controller has moved.
 constexpr milliseconds kTimeForKnown{2'000};
@@ -70,7 +74,10 @@ void stop_soon(std::unique_ptr<network::IoThreads> threads) {
 }  // namespace
 
 Stack::Stack(StackSettings settings, std::int32_t node_id, std::string host_name)
-    : settings_(std::move(settings)), node_id_(node_id), host_name_(std::move(host_name)) {}
+    : settings_(std::move(settings)),
+      node_id_(node_id),
+      host_name_(std::move(host_name)),
+      claim_(settings_.ensemble) {}
 
 void Stack::connect() {
   if (client_) return;
@@ -82,9 +89,15 @@ void Stack::connect() {
   options.session_timeout = settings_.session_timeout;
   options.on_connected = [this](bool is_new) {
     const MutexLock lock(mutex_);
+    if (std::exchange(had_session_, true) && is_new)
+      stack_logger.info("The broker has a new session with ZooKeeper, and publishes its nodes again");
     is_connected_ = has_news_ = true;
     has_new_session_ |= is_new;
     changed_.notify_all();
+  };
+  options.on_resolved = [this] {
+    const MutexLock lock(mutex_);
+    has_address_ = true;
   };
   options.on_failure = [this](const std::string& why) {
     const MutexLock lock(mutex_);
@@ -119,7 +132,8 @@ Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
     self_.cluster_id = wanted;
   }
   connect();
-  const bool is_alone = may_be_alone(held) && !(connects_at_once() && decide({}));
+  if (!needs_cluster) claim_.take();
+  const bool is_alone = may_be_alone(held) && !reaches_zookeeper(held);
   if (settings_.lowest_id) {
     node_id_ = held.node_id.value_or(node_id_);
     if (!is_alone)
@@ -129,6 +143,7 @@ Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
   }
   if (needs_cluster && !is_alone)
     if (auto found = wait_for_founder(held); !found) return found;
+  claim_.take();
   if (!needs_cluster && settings_.is_replicated && !self_.cluster_id.empty()) claim_early();
   if (founds_ || settings_.is_replicated) {
     texts = std::move(of_founder);
@@ -143,7 +158,7 @@ Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
   if (!acl_settings) return unexpected(acl_settings.error());
   if (*acl_settings) {
     StackAcls::Patience patience{kTimeForNodes};
-    if ((*acl_settings)->allows_without_rules) patience.if_required = settings_.connection_timeout;
+    if ((*acl_settings)->allows_without_rules) patience.if_required = settings_.start_timeout;
     if (auto known = acls_.follow(*nodes_, log_directory_paths(texts).front(), patience); !known)
       return known;
   }
@@ -156,6 +171,54 @@ Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
 
 bool Stack::may_be_alone(const HeldData& held) const {
   return held.kind == HeldData::Kind::kNothing && !settings_.is_replicated && !settings_.expects_others;
+}
+
+// Two brokers that found a cluster each cannot be merged once both have data.
+bool Stack::reaches_zookeeper(const HeldData& held) {
+  // Later brokers of this machine find the claim and wait, and no other machine reaches this ZooKeeper.
+  if (claim_.take()) return connects_at_once() && decide({});
+  const auto began = std::chrono::steady_clock::now();
+  while (true) {
+    if (is_connected()) {
+      let_neighbor_found();
+      const auto outcome = decide({});
+      if (outcome) return true;
+      using enum zookeeper::Error::Kind;
+      if (outcome.error().kind != kNotConnected && outcome.error().kind != kDisconnected) return false;
+    }
+    if (const milliseconds limit = time_before_alone(held);
+        std::chrono::steady_clock::now() - began >= limit) {
+      warn_of_own_cluster(limit);
+      return false;
+    }
+    std::this_thread::sleep_for(kBetweenLooks);
+  }
+}
+
+milliseconds Stack::time_before_alone(const HeldData& held) const {
+  const MutexLock lock(mutex_);
+  if (failure_ == zookeeper::kOnlyProbes) return {};
+  if (has_address_) return settings_.start_timeout;
+  // ZooKeeper has probably been removed from the stack.
+  return may_be_alone(held) ? std::min(kTimeForName, settings_.connection_timeout)
+                            : settings_.connection_timeout;
+}
+
+void Stack::warn_of_own_cluster(milliseconds waited) {
+  const MutexLock lock(mutex_);
+  told_silence_ = true;
+  stack_logger.warn("ZooKeeper at ", settings_.ensemble.to_string(), " does not answer within ",
+                    waited.count(), " ms", failure_.empty() ? "" : ": ", failure_,
+                    ". This broker starts as a cluster of its own. If it is the only broker, remove "
+                    "zookeeper.connect to start without waiting");
+}
+
+void Stack::let_neighbor_found() {
+  const auto deadline = std::chrono::steady_clock::now() + kTimeForNeighbor;
+  while (claim_.is_held_by_another() && std::chrono::steady_clock::now() < deadline) {
+    if (Founding(*nodes_).has_founder().value_or(false)) return;
+    std::this_thread::sleep_for(kBetweenLooks);
+  }
 }
 
 bool Stack::connects_at_once() {
@@ -198,7 +261,7 @@ Result<void, std::string> Stack::choose_id(const HeldData& held) {
   if (held.node_id || held.kind != HeldData::Kind::kNothing) return {};
   if (!settings_.is_replicated && connects_at_once())
     if (const auto outcome = decide({}); outcome && outcome->kind != Kind::kJoins) return {};
-  const auto deadline = std::chrono::steady_clock::now() + settings_.connection_timeout;
+  const auto deadline = std::chrono::steady_clock::now() + settings_.start_timeout;
   node_id_ = -1;
   std::string refusal;
   do {
@@ -225,7 +288,10 @@ Result<void, std::string> Stack::wait_for_founder(const HeldData& held) {
   std::string open;
   while (true) {
     if (is_connected()) {
-      if (!std::exchange(had_connection, true)) began = Clock::now();
+      if (!std::exchange(had_connection, true)) {
+        if (held.cluster_id.empty()) let_neighbor_found();
+        began = Clock::now();
+      }
       open = look_for_founder(held);
       if (open.empty()) return {};
     }
@@ -237,10 +303,11 @@ Result<void, std::string> Stack::wait_for_founder(const HeldData& held) {
       founds_ = false;
       return {};
     }
-    if (!had_connection && waited >= settings_.connection_timeout) {
-      const bool can_be_alone = held.kind == HeldData::Kind::kNothing && !settings_.is_replicated;
+    const bool can_be_alone = held.kind == HeldData::Kind::kNothing && !settings_.is_replicated;
+    const milliseconds limit = can_be_alone ? time_before_alone(held) : settings_.start_timeout;
+    if (!had_connection && waited >= limit) {
       if (!can_be_alone) return unexpected(explain_silence());
-      stack_logger.warn(explain_silence(), ". It starts as a cluster of its own");
+      warn_of_own_cluster(limit);
       return {};
     }
     if (had_connection && waited >= settings_.connection_timeout)
@@ -252,8 +319,13 @@ Result<void, std::string> Stack::wait_for_founder(const HeldData& held) {
 
 bool Stack::is_connected() {
   const MutexLock lock(mutex_);
-  if (!is_connected_ && !failure_.empty() && !std::exchange(told_silence_, true))
-    stack_logger.info("Waiting for ZooKeeper at ", settings_.ensemble.to_string(), ": ", failure_);
+  const auto now = std::chrono::steady_clock::now();
+  if (!is_connected_ && !failure_.empty() && now >= next_reminder_) {
+    told_silence_ = true;
+    next_reminder_ = now + kBetweenReminders;
+    stack_logger.info("Waiting for ZooKeeper at ", settings_.ensemble.to_string(),
+                      " to find the other brokers: ", failure_);
+  }
   return is_connected_;
 }
 
@@ -301,7 +373,7 @@ std::string Stack::explain_silence() const {
   const MutexLock lock(mutex_);
   return concat(
       "ZooKeeper at ", settings_.ensemble.to_string(), " does not answer within ",
-      settings_.connection_timeout.count(), " ms", failure_.empty() ? "" : ": ", failure_, ". ",
+      settings_.start_timeout.count(), " ms", failure_.empty() ? "" : ": ", failure_, ". ",
       node_id_ < 0 ? "This broker" : concat("Broker ", node_id_),
       " is one of several, which find each other there. Start ZooKeeper; or remove zookeeper.connect "
       "for a broker on its own");
@@ -336,7 +408,10 @@ void Stack::keep_published() {
                             ". The broker runs without it, and will publish itself there later");
         continue;
       }
-      if (std::exchange(has_new_session_, false)) publication_->begin_session();
+      if (std::exchange(has_new_session_, false)) {
+        publication_->begin_session();
+        has_protected_ = false;  // ZooKeeper may have lost its data
+      }
       if (std::exchange(has_news_, false)) is_done = false;
     }
     const auto image = running_->metadata.get();
@@ -350,6 +425,8 @@ void Stack::keep_published() {
 bool Stack::protect_folders() {
   if (!settings_.access.protects_nodes || has_protected_) return true;
   std::vector<std::string> folders = zookeeper::acl_folders();
+  if (std::ranges::all_of(folders, [this](const std::string& path) { return nodes_->exists(path) == false; }))
+    acls_.note_missing_folders();
   folders.emplace_back("/config/users");
   has_protected_ = std::ranges::all_of(folders, [this](const std::string& path) {
     return nodes_->exists(path) == true || zookeeper::put_node(*nodes_, path, "");

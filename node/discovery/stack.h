@@ -18,6 +18,7 @@
 #include "common/result.h"
 #include "network/io_threads.h"
 #include "node/discovery/founding.h"
+#include "node/discovery/local_claim.h"
 #include "node/discovery/publication.h"
 #include "node/discovery/role_settings.h"
 #include "node/discovery/stack_acls.h"
@@ -27,8 +28,8 @@
 
 namespace barnabas::node {
 
-// Chooses the role of a broker before it starts, and publishes it while it runs. A broker that is probably
-// alone tries ZooKeeper only once, and does not need one. Created and used by one thread.
+// Chooses the role of a broker before it starts, and publishes it while it runs. A broker that may be
+// alone needs no ZooKeeper, but waits for one that may be starting. Created and used by one thread.
 class Stack {
  public:
   // `node_id` is a default if the settings have `lowest_id`. `host_name` is for listeners without an
@@ -37,8 +38,8 @@ class Stack {
   ~Stack() { withdraw(); }
   Stack(const Stack&) = delete;
 
-  // Completes the static configuration of the server. Waits for ZooKeeper if the broker is one of several, or
-  // a member of a cluster already. The error is a sentence for the operator.
+  // Completes the static configuration of the server. Waits for ZooKeeper unless the broker has the metadata
+  // or is known to be alone. The error is a sentence for the operator.
   Result<void, std::string> choose_role(broker::ConfigTexts& texts);
   // Where a member that cannot start has searched its controller; empty for a founder.
   std::string advice() const;
@@ -70,6 +71,13 @@ class Stack {
   // For a broker without an id in its settings: sets `node_id_`.
   Result<void, std::string> choose_id(const HeldData& held);
   bool may_be_alone(const HeldData& held) const;
+  // For a broker that may be alone: waits for ZooKeeper while there may be others. Returns false without it.
+  bool reaches_zookeeper(const HeldData& held);
+  // How long a new broker without replication waits before it founds a cluster of its own.
+  std::chrono::milliseconds time_before_alone(const HeldData& held) const;
+  void warn_of_own_cluster(std::chrono::milliseconds waited);
+  // Lets a broker of this machine that has started without ZooKeeper publish its cluster first.
+  void let_neighbor_found();
   // Waits for the first attempt to connect.
   bool connects_at_once();
   // Founding::decide for this broker. Replaces a founder with its id only if that has ended.
@@ -80,6 +88,7 @@ class Stack {
   Result<void, std::string> wait_for_founder(const HeldData& held);
   // One look at ZooKeeper. Returns why the role is still open; empty: `founds_` and `founder_` are set.
   std::string look_for_founder(const HeldData& held);
+  // Otherwise logs the reason from time to time.
   bool is_connected();
   std::string explain_silence() const;
   // With zookeeper.set.acl. Returns false if it has to be called again.
@@ -92,9 +101,11 @@ class Stack {
   std::int32_t node_id_;
   const std::string host_name_;
   const SystemClock clock_;
-  std::string bound_address_;  // as from plain_address()
-  std::string memory_;         // the file with the founder that a member has followed last
-  Founder self_;               // as if this broker were the founder
+  LocalClaim claim_;
+  std::chrono::steady_clock::time_point next_reminder_;  // in the log, of the wait for ZooKeeper
+  std::string bound_address_;                            // as from plain_address()
+  std::string memory_;  // the file with the founder that a member has followed last
+  Founder self_;        // as if this broker were the founder
   Founder founder_;
   std::vector<client::Address> controllers_;  // of the cluster that this broker joins
   bool founds_ = true;
@@ -116,6 +127,8 @@ class Stack {
   mutable Mutex mutex_;
   Condition changed_;
   bool is_connected_ GUARDED_BY(mutex_) = false;
+  bool has_address_ GUARDED_BY(mutex_) = false;  // the name of a server has been resolved
+  bool had_session_ GUARDED_BY(mutex_) = false;
   bool has_new_session_ GUARDED_BY(mutex_) = false;
   bool has_news_ GUARDED_BY(mutex_) = false;  // publish again, whatever the metadata
   bool stops_ GUARDED_BY(mutex_) = false;

@@ -17,6 +17,7 @@ namespace {
 const Logger acls_logger("apps.StackAcls");
 
 constexpr std::chrono::seconds kAfterRefusal{10};
+constexpr std::chrono::milliseconds kUntilRestored{500};
 
 }  // namespace
 
@@ -49,6 +50,15 @@ std::optional<std::chrono::milliseconds> StackAcls::read(const client::zookeeper
                 found.error().message));
     return kAfterRefusal;
   }
+  const bool had_no_folders = had_no_folders_.exchange(false);
+  if ((found->empty() || is_restoring_) && !nodes_.empty()) {
+    // The removal of the last ACL leaves the folders. Another broker may just have made them again.
+    const auto is_missing = [&nodes](const std::string& path) { return nodes.exists(path) == false; };
+    if (is_restoring_ || had_no_folders || std::ranges::all_of(client::zookeeper::acl_folders(), is_missing))
+      return restore(nodes);
+    if (!std::exchange(was_empty_, true)) return kUntilRestored;
+  }
+  was_empty_ = false;
   if (!is_known_ || *found != nodes_) {
     apply(std::move(*found));
     is_saved_ = false;
@@ -56,6 +66,22 @@ std::optional<std::chrono::milliseconds> StackAcls::read(const client::zookeeper
   }
   if (!is_saved_) save();
   return RepeatedRead::pause_after(2 * nodes_.size());
+}
+
+// A resource without its ACLs may be open to everybody.
+std::chrono::milliseconds StackAcls::restore(const client::zookeeper::Nodes& nodes) {
+  warn("ZooKeeper has lost its ACLs. They still apply, and this broker writes its copy back");
+  is_restoring_ = false;
+  for (const auto& [path, data] : nodes_) {
+    const auto written = nodes.exists(path) == true ? Result<void, client::zookeeper::Error>()
+                                                    : client::zookeeper::put_node(nodes, path, data);
+    if (written) continue;
+    // After a refusal, the ACLs apply until somebody else writes some.
+    is_restoring_ = written.error().kind != client::zookeeper::Error::Kind::kRefused;
+    had_no_folders_ = true;
+    return is_restoring_ ? kUntilRestored : kAfterRefusal;
+  }
+  return kUntilRestored;
 }
 
 void StackAcls::apply(client::zookeeper::AclNodes nodes) {

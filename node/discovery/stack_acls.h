@@ -28,10 +28,13 @@ class StackAcls {
   Result<void, std::string> follow(const client::zookeeper::Nodes& nodes, const std::string& log_directory,
                                    Patience patience);
   void stop() { reader_.stop(); }
+  // Call this before making the folders of the ACLs. Their absence shows that ZooKeeper has lost its data.
+  void note_missing_folders() { had_no_folders_ = true; }
   const security::OtherAcls& rules() const { return rules_; }
 
  private:
   std::optional<std::chrono::milliseconds> read(const client::zookeeper::Nodes& nodes);
+  std::chrono::milliseconds restore(const client::zookeeper::Nodes& nodes);
   void apply(client::zookeeper::AclNodes nodes);
   void load();
   void save();
@@ -40,11 +43,14 @@ class StackAcls {
 
   security::OtherAcls rules_;
   std::atomic<bool> is_known_ = false;  // from ZooKeeper or from the copy
+  std::atomic<bool> had_no_folders_ = false;
   // The reader's thread uses these once it runs.
   std::string directory_;
   client::zookeeper::AclNodes nodes_;
   bool is_saved_ = false;
-  std::string warning_;  // the last one in the log
+  bool was_empty_ = false;     // at the last read, although ACLs are known
+  bool is_restoring_ = false;  // not all ACLs could be written back yet
+  std::string warning_;        // the last one in the log
   RepeatedRead reader_;
 };
 

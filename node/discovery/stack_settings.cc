@@ -73,6 +73,10 @@ Result<std::optional<StackSettings>, std::string> take_stack_settings(broker::Co
   settings.connection_timeout = settings.session_timeout;
   if (auto read = read_timeout(texts, kConnectionTimeout, settings.connection_timeout); !read)
     return unexpected(std::move(read.error()));
+  // By default a minute, like cp-kafka, which waits for 40 s before it starts the broker.
+  settings.start_timeout = text_of(texts, kConnectionTimeout).empty()
+                               ? std::max(settings.start_timeout, settings.connection_timeout)
+                               : settings.connection_timeout;
   const auto above_one = [&texts](const char* key) {
     return parse_number<std::int64_t>(text_of(texts, key)).value_or(1) > 1;
   };

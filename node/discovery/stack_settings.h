@@ -18,6 +18,8 @@ struct StackSettings {
   client::zookeeper::Access access = {};
   std::chrono::milliseconds session_timeout{18'000};
   std::chrono::milliseconds connection_timeout{18'000};
+  // The longest wait for a ZooKeeper that may still be starting.
+  std::chrono::milliseconds start_timeout{60'000};
   bool expects_others = false;  // broker.id is 2 or more, or the broker has met another cluster
   bool is_replicated = false;   // a replication factor or min.insync.replicas above 1 is set
   // Without broker.id, or with -1: the lowest id that ZooKeeper may give this broker.

@@ -10,6 +10,7 @@ from harness.waiting import eventually
 from verifier.proxy import Proxy
 
 PAIR = {"default.replication.factor": 2, "offsets.topic.replication.factor": 2}
+SHORT_WAIT = {"zookeeper.connection.timeout.ms": 5000}  # then a new broker founds a cluster of its own
 
 
 def wait_for_one_cluster(cluster):
@@ -20,7 +21,7 @@ def wait_for_one_cluster(cluster):
 @pytest.mark.parametrize("settings", [{}, {"broker.id": -1}], ids=["ids", "no_ids"])
 @pytest.mark.parametrize("first", ["zookeeper", "brokers"])
 def test_brokers_without_a_replication_setting_are_one_cluster(new_cluster, first, settings):
-    cluster = new_cluster("zookeeper", ids=(0, 1, 2), settings=settings)
+    cluster = new_cluster("zookeeper", ids=(0, 1, 2), settings={**SHORT_WAIT, **settings})
     if first == "brokers":
         cluster.launch()
         cluster.wait_ready(0, 1)
@@ -43,7 +44,7 @@ def test_broker_1_starts_late(new_cluster):
 
 
 def test_empty_brokers_join_the_lone_one_with_data(new_cluster):
-    cluster = new_cluster("zookeeper", settings={})
+    cluster = new_cluster("zookeeper", settings=SHORT_WAIT)
     cluster.launch(1)
     cluster.create("orders", [1])
     cluster.write("orders", 5)
@@ -57,7 +58,7 @@ def test_empty_brokers_join_the_lone_one_with_data(new_cluster):
 
 
 def test_of_two_lone_brokers_with_data_one_is_not_ready(new_cluster):
-    cluster = new_cluster("zookeeper", ids=(0, 1), settings={})
+    cluster = new_cluster("zookeeper", ids=(0, 1), settings=SHORT_WAIT)
     cluster.launch()
     cluster.wait_ready(0, 1)
     for node in cluster.nodes:
