@@ -38,17 +38,18 @@ void Broker::add_record_apis() {
   auto& produce = keep<ProduceService>(partitions_, environment_.clock, topic_metrics_, verifier, &scheduler,
                                        waiting_requests(metrics, "Produce"), &hints, &metadata_,
                                        layers->integer("barnabas.producer.id.offset"));
+  const auto files = std::make_shared<ResponseFiles>(environment_.response_files_max);
   auto& fetch = keep<FetchService>(
       partitions_, fetch_sessions_, scheduler, topic_metrics_, fetch_bytes,
-      waiting_requests(metrics, "Fetch"), &hints,
+      waiting_requests(metrics, "Fetch"), files, &hints,
       selects_by_rack(*layers) ? &keep<RackSelector>(metadata_, node_id_) : nullptr,
       [this](const auto& partition, controller::AlterPartition wanted) {
         replication_->propose(partition, std::move(wanted));
       },
       &quotas_.leader, &metadata_, &follower_hurry_);
-  auto& share =
-      keep<ShareService>(coordinators_.share_partitions, share_sessions_, metadata_, shared_.addresses,
-                         scheduler, topic_metrics_, fetch_bytes, waiting_requests(metrics, "ShareFetch"));
+  auto& share = keep<ShareService>(coordinators_.share_partitions, share_sessions_, metadata_,
+                                   shared_.addresses, scheduler, topic_metrics_, fetch_bytes,
+                                   waiting_requests(metrics, "ShareFetch"), files);
   add_log_apis(apis_, {produce, fetch, share,
                        keep<TxnOffsetCommitService>(coordinators_.groups, metadata_, partitions_, verifier),
                        keep<MarkerServices>(coordinators_.marker_writer, partitions_, metadata_), partitions_,

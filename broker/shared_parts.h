@@ -39,7 +39,8 @@ struct NodeEnvironment {
   // Of connections to other brokers and to controllers; null: PLAINTEXT.
   std::shared_ptr<const security::ClientSecurity> broker_security = {};
   std::shared_ptr<const security::ClientSecurity> controller_security = {};
-  std::size_t log_files_max = 8000;  // maximum number of file descriptors that the logs keep open
+  std::size_t log_files_max = 8000;       // maximum number of file descriptors that the logs keep open
+  std::size_t response_files_max = 8000;  // and that unsent responses keep open
   // Ends the process immediately, for the given reason. If empty, the node continues without the failed
   // directories.
   std::function<void(const std::string& reason)> halt = {};

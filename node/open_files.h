@@ -13,6 +13,7 @@ void raise_open_files_limit();
 // Connections must leave enough descriptors for log files. Otherwise many clients could stop all writes.
 struct OpenFilesShares {
   std::size_t logs = 0;          // kept open by the log manager
+  std::size_t responses = 0;     // segment files that unsent fetch responses keep open
   std::int64_t connections = 0;  // on the Kafka listeners; the rest is for syncs, checkpoints and HTTP
 };
 // Divides `limit` open files; 0 means that the limit is unknown and counts as unlimited.

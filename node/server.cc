@@ -117,7 +117,8 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
   identity.host_name = machine_name();
   node_ = std::make_unique<Node>(
       broker::NodeEnvironment{*files_, clock_, *random_, *threads_, metrics_, std::move(security->brokers),
-                              std::move(security->controllers), open_files_.logs, halt},
+                              std::move(security->controllers), open_files_.logs, open_files_.responses,
+                              halt},
       configs_, std::move(identity), endpoints_,
       NodeHooks{std::bind_front(&Server::serve_controllers, this),
                 std::bind_front(&Server::serve_survey, this), found_other_cluster_, arbiter_});

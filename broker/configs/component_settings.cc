@@ -210,6 +210,9 @@ records::Codec share_state_codec(const ConfigLayers& layers) {
 FetchSessionCache::Limits fetch_session_limits(const ConfigLayers& layers) {
   FetchSessionCache::Limits limits;
   limits.slots = static_cast<std::size_t>(layers.integer("max.incremental.fetch.session.cache.slots"));
+  constexpr std::int64_t kEach = FetchSessionCache::kPartitionBytes;
+  limits.partitions = static_cast<std::size_t>(
+      within_memory_limit(static_cast<std::int64_t>(limits.partitions) * kEach, 16) / kEach);
   return limits;
 }
 

@@ -84,14 +84,14 @@ bool apply_changes(FetchSession& session, const FetchRequest& request) REQUIRES(
 }  // namespace
 
 Result<FetchPlan, ErrorCode> FetchPlan::make(const FetchRequest& request, std::int16_t version,
-                                             FetchSessionCache& sessions) {
+                                             FetchSessionCache& sessions, bool is_follower) {
   const bool by_topic_id = version >= kFirstFetchWithTopicIds;
   FetchPlan plan;
   if (request.session_epoch == kFinalEpoch || request.session_epoch == kInitialEpoch) {
     if (request.session_id != 0) sessions.remove(request.session_id);
     plan.partitions_ = requested_partitions(request);
     if (request.session_epoch == kInitialEpoch && !plan.partitions_.empty()) {
-      const auto session = sessions.create(by_topic_id);
+      const auto session = sessions.create(by_topic_id, plan.partitions_.size(), is_follower);
       if (!session) return plan;
       const MutexLock lock(session->mutex);
       if (put_all(*session, plan.partitions_)) {

@@ -21,7 +21,8 @@ class FetchPlan {
   // Finds, creates or closes the session of `request` (KIP-227) and applies the request's changes to it.
   // Errors: FETCH_SESSION_ID_NOT_FOUND, INVALID_FETCH_SESSION_EPOCH, FETCH_SESSION_TOPIC_ID_ERROR.
   static Result<FetchPlan, protocol::ErrorCode> make(const protocol::FetchRequest& request,
-                                                     std::int16_t version, FetchSessionCache& sessions);
+                                                     std::int16_t version, FetchSessionCache& sessions,
+                                                     bool is_follower = false);
 
   // Sets the refusal of each partition, now and in each refresh(). `refusal_of` is called once for adjacent
   // partitions of a topic.

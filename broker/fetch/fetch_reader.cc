@@ -1,9 +1,11 @@
 #include "broker/fetch/fetch_reader.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "broker/error_mapping.h"
 #include "broker/fetch/old_format.h"
+#include "common/text.h"
 
 namespace barnabas::broker {
 namespace {
@@ -28,8 +30,9 @@ bool is_held_back(const Partition& partition, const FetchLimits& limits) {
   return std::ranges::find(in_sync, limits.follower) == in_sync.end();
 }
 
+// Without `max_bytes`, it reads only the offsets and opens no file.
 void read_one(FetchedPartition& fetched, const FetchPartition& wanted, const FetchLimits& limits,
-              std::int64_t max_bytes, bool min_one_batch) {
+              std::optional<std::int64_t> max_bytes, bool min_one_batch) {
   Partition& partition = *fetched.partition;
   ErrorCode error = limits.from_followers ? partition.check_replica(wanted.current_leader_epoch)
                                           : partition.check_leader(wanted.current_leader_epoch);
@@ -41,20 +44,23 @@ void read_one(FetchedPartition& fetched, const FetchPartition& wanted, const Fet
   if (error != ErrorCode::kNone) return fail(fetched, error);
   if (limits.selector != nullptr && !fetched.diverging && partition.is_leader())
     fetched.preferred_replica = limits.selector->choose(partition, limits.rack, wanted.fetch_offset);
-  if (fetched.diverging || fetched.preferred_replica || is_held_back(partition, limits)) {
+  const bool is_skipped = !max_bytes && wanted.fetch_offset >= log.log_start_offset() &&
+                          wanted.fetch_offset <= log.log_end_offset();
+  if (is_skipped || fetched.diverging || fetched.preferred_replica || is_held_back(partition, limits)) {
     fetched.read.next_offset = wanted.fetch_offset;
     fetched.read.log_start_offset = log.log_start_offset();
     fetched.read.high_watermark = log.high_watermark();
     fetched.read.last_stable_offset = log.last_stable_offset();
     return;
   }
-  auto read = log.read(wanted.fetch_offset, max_bytes, min_one_batch, limits.bound);
+  const std::int64_t most = max_bytes.value_or(0);
+  auto read = log.read(wanted.fetch_offset, most, min_one_batch, limits.bound);
   if (!read) {
     fetched.message = std::move(read.error().message);
     return fail(fetched, error_code_of(read.error().code));
   }
   if (limits.old_magic) {
-    auto converted = to_old_format(log, std::move(*read), {*limits.old_magic, max_bytes, limits.bound});
+    auto converted = to_old_format(log, std::move(*read), {*limits.old_magic, most, limits.bound});
     if (!converted) return fail(fetched, converted.error());
     fetched.read = std::move(*converted);
     return;
@@ -73,6 +79,68 @@ std::int64_t end_of(const FetchedPartition& fetched, storage::ReadBound bound) {
       return fetched.read.last_stable_offset;
   }
   return fetched.read.high_watermark;
+}
+
+// For records whose file must not stay open. Returns false if the room for copies cut them short.
+bool copy_records(FetchedPartition& fetched, const FetchPartition& wanted, const FetchLimits& limits,
+                  ResponseRoom& room, bool min_one_batch) {
+  const bool fits = std::cmp_less_equal(fetched.read.records.size(), room.copy_bytes_left());
+  if (!fits) {
+    fetched.read = {};
+    read_one(fetched, wanted, limits, std::min<std::int64_t>(wanted.max_bytes, room.copy_bytes_left()),
+             min_one_batch);
+  }
+  if (!room.copy(fetched.read.records)) {
+    fetched.message = concat("cannot read a segment of ", fetched.partition->name().to_string());
+    fail(fetched, ErrorCode::kKafkaStorageError);
+  }
+  return fits;
+}
+
+// Begins with the partition at `start` and wraps around. The result has the order of `wanted`.
+FetchPass read_from(std::size_t start, const PartitionManager& manager,
+                    const std::vector<FetchPartition>& wanted, const FetchLimits& limits) {
+  FetchPass pass;
+  pass.partitions.reserve(wanted.size());
+  bool min_one_batch = true;
+  std::int64_t left = limits.max_bytes;
+  ResponseRoom room(limits.files, limits.follower >= 0);
+  for (std::size_t at = start; at < start + wanted.size(); ++at) {
+    const FetchPartition& want = wanted[at < wanted.size() ? at : at - wanted.size()];
+    auto& fetched = pass.partitions.emplace_back();
+    fetched.key = want.key;
+    if (want.refusal != ErrorCode::kNone) {
+      fail(fetched, want.refusal);
+      pass.has_news = true;
+      continue;
+    }
+    auto found = limits.by_topic_id ? manager.find(want.key.topic.id(), want.key.partition)
+                                    : manager.find(want.key.topic.name(), want.key.partition);
+    if (!found) {
+      fail(fetched, found.error());
+      pass.has_news = true;
+      continue;
+    }
+    fetched.partition = std::move(*found);
+    const std::int64_t max_bytes = std::min<std::int64_t>(want.max_bytes, left);
+    read_one(fetched, want, limits, pass.lacks_files ? std::nullopt : std::optional(max_bytes),
+             min_one_batch);
+    if (!room.hold(fetched.read.records) && !copy_records(fetched, want, limits, room, min_one_batch))
+      pass.lacks_files = true;
+    const bool is_read =
+        fetched.error == ErrorCode::kNone && !fetched.diverging && !fetched.preferred_replica;
+    pass.has_news |= !is_read;
+    const storage::ReadResult& read = fetched.read;
+    const bool has_more = is_read && read.next_offset < end_of(fetched, limits.bound);
+    pass.has_more |= has_more;
+    fetched.is_idle = is_read && !has_more && read.records.empty();
+    const auto bytes = static_cast<std::int64_t>(read.records.size());
+    if (bytes > 0) min_one_batch = limits.batch_of_each;
+    left = std::max<std::int64_t>(0, left - bytes);
+    pass.bytes += bytes;
+  }
+  std::ranges::rotate(pass.partitions, pass.partitions.end() - static_cast<std::ptrdiff_t>(start));
+  return pass;
 }
 
 }  // namespace
@@ -96,40 +164,10 @@ std::optional<storage::EpochEndOffset> find_divergence(const storage::Log& log, 
 
 FetchPass read_partitions(const PartitionManager& manager, const std::vector<FetchPartition>& wanted,
                           const FetchLimits& limits) {
-  FetchPass pass;
-  pass.partitions.reserve(wanted.size());
-  bool min_one_batch = true;
-  std::int64_t left = limits.max_bytes;
-  for (const FetchPartition& want : wanted) {
-    auto& fetched = pass.partitions.emplace_back();
-    fetched.key = want.key;
-    if (want.refusal != ErrorCode::kNone) {
-      fail(fetched, want.refusal);
-      pass.has_news = true;
-      continue;
-    }
-    auto found = limits.by_topic_id ? manager.find(want.key.topic.id(), want.key.partition)
-                                    : manager.find(want.key.topic.name(), want.key.partition);
-    if (!found) {
-      fail(fetched, found.error());
-      pass.has_news = true;
-      continue;
-    }
-    fetched.partition = std::move(*found);
-    read_one(fetched, want, limits, std::min<std::int64_t>(want.max_bytes, left), min_one_batch);
-    const bool is_read =
-        fetched.error == ErrorCode::kNone && !fetched.diverging && !fetched.preferred_replica;
-    pass.has_news |= !is_read;
-    const storage::ReadResult& read = fetched.read;
-    const bool has_more = is_read && read.next_offset < end_of(fetched, limits.bound);
-    pass.has_more |= has_more;
-    fetched.is_idle = is_read && !has_more && read.records.empty();
-    const auto bytes = static_cast<std::int64_t>(read.records.size());
-    if (bytes > 0) min_one_batch = limits.batch_of_each;
-    left = std::max<std::int64_t>(0, left - bytes);
-    pass.bytes += bytes;
-  }
-  return pass;
+  FetchPass pass = read_from(0, manager, wanted, limits);
+  if (!pass.lacks_files || !limits.has_fixed_order) return pass;
+  pass = {};  // releases its files
+  return read_from(limits.files->next_start(wanted.size()), manager, wanted, limits);
 }
 
 }  // namespace barnabas::broker

@@ -10,6 +10,7 @@
 #include "broker/fetch/fetch_partition.h"
 #include "broker/fetch/replica_selector.h"
 #include "broker/partition/partition_manager.h"
+#include "broker/partition/response_files.h"
 #include "broker/replication_quota.h"
 #include "protocol/error_code.h"
 #include "storage/log.h"
@@ -27,9 +28,13 @@ struct FetchLimits {
   storage::ReadBound bound = storage::ReadBound::kHighWatermark;  // kLogEnd: for a follower
   std::int32_t follower = -1;                                     // its broker id
   const ReplicationQuota* quota = nullptr;                        // holds back followers out of sync
-  bool from_followers = false;             // the client can also read from a replica that does not lead
-  const RackSelector* selector = nullptr;  // null: clients are not sent to other replicas
-  std::string rack = {};                   // of the client
+  bool from_followers = false;                // the client can also read from a replica that does not lead
+  const RackSelector* selector = nullptr;     // null: clients are not sent to other replicas
+  std::string rack = {};                      // of the client
+  std::shared_ptr<ResponseFiles> files = {};  // null: a response may keep any number of files open
+  // No session changes the order of the partitions. If `files` cuts a read short, it is repeated from another
+  // partition, because the client may send the same order each time.
+  bool has_fixed_order = false;
 };
 
 struct FetchedPartition {
@@ -51,6 +56,7 @@ struct FetchPass {
   // More records are available, but the size limits or the end of a segment cut the read short. Waiting is
   // pointless.
   bool has_more = false;
+  bool lacks_files = false;  // FetchLimits::files cut the read short
 };
 
 PartitionManager::PartitionResult find_partition(const PartitionManager& manager, const FetchKey& key);

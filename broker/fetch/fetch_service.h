@@ -10,6 +10,7 @@
 #include "broker/fetch/replica_selector.h"
 #include "broker/leader_hints.h"
 #include "broker/partition/partition_manager.h"
+#include "broker/partition/response_files.h"
 #include "broker/partition/topic_traffic.h"
 #include "broker/replication_quota.h"
 #include "common/metrics.h"
@@ -25,6 +26,7 @@ struct FetchService {
   TopicTraffic& traffic;
   std::int32_t max_bytes = 57'671'680;                         // fetch.max.bytes of the broker
   std::shared_ptr<Gauge> waiting = std::make_shared<Gauge>();  // number of fetches that currently wait
+  std::shared_ptr<ResponseFiles> files = {};                   // null: no limit
 
   // --- with other brokers in the cluster ---
   const LeaderHints* leaders = nullptr;

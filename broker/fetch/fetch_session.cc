@@ -49,6 +49,8 @@ bool FetchSession::put(FetchPartition partition) {
     found = by_key.emplace(partition.key, std::make_shared<Entry>()).first;
     found->second->session = weak_from_this();
     move_to_back(*found->second);
+  } else {
+    partition.key = std::move(found->second->partition.key);  // so that the name is not stored twice
   }
   found->second->partition = std::move(partition);
   make_due(found->second);
@@ -108,20 +110,35 @@ void FetchSession::rest(Entry& entry, std::uint64_t changes) {
   if (entry.changes == changes && entry.for_records != nullptr) entry.is_due = false;
 }
 
-std::shared_ptr<FetchSession> FetchSessionCache::create(bool by_topic_id) {
+FetchSessionCache::Slots::iterator FetchSessionCache::evict(Slots::iterator slot) {
+  ++evictions_;
+  by_id_.erase(slot->session->id);
+  return slots_.erase(slot);
+}
+
+std::shared_ptr<FetchSession> FetchSessionCache::create(bool by_topic_id, std::size_t partitions,
+                                                        bool is_follower) {
+  if (partitions > limits_.partitions) return nullptr;
+  const auto& room = is_follower ? followers_room_ : consumers_room_;
   const MutexLock lock(mutex_);
   const std::int64_t now_ms = clock_.monotonic_ms();
-  if (slots_.size() >= limits_.slots || room_->is_full()) {
-    if (slots_.empty() || now_ms - slots_.front().used_ms < limits_.min_eviction_ms) return nullptr;
-    by_id_.erase(slots_.front().session->id);
-    slots_.pop_front();
-    ++evictions_;
+  const auto is_unused = [&](const Slot& slot) { return now_ms - slot.used_ms >= limits_.min_eviction_ms; };
+  for (auto slot = slots_.begin(); !room->has(partitions);) {
+    if (slot == slots_.end() || !is_unused(*slot)) return nullptr;
+    slot = slot->is_follower == is_follower ? evict(slot) : std::next(slot);
+  }
+  if (slots_.size() >= limits_.slots) {
+    auto slot = slots_.begin();
+    if (slot != slots_.end() && !is_unused(*slot))
+      slot = is_follower ? std::ranges::find(slots_, false, &Slot::is_follower) : slots_.end();
+    if (slot == slots_.end()) return nullptr;
+    evict(slot);
   }
   std::int32_t id = 0;
   while (id == 0 || by_id_.contains(id)) {  // 0 means "no session" on the wire
     id = static_cast<std::int32_t>(random_->below(std::numeric_limits<std::int32_t>::max()));
   }
-  slots_.push_back({std::make_shared<FetchSession>(id, by_topic_id, room_), now_ms});
+  slots_.push_back({std::make_shared<FetchSession>(id, by_topic_id, room), now_ms, is_follower});
   by_id_.emplace(id, std::prev(slots_.end()));
   return slots_.back().session;
 }

@@ -27,12 +27,14 @@ struct ToldPartition {
   std::int64_t log_start_offset = -1;
 };
 
-// Limits the total number of partitions in all sessions. Thread-safe. Sessions share ownership, so it can
+// Limits the total number of partitions in some sessions. Thread-safe. Sessions share ownership, so it can
 // outlive the cache.
 class FetchSessionRoom {
  public:
   explicit FetchSessionRoom(std::size_t partitions) : limit_(partitions) {}
-  bool is_full() const { return taken_.load(std::memory_order_relaxed) >= limit_; }
+  bool has(std::size_t partitions) const {
+    return taken_.load(std::memory_order_relaxed) + partitions <= limit_;
+  }
   bool take() {
     if (taken_.fetch_add(1, std::memory_order_relaxed) < limit_) return true;
     give_back(1);
@@ -115,23 +117,28 @@ class FetchSession : public std::enable_shared_from_this<FetchSession> {
   std::optional<std::int64_t> swept_ms_ GUARDED_BY(mutex);
 };
 
-// The sessions of a broker. The numbers of sessions and of their partitions are limited. Thread-safe.
+// The sessions of a broker. The numbers of sessions and of their partitions are limited. Followers have
+// their own room for partitions, so consumers cannot displace them. Thread-safe.
 class FetchSessionCache {
  public:
+  static constexpr std::int64_t kPartitionBytes = 512;  // the usual memory for a partition, rounded up
   struct Limits {
     std::size_t slots = 1000;                // max.incremental.fetch.session.cache.slots
-    std::size_t partitions = 500'000;        // total for all sessions; up to 0.5 KB each
+    std::size_t partitions = 500'000;        // for all consumers, and as many for followers
     std::int64_t min_eviction_ms = 120'000;  // min.incremental.fetch.session.eviction.ms
     std::int64_t sweep_ms = 250;             // see FetchSession
   };
   FetchSessionCache(Limits limits, const Clock& clock, std::unique_ptr<Random> random)
       : limits_(limits),
         clock_(clock),
-        room_(std::make_shared<FetchSessionRoom>(limits.partitions)),
+        consumers_room_(std::make_shared<FetchSessionRoom>(limits.partitions)),
+        followers_room_(std::make_shared<FetchSessionRoom>(limits.partitions)),
         random_(std::move(random)) {}
 
-  // Returns a new session, or null if no session can be evicted. The fetch then continues without a session.
-  std::shared_ptr<FetchSession> create(bool by_topic_id);
+  // Returns a new session with room for `partitions`, or null; the fetch then continues without a session.
+  // Evicts sessions that were unused for `min_eviction_ms`. As in Kafka, a follower also takes the slot of a
+  // consumer that is active.
+  std::shared_ptr<FetchSession> create(bool by_topic_id, std::size_t partitions, bool is_follower);
   // Returns the session and marks it as recently used. Null if the id is unknown.
   std::shared_ptr<FetchSession> find(std::int32_t id);
   void remove(std::int32_t id);
@@ -146,12 +153,16 @@ class FetchSessionCache {
   struct Slot {
     std::shared_ptr<FetchSession> session;
     std::int64_t used_ms = 0;
+    bool is_follower = false;
   };
   using Slots = std::list<Slot>;  // least recently used first
 
+  Slots::iterator evict(Slots::iterator slot) REQUIRES(mutex_);
+
   const Limits limits_;
   const Clock& clock_;
-  const std::shared_ptr<FetchSessionRoom> room_;
+  const std::shared_ptr<FetchSessionRoom> consumers_room_;
+  const std::shared_ptr<FetchSessionRoom> followers_room_;
   mutable Mutex mutex_;
   std::unique_ptr<Random> random_ GUARDED_BY(mutex_);
   Slots slots_ GUARDED_BY(mutex_);

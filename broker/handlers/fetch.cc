@@ -27,21 +27,18 @@ protocol::FetchResponse failed(protocol::ErrorCode error) {
   return response;
 }
 
-// Sets why the client may not read some partitions. Returns false if it must not act as a follower: its
-// fetches would raise the high watermark.
-bool check_rights(const Access& access, const FetchService& service, bool is_follower, FetchPlan& plan) {
-  if (!access.is_limited()) return true;
+// Sets why the client may not read some partitions. Not for a follower that has the right to be one.
+void check_rights(const Access& access, const FetchService& service, bool is_follower, FetchPlan& plan) {
+  if (!access.is_limited()) return;
   if (is_follower) {
-    if (access.allows_cluster(Operation::kClusterAction)) return true;
     plan.refuse([](const FetchTopic&) { return protocol::ErrorCode::kTopicAuthorizationFailed; });
-    return false;
+    return;
   }
   plan.refuse([access, metadata = service.metadata](const FetchTopic& topic) {
     const auto image =
         metadata != nullptr ? metadata->get() : std::make_shared<const controller::MetadataImage>();
     return access.topic_refusal(Operation::kRead, *image, topic.id(), topic.name());
   });
-  return true;
 }
 
 }  // namespace
@@ -52,11 +49,17 @@ void handle_fetch(const api::RequestContext& context, FetchService& service, pro
   const Follower follower{replica_id(request, version), request.replica_state.replica_epoch};
   const bool is_follower = follower.broker >= 0;
   if (is_follower) reply.from_follower();
-  auto plan = FetchPlan::make(request, version, service.sessions);
+  const Access access(context);
+  // A follower raises the high watermark, and its session can evict those of consumers.
+  const bool may_follow =
+      is_follower && (!access.is_limited() || access.allows_cluster(Operation::kClusterAction));
+  auto plan = FetchPlan::make(request, version, service.sessions, may_follow);
   if (!plan) return reply.send(failed(plan.error()));
   plan->watch(service.partitions, is_follower);
-  if (check_rights(Access(context), service, is_follower, *plan) && is_follower)
+  if (may_follow)
     note_follower(service.partitions, plan->partitions(), follower, service.propose);
+  else
+    check_rights(access, service, is_follower, *plan);
 
   ParkedFetch::Wants wants;
   wants.limits.old_magic = records::message_format_of_fetch(version);
@@ -75,6 +78,8 @@ void handle_fetch(const api::RequestContext& context, FetchService& service, pro
     wants.limits.quota = service.quota;
   }
   wants.limits.from_followers = !is_follower && version >= kFirstVersionWithRacks;
+  wants.limits.files = service.files;
+  wants.limits.has_fixed_order = !plan->has_session();
   wants.wants_leaders = version >= kFirstFetchWithLeaders;
   if (wants.limits.from_followers && !request.rack_id.empty()) {
     wants.limits.selector = service.selector;

@@ -185,6 +185,7 @@ share::ParkedShareFetch::Wants fetch_wants(const ShareService& service, const Sh
   wants.batch_size = request.batch_size;
   wants.record_limit = request.share_acquire_mode == kRecordLimitMode;
   wants.partitions = plan.partitions;
+  wants.files = service.files;
   return wants;
 }
 

@@ -8,6 +8,7 @@
 #include "api/request_context.h"
 #include "broker/advertised_addresses.h"
 #include "broker/metadata_cache.h"
+#include "broker/partition/response_files.h"
 #include "broker/partition/topic_traffic.h"
 #include "broker/share/share_partition_manager.h"
 #include "common/metrics.h"
@@ -26,6 +27,7 @@ struct ShareService {
   TopicTraffic& traffic;
   std::int32_t max_bytes = 57'671'680;                         // fetch.max.bytes of the broker
   std::shared_ptr<Gauge> waiting = std::make_shared<Gauge>();  // number of share fetches that currently wait
+  std::shared_ptr<ResponseFiles> files = {};                   // null: no limit
 
   bool is_served() const { return metadata.get()->feature("share.version") >= 1; }
   // Closes a session and releases the records that its member has acquired.

@@ -111,6 +111,7 @@ bool ParkedShareFetch::look(bool now) {
   wants.min_one_batch = true;
   std::int64_t records_left = wants_.max_records;
   std::int64_t bytes_left = wants_.max_bytes;
+  broker::ResponseRoom room(wants_.files, /*is_follower=*/false);
   std::int64_t acquirable = 0;
   for (const Part& part : parts_) {
     if (part.hosted && may_take && part.hosted->readable(0).can_acquire) ++acquirable;
@@ -126,8 +127,11 @@ bool ParkedShareFetch::look(bool now) {
     if (!may_take || acquirable == 0) continue;
     wants.max_records = static_cast<std::int32_t>(records_left);
     wants.max_bytes = std::min(std::max<std::int64_t>(1, wants_.max_bytes / acquirable), bytes_left);
+    if (!room.can_hold()) wants.max_bytes = std::min(wants.max_bytes, room.copy_bytes_left());
     if (wants.max_records <= 0 || (wants.max_bytes <= 0 && !wants.min_one_batch)) continue;
     records.taken = part.hosted->take(wants);
+    // The records are acquired now. If the copy fails, sending them fails too and closes the connection.
+    if (!room.hold(records.taken.records)) room.copy(records.taken.records);
     const auto bytes = static_cast<std::int64_t>(records.taken.records.size());
     if (bytes > 0) wants.min_one_batch = false;
     bytes_left = std::max<std::int64_t>(0, bytes_left - bytes);

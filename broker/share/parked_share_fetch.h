@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/partition/response_files.h"
 #include "broker/share/share_partition_manager.h"
 #include "common/metrics.h"
 #include "common/mutex.h"
@@ -38,7 +39,8 @@ class ParkedShareFetch final : public broker::DataWatcher,
     std::int32_t max_records = 0;
     std::int32_t batch_size = 1;
     bool record_limit = false;
-    std::vector<SessionPartition> partitions = {};  // in the order in which they are served
+    std::vector<SessionPartition> partitions = {};      // in the order in which they are served
+    std::shared_ptr<broker::ResponseFiles> files = {};  // null: no limit
   };
   // Receives the partitions with an error and those of the last read. Called once, with the mutex held.
   using Done = std::move_only_function<void(std::vector<SharedRecords>)>;

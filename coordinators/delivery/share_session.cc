@@ -16,6 +16,11 @@ std::int32_t epoch_after(std::int32_t epoch) {
   return epoch == std::numeric_limits<std::int32_t>::max() ? 1 : epoch + 1;
 }
 
+// A group id can have 32 KB, so it counts as the partitions that would need as much memory.
+std::size_t weight_of_id(const std::string& group_id) {
+  return group_id.size() / 256;
+}
+
 }  // namespace
 
 void ShareSessions::Session::put(SessionPartition partition, bool must_tell) {
@@ -35,7 +40,9 @@ Result<SharePlan, ErrorCode> ShareSessions::begin(Request&& request, Stop& old) 
   if (request.has_acknowledgements) return unexpected(ErrorCode::kInvalidRequest);
   const Key key(std::move(request.group_id), std::move(request.member_id));
   if (const auto found = sessions_.find(key); found != sessions_.end()) erase(found, old);
-  if (sessions_.size() >= most_sessions_) return unexpected(ErrorCode::kShareSessionLimitReached);
+  if (sessions_.size() >= most_sessions_ || !has_room(request.wanted.size() + weight_of_id(key.first)))
+    return unexpected(ErrorCode::kShareSessionLimitReached);
+  long_ids_ += weight_of_id(key.first);
   Session& session = sessions_[key];
   session.serial = ++last_serial_;
   for (const SessionPartition& partition : request.wanted) session.put(partition, false);
@@ -59,6 +66,11 @@ Result<SharePlan, ErrorCode> ShareSessions::open(Request&& request) {
   }
   Session& session = found->second;
   if (session.next_epoch != request.epoch) return unexpected(ErrorCode::kInvalidShareSessionEpoch);
+  const auto added = std::ranges::count_if(request.wanted, [&](const SessionPartition& partition) {
+    return !session.places.contains(place_key(partition));
+  });
+  // The client then tries to open a new session, which replaces this one.
+  if (!has_room(static_cast<std::size_t>(added))) return unexpected(ErrorCode::kShareSessionLimitReached);
   partitions_ -= session.order.size();
   for (SessionPartition& partition : request.wanted) session.put(std::move(partition), true);
   for (const SessionPartition& partition : request.forgotten) session.remove(partition);
@@ -120,6 +132,7 @@ std::vector<SessionPartition> ShareSessions::erase(std::map<Key, Session>::itera
   std::vector<SessionPartition> out;
   for (auto& [place, entry] : found->second.order) out.push_back(std::move(entry.partition));
   partitions_ -= out.size();
+  long_ids_ -= weight_of_id(found->first.first);
   sessions_.erase(found);
   return out;
 }

@@ -45,10 +45,11 @@ class SessionFetch {
 inline constexpr std::int32_t kFirstShareEpoch = 0;
 inline constexpr std::int32_t kFinalShareEpoch = -1;
 
-// The share sessions of a broker, limited in number. Thread-safe.
+// The share sessions of a broker, limited in number and in the total of their partitions. Thread-safe.
 class ShareSessions {
  public:
-  explicit ShareSessions(std::size_t most_sessions) : most_sessions_(most_sessions) {}
+  explicit ShareSessions(std::size_t most_sessions, std::size_t most_partitions = SIZE_MAX)
+      : most_sessions_(most_sessions), most_partitions_(most_partitions) {}
 
   struct Request {
     std::string group_id;
@@ -129,10 +130,16 @@ class ShareSessions {
   Result<SharePlan, protocol::ErrorCode> begin(Request&& request, Stop& old) REQUIRES(mutex_);
   std::vector<SessionPartition> erase(std::map<Key, Session>::iterator found, Stop& stop) REQUIRES(mutex_);
 
+  bool has_room(std::size_t partitions) const REQUIRES(mutex_) {
+    return partitions_ + long_ids_ + partitions <= most_partitions_;
+  }
+
   const std::size_t most_sessions_;
+  const std::size_t most_partitions_;
   mutable Mutex mutex_;
   std::map<Key, Session> sessions_ GUARDED_BY(mutex_);
   std::size_t partitions_ GUARDED_BY(mutex_) = 0;
+  std::size_t long_ids_ GUARDED_BY(mutex_) = 0;  // the memory of long group ids, in partitions
   std::uint64_t last_serial_ GUARDED_BY(mutex_) = 0;
   std::int64_t evictions_ GUARDED_BY(mutex_) = 0;
 };

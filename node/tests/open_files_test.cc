@@ -5,11 +5,14 @@
 namespace barnabas::node {
 namespace {
 
-TEST(OpenFiles, LogsGetHalfOfALowLimit) {
-  EXPECT_EQ(share_open_files(1024).logs, 512u);
+TEST(OpenFiles, LogsAndResponsesGetHalfOfALowLimit) {
+  EXPECT_EQ(share_open_files(1024).logs, 384u);
+  EXPECT_EQ(share_open_files(1024).responses, 128u);
   EXPECT_EQ(share_open_files(1024).connections, 384);
   EXPECT_EQ(share_open_files(1'000'000).logs, 8000u);
-  EXPECT_EQ(share_open_files(1'000'000).connections, 991'000);
+  EXPECT_EQ(share_open_files(1'000'000).responses, 31'250u);
+  EXPECT_EQ(share_open_files(1'000'000).connections, 959'750);
+  EXPECT_GT(share_open_files(20'000).connections, 10'000);
   EXPECT_GT(share_open_files(0).connections, 1'000'000'000);
 }
 

@@ -25,8 +25,8 @@ class FetchSessions : public ::testing::Test {
   }
   static FetchKey key(std::string topic) { return {FetchTopic({}, std::move(topic)), 0}; }
   // Opens a session for `topics` that has sent one response, with high watermark 5.
-  std::int32_t open(std::vector<std::string> topics) {
-    auto plan = FetchPlan::make(request(0, 0, topics), kVersion, cache);
+  std::int32_t open(std::vector<std::string> topics, bool is_follower = false) {
+    auto plan = FetchPlan::make(request(0, 0, topics), kVersion, cache, is_follower);
     for (const auto& topic : topics) EXPECT_TRUE(plan->must_tell(key(topic), at(5)));
     return plan->session_id();
   }
@@ -139,6 +139,33 @@ TEST_F(FetchSessions, LimitsPartitionsOfAllSessions) {
   clock.advance_ms(1500);
   EXPECT_NE(open({"a"}), 0) << "in place of one that long lay idle";
   EXPECT_EQ(cache.evictions(), 1);
+}
+
+TEST_F(FetchSessions, EvictsIdleSessionsUntilTheNewOneFits) {
+  const auto idle = open({"a", "b", "c", "d"});
+  clock.advance_ms(1500);
+  EXPECT_EQ(open({"a", "b", "c", "d", "e", "f", "g"}), 0);
+  EXPECT_EQ(cache.evictions(), 0) << "not for a session that can never fit";
+  EXPECT_NE(open({"a", "b", "c"}), 0);
+  EXPECT_FALSE(cache.find(idle));
+}
+
+TEST_F(FetchSessions, FollowersHaveTheirOwnRoom) {
+  const auto follower = open({"a", "b", "c", "d", "e", "f"}, /*is_follower=*/true);
+  clock.advance_ms(1500);
+  EXPECT_NE(open({"a", "b", "c", "d", "e", "f"}), 0);
+  EXPECT_EQ(open({"a"}), 0);
+  EXPECT_TRUE(cache.find(follower));
+}
+
+TEST_F(FetchSessions, AFollowerTakesTheSlotOfAnActiveConsumer) {
+  const auto follower = open({"a"}, /*is_follower=*/true);
+  const auto consumer = open({"a"});
+  EXPECT_NE(open({"a"}, /*is_follower=*/true), 0);
+  EXPECT_EQ(FetchPlan::make(request(consumer, 1, {}), kVersion, cache).error(),
+            ErrorCode::kFetchSessionIdNotFound);
+  EXPECT_EQ(open({"a"}, /*is_follower=*/true), 0);
+  EXPECT_TRUE(cache.find(follower));
 }
 
 TEST_F(FetchSessions, IgnoresTooLongTopicNames) {

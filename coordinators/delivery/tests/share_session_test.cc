@@ -21,7 +21,7 @@ class ShareSessionRules : public testing::Test {
     return out;
   }
 
-  ShareSessions sessions{2};
+  ShareSessions sessions{2, 6};
 };
 
 TEST_F(ShareSessionRules, RotatesThePartitionsOfASession) {
@@ -52,6 +52,24 @@ TEST_F(ShareSessionRules, AcknowledgementsIncrementTheEpoch) {
   EXPECT_EQ(sessions.acknowledge("group", "a", 1), ErrorCode::kInvalidShareSessionEpoch);
   EXPECT_TRUE(open("a", 2));
   EXPECT_EQ(sessions.acknowledge("group", "a", -1), ErrorCode::kNone);
+}
+
+TEST_F(ShareSessionRules, LimitsThePartitionsOfAllSessions) {
+  ASSERT_TRUE(open("a", 0, {at(0), at(1), at(2), at(3)}));
+  EXPECT_EQ(open("b", 0, {at(0), at(1), at(2)}).error(), ErrorCode::kShareSessionLimitReached);
+  ASSERT_TRUE(open("b", 0, {at(0), at(1)}));
+  EXPECT_TRUE(open("b", 1, {at(0), at(1)})) << "these are not new";
+  EXPECT_EQ(open("b", 2, {at(2)}).error(), ErrorCode::kShareSessionLimitReached);
+  ASSERT_TRUE(sessions.close("group", "a"));
+  EXPECT_TRUE(open("b", 0, {at(0), at(1), at(2)}));
+}
+
+TEST_F(ShareSessionRules, LongGroupIdsCountAsPartitions) {
+  const std::string group(1024, 'g');
+  ASSERT_TRUE(sessions.open({group, "a"}));
+  EXPECT_EQ(sessions.open({group, "b"}).error(), ErrorCode::kShareSessionLimitReached);
+  ASSERT_TRUE(sessions.close(group, "a"));
+  EXPECT_TRUE(sessions.open({group, "b"}));
 }
 
 TEST_F(ShareSessionRules, LimitsTheNumberOfSessions) {
