@@ -71,6 +71,8 @@ std::string usage() {
       "       barnabas console --bootstrap-server HOST:PORT    the web console, for any Kafka cluster\n"
       "       barnabas doctor [--url URL | --bootstrap-server HOST:PORT]    finds problems\n"
       "       barnabas storage random-uuid | format --cluster-id ID --config FILE | info --config FILE\n"
+      "       barnabas storage check (--config FILE | DIRECTORY...)    finds damaged files of a stopped "
+      "node\n"
       "       barnabas TOOL --help\n"
       "       barnabas tools                    the names of the tools, as Apache Kafka calls them\n"
       "       barnabas --version | --help | proxy --help\n"

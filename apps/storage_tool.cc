@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "apps/storage_check.h"
 #include "broker/configs/initial_users.h"
 #include "broker/options/all_options.h"
 #include "common/clock.h"
@@ -28,17 +29,22 @@ constexpr std::string_view kUsage =
     "                     [--standalone | --initial-controllers LIST | --no-initial-controllers]\n"
     "                     [--add-scram 'SCRAM-SHA-256=[name=alice,password=alice-secret]']...\n"
     "       kafka-storage info --config FILE\n"
+    "       kafka-storage check (--config FILE | DIRECTORY...)\n"
     "\n"
     "format gives log directories the id of their cluster. The server does this itself when it first "
     "starts.\n"
     "\n"
     "The last three options say which controllers a new quorum begins with: this node, a list such as\n"
-    "1@host1:9093:DIRECTORY_ID,2@host2:9093:DIRECTORY_ID, or none, because this node joins later.\n";
+    "1@host1:9093:DIRECTORY_ID,2@host2:9093:DIRECTORY_ID, or none, because this node joins later.\n"
+    "\n"
+    "check finds damaged files of a stopped node, and changes nothing. Its exit code is 0 without damage,\n"
+    "1 with damage, and 2 if it cannot examine the directories.\n";
 
 struct Options {
   std::string command;
   std::string cluster_id;
   std::string config;
+  std::vector<std::string> directories;  // of check
   broker::ConfigTexts overrides;
   bool ignores_formatted = false;
   bool is_standalone = false;
@@ -89,6 +95,8 @@ Result<Options, std::string> parse_storage_options(std::span<const std::string> 
       options.unused.push_back(name);
     } else if (!name.starts_with('-') && options.command.empty()) {
       options.command = name;
+    } else if (!name.starts_with('-') && options.command == "check") {
+      options.directories.push_back(word);
     } else {
       return unexpected(concat("unrecognized arguments: '", word, "'"));
     }
@@ -101,9 +109,9 @@ Result<Options, std::string> parse_storage_options(std::span<const std::string> 
   return options;
 }
 
-int fail_storage(std::string_view text) {
+int fail_storage(std::string_view text, int code = EXIT_FAILURE) {
   std::fprintf(stderr, "%s\n", std::string(text).c_str());
-  return EXIT_FAILURE;
+  return code;
 }
 
 Result<std::vector<std::string>, std::string> directories_of(const Options& options,
@@ -233,11 +241,22 @@ int show(const Options& options) {
   return EXIT_SUCCESS;
 }
 
+int check_named_storage(const Options& options) {
+  if (options.config.empty() == options.directories.empty())
+    return fail_storage("check needs either --config/-c or directories", kStorageNotChecked);
+  if (options.config.empty()) return check_storage(options.directories, std::nullopt);
+  broker::ConfigTexts texts;
+  const auto directories = directories_of(options, texts);
+  if (!directories) return fail_storage(directories.error(), kStorageNotChecked);
+  return check_storage(*directories, parse_number<std::int32_t>(trim(texts["node.id"])));
+}
+
 }  // namespace
 
 int run_storage_tool(std::span<const std::string> words, const broker::ConfigTexts& overrides) {
   auto options = parse_storage_options(words);
-  if (!options) return fail_storage(options.error());
+  if (!options)
+    return fail_storage(options.error(), words.front() == "check" ? kStorageNotChecked : EXIT_FAILURE);
   options->overrides = overrides;
   if (options->command == "random-uuid") {
     std::printf("%s\n", Uuid::random(*system_random()).to_string().c_str());
@@ -245,6 +264,7 @@ int run_storage_tool(std::span<const std::string> words, const broker::ConfigTex
   }
   if (options->command == "format") return format_storage(*options);
   if (options->command == "info") return show(*options);
+  if (options->command == "check") return check_named_storage(*options);
   std::fputs(std::string(kUsage).c_str(), options->command.empty() ? stdout : stderr);
   return options->command.empty() ? EXIT_SUCCESS : EXIT_FAILURE;
 }

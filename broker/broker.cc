@@ -105,6 +105,8 @@ void Broker::assign_directories(const controller::ImageChanges& changes) {
       if (!has_several && !controller::names_directory(directory)) continue;
       const auto actual = logs_.directory_of({topic->name, number});
       if (!actual || directory == *actual) continue;
+      // A damaged replica names its directory when it is repaired.
+      if (const auto log = logs_.find({topic->name, number}); log && log->damage()) continue;
       // A move reports its new directory first, and then changes to it.
       if (const auto move = logs_.move_of({topic->name, number}); move && move->to == directory) continue;
       auto& report = assigned.emplace_back();
@@ -130,6 +132,19 @@ void Broker::make_moves() {
             node_id_, broker_epoch(), {replica},
             [done = std::move(done)](const controller::ApiError& error) mutable { done(error.ok()); });
       }});
+}
+
+void Broker::make_repairs() {
+  controller::ControllerSettings settings;
+  settings.unclean_leader_election = configs_.layers()->flag("unclean.leader.election.enable");
+  repairs_ = std::make_shared<ReplicaRepairs>(ReplicaRepairs::Environment{
+      node_id_, settings, environment_.clock, environment_.scheduler, metadata_, partitions_, logs_,
+      [this](std::vector<controller::ReplicaDirectory> replicas, Task done) {
+        controller().assign_directories(
+            node_id_, broker_epoch(), std::move(replicas),
+            [done = std::move(done)](const controller::ApiError&) mutable { done(); });
+      }});
+  logs_.set_on_damage([repairs = repairs_](const TopicPartition& partition) { repairs->add(partition); });
 }
 
 // Periodically retries the creation of logs that failed because the disk was full.

@@ -19,6 +19,7 @@
 #include "broker/metrics/topic_metrics.h"
 #include "broker/partition/partition_manager.h"
 #include "broker/partition/replica_moves.h"
+#include "broker/replication/replica_repairs.h"
 #include "broker/replication/replica_reporter.h"
 #include "broker/replication/replication.h"
 #include "broker/replication_quota.h"
@@ -64,11 +65,14 @@ class Broker {
   // For requests of the node itself to its cluster; see OwnClient. Also before start(), but not to send.
   std::shared_ptr<client::Sender> own_client() const;
   const PartitionManager& partitions() const { return partitions_; }
+  // After connect().
+  const ReplicaRepairs& repairs() const { return *repairs_; }
   const groups::GroupCoordinator& groups() const { return coordinators_.groups; }
 
  private:
   void make_replication();
   void make_moves();
+  void make_repairs();
   void make_membership();
   void make_cleaner();
   Result<void, std::string> load_logs();
@@ -110,6 +114,7 @@ class Broker {
                               if (broker_epoch() >= 0) membership_->report(std::move(report));
                             }};
   std::shared_ptr<ReplicaMoves> moves_;
+  std::shared_ptr<ReplicaRepairs> repairs_;
   std::unique_ptr<storage::LogMaintenance> maintenance_;
   std::unique_ptr<storage::LogCleaner> cleaner_;
   FetchSessionCache fetch_sessions_;

@@ -45,6 +45,7 @@ void Broker::connect(controller::Controller& own, std::size_t least_brokers) {
       AutoTopicCreator::Cluster{.has_other_nodes = remote_ != nullptr, .least_brokers = least_brokers});
   make_replication();
   make_moves();
+  make_repairs();
   make_membership();
   logs_.set_on_offline([this](const Uuid&, const std::string& path) { directory_failed(path); });
   logs_.set_on_full([this] { reporter_.wake(); });
@@ -62,7 +63,7 @@ Result<void, std::string> Broker::start() {
                             coordinators_.transactions, fetch_sessions_, share_sessions_,
                             coordinators_.share_partitions, coordinators_.share_states,
                             coordinators_.persister, shared_.client_software, cleaner_.get(), *replication_,
-                            shared_.client_metrics, own_client_});
+                            *repairs_, shared_.client_metrics, own_client_});
   maintenance_ = std::make_unique<storage::LogMaintenance>(logs_, environment_.scheduler,
                                                            maintenance_intervals(*configs_.layers()));
   if (cleaner_) cleaner_->start();
@@ -107,6 +108,7 @@ void Broker::make_replication() {
   partitions_.set_on_role([this](const auto& partition) {
     replication_->role_changed(partition);
     reporter_.role_changed(*partition);
+    if (partition->log().damage()) repairs_->add(partition->name());
     if (partition->watermark().awaits_follower()) follower_hurry_.begin();
   });
 }
@@ -187,6 +189,7 @@ void Broker::stop() {
   reporter_.stop();
   if (replication_) replication_->stop();
   if (moves_) moves_->stop();
+  if (repairs_) repairs_->stop();
   if (remote_) remote_->stop();
   coordinators_.disconnect();
   if (cleaner_) cleaner_->stop();

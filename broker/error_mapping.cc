@@ -28,6 +28,7 @@ ErrorCode error_code_of(storage::StorageErrorCode code) {
       return ErrorCode::kTransactionCoordinatorFenced;
     case StorageErrorCode::kInvalidEpoch:
       return ErrorCode::kFencedLeaderEpoch;
+    case StorageErrorCode::kDamaged:
     case StorageErrorCode::kNoSpace:
     case StorageErrorCode::kIo:
     case StorageErrorCode::kDirectoryOffline:

@@ -34,8 +34,10 @@ bool has_complete_replicas(const controller::MetadataImage& image, std::int32_t 
     for (std::int32_t number = 0; number < topic->partition_count(); ++number) {
       const controller::PartitionImage* partition = topic->partition(number);
       if (partition == nullptr) continue;
-      if (std::ranges::count(partition->isr, broker) + std::ranges::count(partition->elr, broker) > 0)
-        has_all &= logs.find({topic->name, number}) != nullptr;
+      if (std::ranges::count(partition->isr, broker) + std::ranges::count(partition->elr, broker) == 0)
+        continue;
+      const auto log = logs.find({topic->name, number});
+      has_all &= log != nullptr && (!log->damage() || partition->replicas.size() == 1);
     }
   });
   return has_all;

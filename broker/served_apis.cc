@@ -86,7 +86,7 @@ void add_log_apis(api::ApiTable& apis, const LogServices& services) {
   serve<handle_share_acknowledge>(apis, services.share);
   serve<dispatch_list_offsets>(apis, services.partitions, services.produce.clock, services.fetch.scheduler);
   serve<handle_offset_for_leader_epoch>(apis, services.partitions);
-  serve<handle_delete_records>(apis, services.partitions);
+  serve<handle_delete_records>(apis, services.partitions, services.fetch.scheduler);
   serve<handle_describe_producers>(apis, services.partitions);
   serve<handle_describe_log_dirs>(apis, services.logs);
   serve<handle_alter_replica_log_dirs>(apis, services.moves);

@@ -177,7 +177,8 @@ class ActiveController {
     Buffer bytes;
   };
 
-  Result<void, std::string> load();
+  Result<void, std::string> settle_loss();
+  Result<void, std::string> load(std::int64_t end);
   Result<void, std::string> load_snapshot(const SnapshotId& id);
   Result<void, std::string> replay_batch(const records::BatchView& batch);
   void learn(const QuorumFacts& facts, std::int64_t offset);

@@ -46,13 +46,50 @@ Result<void, std::string> ActiveController::start() {
   if (!log) return unexpected(std::move(log.error()));
   log_ = std::move(*log);
   last_snapshot_ms_ = last_append_ms_ = last_balance_ms_ = clock_.monotonic_ms();
-  if (auto done = load(); !done) return done;
+  if (log_->loss())
+    if (auto done = settle_loss(); !done) return done;
+  if (auto done = load(log_->end().offset); !done) return done;
   if (const std::string why = unsupported_reason(loader_->latest()->features()); !why.empty()) {
     return unexpected(why);
   }
   auto begun = begin_work();
   if (!begun && core_ && link_ != nullptr && !failed_) fail("Start", begun.error());
   return waits_for_space_ ? Result<void, std::string>() : begun;
+}
+
+// Only another voter can replace lost metadata, so a sole voter leaves the decision to the operator.
+Result<void, std::string> ActiveController::settle_loss() {
+  const MetadataLoss loss = *log_->loss();
+  const bool is_readable = load(loss.offset) && loss.offset > 0;
+  const auto voters = choose_voters();
+  const bool knows_others = voters && !voters->empty() && !voters->is_only(own_key());
+  // The records that added the other voters may be lost. The settings then lead to them.
+  const bool has_others = link_ != nullptr && (knows_others || !config_.bootstrap_nodes.empty());
+  const bool keeps_start = knows_others || !has_others;
+  named_voters_ = {};
+  last_leader_change_.reset();
+  bytes_since_snapshot_ = 0;
+  if (!has_others && (!is_readable || config_.cut_damaged_log_at != loss.offset)) {
+    return unexpected(concat(
+        "The metadata is damaged: ", loss.cause,
+        ". Restore this node's directories from a backup. If the cluster ",
+        "has other controllers, and other replicas of all partitions, start with empty directories instead",
+        is_readable ? concat(". To go on without all changes from offset ", loss.offset,
+                             " on, start once with ", "barnabas.metadata.log.cut.at=", loss.offset)
+                    : std::string()));
+  }
+  start_logger.error("The metadata is damaged: ", loss.cause, ". The log is cut at offset ",
+                     keeps_start ? loss.offset : 0,
+                     has_others ? ", and gets the rest from the other controllers" : "");
+  if (has_others) {
+    // This node may have confirmed what it lacks now.
+    const auto stored = log_->load_election_state();
+    if (!stored) return unexpected(stored.error());
+    ElectionState election = stored->value_or(ElectionState());
+    election.is_catching_up = true;
+    if (auto done = log_->store_election_state(election, 0, voters.value_or(VoterSet())); !done) return done;
+  }
+  return log_->cut_at_loss(keeps_start);
 }
 
 Result<void, std::string> ActiveController::begin_work() {
@@ -69,7 +106,7 @@ std::shared_ptr<const MetadataImage> ActiveController::empty_image() const {
   return builder.build(-1, -1, -1);
 }
 
-Result<void, std::string> ActiveController::load() {
+Result<void, std::string> ActiveController::load(std::int64_t end) {
   loader_ = std::make_unique<MetadataLoader>(empty_image());
   std::int64_t from = log_->start_offset();
   if (const auto id = log_->newest_snapshot()) {
@@ -79,7 +116,7 @@ Result<void, std::string> ActiveController::load() {
   // With several voters, the rest of the log may not be committed.
   committed_ = std::make_unique<MetadataLoader>(*loader_);
   applied_end_ = committed_end_ = from;
-  return log_->for_each_batch(from, log_->end().offset,
+  return log_->for_each_batch(from, end,
                               [this](const records::BatchView& batch) { return replay_batch(batch); });
 }
 
@@ -195,6 +232,8 @@ Result<void, std::string> ActiveController::join_quorum() {
   if (link_ != nullptr)
     if (auto opened = open_history(election); !opened) return opened;
   const bool is_alone = voters->is_only(own_key());
+  // Without its stored state, it does not know how it has voted.
+  if (!is_alone && !*stored && log_->end().offset > 0) election.is_catching_up = true;
   if (!is_alone && log_->end().offset == 0)
     start_logger.info("This controller has no metadata yet, or has lost it, and gets it from the others");
   stored_image_ = loader_->latest();

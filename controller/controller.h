@@ -58,6 +58,7 @@ struct ControllerConfig {
   std::int64_t snapshot_after_ms = 3600 * 1000;        // metadata.log.max.snapshot.interval.ms, 0 never
   std::int64_t retention_bytes = 100 << 20;            // metadata.max.retention.bytes, -1 no limit
   std::int64_t retention_ms = 7LL * 24 * 3600 * 1000;  // metadata.max.retention.ms, -1 no limit
+  std::int64_t cut_damaged_log_at = -1;                // barnabas.metadata.log.cut.at
   // metadata.max.idle.interval.ms: writes a NoOp record after this time without other records; 0 writes none.
   // NoOp records show other nodes that the leader is alive; a quorum of one does not need them.
   std::int64_t no_op_after_ms = 0;

@@ -1,11 +1,28 @@
 #include "node/backend.h"
 
 #include "admin/cluster/backend.h"
+#include "broker/replication/replica_repairs.h"
 #include "common/text.h"
 #include "coordinators/groups/group_coordinator.h"
 
 namespace barnabas::node {
 namespace {
+
+admin::cluster::DamagedReplica::State shown_state(broker::ReplicaDamage::State state) {
+  using Shown = admin::cluster::DamagedReplica::State;
+  using enum broker::ReplicaDamage::State;
+  switch (state) {
+    case kWaiting:
+      return Shown::kWaiting;
+    case kCopying:
+      return Shown::kCopying;
+    case kRepaired:
+      return Shown::kRepaired;
+    case kLost:
+      return Shown::kLost;
+  }
+  return Shown::kLost;
+}
 
 class OwnNode final : public admin::cluster::Node {
  public:
@@ -32,6 +49,16 @@ class OwnNode final : public admin::cluster::Node {
     std::vector<ClientEvent> all;
     node_.parts().client_events.copy_to(all);
     node_.groups().copy_causes_to(all);
+    return all;
+  }
+  std::vector<admin::cluster::DamagedReplica> damaged_replicas() const override {
+    std::vector<admin::cluster::DamagedReplica> all;
+    for (const auto& [partition, damage, state] : node_.repairs().damages()) {
+      all.push_back({.partition = partition, .state = shown_state(state), .cause = damage.cause});
+      if (damage.from >= damage.to) continue;
+      all.back().first_offset = damage.from;
+      if (damage.to != INT64_MAX) all.back().last_offset = damage.to - 1;
+    }
     return all;
   }
   // The other brokers have about as many groups as this one.

@@ -127,6 +127,10 @@ const broker::PartitionManager& Node::partitions() const {
   return broker_->partitions();
 }
 
+const broker::ReplicaRepairs& Node::repairs() const {
+  return broker_->repairs();
+}
+
 // A controller that is not the active one has its own copy of the metadata, also before the broker has
 // started.
 std::optional<controller::ScramCredential> Node::scram_credential(const controller::ScramKey& key) const {

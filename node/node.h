@@ -18,6 +18,7 @@
 
 namespace barnabas::broker {
 class Broker;
+class ReplicaRepairs;
 class PartitionManager;
 }  // namespace barnabas::broker
 
@@ -75,6 +76,7 @@ class Node {
   const api::Dispatcher& dispatcher() const;
   std::shared_ptr<client::Sender> own_client() const;
   const broker::PartitionManager& partitions() const;
+  const broker::ReplicaRepairs& repairs() const;
   const groups::GroupCoordinator& groups() const;
 
   // What is known of a user's password for SCRAM.

@@ -1,8 +1,17 @@
 #include "storage/batch_scanner.h"
 
 #include <algorithm>
+#include <array>
+
+#include "common/crc32c.h"
 
 namespace barnabas::storage {
+namespace {
+
+// A damaged length must not cost a gigabyte of memory. So a larger batch is first checked in parts.
+constexpr std::int64_t kUncheckedBatchBytes = 4 << 20;
+
+}  // namespace
 
 BatchScanner::BatchScanner(File& file, std::int64_t position, std::int64_t end, Depth depth,
                            std::size_t window_bytes)
@@ -35,6 +44,36 @@ IoResult<ByteView> BatchScanner::view(std::int64_t position, std::size_t wanted)
   return ByteView(window_.get() + begin, filled_ - begin);
 }
 
+IoResult<bool> BatchScanner::has_valid_crc(std::int64_t size, std::uint32_t expected) {
+  constexpr std::int64_t kPartBytes = 256 << 10;
+  std::uint32_t crc = 0;
+  for (std::int64_t done = records::position::kAttributes; done < size; done += kPartBytes) {
+    const auto wanted = static_cast<std::size_t>(std::min(kPartBytes, size - done));
+    const auto bytes = view(position_ + done, wanted);
+    if (!bytes) return std::unexpected(bytes.error());
+    if (bytes->size() < wanted) return false;
+    crc = crc32c(bytes->first(wanted), crc);
+  }
+  return crc == expected;
+}
+
+IoResult<std::optional<BatchScanner::Header>> BatchScanner::peek_next() const {
+  std::array<std::uint8_t, records::kBatchHeaderBytes> head;
+  if (end_ - next_position_ < std::ssize(head)) return std::nullopt;
+  ByteView bytes = head;
+  if (const std::int64_t begin = next_position_ - window_position_;
+      begin + std::ssize(head) <= static_cast<std::int64_t>(filled_)) {
+    bytes = ByteView(window_.get() + begin, head.size());
+  } else {
+    const auto got = file_.read_at(next_position_, head);
+    if (!got) return std::unexpected(got.error());
+    bytes = bytes.first(*got);
+  }
+  if (records::peek_batch(bytes).outcome != records::SplitOutcome::kBatch) return std::nullopt;
+  const records::BatchView batch(bytes);
+  return Header{batch.base_offset(), batch.leader_epoch()};
+}
+
 IoResult<ScanOutcome> BatchScanner::next() {
   position_ = next_position_;
   if (position_ >= end_) return ScanOutcome::kEnd;
@@ -55,6 +94,11 @@ IoResult<ScanOutcome> BatchScanner::next() {
   const auto size = static_cast<std::int64_t>(peek.size);
   if (size > end_ - position_) return ScanOutcome::kInvalid;
   if (depth_ == Depth::kWhole) {
+    if (size > kUncheckedBatchBytes) {
+      const auto is_valid = has_valid_crc(size, records::BatchView(*bytes).crc());
+      if (!is_valid) return std::unexpected(is_valid.error());
+      if (!*is_valid) return ScanOutcome::kInvalid;
+    }
     bytes = view(position_, peek.size);
     if (!bytes) return std::unexpected(bytes.error());
     if (bytes->size() < peek.size) return ScanOutcome::kInvalid;

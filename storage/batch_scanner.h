@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "records/batch.h"
 #include "storage/file_system.h"
@@ -32,7 +33,15 @@ class BatchScanner {
   std::int64_t position() const { return position_; }
   std::int64_t batch_end() const { return next_position_; }
 
+  struct Header {
+    std::int64_t base_offset = 0;
+    std::int32_t leader_epoch = -1;
+  };
+  // The fields without a CRC of the batch after the current one; nullopt if none seems to begin there.
+  IoResult<std::optional<Header>> peek_next() const;
+
  private:
+  IoResult<bool> has_valid_crc(std::int64_t size, std::uint32_t expected);
   IoResult<ByteView> view(std::int64_t position, std::size_t wanted);
 
   File& file_;

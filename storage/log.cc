@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "common/assert.h"
 #include "common/logging.h"
 #include "common/text.h"
 #include "storage/log_loader.h"
@@ -137,7 +138,9 @@ void Log::raise_high_watermark(std::int64_t offset) {
   update_stable_offset();
 }
 
+// Every change of the offsets ends here.
 void Log::update_stable_offset() {
+  ASSERT(log_start_offset() <= high_watermark() && high_watermark() <= log_end_offset());
   std::int64_t stable = high_watermark();
   if (const auto unstable = producers_.first_unstable_offset())
     stable = std::min(stable, std::max(*unstable, log_start_offset()));

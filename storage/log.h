@@ -15,6 +15,7 @@
 #include "common/topic_partition.h"
 #include "common/uuid.h"
 #include "records/batch.h"
+#include "storage/damage/damage.h"
 #include "storage/leader_epoch_cache.h"
 #include "storage/log_config.h"
 #include "storage/log_environment.h"
@@ -46,6 +47,8 @@ struct LogOpenOptions {
   bool recovery_point_known = true;
   std::int64_t log_start_offset = 0;
   std::int64_t high_watermark = 0;
+  // Every append is synced, as in the metadata log. So a crash can tear only the end.
+  bool is_always_synced = false;
 };
 
 struct AppendOptions {
@@ -117,11 +120,13 @@ struct CleaningView {
   std::int64_t log_start_offset = 0;
   std::int64_t log_end_offset = 0;
   std::int64_t last_stable_offset = 0;
+  bool is_loading = false;  // no other thread has the log yet, so the active segment can be replaced, too
 };
 
 // Thread-safe. Four mutexes, locked in this order:
-// * `swap_`: truncation, retention, renaming, closing and the replacement of compacted segments. These
-//   exclude each other. Appends do not lock it, so they do not wait while a compaction replaces files.
+// * `swap_`: truncation, retention, renaming, closing, checks, the inventory and the replacement of
+//   compacted segments. These exclude each other. Appends do not lock it, so they do not wait while a
+//   compaction replaces files.
 // * `writer_`: everything that changes the log; held for the whole of an append, including its write.
 // * `flusher_`: one flush at a time.
 // * `state_`: held only while memory is changed or copied, so that readers never wait for a write or a sync.
@@ -155,8 +160,8 @@ class Log {
   StorageResult<AppendInfo> append_as_follower(std::span<const records::BatchView> batches,
                                                const AppendOptions& options = {
                                                    .origin = AppendOrigin::kReplication});
-  // The same for any number of batches, which may need several segments. An empty log may start inside the
-  // first batch.
+  // The same for any number of batches, which may need several segments. If the log ends inside the first
+  // batch, that batch replaces the end.
   StorageResult<void> append_copies(std::span<const records::BatchView> batches);
   // Call this before the first write of a transaction (see ProducerState) and pass the guard in
   // AppendOptions.
@@ -215,7 +220,7 @@ class Log {
   // --- truncation and retention ---
 
   // Raises the log start offset (DeleteRecords) and returns it. Never lowers it. kOffsetOutOfRange above the
-  // high watermark.
+  // high watermark. Durable after store_inventory().
   StorageResult<std::int64_t> delete_records_before(std::int64_t offset);
   // Removes all records from `offset` on, and the whole batch that contains `offset`.
   StorageResult<void> truncate_to(std::int64_t offset);
@@ -235,8 +240,9 @@ class Log {
   // Returns the lowest offset that the log was truncated to since the last call. Records from there on are
   // dirty.
   std::optional<std::int64_t> take_lowest_cut();
-  // Creates an empty segment outside the log, in files that end with ".cleaned".
-  StorageResult<std::shared_ptr<Segment>> make_cleaned_segment(std::int64_t base_offset);
+  // Creates an empty segment outside the log, in files with `suffix`, a literal that ends with ".cleaned".
+  StorageResult<std::shared_ptr<Segment>> make_cleaned_segment(std::int64_t base_offset,
+                                                               std::string_view suffix);
   // Replaces `sources`, consecutive closed segments of the view, with `cleaned`, which must be complete and
   // durable. Returns false and changes nothing if the log no longer has these sources unchanged.
   StorageResult<bool> replace_segments(const CleaningView& view,
@@ -245,6 +251,33 @@ class Log {
   // Handles an I/O error of a compaction. Returns kNoSpace, or kNotFound if the log's directory was renamed
   // meanwhile. Any other error takes the log directory offline.
   StorageError report_io_error(const IoError& error) const EXCLUDES(state_);
+
+  // --- damage (log_damage.cc; damage/README.md) ---
+
+  // Brings the inventory up to date, and with it makes the log start offset durable.
+  StorageResult<void> store_inventory() EXCLUDES(swap_);
+  // Known damage stays through restarts until it is given up or repaired. Before the log is cut, reads of the
+  // damaged offsets fail with kDamaged, and the log is not compacted.
+  std::optional<Damage> damage() const EXCLUDES(state_);
+  bool is_damaged() const { return is_damaged_.load(); }  // and not cut yet
+  // Asks for a check() of the records at `offset`, on another thread.
+  void suspect(std::int64_t offset) const;
+  struct Checked {
+    std::int64_t next_offset = 0;
+    std::int64_t bytes = 0;
+  };
+  // Verifies about `max_bytes` of one segment from `offset` on, and notes damage. Rebuilds damaged indexes.
+  StorageResult<Checked> check(std::int64_t offset, std::int64_t max_bytes);
+  // Ends the log before the damage, so that the rest can be copied from another replica.
+  StorageResult<void> cut_damage();
+  // Forgets the damage of a log that was cut. The segments that were cut off stay unless the copy
+  // `is_complete`.
+  StorageResult<void> end_repair(bool is_complete);
+  // Accepts the loss of the damaged records from `offset` on, and keeps all intact ones. The log stays
+  // damaged below `offset`. False if the log has changed meanwhile.
+  StorageResult<bool> give_up_damage(std::int64_t offset = 0);
+  // The range of all fillers that overlap [from, to): records that this log, or its source, has given up.
+  StorageResult<std::optional<Damage>> find_fillers(std::int64_t from, std::int64_t to) const;
 
   // --- the move to another directory (log_move.cc) ---
 
@@ -346,11 +379,24 @@ class Log {
   void forget_positions() REQUIRES(state_);
 
   // log_cut.cc
+  StorageResult<void> truncate_locked(std::int64_t offset) REQUIRES(swap_, writer_);
+  StorageResult<void> truncate_segments(std::int64_t offset) REQUIRES(swap_, writer_, flusher_);
   StorageResult<void> remove_segments(std::span<const SegmentPtr> removed) REQUIRES(writer_);
   void advance_log_start(std::int64_t offset);
   void note_cut(std::int64_t offset);
   StorageResult<std::size_t> count_deletable(const LogConfig& config) const;
-  StorageResult<void> restart_at(std::int64_t offset) REQUIRES(writer_, flusher_);
+  StorageResult<void> restart_at(std::int64_t offset) REQUIRES(swap_, writer_, flusher_);
+
+  // log_damage.cc
+  StorageResult<void> refresh_inventory() REQUIRES(swap_);
+  // Call this before records from `offset` on are removed.
+  StorageResult<void> unlist_from(std::int64_t offset) REQUIRES(swap_);
+  // Lists the synced records below `end`, but not the segments in `without`.
+  StorageResult<void> write_inventory(std::int64_t end, std::span<const SegmentPtr> without, bool sync)
+      REQUIRES(swap_);
+  void set_damage(std::optional<Damage> damage) EXCLUDES(state_);
+  void note_damage(const Damage& found) EXCLUDES(state_);
+  StorageResult<void> repair_indexes(const SegmentPtr& segment) REQUIRES(swap_);
 
   // log_compaction.cc
   bool are_in_place(const CleaningView& view, std::span<const SegmentPtr> sources) const REQUIRES(state_);
@@ -420,6 +466,10 @@ class Log {
   ProducerState producers_ GUARDED_BY(state_);
   std::uint64_t cuts_ GUARDED_BY(state_) = 0;  // truncations so far
   std::optional<std::int64_t> lowest_cut_ GUARDED_BY(state_);
+  std::optional<Damage> damage_ GUARDED_BY(state_);
+  // The offsets in the inventory's file. An end of INT64_MAX: the file must be written again.
+  std::int64_t listed_start_ GUARDED_BY(swap_) = 0;
+  std::int64_t listed_end_ GUARDED_BY(swap_) = 0;
   std::int64_t last_snapshot_offset_ GUARDED_BY(writer_) = -1;
   ProducerChanges changes_ GUARDED_BY(writer_);  // buffer of one append
   mutable std::array<PositionHint, 4> hints_ GUARDED_BY(state_);
@@ -434,9 +484,11 @@ class Log {
   std::atomic<std::int64_t> recovery_point_{0};
   std::atomic<std::int64_t> size_bytes_{0};
   std::atomic<std::int64_t> unflushed_since_ms_{-1};
-  std::atomic<bool> metadata_unsynced_{false};  // partition.metadata was written but not synced
-  std::atomic<bool> names_unsynced_{false};     // files were created or renamed in the directory
-  std::atomic<bool> rolled_{false};             // since the last flush
+  std::atomic<bool> metadata_unsynced_{false};      // partition.metadata was written but not synced
+  std::atomic<bool> names_unsynced_{false};         // files were created or renamed in the directory
+  std::atomic<bool> rolled_{false};                 // since the last flush
+  std::atomic<bool> has_unlisted_segments_{false};  // they have become durable since the last inventory
+  std::atomic<bool> is_damaged_{false};
   mutable std::atomic<bool> offline_{false};
   std::atomic<bool> lacks_space_{false};
   std::atomic<bool> moving_{false};

@@ -97,7 +97,12 @@ StorageResult<AppendInfo> Log::write(std::span<const BatchView> batches,
       if (const auto duplicate = find_duplicate(batches)) return *duplicate;
     return std::unexpected(done.error());
   }
-  if (auto done = make_room(bytes_of(batches), info); !done) return std::unexpected(done.error());
+  const std::int64_t bytes = bytes_of(batches);
+  // A follower takes what its leader has, also after segment.bytes was lowered.
+  if (const auto limit = config()->segment_bytes; leader_epoch && bytes > limit)
+    return fail(StorageErrorCode::kBatchTooLarge,
+                concat("an append of ", bytes, " bytes exceeds the segment size of ", limit));
+  if (auto done = make_room(bytes, info); !done) return std::unexpected(done.error());
   if (auto ready = segments_for_writer().back()->prepare(!changes_.completed.empty()); !ready)
     return io_failure(ready.error());
   if (auto done = write_batches(batches, leader_epoch, options); !done) return std::unexpected(done.error());
@@ -193,9 +198,6 @@ IoResult<bool> Log::must_roll(const Segment& active, std::int64_t bytes, const A
 }
 
 StorageResult<void> Log::make_room(std::int64_t bytes, const AppendInfo& info) {
-  if (const auto limit = config()->segment_bytes; bytes > limit)
-    return fail(StorageErrorCode::kBatchTooLarge,
-                concat("an append of ", bytes, " bytes exceeds the segment size of ", limit));
   const auto& segments = segments_for_writer();
   if (segments.empty()) return add_segment(log_end_offset());
   const auto roll = must_roll(*segments.back(), bytes, info);
@@ -347,6 +349,7 @@ IoResult<void> Log::note_transactions(Segment& active) {
 StorageResult<void> Log::publish_append(std::span<const BatchView> batches,
                                         std::optional<std::int32_t> leader_epoch, const AppendInfo& info) {
   Segment& active = *segments_for_writer().back();
+  ASSERT(active.base_offset() <= info.first_offset && log_end_offset() <= info.first_offset);
   touched_ = true;
   std::int64_t position = active.size();
   std::int64_t next = info.first_offset;

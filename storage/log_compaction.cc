@@ -15,7 +15,8 @@ CleaningView Log::cleaning_view() const {
 
 bool Log::allows_cleaning(const CleaningView& view) const {
   const MutexLock state(state_);
-  return !closed_.load() && !is_moving() && !is_offline() && cuts_ == view.cuts && config_->cleanup_compact;
+  return !closed_.load() && !is_moving() && !is_offline() && !is_damaged() && cuts_ == view.cuts &&
+         config_->cleanup_compact;
 }
 
 std::optional<std::int64_t> Log::take_lowest_cut() {
@@ -23,13 +24,13 @@ std::optional<std::int64_t> Log::take_lowest_cut() {
   return std::exchange(lowest_cut_, std::nullopt);
 }
 
-StorageResult<std::shared_ptr<Segment>> Log::make_cleaned_segment(std::int64_t base_offset) {
+StorageResult<std::shared_ptr<Segment>> Log::make_cleaned_segment(std::int64_t base_offset,
+                                                                  std::string_view suffix) {
   SegmentPtr segment;
   {
     const MutexLock state(state_);
-    segment =
-        std::make_shared<Segment>(environment_.files, environment_.descriptors, directory_, base_offset,
-                                  config_->index_interval_bytes, environment_.clock.wall_ms(), ".cleaned");
+    segment = std::make_shared<Segment>(environment_.files, environment_.descriptors, directory_, base_offset,
+                                        config_->index_interval_bytes, environment_.clock.wall_ms(), suffix);
   }
   // Removes leftovers of an aborted cleaning, whose transaction index must not be used for this segment.
   if (auto done = segment->remove_files(); !done) return io_failure(done.error());
@@ -47,7 +48,7 @@ bool Log::are_in_place(const CleaningView& view, std::span<const SegmentPtr> sou
   if (closed_.load() || is_moving() || cuts_ != view.cuts) return false;
   const auto first = std::find(segments_.begin(), segments_.end(), sources.front());
   // At least the active segment must follow the last source.
-  return segments_.end() - first > static_cast<std::ptrdiff_t>(sources.size()) &&
+  return segments_.end() - first >= std::ssize(sources) + (view.is_loading ? 0 : 1) &&
          std::equal(sources.begin(), sources.end(), first);
 }
 
@@ -61,6 +62,8 @@ StorageResult<bool> Log::replace_segments(const CleaningView& view, std::span<co
     const MutexLock state(state_);
     if (!are_in_place(view, sources)) return false;
   }
+  if (!view.is_loading)
+    if (auto done = write_inventory(INT64_MAX, sources, true); !done) return std::unexpected(done.error());
   // The first segment is renamed last: LogLoader ignores all .swap files until every file of the set is
   // renamed.
   for (std::size_t i = cleaned.size(); i-- > 0;)
@@ -80,6 +83,8 @@ StorageResult<bool> Log::replace_segments(const CleaningView& view, std::span<co
   }
   size_bytes_.fetch_add(grown, std::memory_order_relaxed);
   if (auto done = finish_swap(sources, cleaned); !done) return std::unexpected(done.error());
+  if (!view.is_loading)
+    if (auto done = refresh_inventory(); !done && is_offline()) return std::unexpected(done.error());
   return true;
 }
 
@@ -88,7 +93,7 @@ StorageResult<void> Log::finish_swap(std::span<const SegmentPtr> sources,
   FileSystem& files = environment_.files;
   const auto end = cleaned.back()->find_end();
   if (!end) return fatal_failure(end.error());
-  const std::int64_t cleaned_end = *end ? (*end)->offset : cleaned.back()->base_offset();
+  const std::int64_t cleaned_end = end->value_or(cleaned.back()->base_offset());
   bool unsynced_beyond = false;
   for (const SegmentPtr& source : sources) {
     // Recovery finds the sources of a .swap file by the offsets in it. Sources beyond these offsets, of which

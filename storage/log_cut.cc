@@ -81,7 +81,9 @@ StorageResult<std::size_t> Log::count_deletable(const LogConfig& config) const {
     if (high_watermark() < end || (active && segment.size() == 0)) break;
     bool goes = (!active && end <= log_start_offset()) || (by_size && excess >= segment.size());
     if (!goes && by_time) {
-      const auto newest = segment.newest_ms();
+      auto newest = segment.newest_ms();
+      // A damaged time index must not delete records.
+      if (newest && now - *newest > config.retention_ms) newest = segment.verified_newest_ms();
       if (!newest) return io_failure(newest.error());
       goes = now - *newest > config.retention_ms;
     }
@@ -94,22 +96,27 @@ StorageResult<std::size_t> Log::count_deletable(const LogConfig& config) const {
 
 StorageResult<std::size_t> Log::enforce_retention() {
   const MutexLock swap(swap_);
+  // The first count may read much, and the inventory is synced. Appends do not wait for these steps.
+  auto deletable = closed_ || is_offline() ? StorageResult<std::size_t>(1) : count_deletable(*config());
+  if (!deletable || *deletable == 0) return deletable;
+  std::vector<SegmentPtr> removed;
+  {
+    const MutexLock writer(writer_);
+    if (auto done = check_open(); !done) return std::unexpected(done.error());
+    deletable = count_deletable(*config());
+    if (!deletable || *deletable == 0) return deletable;
+    const auto& segments = segments_for_writer();
+    if (*deletable == segments.size())
+      if (auto done = roll_to(log_end_offset()); !done) return std::unexpected(done.error());
+    removed.assign(segments.begin(), segments.begin() + static_cast<std::ptrdiff_t>(*deletable));
+    const std::int64_t start = segments[*deletable]->base_offset();
+    cut_logger.info("Deleting ", *deletable, " segments of ", partition_, " up to offset ", start);
+    advance_log_start(start);
+  }
+  if (auto done = refresh_inventory(); !done) return std::unexpected(done.error());
   const MutexLock writer(writer_);
-  if (auto done = check_open(); !done) return std::unexpected(done.error());
-  const auto deletable = count_deletable(*config());
-  if (!deletable) return deletable;
-  const std::size_t count = *deletable;
-  if (count == 0) return 0;
-  const auto& segments = segments_for_writer();
-  if (count == segments.size())
-    if (auto done = roll_to(log_end_offset()); !done) return std::unexpected(done.error());
-  const std::vector<SegmentPtr> removed(segments.begin(),
-                                        segments.begin() + static_cast<std::ptrdiff_t>(count));
-  const std::int64_t start = segments[count]->base_offset();
-  cut_logger.info("Deleting ", count, " segments of ", partition_, " up to offset ", start);
-  advance_log_start(start);
   if (auto done = remove_segments(removed); !done) return std::unexpected(done.error());
-  return count;
+  return deletable;
 }
 
 // Invalidates the view of a compaction in progress.
@@ -125,6 +132,10 @@ StorageResult<void> Log::truncate_to(std::int64_t offset) {
   const MutexLock writer(writer_);
   if (auto done = check_open(); !done) return done;
   if (offset < 0) return fail(StorageErrorCode::kOffsetOutOfRange, "truncation to a negative offset");
+  return truncate_locked(offset);
+}
+
+StorageResult<void> Log::truncate_locked(std::int64_t offset) {
   if (offset >= log_end_offset()) {
     // A leader that has written nothing leaves an epoch at the end, which the next leader does not know.
     const MutexLock state(state_);
@@ -135,37 +146,48 @@ StorageResult<void> Log::truncate_to(std::int64_t offset) {
   touched_ = true;
   note_cut(offset);
   const auto& segments = segments_for_writer();
-  if (segments.empty() || offset < segments.front()->base_offset()) {
-    if (auto done = restart_at(offset); !done) return done;
-  } else {
-    std::vector<SegmentPtr> removed;
-    for (const SegmentPtr& segment : segments)
-      if (segment->base_offset() > offset) removed.push_back(segment);
-    if (auto done = remove_segments(removed); !done) return done;
-    Segment& active = *segments.back();
-    active.set_durable(false);
-    const auto cut = active.find(offset, active.size());
-    if (!cut) return fatal_failure(cut.error());
-    const std::int64_t before = active.size();
-    if (*cut)
-      if (auto done = active.truncate(offset, (*cut)->position); !done) return fatal_failure(done.error());
-    size_bytes_.fetch_sub(before - active.size(), std::memory_order_relaxed);
-    {
-      const MutexLock state(state_);
-      forget_positions();
-      log_end_offset_.store(offset, std::memory_order_release);
-      high_watermark_.store(std::min(high_watermark(), offset), std::memory_order_release);
-      recovery_point_.store(std::min(recovery_point(), offset), std::memory_order_release);
-      log_start_offset_.store(std::min(log_start_offset(), offset), std::memory_order_release);
-      epochs_dirty_ |= epochs_.truncate_from_end(offset);
-    }
-    if (auto done = LogLoader(*this, {}).rebuild_producers(offset); !done) return done;
+  if (segments.empty() || offset < segments.front()->base_offset()) return restart_at(offset);
+  if (auto done = truncate_segments(offset); !done) return done;
+  // For Apache Kafka, whose recovery keeps the epochs in the file.
+  if (auto done = write_epochs(true); !done && done.error().code != StorageErrorCode::kNoSpace) return done;
+  return refresh_inventory();
+}
+
+StorageResult<void> Log::truncate_segments(std::int64_t offset) {
+  const auto& segments = segments_for_writer();
+  const auto above = std::ranges::upper_bound(segments, offset, {}, &Segment::base_offset);
+  Segment& active = **std::prev(above);
+  if (listed_end_ > offset)
+    if (auto done = unlist_from(active.base_offset()); !done) return done;
+  if (auto done = remove_segments(std::vector<SegmentPtr>(above, segments.end())); !done) return done;
+  active.set_durable(false);
+  const auto cut = active.find(offset, active.size());
+  if (!cut) return fatal_failure(cut.error());
+  const std::int64_t before = active.size();
+  if (*cut)
+    if (auto done = active.truncate((*cut)->base_offset, (*cut)->position); !done)
+      return fatal_failure(done.error());
+  size_bytes_.fetch_sub(before - active.size(), std::memory_order_relaxed);
+  const auto found_end = active.find_end();
+  if (!found_end) return fatal_failure(found_end.error());
+  const std::int64_t records_end = std::min(found_end->value_or(offset), offset);
+  {
+    const MutexLock state(state_);
+    forget_positions();
+    high_watermark_.store(std::min(high_watermark(), offset), std::memory_order_release);
+    set_offsets(std::min(log_start_offset(), offset), offset);
+    recovery_point_.store(std::min(recovery_point(), records_end), std::memory_order_release);
+    epochs_dirty_ |= epochs_.truncate_from_end(offset);
+  }
+  if (auto done = LogLoader(*this, {}).rebuild_producers(offset); !done) return done;
+  {
     const MutexLock state(state_);
     // The replay has marked every ended transaction as unreplicated.
     producers_.on_high_watermark(high_watermark());
     update_stable_offset();
   }
-  return {};
+  // The offset lies in a gap, or was inside a batch. The name of a new segment preserves it.
+  return records_end < offset ? roll_to(offset) : StorageResult<void>();
 }
 
 StorageResult<void> Log::truncate_fully_and_start_at(std::int64_t offset) {
@@ -179,6 +201,7 @@ StorageResult<void> Log::truncate_fully_and_start_at(std::int64_t offset) {
 
 StorageResult<void> Log::restart_at(std::int64_t offset) {
   touched_ = true;
+  if (auto done = unlist_from(0); !done) return done;
   if (auto done = remove_segments(copy_segments()); !done) return done;
   {
     const MutexLock state(state_);
@@ -195,7 +218,8 @@ StorageResult<void> Log::restart_at(std::int64_t offset) {
   if (auto done = LogLoader(*this, {}).delete_snapshots(); !done) return done;
   last_snapshot_offset_ = -1;
   // The name of the new file preserves the offset after a crash.
-  return add_segment(offset);
+  if (auto done = add_segment(offset); !done) return done;
+  return listed_start_ > offset ? refresh_inventory() : StorageResult<void>();
 }
 
 }  // namespace barnabas::storage

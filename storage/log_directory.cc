@@ -76,6 +76,8 @@ StorageResult<std::optional<LogDirectory::Identity>> LogDirectory::read_identity
   // Version 0 (ZooKeeper clusters) names the node id broker.id.
   const std::string version = value("version").empty() ? "0" : value("version");
   if (version != "0" && version != "1") return invalid("unknown version " + version);
+  if (version == "0" && value("broker.id").empty())
+    return invalid("the file is damaged, because it has neither version=1 nor broker.id. Restore it");
   if (version == "0" && has_partitions(files_, path_)) {
     return fail(
         StorageErrorCode::kInvalidFile,

@@ -9,6 +9,7 @@
 
 #include "common/clock.h"
 #include "common/metrics.h"
+#include "common/topic_partition.h"
 #include "storage/file_cache.h"
 #include "storage/file_system.h"
 #include "storage/pending_deletions.h"
@@ -29,6 +30,9 @@ struct LogEnvironment {
   std::shared_ptr<Summary> flush_times = {};
   // Called when a write finds no space, on its thread. May be empty.
   std::function<void(const std::string& log_directory)> on_full = {};
+  // Called when a read suggests damage at an offset, and when a check has found some. May be empty.
+  std::function<void(const TopicPartition&, std::int64_t offset)> on_suspicion = {};
+  std::function<void(const TopicPartition&)> on_damage = {};
   // May be null; set before the first log is opened.
   std::unique_ptr<RecentBatches> recent = {};
 };

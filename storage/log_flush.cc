@@ -46,12 +46,15 @@ StorageResult<void> Log::flush_if_due() {
   const std::int64_t since = unflushed_since_ms_.load();
   const auto config = this->config();
   const bool due = since >= 0 && environment_.clock.monotonic_ms() - since >= config->flush_ms;
-  if (due) return flush();
-  if (!rolled_.load()) return {};
-  // A sync of the active segment would lock its last page, and the next append would wait for the disk.
-  const MutexLock flusher(flusher_);
-  const FlushTimer timer(environment_);
-  return flush_locked(Extent::kClosedSegments);
+  if (due) {
+    if (auto done = flush(); !done) return done;
+  } else if (rolled_.load()) {
+    // A sync of the active segment would lock its last page, and the next append would wait for the disk.
+    const MutexLock flusher(flusher_);
+    const FlushTimer timer(environment_);
+    if (auto done = flush_locked(Extent::kClosedSegments); !done) return done;
+  }
+  return has_unlisted_segments_ ? store_inventory() : StorageResult<void>();
 }
 
 bool Log::has_unsynced_data() const {
@@ -128,6 +131,7 @@ StorageResult<void> Log::sync_files(Extent extent) {
   // A truncation during the sync has lowered both offsets.
   recovery_point_.store(std::max(recovery_point(), std::min(target, log_end_offset())),
                         std::memory_order_release);
+  if (!unsynced.empty()) has_unlisted_segments_ = true;
   return {};
 }
 
@@ -193,6 +197,7 @@ StorageResult<void> Log::close(bool sync) {
   const bool snapshot = had_data && end > last_snapshot_offset_;
   if (snapshot)
     if (auto done = take_producer_snapshot(end); !done) return done;
+  if (snapshot) has_unlisted_segments_ = true;
   if (sync) {
     if (snapshot) {
       auto file = environment_.files.open(concat(directory(), '/', offset_name(end), ".snapshot"),
@@ -204,6 +209,7 @@ StorageResult<void> Log::close(bool sync) {
     if (touched_) names_unsynced_.store(true);
     if (touched_ || has_unsynced_data())
       if (auto done = flush_locked(Extent::kActiveIndexes); !done) return done;
+    if (auto done = refresh_inventory(); !done) return done;
   } else {
     for (std::size_t i = segments.size(); touched_ && i-- > 0 && !segments[i]->is_durable();)
       if (auto done = segments[i]->store_indexes(); !done) return io_failure(done.error());
@@ -220,6 +226,8 @@ void Log::close_was_synced() {
   metadata_unsynced_.store(false);
   names_unsynced_.store(false);
   recovery_point_.store(log_end_offset(), std::memory_order_release);
+  const MutexLock swap(swap_);
+  (void)refresh_inventory();  // a failure takes the directory offline, or leaves an older inventory
 }
 
 }  // namespace barnabas::storage

@@ -1,9 +1,6 @@
 #include "storage/log_loader.h"
 
-#include <zlib.h>
-
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <limits>
 
@@ -60,16 +57,28 @@ StorageResult<void> LogLoader::rename(const std::string& from, const std::string
 }
 
 StorageResult<void> LogLoader::load() {
-  const MutexLock writer(log_.writer_);
-  end_offset_ = options_.log_start_offset;
+  std::size_t first = 0;  // to recover
   if (!options_.is_new) {
-    if (auto done = scan_directory(); !done) return done;
-    if (auto done = finish_compaction(); !done) return done;
-    if (auto done = read_metadata(); !done) return done;
-    if (auto done = open_segments(); !done) return done;
-    if (auto done = find_end(); !done) return done;
+    for (const auto step : {&LogLoader::scan_directory, &LogLoader::finish_compaction,
+                            &LogLoader::read_inventory, &LogLoader::read_topic_id, &LogLoader::read_epochs,
+                            &LogLoader::restore_missing_segments, &LogLoader::open_segments})
+      if (auto done = (this->*step)(); !done) return done;
   }
-  return settle_offsets();
+  end_offset_ = options_.log_start_offset;
+  {
+    const MutexLock writer(log_.writer_);
+    const auto found = find_end();
+    if (!found) return std::unexpected(found.error());
+    first = *found;
+  }
+  if (auto done = find_damage(first); !done) return done;
+  {
+    const MutexLock writer(log_.writer_);
+    if (first < log_.segments_for_writer().size())
+      if (auto done = recover(first); !done) return done;
+    if (auto done = settle_offsets(); !done) return done;
+  }
+  return settle_inventory();
 }
 
 StorageResult<void> LogLoader::scan_directory() {
@@ -79,7 +88,7 @@ StorageResult<void> LogLoader::scan_directory() {
     if (!entry.is_directory) names_.insert(entry.name);
   for (const std::string& name : std::set<std::string>(names_)) {
     // The controller deletes the snapshots of the metadata log.
-    if (name.ends_with(".deleted") && !name.ends_with(".checkpoint.deleted"))
+    if (name.ends_with(".deleted") && !name.ends_with(".checkpoint.deleted") && name != kInventoryName)
       if (auto done = remove(name); !done) return done;
     if (const auto offset = offset_of_name(name); offset && name == name_of(*offset, kSnapshot))
       snapshots_.insert(*offset);
@@ -140,24 +149,31 @@ StorageResult<void> LogLoader::finish_compaction() {
   return {};
 }
 
-StorageResult<void> LogLoader::read_metadata() {
-  FileSystem& files = log_.environment_.files;
-  if (names_.contains(std::string(kPartitionMetadataName))) {
-    const auto content = read_file(files, path_of(std::string(kPartitionMetadataName)));
+// Without a readable id, the log gets the one that the controller has for its name.
+StorageResult<void> LogLoader::read_topic_id() {
+  Uuid found;
+  if (const std::string name(kPartitionMetadataName); names_.contains(name)) {
+    const auto content = read_file(log_.environment_.files, path_of(name));
     if (!content) return log_.io_failure(content.error());
     const auto known = parse_partition_metadata(as_text(*content));
-    const MutexLock state(log_.state_);
-    if (known && log_.topic_id_.is_zero())
-      log_.topic_id_ = *known;
-    else if (!known && options_.clean)
-      return std::unexpected(known.error());
-    else if (!known)
-      loader_logger.warn("Unreadable ", kPartitionMetadataName, " of ", log_.partition_, " after a crash");
+    if (!known) loader_logger.warn("Unreadable ", name, " of ", log_.partition_, ": ", known.error().message);
+    found = known.value_or(Uuid::zero());
   }
-  if (!names_.contains(std::string(kEpochs))) return {};
-  const auto content = read_file(files, path_of(std::string(kEpochs)));
-  if (!content) return log_.io_failure(content.error());
-  auto epochs = LeaderEpochCache::parse(as_text(*content));
+  if (auto done = restore_topic_id(found); !done) return done;
+  const MutexLock state(log_.state_);
+  if (log_.topic_id_.is_zero()) log_.topic_id_ = found;
+  return {};
+}
+
+StorageResult<void> LogLoader::read_epochs() {
+  StorageResult<LeaderEpochCache> epochs;
+  if (names_.contains(std::string(kEpochs))) {
+    const auto content = read_file(log_.environment_.files, path_of(std::string(kEpochs)));
+    if (!content) return log_.io_failure(content.error());
+    epochs = LeaderEpochCache::parse(as_text(*content));
+  }
+  if (epochs && inventory_ && inventory_->crc_of(*epochs) != inventory_->epochs_crc)
+    epochs = fail(StorageErrorCode::kInvalidFile, "they differ from the inventory");
   const MutexLock state(log_.state_);
   if (epochs) {
     log_.epochs_ = std::move(*epochs);
@@ -210,70 +226,62 @@ std::size_t LogLoader::first_to_recover() const {
   }
   for (std::size_t i = 0; i < first; ++i) {
     const std::int64_t base = segments[i]->base_offset();
-    if (!names_.contains(name_of(base, ".index")) || !names_.contains(name_of(base, ".timeindex"))) return i;
-    if (names_.contains(name_of(base, ".txnindex")) && !segments[i]->aborted()) return i;
+    if (names_.contains(name_of(base, ".index")) && names_.contains(name_of(base, ".timeindex")) &&
+        has_sound_aborts(*segments[i]))
+      continue;
+    // The producer snapshots of compacted segments have transactions whose markers are gone.
+    return log_.config()->cleanup_compact && i + 1 < segments.size() ? 0 : i;
   }
   return first;
 }
 
-StorageResult<void> LogLoader::find_end() {
+StorageResult<std::size_t> LogLoader::find_end() {
   const auto& segments = log_.segments_for_writer();
-  if (segments.empty()) return {};
+  if (segments.empty()) return 0;
   std::size_t first = first_to_recover();
   if (first == segments.size()) {
     const auto end = segments.back()->find_end();
-    if (!end && end.error().code != EBADMSG) return log_.io_failure(end.error());
-    if (end && *end) {
-      end_offset_ = (*end)->offset;
-      if (!(*end)->behind_damage) return {};
-      loader_logger.warn("Damaged batch in ", segments.back()->path(kLogSuffix), ": ", log_.partition_,
-                         " continues in a new segment");
-      segments.back()->set_durable(true);
-      return log_.add_segment(end_offset_);
+    if (!end) return log_.io_failure(end.error());
+    if (*end && (!inventory_ || **end == inventory_->end)) {
+      end_offset_ = **end;
+      return first;
     }
     first = segments.size() - 1;
   }
   if (options_.clean)
     loader_logger.warn("Recovering ", log_.partition_, " from segment ", segments[first]->base_offset(),
                        " although the last stop was clean");
-  return recover(first);
+  return first;
 }
 
 StorageResult<void> LogLoader::recover(std::size_t first) {
   recovered_ = log_.touched_ = true;
   const std::int64_t start = log_.segments_for_writer()[first]->base_offset();
   end_offset_ = start;
+  {
+    // The file may have epochs that a truncation has removed. The batches have the right ones.
+    const MutexLock state(log_.state_);
+    log_.epochs_dirty_ |=
+        log_.epochs_.truncate_from_end(inventory_ ? std::max(start, inventory_->end) : start);
+  }
   // The producer state up to the first recovered segment comes from a snapshot. Later snapshots may include
   // records that recovery removes.
   if (auto done = load_snapshot(start); !done) return std::unexpected(done.error());
   if (auto done = replay(end_of_producers(), start); !done) return done;
   const auto kept = Recovery(*this, first).run();
   if (!kept) return std::unexpected(kept.error());
-  return drop_segments(*kept);
+  return drop_segments(*kept, true);
 }
 
-IoResult<bool> LogLoader::is_message_set(File& file, std::int64_t position, std::int64_t end) const {
-  // Offset and size as in a batch, then a CRC-32 (not CRC-32C) of everything after the CRC.
-  std::array<std::uint8_t, records::kLogOverheadBytes + 4> head;
-  const auto got = file.read_at(position, head);
-  if (!got) return std::unexpected(got.error());
-  const auto size = load_be<std::int32_t>(head.data() + records::position::kLength);
-  if (*got < head.size() || size < records::kMinLegacyLength ||
-      size > end - position - static_cast<std::int64_t>(records::kLogOverheadBytes))
-    return false;
-  Buffer body(static_cast<std::size_t>(size) - 4);
-  const auto rest = file.read_at(position + static_cast<std::int64_t>(head.size()), body);
-  if (!rest) return std::unexpected(rest.error());
-  const auto crc = ::crc32_z(0, body.data(), *rest);
-  return crc == load_be<std::uint32_t>(head.data() + records::kLogOverheadBytes);
-}
-
-StorageResult<void> LogLoader::drop_segments(std::size_t first) {
+StorageResult<void> LogLoader::drop_segments(std::size_t first, bool keeps_records) {
   const auto& segments = log_.segments_for_writer();
   for (std::size_t i = segments.size(); i-- > first;) {
-    loader_logger.warn("Deleting segment ", segments[i]->base_offset(), " of ", log_.partition_,
+    loader_logger.warn("Removing segment ", segments[i]->base_offset(), " of ", log_.partition_,
                        ", because records next to it are invalid or missing");
     log_.size_bytes_.fetch_sub(segments[i]->size());
+    if (const std::string name = name_of(segments[i]->base_offset(), kLogSuffix);
+        keeps_records && segments[i]->size() > 0)
+      if (auto done = rename(name, name + ".damaged"); !done) return done;
     if (auto done = segments[i]->remove_files(); !done) return log_.io_failure(done.error());
     segments[i]->close_files();
     log_.names_unsynced_.store(true);
@@ -288,7 +296,7 @@ StorageResult<void> LogLoader::settle_offsets() {
   if (!segments.empty() && end_offset_ < options_.log_start_offset) {
     loader_logger.warn(log_.partition_, " ends at ", end_offset_, ", below its log start offset ",
                        options_.log_start_offset, ": deleting its records and continuing there");
-    if (auto done = drop_segments(0); !done) return done;
+    if (auto done = drop_segments(0, false); !done) return done;
     if (auto done = delete_snapshots(); !done) return done;
     {
       const MutexLock state(log_.state_);
@@ -299,7 +307,8 @@ StorageResult<void> LogLoader::settle_offsets() {
   }
   const std::int64_t first = segments.empty() ? end_offset_ : segments.front()->base_offset();
   log_.set_offsets(std::max(options_.log_start_offset, first), end_offset_);
-  log_.recovery_point_.store(options_.clean ? end_offset_ : std::min(options_.recovery_point, end_offset_));
+  log_.recovery_point_.store(
+      std::min(options_.clean || inventory_ ? synced_ : options_.recovery_point, end_offset_));
   if (!options_.is_new) {
     const MutexLock state(log_.state_);
     log_.epochs_dirty_ |= log_.epochs_.truncate_from_end(end_offset_);
@@ -307,8 +316,9 @@ StorageResult<void> LogLoader::settle_offsets() {
   }
   if (recovered_) {
     set_end_of_producers(end_offset_);
-    if (!segments.empty())
-      if (auto done = log_.take_producer_snapshot(end_offset_); !done) return done;
+    // The snapshot only shortens the next recovery, so a full disk does not keep the log from opening.
+    const auto taken = segments.empty() ? StorageResult<void>() : log_.take_producer_snapshot(end_offset_);
+    if (!taken && taken.error().code != StorageErrorCode::kNoSpace) return taken;
   } else if (!segments.empty()) {
     if (auto done = rebuild_producers(end_offset_); !done) return done;
   } else {
@@ -333,7 +343,7 @@ StorageResult<void> LogLoader::rebuild_producers(std::int64_t end) {
   if (truncating)
     if (auto done = scan_directory(); !done) return done;
   // Kafka's rule: without any snapshot after a clean stop, the partition never had producers.
-  if (!truncating && snapshots_.empty() && options_.clean) {
+  if (!truncating && snapshots_.empty() && options_.clean && !inventory_) {
     set_end_of_producers(end);
     return {};
   }
@@ -371,8 +381,11 @@ StorageResult<bool> LogLoader::load_snapshot(std::int64_t end) {
       const auto bytes = read_file(environment.files, path_of(name));
       if (!bytes) return log_.io_failure(bytes.error());
       const MutexLock state(log_.state_);
-      const auto done =
-          producers.load_snapshot(*bytes, environment.clock.wall_ms(), environment.producer_expiration_ms);
+      const bool is_other = inventory_ && inventory_->snapshots.contains(*offset) &&
+                            inventory_->snapshots.at(*offset) != snapshot_crc(*bytes);
+      const auto done = is_other ? fail(StorageErrorCode::kInvalidFile, "it differs from the inventory")
+                                 : producers.load_snapshot(*bytes, environment.clock.wall_ms(),
+                                                           environment.producer_expiration_ms);
       loaded = done.has_value();
       if (loaded) {
         producers.set_end_offset(*offset);

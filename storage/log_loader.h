@@ -6,13 +6,15 @@
 #include <string>
 #include <vector>
 
+#include "storage/damage/inventory.h"
 #include "storage/log.h"
 
 namespace barnabas::storage {
 
 // Used only by Log: load() before any other thread has the log, the other public functions with its writer
 // mutex locked. The steps are those of Kafka's LogLoader: leftovers of deletions and compactions, segments,
-// recovery from the recovery point on, log start, epochs, producers.
+// recovery from the recovery point on, log start, epochs, producers. Before the recovery, it looks for damage
+// to synced records.
 class LogLoader {
  public:
   LogLoader(Log& log, const LogOpenOptions& options)
@@ -30,15 +32,16 @@ class LogLoader {
 
   StorageResult<void> scan_directory();
   StorageResult<void> finish_compaction();
-  StorageResult<void> read_metadata();
+  StorageResult<void> read_topic_id();
+  StorageResult<void> read_epochs();
   StorageResult<void> open_segments();
   // The first segment that must be recovered; the number of segments if none.
   std::size_t first_to_recover() const REQUIRES(log_.writer_);
   StorageResult<void> recover(std::size_t first) REQUIRES(log_.writer_);
-  // True if the bytes are a message of magic 0 or 1, not damage that looks like one.
-  IoResult<bool> is_message_set(File& file, std::int64_t position, std::int64_t end) const;
-  StorageResult<void> drop_segments(std::size_t first) REQUIRES(log_.writer_);
-  StorageResult<void> find_end() REQUIRES(log_.writer_);
+  // With `keeps_records`, their .log files get the ending ".damaged".
+  StorageResult<void> drop_segments(std::size_t first, bool keeps_records) REQUIRES(log_.writer_);
+  // Returns the first segment that must be recovered. If there is none, it also sets the end offset.
+  StorageResult<std::size_t> find_end() REQUIRES(log_.writer_);
   StorageResult<void> settle_offsets() REQUIRES(log_.writer_);
   // Loads the newest readable snapshot in (log start, end] and deletes all newer ones. Returns false if there
   // is none; all snapshots are deleted then.
@@ -52,12 +55,25 @@ class LogLoader {
   std::string path_of(const std::string& name) const;
   std::string name_of(std::int64_t offset, std::string_view extension) const;
 
+  // log_loader_damage.cc
+  StorageResult<void> read_inventory();
+  StorageResult<void> restore_missing_segments();
+  StorageResult<void> restore_topic_id(Uuid& found);
+  bool has_sound_aborts(const Segment& segment) const;
+  // Checks the segments that differ from the inventory. Salvages those from `first_recovered` on.
+  StorageResult<void> find_damage(std::size_t first_recovered);
+  StorageResult<void> store_damage();
+  StorageResult<void> settle_inventory();
+
   Log& log_;
-  const LogOpenOptions options_;
+  LogOpenOptions options_;  // corrected by the inventory
   const std::string directory_;
   std::set<std::string> names_;       // plain files in the directory
   std::set<std::int64_t> snapshots_;  // offsets of producer snapshots
   std::int64_t end_offset_ = 0;
+  std::optional<Inventory> inventory_;
+  std::int64_t synced_ = INT64_MAX;  // records below it cannot have been lost in a crash
+  bool may_have_cut_ = false;        // a salvaged segment had unsynced records
   bool epochs_lost_ = false;
   bool recovered_ = false;
   ProducerChanges changes_;

@@ -48,6 +48,7 @@ LogMaintenance::LogMaintenance(LogManager& logs, Scheduler& scheduler, const Mai
   Shared::schedule(shared_, std::min(kFirstRetention, intervals.retention), intervals.retention,
                    &LogManager::enforce_retention);
   repeat(intervals.deletions, &LogManager::delete_pending_files);
+  repeat(std::chrono::seconds(1), &LogManager::check_logs);
   repeat(intervals.producers, &LogManager::expire_producers);
 }
 

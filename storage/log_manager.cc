@@ -44,6 +44,9 @@ LogManager::LogManager(FileSystem& files, const Clock& clock, Random& random, Lo
   environment_.on_full = [this](const std::string& path) {
     if (LogDirectory* directory = directory_by_path(path)) set_full(*directory);
   };
+  environment_.on_suspicion = [this](const TopicPartition& partition, std::int64_t offset) {
+    checker_.suspect(partition, offset);
+  };
   if (config_.recent_batches_bytes > 0)
     environment_.recent = std::make_unique<RecentBatches>(config_.recent_batches_bytes);
   if (config_.metadata_directory.empty() && !config_.directories.empty())
@@ -488,6 +491,10 @@ void LogManager::checkpoint_recovery_points() {
   // Done before taking the mutex, because creations and removals of partitions wait for it.
   for (const auto& directory : directories_)
     if (directory->is_online() && directory->holds_partitions) sync_new_partitions(*directory);
+  for (const auto& log : logs())
+    if (auto done = log->store_inventory(); !done && !log->is_offline())
+      manager_logger.error("Cannot write the inventory of ", log->partition(), ": ",
+                           done.error().to_string());
   const MutexLock checkpoints(checkpoints_);
   for (const auto& directory : directories_)
     if (directory->is_online() && directory->holds_partitions) write_recovery_points(*directory);
@@ -515,6 +522,10 @@ void LogManager::enforce_retention() {
 
 void LogManager::delete_pending_files() {
   deletions_.run(files_, clock_.monotonic_ms());
+}
+
+void LogManager::check_logs() {
+  checker_.step([this] { return logs(); });
 }
 
 void LogManager::expire_producers() {

@@ -16,6 +16,7 @@
 #include "common/random.h"
 #include "common/topic_partition.h"
 #include "common/uuid.h"
+#include "storage/damage/log_checker.h"
 #include "storage/file_cache.h"
 #include "storage/log.h"
 #include "storage/log_directory.h"
@@ -32,6 +33,7 @@ struct LogManagerConfig {
   int recovery_threads_per_directory = 2;            // num.recovery.threads.per.data.dir
   std::int64_t producer_expiration_ms = 86'400'000;  // producer.id.expiration.ms
   std::size_t recent_batches_bytes = 0;              // see RecentBatches
+  LogCheckConfig check = {};
 };
 
 // What the owner knows about the topics when logs are loaded.
@@ -133,6 +135,11 @@ class LogManager {
   // Returns the ids of the directories that are still full, and sets Log::lacks_space(). Blocks.
   std::vector<Uuid> check_space();
 
+  // `listener` is called when a check has found a log damaged, under the same conditions.
+  void set_on_damage(std::function<void(const TopicPartition&)> listener) {
+    environment_.on_damage = std::move(listener);
+  }
+
   // --- moves between the directories (log_manager_moves.cc) ---
 
   struct DirectoryState {
@@ -160,10 +167,11 @@ class LogManager {
 
   // Periodic work. A failure is logged and takes the directory offline.
   void flush_due_logs();              // log.flush.scheduler.interval.ms
-  void checkpoint_recovery_points();  // every 60 s: recovery points and log start offsets
+  void checkpoint_recovery_points();  // every 60 s: inventories, recovery points and log start offsets
   void checkpoint_high_watermarks();  // every 5 s
   void enforce_retention();           // log.retention.check.interval.ms
   void delete_pending_files();        // every second or so
+  void check_logs();                  // every second; see LogChecker
   void expire_producers();            // producer.id.expiration.check.interval.ms
   // Applies from the next check on.
   void set_producer_expiration_ms(std::int64_t ms) { environment_.producer_expiration_ms = ms; }
@@ -222,6 +230,7 @@ class LogManager {
   FileCache descriptors_;
   PendingDeletions deletions_;
   StrayPartitions strays_;
+  LogChecker checker_{clock_, config_.check};
   LogEnvironment environment_;
   std::string cluster_id_;
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/text.h"
+#include "storage/damage/salvage.h"
 #include "storage/log.h"
 #include "storage/segment.h"
 
@@ -16,10 +17,24 @@ constexpr std::int64_t kRestChunkBytes = 4 << 20;
 }  // namespace
 
 StorageResult<void> Log::append_copies(std::span<const BatchView> batches) {
-  // The log may start inside the first batch, which is stored whole.
-  if (!batches.empty() && log_start_offset() == log_end_offset() &&
-      batches.front().base_offset() < log_end_offset() && batches.front().next_offset() > log_end_offset())
-    if (auto done = truncate_fully_and_start_at(batches.front().base_offset()); !done) return done;
+  if (!batches.empty() && batches.front().base_offset() < log_end_offset() &&
+      batches.front().next_offset() > log_end_offset()) {
+    const BatchView& first = batches.front();
+    if (is_filler(first)) {
+      // The source has lost records that this log has.
+      const Buffer rest =
+          filler_batch(log_end_offset(), first.next_offset(), std::max(first.leader_epoch(), latest_epoch()));
+      const BatchView filler(rest);
+      if (auto done = append_as_follower({&filler, 1}); !done) return std::unexpected(done.error());
+      batches = batches.subspan(1);
+    } else {
+      // The source starts inside the batch, which is stored whole.
+      const bool keeps_some = first.base_offset() > log_start_offset();
+      auto done =
+          keeps_some ? truncate_to(first.base_offset()) : truncate_fully_and_start_at(first.base_offset());
+      if (!done) return done;
+    }
+  }
   const auto limit = static_cast<std::size_t>(config()->segment_bytes);
   for (std::size_t from = 0; from < batches.size();) {
     std::size_t to = from, bytes = 0;
@@ -134,6 +149,8 @@ StorageResult<void> Log::continue_in(Log& copy, const std::string& directory, co
     segment->close_files();
   }
   last_snapshot_offset_ = files.last_snapshot_offset;
+  listed_end_ = INT64_MAX;
+  has_unlisted_segments_ = true;
   size_bytes_.store(copy.size_bytes(), std::memory_order_relaxed);
   metadata_unsynced_.store(true);
   names_unsynced_.store(true);

@@ -37,6 +37,13 @@ StorageResult<Log::ReadPlan> Log::plan_read(std::int64_t offset, ReadBound bound
                        partition_));
   if (bound == ReadBound::kHighWatermark) plan.bound = high_watermark();
   if (bound == ReadBound::kLastStable) plan.bound = last_stable_offset();
+  if (damage_ && !damage_->is_cut && damage_->from < damage_->to &&
+      offset < std::min(damage_->to, log_end_offset())) {
+    if (offset >= damage_->from)
+      return fail(StorageErrorCode::kDamaged,
+                  concat("offset ", offset, " of ", partition_, " is damaged here"));
+    plan.bound = std::min(plan.bound, damage_->from);
+  }
   if (offset >= plan.bound) return plan;
   const auto above = std::upper_bound(
       segments_.begin(), segments_.end(), offset,
@@ -77,8 +84,11 @@ StorageResult<ReadResult> Log::read(std::int64_t offset, std::int64_t max_bytes,
       result.next_offset = from;
       continue;
     }
-    if (!done && done.error().code == EBADMSG)
-      return fail(StorageErrorCode::kCorruptRecord, done.error().to_string());
+    if (!done && done.error().code == EBADMSG) {
+      suspect(from);
+      return fail(is_damaged() ? StorageErrorCode::kDamaged : StorageErrorCode::kCorruptRecord,
+                  concat(partition_, ": ", done.error().to_string()));
+    }
     if (!done) return io_failure(done.error());
     // A compacted segment may have no records from here on; continue with the next segment.
     if (!result.records.empty() || plan->last || result.next_offset < plan->next_base) return result;

@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <limits>
 #include <thread>
+#include <utility>
 
 #include "common/logging.h"
 #include "common/text.h"
+#include "storage/damage/salvage.h"
+#include "storage/damage/sound_batches.h"
 
 namespace barnabas::storage {
 namespace {
@@ -85,7 +88,7 @@ StorageResult<void> LogLoader::Recovery::read(Scan& scan) {
     scan.good_bytes = scanner.position();
     if (*outcome == ScanOutcome::kEnd) return {};
     if (*outcome == ScanOutcome::kLegacy) {
-      const auto old = loader_.is_message_set(**file, scanner.position(), size);
+      const auto old = is_message_set(**file, scanner.position(), size);
       if (!old) return log_.io_failure(old.error());
       if (*old)
         return fail(
@@ -100,6 +103,8 @@ StorageResult<void> LogLoader::Recovery::read(Scan& scan) {
     else if (batch.last_offset_delta() < 0 || batch.last_offset() < scan.end_offset ||
              batch.last_offset() - segment.base_offset() > std::numeric_limits<std::int32_t>::max())
       scan.fault = "offsets do not continue the log";
+    else if (auto done = compare_with_neighbors(scan, scanner); !done)
+      return log_.io_failure(done.error());
     if (!scan.fault.empty()) return {};
     const auto noted = segment.note_batch(scanner.position(), scanner.batch_end() - scanner.position(),
                                           batch.last_offset(), batch.max_timestamp());
@@ -108,6 +113,26 @@ StorageResult<void> LogLoader::Recovery::read(Scan& scan) {
     if (auto done = note(scan, batch); !done) return done;
     if (scan.joined && !scan.fault.empty()) return {};
   }
+}
+
+// The CRC covers neither the base offset nor the leader epoch. If one of them were too high, this log would
+// win an election as the most recent one.
+IoResult<void> LogLoader::Recovery::compare_with_neighbors(Scan& scan, const BatchScanner& scanner) const {
+  const records::BatchView& batch = scanner.batch();
+  const bool is_after_gap = batch.base_offset() > scan.end_offset;
+  const bool had_gap = std::exchange(scan.has_gap, scan.has_gap || is_after_gap);
+  const std::int32_t epoch = batch.leader_epoch(), before = std::exchange(scan.last_epoch, epoch);
+  if (scan.end_offset < loader_.synced_ || (!is_after_gap && epoch == before)) return {};
+  const auto next = scanner.peek_next();
+  if (!next) return std::unexpected(next.error());
+  const bool is_last = !*next && scan.index + 1 == segments_.size();
+  if (is_after_gap && (*next ? (*next)->base_offset < batch.next_offset() : is_last && !had_gap))
+    scan.fault = "a batch has a wrong offset";
+  // Epochs can go back for good, after a restore of older metadata. A single batch out of line is damaged.
+  const std::int32_t after = *next ? (*next)->leader_epoch : -1;
+  if (epoch != -1 && after != -1 && before <= after && (epoch < before || epoch > after))
+    scan.fault = "a batch has a wrong leader epoch";
+  return {};
 }
 
 StorageResult<void> LogLoader::Recovery::note(Scan& scan, const records::BatchView& batch) {
@@ -143,8 +168,9 @@ StorageResult<bool> LogLoader::Recovery::join(Scan& scan) {
   const bool gap = scan.index > first_ && base > loader_.end_offset_;
   // Records at the end of the previous segment were lost, so the log must end there. Below the recovery point
   // nothing can be lost: a gap there comes from a compaction, even if the current policy is not compact.
-  if (gap && !loader_.options_.clean && loader_.options_.recovery_point_known &&
-      base > loader_.options_.recovery_point && !log_.config()->cleanup_compact) {
+  const bool is_known = loader_.options_.recovery_point_known || loader_.inventory_;
+  if (gap && base > loader_.synced_ &&
+      (loader_.may_have_cut_ || (is_known && !log_.config()->cleanup_compact))) {
     end_log_at(scan.index);
     return false;
   }
@@ -204,6 +230,11 @@ StorageResult<void> LogLoader::Recovery::finish(Scan& scan) {
                        " at position ", scan.good_bytes, ", offset ", loader_.end_offset_, ": ", scan.fault);
   auto file = segment.file();
   if (!file) return log_.io_failure(file.error());
+  // A full disk must not keep the log from opening.
+  if (auto done = set_aside(log_.environment_.files, loader_.directory_, loader_.end_offset_, **file,
+                            scan.good_bytes, segment.size());
+      !done && !done.error().is_no_space())
+    return log_.io_failure(done.error());
   if (auto cut = (*file)->truncate(scan.good_bytes); !cut) return log_.io_failure(cut.error());
   log_.size_bytes_.fetch_sub(segment.size() - scan.good_bytes);
   segment.set_size(scan.good_bytes);

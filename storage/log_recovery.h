@@ -31,6 +31,8 @@ class LogLoader::Recovery {
     std::int64_t good_bytes = 0;   // the file's prefix that has only good batches
     std::string_view fault;        // why the scan stopped; empty if the whole segment is good
     std::int64_t first_last = -1;  // last offset of the first batch; -1 without one
+    bool has_gap = false;          // between the offsets of its batches so far
+    std::int32_t last_epoch = -1;  // of the batch before
     std::vector<EpochEntry> epochs;
     // The headers of batches with a producer id, in log order; for markers, the whole batch.
     Buffer producers;
@@ -40,6 +42,7 @@ class LogLoader::Recovery {
   void work();
   StorageResult<void> recover(Scan& scan);
   StorageResult<void> read(Scan& scan);
+  IoResult<void> compare_with_neighbors(Scan& scan, const BatchScanner& scanner) const;
   StorageResult<void> note(Scan& scan, const records::BatchView& batch);
   // Waits until all segments before are done, then checks that this one continues them. False if the log ends
   // before this segment.

@@ -48,6 +48,10 @@ constexpr OptionCheck kThrottledReplicas =
 constexpr Option kBrokerOptions[] = {
     {"barnabas.flush", kString, "never", one_of("never, group"), kReadOnly, kActs,
      "When writes are synced: \"never\", as in Kafka, or before each response, one sync for a \"group\"."},
+    {"barnabas.log.check.bytes.per.second", kLong, "4194304", between(0, 1LL << 40), kReadOnly, kActs,
+     "Rate at which a background check reads the logs to find damage; 0 turns it off."},
+    {"barnabas.log.check.interval.ms", kLong, "86400000", at_least(0), kReadOnly, kActs,
+     "Time from the start of one background check of all logs to the start of the next."},
     {"compression.gzip.level", kInt, "-1", kGzipLevel, kClusterWide, kActs,
      "Gzip level when the broker compresses; -1 is the library's default."},
     {"compression.lz4.level", kInt, "9", between(1, 17), kClusterWide, kActs,

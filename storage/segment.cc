@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <charconv>
 #include <limits>
+#include <utility>
 
 #include "common/text.h"
 
@@ -26,8 +27,9 @@ FoundBatch found(const BatchScanner& scanner) {
           .leader_epoch = batch.leader_epoch()};
 }
 
-std::unexpected<IoError> invalid_batch(const std::string& path, std::int64_t position) {
-  return std::unexpected(IoError{EBADMSG, concat("no batch at position ", position, " of ", path)});
+std::unexpected<IoError> invalid_batch(std::int64_t base_offset, std::int64_t position) {
+  return std::unexpected(
+      IoError{EBADMSG, concat("no batch at position ", position, " of ", offset_name(base_offset), kLog)});
 }
 
 constexpr std::size_t kOffsetDigits = 20;
@@ -98,7 +100,7 @@ void Segment::reset_indexes() {
   transactions_.start_empty();
   bytes_since_entry_ = 0;
   largest_ = {};
-  largest_known_ = true;
+  largest_known_ = largest_verified_ = true;
   indexes_changed_ = true;
 }
 
@@ -107,6 +109,11 @@ IoResult<std::shared_ptr<File>> Segment::file() const {
   // Opened with the mutex locked: a compaction may give this file name to another segment, whose file must
   // not be opened here.
   const MutexLock lock(mutex_);
+  return file_locked();
+}
+
+IoResult<std::shared_ptr<File>> Segment::file_locked() const {
+  if (auto open = log_.get()) return open;
   return log_.open(path_locked(kLog), OpenMode::kReadWrite);
 }
 
@@ -229,51 +236,82 @@ IoResult<void> Segment::truncate(std::int64_t offset, std::int64_t position) {
   if (auto done = transactions_.truncate(transactions_path, offset); !done) return done;
   bytes_since_entry_ = 0;
   indexes_changed_ = true;
-  largest_known_ = false;
+  largest_known_ = largest_verified_ = false;
   if (position == 0) first_timestamp_.reset();
   return {};
 }
 
-IoResult<std::int64_t> Segment::position_before(std::int64_t offset) const {
-  if (offset <= base_offset_) return 0;
-  const MutexLock lock(mutex_);
+IoResult<std::optional<FoundBatch>> Segment::search(File& file, const Entry& entry, std::int64_t start,
+                                                    std::int64_t end, Stops stops) const {
+  // An append adds its entries before it publishes the size.
+  const std::int64_t published = std::max(end, size());
+  const bool uses_entry = entry && entry->position > start && entry->position < published;
+  BatchScanner scanner(file, uses_entry ? entry->position : start, published, BatchScanner::Depth::kHeaders);
+  for (bool is_first = true;; is_first = false) {
+    const auto outcome = scanner.next();
+    if (!outcome) return std::unexpected(outcome.error());
+    // Apache Kafka's entries can name a later batch of the same append.
+    if (is_first && uses_entry &&
+        (*outcome != ScanOutcome::kBatch || scanner.batch().base_offset() < base_offset_ ||
+         scanner.batch().base_offset() - base_offset_ > entry->relative_offset)) {
+      has_wrong_entry_ = true;
+      return search(file, std::nullopt, start, end, stops);
+    }
+    if (scanner.position() >= end) return std::nullopt;
+    if (*outcome != ScanOutcome::kBatch) return invalid_batch(base_offset_, scanner.position());
+    if (const FoundBatch batch = found(scanner); stops(batch)) return batch;
+  }
+}
+
+IoResult<Segment::Entry> Segment::entry_before(std::int64_t offset) const {
+  if (offset <= base_offset_) return std::nullopt;
   const std::string path = path_locked(kOffsets);
   if (auto done = offsets_.load(path); !done) return std::unexpected(done.error());
-  const auto entry = offsets_.last_while(
-      path, [&](const OffsetEntry& at) { return base_offset_ + at.relative_offset <= offset; });
+  return offsets_.last_while(
+      path, [&](const OffsetEntry& at) { return at.relative_offset <= offset - base_offset_; });
+}
+
+IoResult<Segment::Entry> Segment::entry_at_or_below(std::int64_t position) const {
+  if (position <= 0) return std::nullopt;
+  const std::string path = path_locked(kOffsets);
+  if (auto done = offsets_.load(path); !done) return std::unexpected(done.error());
+  return offsets_.last_while(path, [&](const OffsetEntry& at) { return at.position <= position; });
+}
+
+IoResult<std::int64_t> Segment::position_of(const IoResult<Entry>& entry) const {
   if (!entry) return std::unexpected(entry.error());
-  return *entry ? usable((*entry)->position) : 0;
+  if (!*entry) return 0;
+  const auto log = file();
+  if (!log) return std::unexpected(log.error());
+  const auto batch = search(**log, *entry, 0, size(), [](const FoundBatch&) { return true; });
+  if (!batch && batch.error().code != EBADMSG) return std::unexpected(batch.error());
+  return batch && *batch ? (*batch)->position : 0;
+}
+
+IoResult<std::int64_t> Segment::position_before(std::int64_t offset) const {
+  ReleasableLock lock(mutex_);
+  const auto entry = entry_before(offset);
+  lock.unlock();
+  return position_of(entry);
 }
 
 IoResult<std::int64_t> Segment::boundary_before(std::int64_t position) const {
-  if (position <= 0) return 0;
-  const MutexLock lock(mutex_);
-  const std::string path = path_locked(kOffsets);
-  if (auto done = offsets_.load(path); !done) return std::unexpected(done.error());
-  const auto entry =
-      offsets_.last_while(path, [&](const OffsetEntry& at) { return at.position <= position; });
-  if (!entry) return std::unexpected(entry.error());
-  return *entry ? usable((*entry)->position) : 0;
-}
-
-std::int64_t Segment::usable(std::int64_t position) const {
-  return position >= 0 && position < size() ? position : 0;
+  ReleasableLock lock(mutex_);
+  const auto entry = entry_at_or_below(position);
+  lock.unlock();
+  return position_of(entry);
 }
 
 IoResult<std::optional<FoundBatch>> Segment::find(std::int64_t offset, std::int64_t end) const {
   if (end == 0) return std::nullopt;
-  const auto position = position_before(offset);
-  if (!position) return std::unexpected(position.error());
-  auto log = file();
+  ReleasableLock lock(mutex_);
+  const auto entry = entry_before(offset);
+  lock.unlock();
+  if (!entry) return std::unexpected(entry.error());
+  const auto log = file();
   if (!log) return std::unexpected(log.error());
-  BatchScanner scanner(**log, *position, end, BatchScanner::Depth::kHeaders);
-  for (;;) {
-    const auto outcome = scanner.next();
-    if (!outcome) return std::unexpected(outcome.error());
-    if (*outcome == ScanOutcome::kEnd) return std::nullopt;
-    if (*outcome != ScanOutcome::kBatch) return invalid_batch(path(kLog), scanner.position());
-    if (scanner.batch().last_offset() >= offset) return found(scanner);
-  }
+  return search(**log, *entry, 0, end,
+                [offset](const FoundBatch& batch) { return batch.next_offset > offset; });
 }
 
 IoResult<std::optional<FoundBatch>> Segment::batch_at(std::int64_t position, std::int64_t end) const {
@@ -283,66 +321,21 @@ IoResult<std::optional<FoundBatch>> Segment::batch_at(std::int64_t position, std
   const auto outcome = scanner.next();
   if (!outcome) return std::unexpected(outcome.error());
   if (*outcome == ScanOutcome::kEnd) return std::nullopt;
-  if (*outcome != ScanOutcome::kBatch) return invalid_batch(path(kLog), position);
+  if (*outcome != ScanOutcome::kBatch) return invalid_batch(base_offset_, position);
   return found(scanner);
 }
 
 IoResult<std::optional<FoundBatch>> Segment::first_beyond(std::int64_t start, std::int64_t limit,
                                                           std::int64_t end) const {
   if (end <= limit) return std::nullopt;
-  std::int64_t position = start;
-  {
-    const MutexLock lock(mutex_);
-    const std::string path = path_locked(kOffsets);
-    if (auto done = offsets_.load(path); !done) return std::unexpected(done.error());
-    const auto entry = offsets_.last_while(path, [&](const OffsetEntry& at) { return at.position <= limit; });
-    if (!entry) return std::unexpected(entry.error());
-    if (*entry && usable((*entry)->position) > start) position = (*entry)->position;
-  }
-  auto log = file();
-  if (!log) return std::unexpected(log.error());
-  BatchScanner scanner(**log, position, end, BatchScanner::Depth::kHeaders);
-  for (;;) {
-    const auto outcome = scanner.next();
-    if (!outcome) return std::unexpected(outcome.error());
-    if (*outcome == ScanOutcome::kEnd) return std::nullopt;
-    if (*outcome != ScanOutcome::kBatch) return invalid_batch(path(kLog), scanner.position());
-    if (scanner.batch_end() > limit) return found(scanner);
-  }
-}
-
-IoResult<void> Segment::load_largest() const {
-  if (largest_known_) return {};
-  const std::string path = path_locked(kTimes);
-  if (auto done = times_.load(path); !done) return done;
-  const auto last = times_.last(path);
-  if (!last) return std::unexpected(last.error());
-  largest_ =
-      *last ? TimestampMark{(*last)->timestamp, base_offset_ + (*last)->relative_offset} : TimestampMark{};
-  largest_known_ = true;
-  return {};
-}
-
-IoResult<TimestampMark> Segment::largest_timestamp() const {
-  const MutexLock lock(mutex_);
-  if (auto done = load_largest(); !done) return std::unexpected(done.error());
-  return largest_;
-}
-
-IoResult<std::int64_t> Segment::newest_ms() const {
-  const auto largest = largest_timestamp();
-  if (!largest) return std::unexpected(largest.error());
-  return largest->timestamp >= 0 ? IoResult<std::int64_t>(largest->timestamp) : modified_ms();
-}
-
-IoResult<std::int64_t> Segment::offset_before_timestamp(std::int64_t timestamp) const {
-  const MutexLock lock(mutex_);
-  const std::string path = path_locked(kTimes);
-  if (auto done = times_.load(path); !done) return std::unexpected(done.error());
-  // An entry names the first batch with its timestamp; all earlier batches have lower ones.
-  const auto entry = times_.last_while(path, [&](const TimeEntry& at) { return at.timestamp <= timestamp; });
+  ReleasableLock lock(mutex_);
+  const auto entry = entry_at_or_below(limit);
+  lock.unlock();
   if (!entry) return std::unexpected(entry.error());
-  return *entry ? base_offset_ + (*entry)->relative_offset : base_offset_;
+  const auto log = file();
+  if (!log) return std::unexpected(log.error());
+  return search(**log, *entry, start, end,
+                [limit](const FoundBatch& batch) { return batch.position + batch.size > limit; });
 }
 
 IoResult<std::int64_t> Segment::first_batch_timestamp() const {
@@ -375,45 +368,22 @@ IoResult<std::vector<AbortedEntry>> Segment::aborted(std::int64_t from, std::int
   return std::vector<AbortedEntry>(first, last);
 }
 
-IoResult<std::optional<Segment::End>> Segment::find_end() const {
-  End end{.offset = base_offset_};
+IoResult<std::optional<std::int64_t>> Segment::find_end() const {
+  std::int64_t end = base_offset_;
   if (size() == 0) return end;
-  std::int64_t position = 0;
-  {
-    const MutexLock lock(mutex_);
-    const std::string path = path_locked(kOffsets);
-    if (auto done = offsets_.load(path); !done) return std::unexpected(done.error());
-    const auto last = offsets_.last(path);
-    if (!last) return std::unexpected(last.error());
-    if (*last) position = usable((*last)->position);
-  }
-  auto log = file();
+  ReleasableLock lock(mutex_);
+  const auto entry = entry_before(INT64_MAX);
+  lock.unlock();
+  if (!entry) return std::unexpected(entry.error());
+  const auto log = file();
   if (!log) return std::unexpected(log.error());
-  while (position < size()) {
-    BatchScanner scanner(**log, position, size(), BatchScanner::Depth::kHeaders);
-    for (;;) {
-      const auto outcome = scanner.next();
-      if (!outcome) return std::unexpected(outcome.error());
-      if (*outcome == ScanOutcome::kEnd) return end;
-      if (*outcome == ScanOutcome::kLegacy) return std::nullopt;
-      if (*outcome == ScanOutcome::kInvalid) break;
-      // The CRC does not cover the base offset.
-      if (scanner.batch().base_offset() < end.offset) return std::nullopt;
-      end.offset = scanner.batch().next_offset();
-    }
-    std::array<std::uint8_t, records::kBatchHeaderBytes> head;
-    const auto got = (*log)->read_at(scanner.position(), head);
-    if (!got) return std::unexpected(got.error());
-    if (*got < head.size()) return std::nullopt;
-    const auto length = load_be<std::int32_t>(head.data() + records::position::kLength);
-    if (length < records::kMinBatchLength) return std::nullopt;
-    const records::BatchView damaged{ByteView(head)};
-    position = scanner.position() + static_cast<std::int64_t>(damaged.size_in_bytes());
-    if (position > size() || damaged.base_offset() < end.offset || damaged.last_offset_delta() < 0 ||
-        damaged.last_offset() - base_offset_ > std::numeric_limits<std::int32_t>::max())
-      return std::nullopt;
-    end = {.offset = damaged.next_offset(), .behind_damage = true};
-  }
+  // The CRC does not cover the base offset.
+  const auto out_of_order = search(**log, *entry, 0, size(), [&end](const FoundBatch& batch) {
+    return batch.base_offset < std::exchange(end, batch.next_offset) ||
+           batch.next_offset <= batch.base_offset;
+  });
+  if (!out_of_order && out_of_order.error().code != EBADMSG) return std::unexpected(out_of_order.error());
+  if (!out_of_order || *out_of_order) return std::nullopt;
   return end;
 }
 
@@ -463,6 +433,19 @@ IoResult<std::vector<std::string>> Segment::mark_deleted() {
   auto renamed = rename_files(".deleted");
   if (renamed) deleted_.store(true, std::memory_order_release);
   return renamed;
+}
+
+IoResult<void> Segment::move_records_to(const std::string& path) {
+  {
+    const MutexLock lock(mutex_);
+    if (auto done = files_.rename(path_locked(kLog), path); !done) return done;
+    set_size(0);
+    log_.close();
+    if (auto made = log_.open(path_locked(kLog), OpenMode::kTruncate); !made)
+      return std::unexpected(made.error());
+  }
+  start_empty();
+  return {};
 }
 
 IoResult<void> Segment::remove_files() {

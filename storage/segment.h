@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/function_ref.h"
 #include "common/mutex.h"
 #include "records/batch.h"
 #include "storage/batch_scanner.h"
@@ -92,11 +93,15 @@ class Segment {
                                                    std::int64_t end) const;
   // Returns the start of a batch at or below `position`, the nearest that the index has.
   IoResult<std::int64_t> boundary_before(std::int64_t position) const;
+  // The same for the batch that contains `offset`.
+  IoResult<std::int64_t> position_before(std::int64_t offset) const;
   // The largest timestamp; -1 if the segment has none. Reads the time index once.
   IoResult<TimestampMark> largest_timestamp() const;
   // The time of its newest record: the largest timestamp or, if there is none, the last write of the .log
   // file.
   IoResult<std::int64_t> newest_ms() const;
+  // The same without relying on the end of the time index. The first call may read all batch headers.
+  IoResult<std::int64_t> verified_newest_ms() const;
   // Returns an offset to start a search for `timestamp` from: at or below the first record with at least that
   // timestamp.
   IoResult<std::int64_t> offset_before_timestamp(std::int64_t timestamp) const;
@@ -106,12 +111,8 @@ class Segment {
   // above `from` and begin below `until`.
   IoResult<std::vector<AbortedEntry>> aborted(std::int64_t from = 0, std::int64_t until = INT64_MAX) const;
   // The offset after the last batch, found from the last index entry on; nullopt if the file does not end
-  // with a whole batch. A batch of an unknown magic is skipped by its length, as Kafka does here.
-  struct End {
-    std::int64_t offset = 0;
-    bool behind_damage = false;
-  };
-  IoResult<std::optional<End>> find_end() const;
+  // with whole batches in ascending order.
+  IoResult<std::optional<std::int64_t>> find_end() const;
   // When the .log file was last written.
   IoResult<std::int64_t> modified_ms() const;
   IoResult<void> set_modified_ms(std::int64_t modified_ms);
@@ -121,7 +122,16 @@ class Segment {
   };
   IoResult<IndexBytes> index_bytes() const;
 
+  // --- damaged indexes (segment_indexes.cc) ---
+  // The indexes have no checksums. So a look-up compares the entry that it uses with its batch, and does
+  // without a wrong one. This is false if that has happened, or if the entries do not ascend.
+  IoResult<bool> has_sound_indexes() const;
+  // Rebuilds the offset and time indexes of a closed segment. Look-ups continue meanwhile.
+  IoResult<void> rebuild_indexes();
+
   // --- lifecycle ---
+  // Renames the .log file to `path`, and continues as an empty segment.
+  IoResult<void> move_records_to(const std::string& path);
   IoResult<void> sync_log() const;
   // Renames all files to end with ".deleted". Returns their new paths.
   IoResult<std::vector<std::string>> mark_deleted();
@@ -138,9 +148,21 @@ class Segment {
  private:
   std::string path_locked(std::string_view extension) const REQUIRES(mutex_);
   IoResult<std::vector<std::string>> rename_files(std::string_view suffix) REQUIRES(mutex_);
-  IoResult<std::int64_t> position_before(std::int64_t offset) const;
-  // The position from an index entry, or 0 if a damaged entry points outside the file.
-  std::int64_t usable(std::int64_t position) const;
+  IoResult<std::shared_ptr<File>> file_locked() const REQUIRES(mutex_);
+  // The last entry of the offset index at or below an offset, or a position.
+  using Entry = std::optional<OffsetEntry>;
+  IoResult<Entry> entry_before(std::int64_t offset) const REQUIRES(mutex_);
+  IoResult<Entry> entry_at_or_below(std::int64_t position) const REQUIRES(mutex_);
+  // Returns the first batch below `end` for which `stops` is true. Begins at the entry, or at `start` if the
+  // entry is missing or wrong.
+  using Stops = FunctionRef<bool(const FoundBatch&)>;
+  IoResult<std::optional<FoundBatch>> search(File& file, const Entry& entry, std::int64_t start,
+                                             std::int64_t end, Stops stops) const;
+  IoResult<std::int64_t> position_of(const IoResult<Entry>& entry) const;
+  // The batch that the entry of the time index names; nullopt if the entry is wrong.
+  IoResult<std::optional<FoundBatch>> batch_of(const TimeEntry& entry) const REQUIRES(mutex_);
+  // Returns the largest timestamp of `known` and the batches from the entry on, up to any damage.
+  IoResult<TimestampMark> largest_from(File& file, const Entry& entry, TimestampMark known) const;
   IoResult<void> append_time_entry() REQUIRES(mutex_);
   IoResult<void> load_largest() const REQUIRES(mutex_);
 
@@ -151,6 +173,7 @@ class Segment {
   std::atomic<std::int64_t> size_{0};
   std::atomic<bool> deleted_{false};
   std::atomic<bool> durable_{false};
+  mutable std::atomic<bool> has_wrong_entry_{false};
   mutable CachedFile log_;
 
   mutable Mutex mutex_;
@@ -162,6 +185,7 @@ class Segment {
   std::int64_t bytes_since_entry_ GUARDED_BY(mutex_) = 0;
   mutable TimestampMark largest_ GUARDED_BY(mutex_);
   mutable bool largest_known_ GUARDED_BY(mutex_) = false;
+  mutable bool largest_verified_ GUARDED_BY(mutex_) = false;
   mutable std::optional<std::int64_t> first_timestamp_ GUARDED_BY(mutex_);
   bool indexes_changed_ GUARDED_BY(mutex_) = false;
 };

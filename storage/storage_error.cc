@@ -28,6 +28,8 @@ std::string_view to_string(StorageErrorCode code) {
       return "invalid leader epoch";
     case StorageErrorCode::kNoSpace:
       return "no space or descriptor left";
+    case StorageErrorCode::kDamaged:
+      return "damaged replica";
     case StorageErrorCode::kIo:
       return "I/O error";
     case StorageErrorCode::kDirectoryOffline:

@@ -14,6 +14,7 @@ enum class StorageErrorCode : std::uint8_t {
   kOffsetOutOfRange,         // below the log start or above the end or the allowed bound
   kBatchTooLarge,            // the batches together exceed segment.bytes
   kCorruptRecord,            // damaged bytes, or a batch that is not valid here
+  kDamaged,                  // the records wait for the repair of this replica
   kUnsupportedFormat,        // magic 0 or 1
   kOutOfOrderSequence,       // idempotent producer: gap in the sequence numbers
   kInvalidProducerEpoch,     // idempotent producer: older epoch than known

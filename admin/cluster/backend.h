@@ -10,6 +10,7 @@
 
 #include "admin/backend.h"
 #include "admin/cluster/cluster.h"
+#include "admin/cluster/damaged_replica.h"
 #include "client/sender.h"
 #include "common/client_events.h"
 #include "common/open_connection.h"
@@ -34,6 +35,8 @@ class Node {
   virtual std::future<std::vector<OpenConnection>> connections() const = 0;
   // The latest ones of each kind, the oldest first.
   virtual std::vector<ClientEvent> client_events() const = 0;
+  // Sorted by partition.
+  virtual std::vector<DamagedReplica> damaged_replicas() const = 0;
   // Whether the cluster is small enough to be sampled before the first request for its history.
   virtual bool is_small() const = 0;
   virtual void metrics(Answer<std::string> answer) const = 0;

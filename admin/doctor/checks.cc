@@ -16,6 +16,7 @@
 #include "protocol/messages/api_versions_response.h"
 #include "protocol/messages/describe_configs_request.h"
 #include "protocol/messages/describe_configs_response.h"
+#include "protocol/messages/metadata_request.h"
 
 namespace barnabas::admin::doctor {
 namespace {
@@ -85,6 +86,43 @@ Findings check_replicas(Job& job, const Examination& known) {
   Findings findings;
   for (const TopicInfo& topic : known.topics)
     if (least.contains(topic.name)) add(findings, missing_replicas(topic, least.at(topic.name)));
+  return findings;
+}
+
+// A damaged replica of another broker shows only in the metadata, as offline.
+Findings check_damage(Job& job, const Examination& known) {
+  Findings findings;
+  std::set<std::pair<TopicPartition, std::int32_t>> reported;  // with the broker
+  if (const cluster::Node* node = job.access.node)
+    for (const cluster::DamagedReplica& replica : node->damaged_replicas()) {
+      auto finding = damaged_replica(replica, node->id());
+      if (!finding) continue;
+      findings.push_back(std::move(*finding));
+      reported.emplace(replica.partition, node->id());
+    }
+  protocol::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.topics.emplace();
+  for (const TopicInfo& topic : known.topics)
+    if (std::ranges::any_of(topic.partitions, [](const PartitionInfo& partition) {
+          return partition.leader < 0 || partition.in_sync_replicas.size() < partition.replicas.size();
+        }))
+      request.topics->emplace_back().name = topic.name;
+  if (request.topics->empty()) return findings;
+  // One response has both lists, so a broker that starts or stops meanwhile causes no finding.
+  const auto metadata = job.ask<protocol::MetadataResponse>(Job::kAny, std::move(request));
+  std::set<std::int32_t> running;
+  for (const auto& broker : metadata.brokers) running.insert(broker.node_id);
+  for (const auto& topic : metadata.topics) {
+    const std::string name = topic.name.value_or("");
+    std::map<std::int32_t, std::vector<std::int32_t>> offline;  // partitions by broker
+    for (const auto& partition : topic.partitions)
+      for (const std::int32_t broker : partition.offline_replicas)
+        if (running.contains(broker) && !reported.contains({{name, partition.partition_index}, broker}))
+          offline[broker].push_back(partition.partition_index);
+    for (const auto& [broker, partitions] : offline)
+      findings.push_back(offline_replicas(name, partitions, broker));
+  }
   return findings;
 }
 
@@ -206,9 +244,9 @@ Findings check_names(Job& job, const Examination& known) {
 }
 
 constexpr std::pair<std::string_view, Findings (*)(Job&, const Examination&)> kChecks[] = {
-    {"replicas", check_replicas}, {"addresses", check_addresses},       {"disks", check_disks},
-    {"groups", check_groups},     {"transactions", check_transactions}, {"partitions", check_partitions},
-    {"names", check_names}};
+    {"damaged files", check_damage},  {"replicas", check_replicas}, {"addresses", check_addresses},
+    {"disks", check_disks},           {"groups", check_groups},     {"transactions", check_transactions},
+    {"partitions", check_partitions}, {"names", check_names}};
 
 bool may_see(const Job& job, const Finding& finding) {
   return (!finding.topic || job.sees(ResourceType::kTopic, *finding.topic)) &&

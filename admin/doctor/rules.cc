@@ -297,6 +297,47 @@ std::optional<Finding> missing_replicas(const TopicInfo& topic, std::int32_t min
   return std::nullopt;
 }
 
+std::optional<Finding> damaged_replica(const cluster::DamagedReplica& replica, std::int32_t broker_id) {
+  using enum cluster::DamagedReplica::State;
+  if (replica.state == kRepaired) return std::nullopt;
+  const std::string name = concat("The replica of ", replica.partition, " on broker ", broker_id);
+  Finding finding{.check = "damaged-replica",
+                  .is_error = replica.state != kCopying,
+                  .summary = concat(name, replica.state == kLost ? " has lost records." : " is damaged."),
+                  .evidence = concat("The broker has found that ", replica.cause, "."),
+                  .cure = "The replica copies the records of its leader. Check the broker's disk.",
+                  .topic = replica.partition.topic,
+                  .broker_id = broker_id};
+  if (replica.first_offset)
+    finding.evidence += concat(" This affects the offsets from ", *replica.first_offset,
+                               replica.last_offset ? concat(" to ", *replica.last_offset, ".") : " on.");
+  if (replica.state == kWaiting)
+    finding.cure =
+        "The replica waits until an intact one leads. Start the brokers of the other replicas. If they will "
+        "not "
+        "return, remove them from the partition with a reassignment.";
+  if (replica.state == kLost)
+    finding.cure =
+        "No other replica had these records, so write them again if you can. The damaged bytes are in files "
+        "*.damaged in the partition's directory. Check the disk. A restart of the broker ends this finding.";
+  return finding;
+}
+
+Finding offline_replicas(const std::string& topic, std::span<const std::int32_t> partitions,
+                         std::int32_t broker_id) {
+  return {.check = "offline-replica",
+          .summary = concat("Topic ", topic, " has offline replicas on broker ", broker_id, ", which runs."),
+          .evidence =
+              concat("The metadata lists the replica of partition ", partitions.front(),
+                     " as offline. So its files are damaged, or its log directory has failed. This affects ",
+                     counted(std::ssize(partitions), "partition"), "."),
+          .cure =
+              "Read that broker's log, or run the doctor on its HTTP endpoint. Barnabas repairs a damaged "
+              "replica from the leader. A failed log directory needs a working disk and a restart.",
+          .topic = topic,
+          .broker_id = broker_id};
+}
+
 std::optional<Finding> filling_disk(const cluster::DiskName& name, const cluster::DiskUse& now,
                                     const std::deque<std::pair<std::int64_t, cluster::DiskUse>>& earlier) {
   constexpr std::size_t kLeastSamples = 7;

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "admin/cluster/damaged_replica.h"
 #include "admin/cluster/survey/history.h"
 #include "admin/doctor/finding.h"
 
@@ -36,6 +37,12 @@ Findings misspelled_topics(std::span<const ClientEvent> events, std::span<const 
 
 // The worst problem of the topic's replicas.
 std::optional<Finding> missing_replicas(const TopicInfo& topic, std::int32_t min_in_sync);
+
+// None for a replica that is repaired.
+std::optional<Finding> damaged_replica(const cluster::DamagedReplica& replica, std::int32_t broker_id);
+// `partitions`: those of the topic whose replica is offline although its broker runs; at least one.
+Finding offline_replicas(const std::string& topic, std::span<const std::int32_t> partitions,
+                         std::int32_t broker_id);
 
 // `earlier`: the samples of this disk, the oldest first.
 std::optional<Finding> filling_disk(const cluster::DiskName& name, const cluster::DiskUse& now,

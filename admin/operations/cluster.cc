@@ -1,4 +1,5 @@
-// The quorum, the brokers with their log directories, features, and the connections of a node.
+// The quorum, the brokers with their log directories, features, and the connections and damaged replicas of a
+// node.
 #include <algorithm>
 
 #include "admin/cluster/cluster.h"
@@ -206,6 +207,39 @@ Json list_connections(Job& job) {
   return {{"node_id", job.access.node->id()}, {"data", std::move(list)}};
 }
 
+std::string_view repair_state_name(cluster::DamagedReplica::State state) {
+  using enum cluster::DamagedReplica::State;
+  switch (state) {
+    case kWaiting:
+      return "WAITING";
+    case kCopying:
+      return "COPYING";
+    case kRepaired:
+      return "REPAIRED";
+    case kLost:
+      return "LOST";
+  }
+  return "";
+}
+
+Json list_damaged_replicas(Job& job) {
+  if (job.access.node == nullptr) {
+    job.fail({BackendError::Kind::kUnsupported, "Only a broker knows its damaged replicas."});
+    return {};
+  }
+  Json list = Json::array();
+  for (const cluster::DamagedReplica& one : job.access.node->damaged_replicas()) {
+    if (!job.sees(ResourceType::kTopic, one.partition.topic)) continue;
+    list.push_back({{"topic_name", one.partition.topic},
+                    {"partition_id", one.partition.partition},
+                    {"state", repair_state_name(one.state)},
+                    {"first_offset", known_number(one.first_offset.value_or(-1))},
+                    {"last_offset", known_number(one.last_offset.value_or(-1))},
+                    {"cause", one.cause}});
+  }
+  return {{"node_id", job.access.node->id()}, {"data", std::move(list)}};
+}
+
 }  // namespace
 
 Rows cluster_rows() {
@@ -227,6 +261,9 @@ Rows cluster_rows() {
       {"GET", "/barnabas/v1/clusters/{cluster_id}/connections", "listConnections",
        "The open connections of the node that responds.", Right{Operation::kDescribe}, list_connections,
        "ConnectionList"},
+      {"GET", "/barnabas/v1/damaged-replicas", "listDamagedReplicas",
+       "The replicas that the responding node has found damaged since its start.",
+       Right{Operation::kDescribe}, list_damaged_replicas, "DamagedReplicaList"},
   };
 }
 

@@ -17,6 +17,7 @@ constexpr std::pair<std::string_view, std::string_view> kListKeys[] = {
     {"BrokerLogDirsList", "broker_id"},
     {"FeatureList", "name"},
     {"ConnectionList", "id"},
+    {"DamagedReplicaList", "topic_name partition_id"},
     {"ReplicaLagList", "topic_name partition_id broker_id"},
     {"PlacementList", "topic_name partition_id"},
     {"TransactionList", "transactional_id"},

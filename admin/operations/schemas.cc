@@ -57,6 +57,12 @@ constexpr SchemaRow kOperationSchemas[] = {
      "client_id:string!? software_name:string!? software_version:string!? "
      "received_bytes:int64! sent_bytes:int64!"},
     {"ConnectionList", "The connections of one node.", "node_id:integer! data:Connection[]!", false, kOfList},
+    {"DamagedReplica",
+     "The state is WAITING, COPYING, REPAIRED or LOST. Null: no record is affected, or the offset is "
+     "unknown.",
+     kOfPartition, false, "state:string! first_offset:int64!? last_offset:int64!? cause:string!"},
+    {"DamagedReplicaList", "The damaged replicas of one node.", "node_id:integer! data:DamagedReplica[]!",
+     false, kOfList},
 
     {"TopicSelection", "A topic. Without partitions, all of them.",
      "topic_name:string! partitions:integer[]"},

@@ -78,6 +78,7 @@ Handler in_cluster(Backend& backend, std::function<void(Call)> handler) {
     Backend& asked_backend = call.backend;
     asked_backend.cluster(then<ClusterInfo>(std::move(call), [handler](Call checked, ClusterInfo cluster) {
       checked.cluster = std::move(cluster);
+      if (!checked.request->parameters.contains("cluster_id")) return handler(std::move(checked));
       const std::string& asked = checked.parameter("cluster_id");
       if (asked == checked.cluster.cluster_id)
         checked.cluster.name.clear();  // links name the cluster as the request does

@@ -51,7 +51,8 @@ Call begin_call(Backend& backend, RequestPtr request, Responder responder);
 // Converts Kafka's "PreparingRebalance" to the form of REST v3: "PREPARING_REBALANCE".
 std::string upper_snake(std::string_view text);
 
-// Wraps a handler below /v3/clusters/{cluster_id}: sends 404 unless the id is that of this cluster.
+// Wraps a handler below /v3/clusters/{cluster_id}: sends 404 unless the id is that of this cluster. A path
+// without an id means this cluster.
 Handler in_cluster(Backend& backend, std::function<void(Call)> handler);
 
 // Returns a callback that sends the error, or continues with the call and the value.

@@ -65,6 +65,8 @@ storage::LogManagerConfig log_manager_config(const ConfigLayers& layers, std::si
   config.recovery_threads_per_directory =
       static_cast<int>(layers.integer("num.recovery.threads.per.data.dir"));
   config.producer_expiration_ms = layers.integer("producer.id.expiration.ms");
+  config.check = {layers.integer("barnabas.log.check.bytes.per.second"),
+                  layers.integer("barnabas.log.check.interval.ms")};
   return config;
 }
 
@@ -260,6 +262,7 @@ controller::ControllerConfig controller_config(const ConfigLayers& layers) {
   config.snapshot_after_ms = layers.integer("metadata.log.max.snapshot.interval.ms");
   config.retention_bytes = layers.integer("metadata.max.retention.bytes");
   config.retention_ms = layers.integer("metadata.max.retention.ms");
+  config.cut_damaged_log_at = layers.integer("barnabas.metadata.log.cut.at");
   return config;
 }
 

@@ -196,7 +196,9 @@ FetchResponse ParkedFetch::response(FetchPass&& pass) {
   response.session_id = plan_.session_id();
   FetchTopic named;
   for (auto& fetched : pass.partitions) {
-    if (fetched.error == ErrorCode::kKafkaStorageError)
+    // A repair logs its own state.
+    const bool awaits_repair = fetched.partition && fetched.partition->log().is_damaged();
+    if (fetched.error == ErrorCode::kKafkaStorageError && !awaits_repair)
       parked_fetch_logger.error("Fetch failed: ", fetched.message);
     if (fetched.partition) {
       const std::string& topic = fetched.partition->name().topic;

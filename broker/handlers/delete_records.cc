@@ -46,7 +46,7 @@ Result<Deleted, ErrorCode> delete_records(const PartitionManager& partitions, co
 }  // namespace
 
 void handle_delete_records(const api::RequestContext& context, const PartitionManager& partitions,
-                           protocol::DeleteRecordsRequest&& request,
+                           Scheduler& scheduler, protocol::DeleteRecordsRequest&& request,
                            api::Reply<protocol::DeleteRecordsResponse> reply) {
   const Access access(context);
   protocol::DeleteRecordsResponse response;
@@ -76,16 +76,24 @@ void handle_delete_records(const api::RequestContext& context, const PartitionMa
   const auto gathering = std::make_shared<coordination::Gathering<protocol::DeleteRecordsResponse>>(
       std::move(response), waiting.size(),
       [reply = std::move(reply)](protocol::DeleteRecordsResponse&& whole) mutable { reply.send(whole); });
-  for (const Waiting& one : waiting) {
-    one.deleted.partition->watermark().when_deleted(
-        one.deleted.offset, std::max(request.timeout_ms, 0), [gathering, one](ErrorCode error) {
-          gathering->part([&](protocol::DeleteRecordsResponse& whole) {
-            PartitionResult& result = whole.topics[one.topic].partitions[one.partition];
-            result.error_code = protocol::wire(error);
-            result.low_watermark = one.deleted.partition->watermark().low_watermark();
-          });
-        });
-  }
+  if (waiting.empty()) return;
+  // The records must stay deleted after a crash.
+  scheduler.run_blocking(
+      [gathering, waiting = std::move(waiting), timeout_ms = std::max(request.timeout_ms, 0)] {
+        for (const Waiting& one : waiting) {
+          const auto answer = [gathering, one](ErrorCode error) {
+            gathering->part([&](protocol::DeleteRecordsResponse& whole) {
+              PartitionResult& result = whole.topics[one.topic].partitions[one.partition];
+              result.error_code = protocol::wire(error);
+              result.low_watermark = one.deleted.partition->watermark().low_watermark();
+            });
+          };
+          if (const auto stored = one.deleted.partition->log().store_inventory(); !stored)
+            answer(error_code_of(stored.error().code));
+          else
+            one.deleted.partition->watermark().when_deleted(one.deleted.offset, timeout_ms, answer);
+        }
+      });
 }
 
 }  // namespace barnabas::broker

@@ -10,7 +10,7 @@
 namespace barnabas::broker {
 
 void handle_delete_records(const api::RequestContext& context, const PartitionManager& partitions,
-                           protocol::DeleteRecordsRequest&& request,
+                           Scheduler& scheduler, protocol::DeleteRecordsRequest&& request,
                            api::Reply<protocol::DeleteRecordsResponse> reply);
 
 }  // namespace barnabas::broker

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "broker/access.h"
+#include "broker/handlers/offline_replicas.h"
 #include "controller/managers/topic_name.h"
 #include "coordinators/internal_topics.h"
 #include "protocol/error_code.h"
@@ -75,9 +76,7 @@ class Page {
     added.isr_nodes = partition.isr;
     added.eligible_leader_replicas = partition.elr;
     added.last_known_elr = partition.last_known_elr;
-    for (const std::int32_t replica : partition.replicas) {
-      if (!image_.broker_active(replica)) added.offline_replicas.push_back(replica);
-    }
+    added.offline_replicas = offline_replicas(image_, partition);
     added.leader_id = partition.leader;
     const auto* leader = image_.broker(partition.leader);
     if (!partition.has_leader() || leader == nullptr || !leader->active()) {

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "broker/access.h"
+#include "broker/handlers/offline_replicas.h"
 #include "controller/managers/topic_name.h"
 #include "coordinators/internal_topics.h"
 #include "protocol/error_code.h"
@@ -117,11 +118,8 @@ class Answer {
     added.leader_epoch = partition.leader_epoch;
     added.replica_nodes = partition.replicas;
     added.isr_nodes = partition.isr;
-    if (version_ >= kFirstVersionWithOfflineReplicas) {
-      for (const auto replica : partition.replicas) {
-        if (!image_.broker_active(replica)) added.offline_replicas.push_back(replica);
-      }
-    }
+    if (version_ >= kFirstVersionWithOfflineReplicas)
+      added.offline_replicas = offline_replicas(image_, partition);
     added.leader_id = partition.leader;
     if (!partition.has_leader() || !image_.broker_active(partition.leader)) {
       added.error_code = static_cast<std::int16_t>(ErrorCode::kLeaderNotAvailable);

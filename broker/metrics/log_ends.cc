@@ -21,7 +21,7 @@ void LogEnds::ask(std::int32_t leader, const std::set<TopicPartition>& partition
     if (late_.contains(leader)) return;
     awaited_.insert(leader);
   }
-  constexpr std::int64_t kLatest = -1;
+  constexpr std::int64_t kLatestOffsetQuery = -1;
   protocol::ListOffsetsRequest request;
   request.replica_id = -1;
   for (const TopicPartition& name : partitions) {
@@ -29,7 +29,7 @@ void LogEnds::ask(std::int32_t leader, const std::set<TopicPartition>& partition
       request.topics.emplace_back().name = name.topic;
     auto& partition = request.topics.back().partitions.emplace_back();
     partition.partition_index = name.partition;
-    partition.timestamp = kLatest;
+    partition.timestamp = kLatestOffsetQuery;
   }
   brokers_->send_to_node<protocol::ListOffsetsResponse>(
       leader, std::move(request), {},

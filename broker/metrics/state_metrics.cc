@@ -2,6 +2,7 @@
 
 #include "broker/metrics/cleaner_metrics.h"
 #include "broker/metrics/cluster_metrics.h"
+#include "broker/metrics/damage_metrics.h"
 #include "broker/metrics/directory_metrics.h"
 #include "broker/metrics/further_names.h"
 #include "broker/metrics/partition_metrics.h"
@@ -26,6 +27,7 @@ void StateMetrics::write(MetricsWriter& writer) {
   write_partition_metrics(writer, sources_.partitions, sources_.replication.proposals());
   write_follower_metrics(writer, sources_.replication.progress());
   write_directory_metrics(writer, sources_.logs);
+  write_damage_metrics(writer, sources_.repairs.damages());
   groups_.write(writer);
   const auto transactions = sources_.transactions.counts();
   write_transaction_metrics(writer, transactions);

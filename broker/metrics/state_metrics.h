@@ -9,6 +9,7 @@
 #include "broker/metrics/group_metrics.h"
 #include "broker/metrics/quorum_metrics.h"
 #include "broker/partition/partition_manager.h"
+#include "broker/replication/replica_repairs.h"
 #include "broker/replication/replication.h"
 #include "broker/share/share_partition_manager.h"
 #include "broker/telemetry/client_metrics.h"
@@ -43,6 +44,7 @@ class StateMetrics {
     ClientSoftware& clients;
     const storage::LogCleaner* cleaner;  // null if log.cleaner.enable is false
     Replication& replication;
+    const ReplicaRepairs& repairs;
     ClientMetrics& telemetry;
     std::shared_ptr<client::Sender> brokers;
   };

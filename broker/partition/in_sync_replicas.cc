@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/assert.h"
 #include "common/contains.h"
 #include "protocol/error_code.h"
 
@@ -14,6 +15,9 @@ using protocol::ErrorCode;
 
 // After the controller has refused a replica.
 constexpr std::int64_t kRetryMs = 500;
+// The high watermark waits this long for a follower that has fallen behind again before it was in sync.
+constexpr std::int64_t kJoinMs = 1'000;
+constexpr std::int64_t kRepeatsOfStuck = 3;
 
 }  // namespace
 
@@ -37,6 +41,7 @@ void InSyncReplicas::set_followers(const controller::PartitionImage& image, std:
 
 void InSyncReplicas::lead(const controller::PartitionImage& image, std::int32_t self, std::int64_t log_end,
                           std::int64_t now_ms) {
+  ASSERT(image.leader_epoch >= leader_epoch_);
   self_ = self;
   leader_epoch_ = image.leader_epoch;
   epoch_start_ = log_end;
@@ -51,6 +56,7 @@ void InSyncReplicas::update(const controller::PartitionImage& image, std::int64_
   if (image.partition_epoch != partition_epoch_) proposed_.clear();
   partition_epoch_ = image.partition_epoch;
   isr_ = image.isr;
+  removing_ = image.removing_replicas;
 }
 
 InSyncReplicas::Follower* InSyncReplicas::find(std::int32_t broker) {
@@ -67,9 +73,30 @@ bool InSyncReplicas::awaits_follower() const {
       followers_, [this](const Follower& follower) { return follower.end < 0 && counts(follower.broker); });
 }
 
+std::optional<std::int64_t> InSyncReplicas::highest_follower_end() const {
+  std::int64_t highest = 0;
+  for (const Follower& follower : followers_) {
+    if (follower.end < 0 && !contains(removing_, follower.broker)) return std::nullopt;
+    highest = std::max(highest, follower.end);
+  }
+  return highest;
+}
+
+bool InSyncReplicas::is_stuck(std::int32_t broker) const {
+  const auto found = std::ranges::find(followers_, broker, &Follower::broker);
+  return found != followers_.end() && found->repeats == kRepeatsOfStuck;
+}
+
 bool InSyncReplicas::fetched(const FollowerFetch& fetch, std::int64_t log_end, std::int64_t now_ms) {
   Follower* follower = find(fetch.broker);
   if (follower == nullptr) return false;
+  // What its earlier process has fetched says nothing about its pace.
+  if (follower->end >= 0 && fetch.broker_epoch != follower->broker_epoch && !contains(isr_, fetch.broker))
+    *follower = {.broker = fetch.broker};
+  follower->keeps_pace =
+      fetch.offset >= log_end || (follower->log_end_then >= 0 && fetch.offset >= follower->log_end_then);
+  follower->repeats =
+      fetch.offset == follower->end && fetch.offset < follower->log_end_then ? follower->repeats + 1 : 0;
   if (fetch.offset >= log_end)
     follower->caught_up_ms = std::max(follower->caught_up_ms, now_ms);
   else if (follower->log_end_then >= 0 && fetch.offset >= follower->log_end_then)
@@ -104,8 +131,10 @@ std::int64_t InSyncReplicas::committed(std::int64_t own_end, std::int64_t log_en
   for (const Follower& follower : followers_) {
     if (follower.end >= lowest) continue;
     // Waits for a follower that is about to join, which would otherwise never reach the high watermark.
-    if (counts(follower.broker) || (follower.end >= 0 && is_caught_up(follower, log_end, now_ms) &&
-                                    may_join(follower.broker, follower.broker_epoch)))
+    const bool is_near = is_caught_up(follower, log_end, now_ms) &&
+                         (follower.keeps_pace || now_ms - follower.caught_up_ms <= kJoinMs);
+    if (counts(follower.broker) ||
+        (follower.end >= 0 && is_near && may_join(follower.broker, follower.broker_epoch)))
       lowest = follower.end;
   }
   return lowest;

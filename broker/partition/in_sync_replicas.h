@@ -46,6 +46,12 @@ class InSyncReplicas {
   bool has_follower(std::int32_t broker) const;
   // Whether an in-sync follower has not fetched in this leader epoch yet. Nothing is committed until it has.
   bool awaits_follower() const;
+  // The highest log end of all followers; nullopt until all have fetched in this leader epoch. Does not wait
+  // for a follower that a reassignment removes.
+  std::optional<std::int64_t> highest_follower_end() const;
+  // Whether the follower keeps asking for records that it was sent, as it does if they are damaged. True
+  // once for each offset.
+  bool is_stuck(std::int32_t broker) const;
   // False if the broker has no replica.
   bool fetched(const FollowerFetch& fetch, std::int64_t log_end, std::int64_t now_ms);
 
@@ -82,6 +88,8 @@ class InSyncReplicas {
     std::int64_t caught_up_ms = kLongAgo;   // the last time at which it had all records
     std::int64_t last_fetch_ms = kLongAgo;  // and the log end at that time:
     std::int64_t log_end_then = -1;
+    bool keeps_pace = false;   // its last fetch began where the log ended at the one before
+    std::int64_t repeats = 0;  // fetches of the same offset in a row, although there were records
   };
 
   void set_followers(const controller::PartitionImage& image, std::int64_t now_ms);
@@ -96,6 +104,7 @@ class InSyncReplicas {
   std::int32_t partition_epoch_ = -1;
   std::int64_t epoch_start_ = 0;  // the log end when the leader epoch began
   std::vector<std::int32_t> isr_;
+  std::vector<std::int32_t> removing_;
   std::vector<std::int32_t> proposed_;  // empty: no proposal is open
   std::int64_t next_proposal_ms_ = kLongAgo;
   std::vector<Follower> followers_;

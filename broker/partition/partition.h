@@ -166,6 +166,7 @@ class Partition {
     ByteView records;
     std::int64_t high_watermark = -1;
     std::int64_t log_start_offset = -1;
+    std::int64_t fetch_offset = -1;  // if known; the log must still end there
   };
   // Appends the leader's records as they are and follows its offsets. NOT_LEADER_OR_FOLLOWER: this broker no
   // longer follows that leader epoch.
@@ -174,6 +175,10 @@ class Partition {
   Result<void, AppendRefusal> truncate(std::int32_t leader_epoch, const storage::EpochEndOffset& epoch);
   // Removes all records; copying goes on at `offset`.
   Result<void, AppendRefusal> restart(std::int32_t leader_epoch, std::int64_t offset);
+  // See Log::cut_damage. Does nothing unless this broker follows another one.
+  storage::StorageResult<void> cut_damage();
+  // Whether the log has reached a leader's high watermark since cut_damage().
+  bool has_caught_up() const { return has_caught_up_.load(); }
 
  private:
   std::optional<AppendRefusal> refuse_append(const TopicRules& rules, const ClientAppend& how) const;
@@ -203,6 +208,7 @@ class Partition {
   std::atomic<bool> leading_{false};
   std::atomic<std::int32_t> leader_epoch_{-1};
   std::atomic<bool> retired_{false};
+  std::atomic<bool> has_caught_up_{false};
   mutable Mutex leadership_mutex_;
   Leadership leadership_ GUARDED_BY(leadership_mutex_);
 };

@@ -10,6 +10,7 @@
 #include "common/logging.h"
 #include "records/batch_builder.h"
 #include "records/record.h"
+#include "storage/damage/salvage.h"
 #include "storage/salvage_reader.h"
 #include "storage/segment.h"
 
@@ -153,19 +154,32 @@ Result<void, ErrorCode> PartitionLog::read(std::int32_t partition,
                                            coordination::CoordinatorLogReader& reader) {
   const auto found = partitions_.find(topic_, partition);
   if (!found) return unexpected(found.error());
-  storage::SalvageReader batches((*found)->log(), static_cast<std::size_t>(load_buffer_bytes_));
-  const std::int64_t end = (*found)->log().high_watermark();
+  storage::Log& log = (*found)->log();
+  if (log.is_damaged()) return unexpected(ErrorCode::kCoordinatorLoadInProgress);
+  storage::SalvageReader batches(log, static_cast<std::size_t>(load_buffer_bytes_));
+  const std::int64_t end = log.high_watermark();
   OpenTransactions transactions;
   std::size_t damages = 0;
+  bool has_lost = false;
   for (;;) {
     const auto batch = batches.next();
     if (!batch) return unexpected(error_code_of(batch.error().code));
-    if (std::exchange(damages, batches.damages()) != batches.damages()) reader.on_damage();
+    const bool has_skipped = std::exchange(damages, batches.damages()) != batches.damages();
+    if (has_skipped && (*found)->leadership().replica_count > 1) {
+      // Another replica may have what is missing here.
+      if (log.check(batches.first_damage(), INT64_MAX) && log.is_damaged())
+        return unexpected(ErrorCode::kCoordinatorLoadInProgress);
+    }
+    if (has_skipped) log.suspect(batches.first_damage());
+    if (has_skipped || (*batch != nullptr && storage::is_filler(**batch))) {
+      has_lost = true;
+      reader.on_damage();
+    }
     if (*batch == nullptr || (*batch)->base_offset() >= end) break;
     transactions.see(**batch);
     replay_batch((*found)->name(), **batch, reader);
   }
-  if (damages > 0) transactions.end_closed((*found)->log(), reader);
+  if (has_lost) transactions.end_closed(log, reader);
   return {};
 }
 

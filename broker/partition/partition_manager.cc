@@ -155,8 +155,7 @@ std::shared_ptr<Partition> PartitionManager::open(const controller::TopicImage& 
   const TopicPartition name{topic.name, number};
   Uuid directory = image.directory_of(broker_id_);
   // No directory is assigned yet, or the cluster is older than KIP-858: the log manager selects one.
-  if (directory == controller::kDirectoryUnassigned || directory == controller::kDirectoryMigrating)
-    directory = {};
+  if (!controller::names_directory(directory)) directory = {};
   auto log = logs_.get_or_create(name, topic.id, rules->log, directory, is_new);
   if (!log) {
     // A full disk is logged only once, because the creation is retried until there is space.

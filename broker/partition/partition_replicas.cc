@@ -39,10 +39,16 @@ std::optional<Partition::Following> Partition::following() const {
 std::optional<controller::LeaderlessLog> Partition::leaderless_log() const {
   const Leadership now = leadership();
   if (retired_ || now.leader >= 0 || now.replica_count < 2) return std::nullopt;
-  const std::vector<storage::EpochEntry> epochs = log_->epochs();
+  // Records that are lost at the end of the log do not count.
+  std::int64_t end = log_->log_end_offset();
+  if (const auto damage = log_->damage(); damage && !damage->is_cut && damage->to >= end)
+    end = std::min(end, damage->last_from);
+  std::vector<storage::EpochEntry> epochs = log_->epochs();
+  if (end < log_->log_end_offset())
+    std::erase_if(epochs, [end](const storage::EpochEntry& entry) { return entry.start_offset >= end; });
   const storage::EpochEntry last = epochs.empty() ? storage::EpochEntry{-1, 0} : epochs.back();
   return controller::LeaderlessLog{topic_id_,  name_.partition,   now.leader_epoch,
-                                   last.epoch, last.start_offset, log_->log_end_offset()};
+                                   last.epoch, last.start_offset, end};
 }
 
 Partition::Position Partition::position() const {
@@ -82,7 +88,11 @@ Result<void, AppendRefusal> Partition::copy(std::int32_t leader_epoch, const Cop
         AppendRefusal{ErrorCode::kCorruptMessage, "the leader's answer has no valid batch", {}});
   bool is_higher = false;
   auto done = as_follower(leader_epoch, [&]() -> storage::StorageResult<void> {
+    // The response may be to a fetch from before the log was found damaged, or was cut.
+    if (log_->is_damaged() || (copied.fetch_offset >= 0 && copied.fetch_offset != log_->log_end_offset()))
+      return storage::fail(storage::StorageErrorCode::kDamaged, "this replica is damaged");
     if (auto written = log_->append_copies(batches); !written) return written;
+    if (log_->log_end_offset() >= copied.high_watermark) has_caught_up_ = true;
     const std::int64_t before = log_->high_watermark();
     log_->raise_high_watermark(copied.high_watermark);
     is_higher = log_->high_watermark() > before;
@@ -109,6 +119,14 @@ Result<void, AppendRefusal> Partition::truncate(std::int32_t leader_epoch,
     }
     return log_->truncate_to(target);
   });
+}
+
+storage::StorageResult<void> Partition::cut_damage() {
+  // Exclusive, so that no response that was checked against the old end is appended to the new one.
+  const ExclusiveLock role(role_);
+  if (!following() || leading_) return {};
+  has_caught_up_ = false;
+  return log_->cut_damage();
 }
 
 Result<void, AppendRefusal> Partition::restart(std::int32_t leader_epoch, std::int64_t offset) {

@@ -1,6 +1,7 @@
 #include "broker/partition/watermark.h"
 
 #include <algorithm>
+#include "common/assert.h"
 
 namespace barnabas::broker {
 
@@ -41,6 +42,7 @@ bool Watermark::lift() {
   const std::int64_t committed = replicas_.committed(
       own_end(), log_->log_end_offset(), min_in_sync_, now_ms(),
       [this](std::int32_t broker, std::int64_t broker_epoch) { return may_join(broker, broker_epoch); });
+  ASSERT(committed <= log_->log_end_offset());
   if (committed <= before) return false;
   log_->raise_high_watermark(committed);
   return true;
@@ -97,6 +99,7 @@ std::optional<controller::AlterPartition> Watermark::fetched(const FollowerFetch
   {
     const MutexLock lock(mutex_);
     if (!leads_ || !replicas_.fetched(fetch, log_->log_end_offset(), now_ms())) return std::nullopt;
+    if (replicas_.is_stuck(fetch.broker)) log_->suspect(fetch.offset);
     proposal = replicas_.add(
         fetch.broker, log_->high_watermark(), now_ms(),
         [this](std::int32_t broker, std::int64_t broker_epoch) { return may_join(broker, broker_epoch); });
@@ -138,6 +141,11 @@ bool Watermark::has_follower(std::int32_t broker) const {
 bool Watermark::awaits_follower() const {
   const MutexLock lock(mutex_);
   return leads_ && replicas_.awaits_follower();
+}
+
+std::optional<std::int64_t> Watermark::highest_follower_end() const {
+  const MutexLock lock(mutex_);
+  return leads_ ? replicas_.highest_follower_end() : std::nullopt;
 }
 
 std::vector<ReadableReplica> Watermark::readable_at(std::int64_t offset) const {

@@ -71,6 +71,8 @@ class Watermark {
   bool has_follower(std::int32_t broker) const;
   // See InSyncReplicas::awaits_follower. False if this broker does not lead.
   bool awaits_follower() const;
+  // See InSyncReplicas::highest_follower_end. Nullopt if this broker does not lead.
+  std::optional<std::int64_t> highest_follower_end() const;
   std::vector<ReadableReplica> readable_at(std::int64_t offset) const;
 
  private:

@@ -75,7 +75,9 @@ void ReplicaFetcher::stop() {
 
 std::optional<WantedRecords> ReplicaFetcher::wanted(const Source& source, Time now) const {
   // Without space, a fetch would bring the replica back among the in-sync ones, to hold up the next write.
-  if (source.not_before > now || source.partition->log().lacks_space()) return std::nullopt;
+  // A damaged replica must stay out, too, until its log is cut.
+  const storage::Log& log = source.partition->log();
+  if (source.not_before > now || log.lacks_space() || log.is_damaged()) return std::nullopt;
   if (!source.is_caught_up && source.partition->is_throttled_follower() && environment_.quota.is_exceeded())
     return std::nullopt;
   const Partition::Position from = source.partition->position();
@@ -203,7 +205,7 @@ void ReplicaFetcher::take(const ReplicaKey& key, const protocol::FetchResponse::
     return;
   switch (const ErrorCode error = protocol::error_from_wire(data.error_code)) {
     case ErrorCode::kNone:
-      return copy(source, data, work);
+      return copy(source, asked->second.offset, data, work);
     case ErrorCode::kOffsetOutOfRange:
       return find_range(key, source);
     case ErrorCode::kFencedLeaderEpoch:
@@ -217,11 +219,14 @@ void ReplicaFetcher::take(const ReplicaKey& key, const protocol::FetchResponse::
   }
 }
 
-void ReplicaFetcher::copy(Source& source, const protocol::FetchResponse::PartitionData& data, Work& work) {
+void ReplicaFetcher::copy(Source& source, std::int64_t offset,
+                          const protocol::FetchResponse::PartitionData& data, Work& work) {
   const auto partition = source.partition;
   const std::int32_t epoch = source.leader_epoch;
   if (data.diverging_epoch.end_offset >= 0) {
     const storage::EpochEndOffset end{data.diverging_epoch.epoch, data.diverging_epoch.end_offset};
+    // The leader's session counts the high watermark of this response as told, but it cannot be used yet.
+    session_.reset();
     work.emplace_back([partition, epoch, end] {
       const std::int64_t before = partition->log().log_end_offset();
       const auto done = partition->truncate(epoch, end);
@@ -238,6 +243,8 @@ void ReplicaFetcher::copy(Source& source, const protocol::FetchResponse::Partiti
   if (data.records) copied.records = data.records->contiguous();
   copied.high_watermark = data.high_watermark;
   copied.log_start_offset = data.log_start_offset;
+  copied.fetch_offset = offset;
+  const std::int64_t start_before = partition->log().log_start_offset();
   if (const auto done = partition->copy(epoch, copied); !done) {
     if (done.error().error != ErrorCode::kNotLeaderOrFollower) pause(source, done.error().message);
     return;
@@ -250,6 +257,10 @@ void ReplicaFetcher::copy(Source& source, const protocol::FetchResponse::Partiti
   copied_bytes_.add(std::ssize(copied.records));
   if (partition->is_throttled_follower())
     environment_.quota.record(static_cast<std::int64_t>(copied.records.size()));
+  // The next fetch confirms the deletion. A failure takes the log offline, or leaves it to the next
+  // checkpoint.
+  if (partition->log().log_start_offset() > start_before)
+    work.emplace_back([partition] { (void)partition->log().store_inventory(); });
   if (settings_.syncs && !copied.records.empty())
     work.emplace_back([partition] { (void)partition->log().flush(); });  // a failure takes the log offline
 }
@@ -305,6 +316,7 @@ void ReplicaFetcher::match_range(const ReplicaKey& key, std::int32_t leader_epoc
                         partition->log().log_end_offset(),
                         done ? std::string() : concat("; failed: ", done.error().message));
     self->environment_.loop->post([self, key] {
+      self->due_.insert(key);
       if (const auto found = self->sources_.find(key); found != self->sources_.end())
         found->second.not_before = {};
       self->fetch();

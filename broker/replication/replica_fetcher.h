@@ -85,7 +85,8 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   std::chrono::milliseconds longest_wait(Time now) const;
   void answered(Result<protocol::FetchResponse, client::Error> response);
   void take(const ReplicaKey& key, const protocol::FetchResponse::PartitionData& data, Work& work);
-  void copy(Source& source, const protocol::FetchResponse::PartitionData& data, Work& work);
+  void copy(Source& source, std::int64_t offset, const protocol::FetchResponse::PartitionData& data,
+            Work& work);
   void finish(Work work);
   void pause(Source& source, std::string_view why);
   // Finds out which records the leader has, after it has refused an offset.

@@ -75,7 +75,7 @@ PARTS = {
     "moves": Part("cluster/tests/moves*_test.py", "barnabas kafka",
                   "replicas move between directories and brokers"),
     "quotas": Part("cluster/tests/quotas*_test.py", "barnabas kafka", "client quotas in a cluster"),
-    "faults": Part("faults/tests/*disks_test.py faults/tests/[prs]*_test.py",
+    "faults": Part("faults/tests/*disks_test.py faults/tests/damage_*_test.py faults/tests/[prs]*_test.py",
                    "workload kafka cluster java zookeeper",
                    "lost, full and restored disks, pauses and cuts of the network, on whole nodes", jobs=2),
     "upgrade": Part("faults/tests/upgrade_test.py", "workload released kafka cluster java zookeeper",

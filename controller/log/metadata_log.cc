@@ -5,7 +5,9 @@
 
 #include "common/logging.h"
 #include "common/text.h"
+#include "storage/damage/salvage.h"
 #include "storage/log.h"
+#include "storage/segment.h"
 
 namespace barnabas::controller {
 
@@ -13,9 +15,6 @@ namespace {
 
 const Logger metadata_log_logger("controller.MetadataLog");
 constexpr std::string_view kQuorumState = "quorum-state";
-// Rebuilt from the records at each start. The stored one lacks the epochs of records that clean() has hidden,
-// and those are back after a start. Wrong epochs would elect a leader without the committed records.
-constexpr std::string_view kEpochs = "leader-epoch-checkpoint";
 constexpr std::int64_t kReadBytes = 4 << 20;
 
 std::unexpected<std::string> failed(std::string_view what, const auto& error) {
@@ -36,6 +35,8 @@ Result<std::unique_ptr<MetadataLog>, std::string> MetadataLog::open(storage::Log
   std::unique_ptr<MetadataLog> log(new MetadataLog(environment, std::move(config)));
   if (auto done = log->prepare_directory(); !done) return unexpected(std::move(done.error()));
   if (auto done = log->open_log(); !done) return unexpected(std::move(done.error()));
+  if (auto done = log->find_loss(); !done) return unexpected(std::move(done.error()));
+  if (log->loss_) return log;
   if (auto done = log->check_snapshots(); !done) return unexpected(std::move(done.error()));
   return log;
 }
@@ -50,7 +51,7 @@ Result<void, std::string> MetadataLog::prepare_directory() {
     const bool leftover = entry.name.ends_with(".checkpoint.part") ||
                           entry.name.ends_with(".checkpoint.deleted") ||
                           entry.name.ends_with(".checkpoint.tmp");
-    if (leftover || entry.name == kEpochs) {
+    if (leftover) {
       if (auto gone = files.remove_file(storage::join_path(directory_, entry.name)); !gone) {
         return failed("metadata log", gone.error());
       }
@@ -73,12 +74,110 @@ Result<void, std::string> MetadataLog::open_log() {
   identity.partition = {"__cluster_metadata", 0};
   identity.topic_id = Uuid::reserved(1);
   identity.directory = directory_;
-  // Opened as after an unclean shutdown: the whole log is verified, and truncated at the first damaged batch.
-  auto log = storage::Log::open(environment_, std::move(identity), std::move(log_config), {});
+  // Opened as after an unclean shutdown: the whole log is verified, and a torn end is cut off.
+  auto log = storage::Log::open(environment_, std::move(identity), std::move(log_config),
+                                {.is_always_synced = true});
   if (!log) return failed("metadata log", log.error());
   log_ = std::move(*log);
   if (auto synced = log_->sync_metadata(); !synced) return failed("metadata log", synced.error());
   return {};
+}
+
+// The timestamp of the batch of metadata records that ends at `offset`; -1 if there is none.
+std::int64_t MetadataLog::time_of_records_before(std::int64_t offset) const {
+  const Buffer bytes = read(offset - 1, 1).value_or(Buffer());
+  records::BatchView batch;
+  const bool is_found = records::BatchSplitter(bytes).next(batch) == records::SplitOutcome::kBatch;
+  return is_found && !batch.is_control() && batch.next_offset() == offset ? batch.max_timestamp() : -1;
+}
+
+Result<void, std::string> MetadataLog::find_loss() {
+  const auto damage = log_->damage();
+  const bool is_damaged = log_->is_damaged();
+  // An older snapshot, or the log from its first record, replaces a damaged snapshot.
+  while (!snapshots_.empty()) {
+    const auto bytes = snapshot_bytes(snapshots_.back());
+    if (!bytes) return unexpected(bytes.error());
+    auto content = read_snapshot(*bytes);
+    const std::int64_t end = snapshots_.back().end_offset;
+    const std::int64_t older_end = snapshots_.size() > 1 ? snapshots_[snapshots_.size() - 2].end_offset : 0;
+    const bool is_replaceable = !is_damaged && log_->log_start_offset() <= older_end &&
+                                log_->log_end_offset() >= std::max<std::int64_t>(end, 1);
+    if (content && is_replaceable && content->last_contained_ms < time_of_records_before(end))
+      content = unexpected(std::string("it is older than its name says"));
+    if (content) {
+      read_at_start_.emplace(snapshots_.back(), std::move(*content));
+      break;
+    }
+    const std::string path = path_of(snapshots_.back());
+    if (!is_replaceable) {
+      loss_ = {0, concat(path, " is damaged: ", content.error())};
+      return {};
+    }
+    metadata_log_logger.warn("Reading the log in place of the damaged snapshot ", path, ": ",
+                             content.error());
+    if (auto moved = environment_.files.rename(path, path + ".damaged"); !moved)
+      return failed("snapshot", moved.error());
+    snapshots_.pop_back();
+  }
+  const std::int64_t snapshot_end = snapshots_.empty() ? 0 : snapshots_.back().end_offset;
+  if (log_->log_start_offset() > snapshot_end)
+    loss_ = {0, concat("the metadata log in ", directory_, " starts at offset ", log_->log_start_offset(),
+                       ", but no snapshot contains the records before it")};
+  if (loss_) return {};
+  if (!is_damaged) {
+    // The inventory that knew of the damage may be gone, or there never was one. This log has no other gaps.
+    std::int64_t next = std::max(snapshot_end, log_->log_start_offset());
+    const auto whole = for_each_batch(next, log_->log_end_offset(), [&next](const records::BatchView& batch) {
+      if (batch.base_offset() > next || storage::is_filler(batch))
+        return Result<void, std::string>(unexpected(""));
+      next = batch.next_offset();
+      return Result<void, std::string>();
+    });
+    if (!whole && !whole.error().empty()) return whole;
+    if (next < log_->log_end_offset())
+      loss_ = {next, concat(directory_, " lacks the record at offset ", next)};
+    return {};
+  }
+  if (damage->from < damage->to && damage->to > snapshot_end) {
+    loss_ = {std::max(damage->from, snapshot_end), concat(directory_, '/', damage->cause)};
+    return {};
+  }
+  // Other nodes get the snapshot instead of the damaged records.
+  if (damage->from < damage->to) {
+    log_->set_high_watermark(snapshot_end);
+    if (auto moved = log_->delete_records_before(std::min(snapshot_end, log_->log_end_offset())); !moved)
+      return failed("metadata log", moved.error());
+  }
+  if (auto done = log_->give_up_damage(); !done) return failed("metadata log", done.error());
+  return {};
+}
+
+Result<void, std::string> MetadataLog::cut_at_loss(bool keeps_start) {
+  const std::int64_t offset = keeps_start ? loss_->offset : 0;
+  loss_.reset();
+  for (; !snapshots_.empty() && (!keeps_start || snapshots_.back().end_offset > offset);
+       snapshots_.pop_back()) {
+    const std::string path = path_of(snapshots_.back());
+    if (auto moved = environment_.files.rename(path, path + ".damaged"); !moved)
+      return failed("snapshot", moved.error());
+  }
+  // The intact records after the loss may be the only copy.
+  for (const auto& segment : log_->cleaning_view().segments) {
+    const auto file = segment->file();
+    if (!file) return failed("metadata log", file.error());
+    if (auto kept = storage::set_aside(environment_.files, directory_, offset, **file, 0, segment->size());
+        !kept)
+      return failed("metadata log", kept.error());
+  }
+  // Fillers stand for the lost records. They must go, also those that begin below the snapshot's end.
+  const auto damage = log_->damage();
+  const bool keeps_some = (!damage || damage->from == offset) && offset > log_->log_start_offset();
+  auto done = keeps_some ? log_->truncate_to(offset) : log_->truncate_fully_and_start_at(offset);
+  if (done) done = log_->flush();
+  if (!done) return failed("metadata log", done.error());
+  if (auto given_up = log_->give_up_damage(); !given_up) return failed("metadata log", given_up.error());
+  return check_snapshots();
 }
 
 // For example after a crash between storing another node's snapshot and restarting the log.
@@ -100,10 +199,6 @@ Result<void, std::string> MetadataLog::check_snapshots() {
   while (!snapshots_.empty() && snapshots_.front().end_offset < start) {
     if (auto gone = remove_snapshot(snapshots_.front()); !gone) return gone;
   }
-  if (start > 0 && snapshots_.empty()) {
-    return unexpected(concat("the metadata log in ", directory_, " starts at offset ", start,
-                             ", but no snapshot contains the records before it"));
-  }
   return {};
 }
 
@@ -112,8 +207,10 @@ Result<std::optional<ElectionState>, std::string> MetadataLog::load_election_sta
   if (!bytes && bytes.error().is_not_found()) return std::nullopt;
   if (!bytes) return failed(kQuorumState, bytes.error());
   auto state = parse_election_state(as_text(*bytes));
-  if (!state) return unexpected(concat(storage::join_path(directory_, kQuorumState), ": ", state.error()));
-  return *state;
+  if (state) return *state;
+  metadata_log_logger.warn("Ignoring the damaged ", storage::join_path(directory_, kQuorumState), ": ",
+                           state.error());
+  return std::nullopt;
 }
 
 Result<void, std::string> MetadataLog::store_election_state(const ElectionState& state,
@@ -137,6 +234,8 @@ storage::StorageResult<void> MetadataLog::append(ByteView bytes, std::int32_t ep
 
 Result<void, std::string> MetadataLog::flush() {
   if (auto done = log_->flush(); !done) return failed("flush of the metadata log", noted(done.error()));
+  // Lets the next start tell damage from a torn end. The records are durable even if this fails.
+  (void)log_->store_inventory();
   return {};
 }
 
@@ -250,6 +349,8 @@ Result<Buffer, std::string> MetadataLog::snapshot_bytes(const SnapshotId& id) co
 }
 
 Result<SnapshotContent, std::string> MetadataLog::load_snapshot(const SnapshotId& id) const {
+  if (auto known = std::exchange(read_at_start_, std::nullopt); known && known->first == id)
+    return std::move(known->second);
   const auto bytes = snapshot_bytes(id);
   if (!bytes) return unexpected(bytes.error());
   auto content = read_snapshot(*bytes);

@@ -34,6 +34,12 @@ struct MetadataLogConfig {
 
 inline constexpr std::string_view kMetadataPartitionDirectory = "__cluster_metadata-0";
 
+// Synced metadata that this node has lost.
+struct MetadataLoss {
+  std::int64_t offset = 0;  // the log is intact below it
+  std::string cause;
+};
+
 // Used only on the controller's thread. Errors are messages, except those of append(). After a failed write
 // the log's end is unknown and nothing more may be written. The environment must outlive the log.
 class MetadataLog {
@@ -45,7 +51,13 @@ class MetadataLog {
   MetadataLog(const MetadataLog&) = delete;
   MetadataLog& operator=(const MetadataLog&) = delete;
 
-  // nullopt if quorum-state does not exist.
+  // Set if records are lost that no snapshot replaces. Then only the records below the loss may be read, and
+  // nothing may be written before cut_at_loss().
+  const std::optional<MetadataLoss>& loss() const { return loss_; }
+  // Without `keeps_start`, all records and snapshots go. Their files stay as *.damaged.
+  Result<void, std::string> cut_at_loss(bool keeps_start);
+
+  // nullopt if quorum-state does not exist, or is damaged.
   Result<std::optional<ElectionState>, std::string> load_election_state() const;
   Result<void, std::string> store_election_state(const ElectionState& state, std::int16_t kraft_version,
                                                  const VoterSet& voters);
@@ -97,6 +109,8 @@ class MetadataLog {
   storage::StorageError noted(storage::StorageError error);
   bool is_behind(const SnapshotId& snapshot) const;
   Result<void, std::string> check_snapshots();
+  Result<void, std::string> find_loss();
+  std::int64_t time_of_records_before(std::int64_t offset) const;
   Result<void, std::string> remove_snapshot(const SnapshotId& id);
   Result<bool, std::string> is_expired(const SnapshotId& oldest, std::int64_t now_ms) const;
   std::string path_of(const SnapshotId& id) const;
@@ -110,6 +124,8 @@ class MetadataLog {
   // the next start, whose recovery would end the log at the gap.
   bool has_stray_segments_ = false;
   bool has_shortage_ = false;
+  std::optional<MetadataLoss> loss_;
+  mutable std::optional<std::pair<SnapshotId, SnapshotContent>> read_at_start_;  // until load_snapshot()
 };
 
 }  // namespace barnabas::controller

@@ -273,7 +273,8 @@ Decision<ApiError> BrokerManager::assign_directories(const MetadataImage& image,
     const PartitionImage* partition = topic ? topic->partition(replica.partition) : nullptr;
     // Skips replicas that were deleted meanwhile and those already recorded in this directory.
     if (!partition || !partition->has_replica(broker)) continue;
-    if (partition->directory_of(broker) == replica.directory) continue;
+    const bool is_recorded = partition->directory_of(broker) == replica.directory;
+    if (is_recorded && replica.directory != kDirectoryLost) continue;
     protocol::PartitionChangeRecord record;
     record.topic_id = replica.topic_id;
     record.partition_id = replica.partition;
@@ -283,7 +284,17 @@ Decision<ApiError> BrokerManager::assign_directories(const MetadataImage& image,
     }
     PartitionImage moved = *partition;
     moved.directories = *record.directories;
-    decision.records.emplace_back(std::move(record));
+    if (!is_recorded) decision.records.emplace_back(std::move(record));
+    if (replica.directory == kDirectoryLost) {
+      // The replica is damaged, and is about to cut its log.
+      PartitionChange change = change_without(view, *topic, replica.partition, broker);
+      change.unclean_shutdown_replicas = {broker};
+      const auto is_other = [broker](std::int32_t one) { return one != broker; };
+      if (std::ranges::any_of(partition->isr, is_other) || std::ranges::any_of(partition->elr, is_other))
+        change.emptied_replica = broker;
+      if (auto changed = change.build()) decision.records.emplace_back(std::move(*changed));
+      continue;
+    }
     if (partition->has_leader()) continue;
     // The old directory may have kept the replica from leading.
     PartitionChange change = change_of(view, *topic, replica.partition);

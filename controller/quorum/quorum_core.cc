@@ -35,7 +35,8 @@ QuorumCore::QuorumCore(ReplicaKey self, VoterSet voters, ElectionState stored, L
                        Random* random)
     : times_(times),
       random_(random),
-      is_new_(voters.size() > 1 && (stored == ElectionState() || stored.is_catching_up)),
+      is_new_(voters.size() > 1 ? stored == ElectionState() || stored.is_catching_up
+                                : stored.is_catching_up && !voters.is_only(self)),
       self_(self),
       voters_(std::move(voters)),
       state_(std::move(stored)),

@@ -188,7 +188,7 @@ TEST_F(ControllerTest, EveryCommandReachesItsManager) {
 TEST_F(ControllerTest, StartReportsUnreadableDirectory) {
   start();
   controller->stop();
-  files.put("/data/__cluster_metadata-0/quorum-state", as_bytes("nonsense"));
+  files.fail_reads_of("quorum-state");
   Controller broken(node.environment, node.clock, *node.random, node.schema, node.config);
   const auto started = broken.start({});
   ASSERT_FALSE(started);

@@ -238,5 +238,18 @@ TEST_F(LostDisk, TheLastInSyncReplicaLeadsWithAFullDisk) {
   EXPECT_EQ(partition().isr, Brokers{3});
 }
 
+TEST_F(LostDisk, ADamagedReplicaThatYieldsIsNeitherInSyncNorEligible) {
+  begin(2, 2);
+  ReplicaDirectory lost;
+  lost.topic_id = testing::kTopicId;
+  lost.partition = 0;
+  lost.directory = kDirectoryLost;
+  apply(manager.assign_directories(*image, 1, epoch(1), {lost}).records);
+  EXPECT_EQ(partition().leader, 2);
+  EXPECT_EQ(partition().isr, Brokers{2});
+  EXPECT_EQ(partition().elr, Brokers{});
+  EXPECT_EQ(partition().last_known_elr, Brokers{});
+}
+
 }  // namespace
 }  // namespace barnabas::controller

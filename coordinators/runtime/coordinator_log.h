@@ -64,6 +64,7 @@ class CoordinatorLog {
   // with the error that prevents it. From any thread, and possibly before it returns.
   virtual void when_committed(std::int32_t partition, Committed committed) = 0;
   // Reads the committed records, skipping damaged parts. May block on the disk.
+  // COORDINATOR_LOAD_IN_PROGRESS: the replica is being repaired; read again later.
   virtual Result<void, protocol::ErrorCode> read(std::int32_t partition, CoordinatorLogReader& reader) = 0;
   // Larger batches are rejected.
   virtual std::int64_t max_batch_bytes(std::int32_t partition) const = 0;

@@ -148,7 +148,9 @@ class ShardHost : public std::enable_shared_from_this<ShardHost<C>> {
   void finish(const PendingPtr& pending, ErrorCode error, Outbox& outbox) REQUIRES(mutex_);
   // Ends an operation on the core: finishes the writes in overtaken_ and sets the timer.
   void end_operation(Outbox& outbox) REQUIRES(mutex_);
+  void load_when_committed(std::int32_t leader_epoch);
   void load(std::int32_t leader_epoch, ErrorCode error);
+  void load_again(std::int32_t leader_epoch);
   void arm_timer() REQUIRES(mutex_);
   void on_timer(std::uint64_t token);
   void run_all_due(Outbox& outbox) REQUIRES(mutex_);

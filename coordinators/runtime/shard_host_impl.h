@@ -72,7 +72,12 @@ void ShardHost<C>::lead(std::int32_t leader_epoch) {
     if (phase_ != Phase::kAbsent) return;
     phase_ = Phase::kLoading;
   }
-  // The previous leader may have acknowledged records above this broker's high watermark.
+  load_when_committed(leader_epoch);
+}
+
+// The previous leader may have acknowledged records above this broker's high watermark.
+template <Core C>
+void ShardHost<C>::load_when_committed(std::int32_t leader_epoch) {
   environment_.log.when_committed(partition_, [weak = this->weak_from_this(), leader_epoch](ErrorCode error) {
     const auto host = weak.lock();
     if (host == nullptr) return;
@@ -112,6 +117,11 @@ void ShardHost<C>::load(std::int32_t leader_epoch, ErrorCode error) {
       core_->loaded(now(), effects);
       carry_out(std::move(effects), outbox);
       end_operation(outbox);
+    } else if (phase_ == Phase::kLoading && core.error() == ErrorCode::kCoordinatorLoadInProgress) {
+      constexpr std::chrono::milliseconds kUntilRepaired(200);
+      environment_.scheduler.after(kUntilRepaired, [weak = this->weak_from_this(), leader_epoch] {
+        if (const auto self = weak.lock()) self->load_again(leader_epoch);
+      });
     } else if (phase_ == Phase::kLoading) {
       host_detail::host_logger.error("Partition ", partition_, " of ", environment_.topic,
                                      " could not be loaded under epoch ", leader_epoch, ": ",
@@ -122,6 +132,15 @@ void ShardHost<C>::load(std::int32_t leader_epoch, ErrorCode error) {
     load_ended_.notify_all();
   }
   send(outbox);
+}
+
+template <Core C>
+void ShardHost<C>::load_again(std::int32_t leader_epoch) {
+  {
+    const MutexLock lock(mutex_);
+    if (phase_ != Phase::kLoading || load_running_) return;
+  }
+  load_when_committed(leader_epoch);
 }
 
 template <Core C>

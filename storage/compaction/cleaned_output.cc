@@ -21,7 +21,7 @@ CleanedOutput::~CleanedOutput() {
 }
 
 StorageResult<void> CleanedOutput::begin(std::int64_t base_offset) {
-  auto segment = log_.make_cleaned_segment(base_offset);
+  auto segment = log_.make_cleaned_segment(base_offset, suffix_);
   if (!segment) return std::unexpected(segment.error());
   segments_.push_back(std::move(*segment));
   return {};

@@ -17,7 +17,8 @@ namespace barnabas::storage {
 // unless release() was called. Single-threaded.
 class CleanedOutput {
  public:
-  explicit CleanedOutput(Log& log) : log_(log) {}
+  // `suffix`: see Log::make_cleaned_segment.
+  explicit CleanedOutput(Log& log, std::string_view suffix = ".cleaned") : log_(log), suffix_(suffix) {}
   ~CleanedOutput();
   CleanedOutput(const CleanedOutput&) = delete;
   CleanedOutput& operator=(const CleanedOutput&) = delete;
@@ -45,6 +46,7 @@ class CleanedOutput {
   StorageResult<void> note(const records::BatchView& batch);
 
   Log& log_;
+  const std::string_view suffix_;
   SegmentRun segments_;
   std::vector<ByteView> pieces_;
   std::vector<Added> added_;

@@ -97,7 +97,8 @@ void LogCleaner::run_thread(int number) {
 
 bool LogCleaner::is_uncleanable(const std::shared_ptr<Log>& log) const {
   const auto found = uncleanable_.find(log->partition());
-  return found != uncleanable_.end() && found->second.lock() == log;
+  return found != uncleanable_.end() && found->second.log.lock() == log &&
+         found->second.cuts == log->cleaning_view().cuts;
 }
 
 // Plans a cleaning. If the log was truncated or its checkpoint is invalid, also writes the corrected first
@@ -125,7 +126,7 @@ std::optional<LogCleaner::Job> LogCleaner::take_job() {
   std::int64_t most_overdue_ms = 0;
   for (const auto& log : logs_.logs()) {
     const auto config = log->config();
-    if (!config->cleanup_compact || log->is_offline() || log->is_moving()) continue;
+    if (!config->cleanup_compact || log->is_offline() || log->is_moving() || log->is_damaged()) continue;
     {
       const MutexLock lock(mutex_);
       if (stopping_) return std::nullopt;
@@ -230,7 +231,7 @@ bool LogCleaner::failed(const Job& job, const StorageError& error) {
     default: {
       cleaner_logger.warn("Marking ", job.log->partition(), " as uncleanable: ", error.to_string());
       const MutexLock lock(mutex_);
-      uncleanable_[job.log->partition()] = job.log;
+      uncleanable_[job.log->partition()] = {job.log, job.plan.view.cuts};
     }
   }
   return false;
@@ -260,8 +261,8 @@ LogCleanerStatus LogCleaner::status() const {
     const MutexLock lock(mutex_);
     status = status_;
     status.since_last_look_ms = last_look_ms_ < 0 ? 0 : clock_.monotonic_ms() - last_look_ms_;
-    for (const auto& [partition, log] : uncleanable_)
-      if (auto held = log.lock()) marked.push_back(std::move(held));
+    for (const auto& [partition, mark] : uncleanable_)
+      if (auto held = mark.log.lock(); held && is_uncleanable(held)) marked.push_back(std::move(held));
   }
   for (const std::string& directory : logs_.directories()) status.uncleanable[directory] = {};
   for (const auto& log : marked) {

@@ -98,7 +98,11 @@ class LogCleaner {
   bool stopping_ GUARDED_BY(mutex_) = false;
   bool started_ GUARDED_BY(control_) = false;
   std::unordered_set<const Log*> in_progress_ GUARDED_BY(mutex_);
-  std::unordered_map<TopicPartition, std::weak_ptr<Log>> uncleanable_ GUARDED_BY(mutex_);
+  struct Marked {
+    std::weak_ptr<Log> log;
+    std::uint64_t cuts = 0;  // a repair changes it
+  };
+  std::unordered_map<TopicPartition, Marked> uncleanable_ GUARDED_BY(mutex_);
   LogCleanerStatus status_ GUARDED_BY(mutex_);
   std::int64_t last_look_ms_ GUARDED_BY(mutex_) = -1;
   std::int64_t io_free_ns_ GUARDED_BY(mutex_) = 0;  // when the throttle allows more reads and writes

@@ -108,6 +108,8 @@ StorageResult<bool> LogCleaning::map_segment(Segment& segment, CleanedTransactio
 
 StorageResult<bool> LogCleaning::map_batch(const records::BatchView& batch,
                                            CleanedTransactions& transactions) {
+  // A damaged key, or a damaged marker, would remove other records.
+  if (!batch.crc_is_valid()) return corrupt(batch, "its CRC is wrong");
   if (batch.is_control()) {
     transactions.on_control(batch);
   } else if (!transactions.on_data(batch)) {
@@ -226,6 +228,8 @@ StorageResult<void> LogCleaning::clean_run(ByteView run, BatchFilter& filter,
   records::BatchSplitter splitter(run);
   records::BatchView batch;
   while (splitter.next(batch) == records::SplitOutcome::kBatch) {
+    if (batch.base_offset() < plan_.first_dirty && !batch.crc_is_valid())
+      return corrupt(batch, "its CRC is wrong");
     const auto fate = filter.filter(batch);
     if (!fate) return corrupt(batch, fate.error());
     StorageResult<void> added;
@@ -257,6 +261,7 @@ StorageResult<void> LogCleaning::proceed(std::int64_t bytes) {
 std::unexpected<StorageError> LogCleaning::read_failure(const Segment& segment, const IoError& error) const {
   // A truncation may have removed the data that was being read.
   if (!log_.allows_cleaning(plan_.view)) return fail(StorageErrorCode::kClosed, "the log was changed");
+  if (error.code == EBADMSG) log_.suspect(segment.base_offset());
   if (error.code == EBADMSG || error.code == EINVAL)
     return fail(StorageErrorCode::kCorruptRecord, concat(segment.path(".log"), ": ", error.to_string()));
   return std::unexpected(log_.report_io_error(error));
@@ -265,6 +270,7 @@ std::unexpected<StorageError> LogCleaning::read_failure(const Segment& segment, 
 std::unexpected<StorageError> LogCleaning::corrupt(const records::BatchView& batch,
                                                    std::string_view why) const {
   if (!log_.allows_cleaning(plan_.view)) return fail(StorageErrorCode::kClosed, "the log was changed");
+  log_.suspect(batch.base_offset());
   return fail(StorageErrorCode::kCorruptRecord, concat("the batch at offset ", batch.base_offset(), " of ",
                                                        log_.partition(), " cannot be read: ", why));
 }

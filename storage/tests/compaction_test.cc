@@ -1,6 +1,7 @@
 // Cleanings of a small log: what is kept, what is removed, and when.
 #include "common/text.h"
 #include "records/compression.h"
+#include "storage/damage/inventory.h"
 #include "storage/segment.h"
 #include "storage/tests/compaction_support.h"
 
@@ -294,7 +295,7 @@ TEST_F(Compaction, MergesSmallSegmentsAndKeepsTheTimeOfTheLast) {
   harness.clock.advance_ms(harness.config->file_delete_delay_ms + 1);
   harness.deletions.run(files, harness.clock.monotonic_ms());
   for (const std::string& path : files.paths()) {
-    EXPECT_FALSE(path.ends_with(".deleted")) << path;
+    EXPECT_FALSE(path.ends_with(".deleted") && !path.ends_with(kInventoryName)) << path;
     EXPECT_FALSE(path.ends_with(".cleaned")) << path;
     EXPECT_FALSE(path.ends_with(".swap")) << path;
   }

@@ -28,6 +28,8 @@ class Cleaner : public ::testing::Test {
     set_log_level(LogLevel::kInfo);
   }
   void start() {
+    if (logs) logs->release_locks();
+    earlier.push_back(std::move(logs));
     logs = std::make_unique<LogManager>(files, clock, *random, config);
     ASSERT_TRUE(logs->open_directories("cluster", 1));
     ASSERT_TRUE(logs->load(plan));
@@ -58,6 +60,7 @@ class Cleaner : public ::testing::Test {
   LogManagerConfig config;
   std::shared_ptr<LogConfig> log_config = std::make_shared<LogConfig>();
   LoadPlan plan;
+  std::vector<std::unique_ptr<LogManager>> earlier;  // they must outlive the logs that a test still holds
   std::unique_ptr<LogManager> logs;
   std::unique_ptr<LogCleaner> cleaner;
 };

@@ -25,24 +25,20 @@ class Manager : public ::testing::Test {
   void TearDown() override { set_log_level(LogLevel::kInfo); }
 
   StorageResult<LoadReport> start(const std::string& cluster = "cluster", std::int32_t node = 1) {
+    if (logs) logs->release_locks();
+    earlier.push_back(std::move(logs));
     logs = std::make_unique<LogManager>(files, clock, *random, config);
     if (auto done = logs->open_directories(cluster, node); !done) return std::unexpected(done.error());
     return logs->load(plan);
   }
   void kill(CrashLoss loss = CrashLoss::kNothing) {
-    logs.reset();
+    earlier.push_back(std::move(logs));
     files.crash(loss);
   }
   std::shared_ptr<Log> create(const TopicPartition& partition) {
-    auto log = logs->get_or_create(partition, Uuid::reserved(150), log_config);
-    EXPECT_TRUE(log) << (log ? "" : log.error().to_string());
-    return log ? *log : nullptr;
+    return logs->get_or_create(partition, Uuid::reserved(150), log_config).value();
   }
-  std::vector<DirectoryEntry> entries(const std::string& directory) {
-    auto listed = files.list(directory);
-    EXPECT_TRUE(listed);
-    return listed ? *listed : std::vector<DirectoryEntry>();
-  }
+  std::vector<DirectoryEntry> entries(const std::string& directory) { return files.list(directory).value(); }
   std::string text(const std::string& path) {
     const auto content = files.content(path);
     return content ? std::string(as_text(*content)) : "(none)";
@@ -54,6 +50,7 @@ class Manager : public ::testing::Test {
   LogManagerConfig config;
   std::shared_ptr<LogConfig> log_config = std::make_shared<LogConfig>();
   LoadPlan plan;
+  std::vector<std::unique_ptr<LogManager>> earlier;  // they must outlive the logs that a test still holds
   std::unique_ptr<LogManager> logs;
 };
 
@@ -227,7 +224,9 @@ TEST_F(Manager, UncleanStartLowersRecoveryPointsOfTruncatedLogs) {
   ASSERT_TRUE(logs->find(kA)->flush());
   logs->checkpoint_recovery_points();
   kill();
-  // The last batch is damaged and removed, so the log ends at its old recovery point.
+  // As with Apache Kafka's files, nothing else says that the last batch was synced. It is removed, so the log
+  // ends at its old recovery point.
+  ASSERT_TRUE(files.remove_file("/d1/a-0/barnabas.inventory.deleted"));
   Buffer bytes = *files.content("/d1/a-0/00000000000000000000.log");
   bytes.back() ^= 1;
   files.put("/d1/a-0/00000000000000000000.log", bytes);

@@ -1,9 +1,8 @@
-#include <zlib.h>
-
 #include <algorithm>
 #include <map>
 
 #include "common/logging.h"
+#include "storage/damage/inventory.h"
 #include "storage/segment.h"
 #include "storage/tests/support.h"
 
@@ -33,6 +32,12 @@ class LogRecovery : public ::testing::Test {
   void kill(CrashLoss loss = CrashLoss::kNothing) {
     log.reset();
     files.crash(loss);
+  }
+  // The test then plays another program, which removes the inventory before it changes the files.
+  void hand_over() {
+    ASSERT_TRUE(log->close());
+    kill();
+    ASSERT_TRUE(files.remove_file(std::string(kDir) + std::string(kInventoryName)));
   }
   StorageResult<void> open(const LogOpenOptions& options = {}) {
     auto opened = harness.open(options);
@@ -237,8 +242,7 @@ TEST_F(LogRecovery, DeletesOrphanIndexesAndLeftoversOfDeletions) {
 
 TEST_F(LogRecovery, CompletesFinishedCompactionAndDeletesUnfinishedOne) {
   fill();
-  ASSERT_TRUE(log->close());
-  kill();
+  hand_over();
   // Segments 0 and 4 are compacted into one, already renamed to .swap. Another compaction is incomplete at 8.
   BatchSpec spec{.count = 1, .text = "compacted"};
   spec.options.base_offset = 7;
@@ -283,8 +287,7 @@ TEST_F(LogRecovery, RebuildsLostEpochsFromBatches) {
 
 TEST_F(LogRecovery, EpochsBeyondTheEndAndBelowTheStartAreDropped) {
   fill();
-  ASSERT_TRUE(log->close());
-  kill();
+  hand_over();
   files.put(std::string(kDir) + "leader-epoch-checkpoint", as_bytes("0\n4\n0 0\n1 3\n4 10\n9 13\n"));
   ASSERT_TRUE(open({.clean = true, .log_start_offset = 5}));
   EXPECT_EQ(log->epochs(), (std::vector<EpochEntry>{{1, 5}, {4, 10}}));
@@ -336,24 +339,21 @@ TEST_F(LogRecovery, ForgetsTruncatedAborts) {
   EXPECT_TRUE(log->read(0, 1000, true, ReadBound::kLastStable)->aborted.empty());
 }
 
-// Apache Kafka 4.3.1 also keeps the bytes: it skips the batch by its length.
 TEST_F(LogRecovery, CleanStopKeepsBatchesAfterDamagedOne) {
   harness.config->index_interval_bytes = 4096;
   log.reset();
   ASSERT_TRUE(open());
   const std::size_t batch = make_batch({}).size();
   for (int i = 0; i < 6; ++i) ASSERT_TRUE(append(*log, make_batch({.timestamp = 1000 + i})));
-  ASSERT_TRUE(log->close());
-  kill();
+  hand_over();
   damage(path(0, ".log"), 3 * batch + 16);  // the magic of the fourth
   ASSERT_TRUE(open(kClean));
   EXPECT_EQ(log->log_end_offset(), 6);
-  EXPECT_EQ(files.content(path(0, ".log"))->size(), 6 * batch);
+  EXPECT_EQ(files.content(path(3, ".damaged"))->size(), batch);
   EXPECT_EQ(append(*log, make_batch({.timestamp = 900}))->first_offset, 6);
   EXPECT_TRUE(log->read(6, 1000, true, ReadBound::kHighWatermark));
-  // The error affects only this partition.
-  EXPECT_EQ(log->offset_of_max_timestamp().error().code, StorageErrorCode::kCorruptRecord);
-  EXPECT_FALSE(log->is_offline());
+  EXPECT_EQ(log->offset_of_max_timestamp().value()->offset, 5);
+  EXPECT_EQ(log->damage().value().from, 3);
   ASSERT_TRUE(log->close());
   kill();
   ASSERT_TRUE(open(kClean));
@@ -368,18 +368,14 @@ TEST_F(LogRecovery, DecreasingBaseOffsetIsDamage) {
   bytes[bytes.size() / 4 * 3 + 7] = 1;  // of the fourth batch
   files.put(path(0, ".log"), bytes);
   ASSERT_TRUE(open(kClean));
-  EXPECT_EQ(log->log_end_offset(), 3);
+  EXPECT_EQ(log->damage().value().from, 3);
+  EXPECT_EQ(log->log_end_offset(), 4) << "offsets are not given twice";
 }
 
 TEST_F(LogRecovery, MessageSetsOfOldFormatsAreRefused) {
   ASSERT_TRUE(append(*log, make_batch({})));
   kill();
-  // Offset 0, 14 bytes, CRC, magic 0, attributes 0, no key, no value.
-  Buffer bytes(26);
-  bytes[11] = 14;
-  std::fill(bytes.begin() + 18, bytes.end(), 0xff);
-  store_be(bytes.data() + 12, static_cast<std::uint32_t>(::crc32_z(0, bytes.data() + 16, 10)));
-  files.put(path(0, ".log"), bytes);
+  files.put(path(0, ".log"), old_message_set());
   const auto done = open();
   ASSERT_FALSE(done);
   EXPECT_EQ(done.error().code, StorageErrorCode::kUnsupportedFormat);
@@ -387,8 +383,7 @@ TEST_F(LogRecovery, MessageSetsOfOldFormatsAreRefused) {
 
 TEST_F(LogRecovery, GapAfterTheRecoveryPointEndsTheLogUnlessCompactionMadeIt) {
   fill();
-  ASSERT_TRUE(log->close());
-  kill();
+  hand_over();
   files.put(path(4, ".log"), {});
   ASSERT_TRUE(open(kClean));
   EXPECT_EQ(all_offsets(*log), (std::vector<std::int64_t>{0, 1, 2, 3, 8, 9, 10, 11, 12}));

@@ -1,5 +1,7 @@
 #include "storage/tests/support.h"
 
+#include <zlib.h>
+
 #include <unistd.h>
 
 #include <cstdlib>
@@ -36,6 +38,15 @@ Buffer marker_batch(std::int64_t producer_id, std::int16_t epoch, bool committed
   options.producer_id = producer_id;
   options.producer_epoch = epoch;
   return records::end_transaction_batch(options, 1'700'000'000'000, {committed, coordinator_epoch});
+}
+
+Buffer old_message_set() {
+  // Offset 0, 14 bytes, CRC, magic 0, attributes 0, no key, no value.
+  Buffer bytes(26);
+  bytes[11] = 14;
+  std::fill(bytes.begin() + 18, bytes.end(), 0xff);
+  store_be(bytes.data() + 12, static_cast<std::uint32_t>(::crc32_z(0, bytes.data() + 16, 10)));
+  return bytes;
 }
 
 std::vector<records::BatchView> split_all(ByteView bytes) {

@@ -31,6 +31,8 @@ Buffer data_batch(std::int64_t producer_id, std::int16_t epoch, std::int32_t seq
                   bool transactional = false);
 Buffer marker_batch(std::int64_t producer_id, std::int16_t epoch, bool committed,
                     std::int32_t coordinator_epoch = 0);
+// One message of magic 0, which keeps a log from loading.
+Buffer old_message_set();
 
 // Returns the batches in `bytes`; asserts that they are whole.
 std::vector<records::BatchView> split_all(ByteView bytes);

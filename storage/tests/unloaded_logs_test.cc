@@ -7,7 +7,7 @@ namespace barnabas::storage {
 namespace {
 
 const TopicPartition kUnloadedA{"a", 0}, kUnloadedB{"b", 0};
-const std::string kMetadata = "/d1/a-0/partition.metadata";
+const std::string kSegmentOfA = "/d1/a-0/00000000000000000000.log";
 
 class Unloaded : public ::testing::Test {
  protected:
@@ -22,7 +22,6 @@ class Unloaded : public ::testing::Test {
     logs = std::make_unique<LogManager>(files, clock, *random, config);
     return logs->open_directories("cluster", 1) && logs->load(plan);
   }
-  // A clean stop, because after a crash partition.metadata may have any bytes.
   void stop() {
     logs->shutdown(1);
     logs.reset();
@@ -57,8 +56,8 @@ TEST_F(Unloaded, CheckpointsKeepEntriesOfUnloadedLogs) {
   ASSERT_TRUE(logs->find(kUnloadedA)->delete_records_before(5));
   logs->checkpoint_recovery_points();
   stop();
-  const Buffer good = *files.content(kMetadata);
-  files.put(kMetadata, Buffer{'?'});
+  const Buffer good = *files.content(kSegmentOfA);
+  files.put(kSegmentOfA, old_message_set());
   ASSERT_TRUE(start());
   ASSERT_EQ(logs->find(kUnloadedA), nullptr);
   logs->checkpoint_recovery_points();
@@ -66,7 +65,7 @@ TEST_F(Unloaded, CheckpointsKeepEntriesOfUnloadedLogs) {
   EXPECT_EQ(text("/d1/log-start-offset-checkpoint"), "0\n1\na 0 5\n");
   EXPECT_THAT(text("/d1/recovery-point-offset-checkpoint"), ::testing::HasSubstr("a 0 "));
   kill();
-  files.put(kMetadata, good);
+  files.put(kSegmentOfA, good);
   ASSERT_TRUE(start());
   EXPECT_EQ(create(kUnloadedA)->log_start_offset(), 5);
 }
@@ -75,11 +74,11 @@ TEST_F(Unloaded, LoadsLogOnceCauseOfFailureIsGone) {
   ASSERT_TRUE(start());
   ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 3})));
   stop();
-  const Buffer good = *files.content(kMetadata);
-  files.put(kMetadata, Buffer{'?'});
+  const Buffer good = *files.content(kSegmentOfA);
+  files.put(kSegmentOfA, old_message_set());
   ASSERT_TRUE(start());
   EXPECT_FALSE(logs->get_or_create(kUnloadedA, Uuid::reserved(150), log_config));
-  files.put(kMetadata, good);
+  files.put(kSegmentOfA, good);
   EXPECT_EQ(create(kUnloadedA)->log_end_offset(), 3);
   EXPECT_EQ(logs->size(), 1u);
 }
@@ -88,7 +87,7 @@ TEST_F(Unloaded, UnloadedLogCanBeRemoved) {
   ASSERT_TRUE(start());
   ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 3})));
   stop();
-  files.put(kMetadata, Buffer{'?'});
+  files.put(kSegmentOfA, old_message_set());
   ASSERT_TRUE(start());
   ASSERT_TRUE(logs->remove(kUnloadedA));
   logs->sync_removals();
@@ -100,10 +99,10 @@ TEST_F(Unloaded, LeftoversOfDeletedTopicDoNotBlockNewOne) {
   ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 3})));
   logs->write_cleaner_offset(kUnloadedA, 2);
   stop();
-  const Buffer good = *files.content(kMetadata);
-  files.put(kMetadata, Buffer{'?'});
+  const Buffer good = *files.content(kSegmentOfA);
+  files.put(kSegmentOfA, old_message_set());
   ASSERT_TRUE(start());
-  files.put(kMetadata, good);
+  files.put(kSegmentOfA, good);
   const auto log = logs->get_or_create(kUnloadedA, Uuid::reserved(151), log_config);
   ASSERT_TRUE(log) << log.error().to_string();
   EXPECT_EQ((*log)->log_end_offset(), 0);
@@ -121,7 +120,7 @@ TEST_F(Unloaded, RemovalDeletesCleanerOffset) {
   ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 3})));
   logs->write_cleaner_offset(kUnloadedA, 2);
   stop();
-  files.put(kMetadata, Buffer{'?'});
+  files.put(kSegmentOfA, old_message_set());
   ASSERT_TRUE(start());
   ASSERT_EQ(logs->cleaner_offsets().size(), 1u);
   ASSERT_TRUE(logs->remove(kUnloadedA));

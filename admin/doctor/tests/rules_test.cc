@@ -172,6 +172,30 @@ TEST(Replicas, TheWorstProblemOfATopicIsReported) {
   EXPECT_EQ(summary({0, 1, {1}, {1}}, 2, true), "");
 }
 
+TEST(Replicas, DamageIsAFindingUntilItIsRepaired) {
+  using enum cluster::DamagedReplica::State;
+  const auto finding = [](auto state) {
+    return damaged_replica({{"t", 3}, state, 5, 9, "0.log is missing"}, 2);
+  };
+  EXPECT_FALSE(finding(kRepaired));
+  EXPECT_FALSE(finding(kCopying).value().is_error);
+  EXPECT_TRUE(finding(kWaiting).value().is_error);
+  EXPECT_THAT(finding(kWaiting).value().cure, HasSubstr("Start the brokers"));
+  const Finding lost = finding(kLost).value();
+  EXPECT_TRUE(lost.is_error);
+  EXPECT_EQ(lost.summary, "The replica of t-3 on broker 2 has lost records.");
+  EXPECT_THAT(lost.evidence, HasSubstr("0.log is missing. This affects the offsets from 5 to 9."));
+  EXPECT_EQ(lost.topic, "t") << "only users who may describe it see the finding";
+}
+
+TEST(Replicas, OfflineOnARunningBrokerMeansDamageOrAFailedDirectory) {
+  const Finding finding = offline_replicas("t", std::vector{4, 7}, 2);
+  EXPECT_THAT(finding.evidence, HasSubstr("partition 4 as offline. So its files are damaged, or"));
+  EXPECT_THAT(finding.evidence, HasSubstr("2 partitions"));
+  EXPECT_EQ(finding.topic, "t");
+  EXPECT_EQ(finding.broker_id, 2);
+}
+
 TEST(Reports, AnotherServerGivesAnError) {
   for (const char* body : {"<html>", "[]", R"({"data":[7]})"}) {
     const Get get = [body](const std::string&) { return Reply{200, body}; };

@@ -10,6 +10,7 @@
 #include "broker/handlers/list_offsets.h"
 #include "broker/tests/support/partition_world.h"
 #include "common/logging.h"
+#include "protocol/messages/partition_change_record.h"
 #include "protocol/messages/register_broker_record.h"
 #include "protocol/messages/topic_record.h"
 
@@ -65,11 +66,12 @@ class TopicQuestions : public ::testing::Test {
     add<DescribeProducersRequest, DescribeProducersResponse>(handle_describe_producers, *world.partitions);
     add<DescribeLogDirsRequest, DescribeLogDirsResponse>(handle_describe_log_dirs, *world.logs);
   }
-  void add_broker(std::int32_t id) {
+  void add_broker(std::int32_t id, std::vector<Uuid> directories = {}) {
     protocol::RegisterBrokerRecord broker;
     broker.broker_id = id;
     broker.broker_epoch = 1;
     broker.fenced = false;
+    broker.log_dirs = std::move(directories);
     auto& endpoint = broker.end_points.emplace_back();
     endpoint.name = "PLAINTEXT";
     endpoint.host = "broker.example";
@@ -187,6 +189,26 @@ TEST_F(TopicQuestions, LeaderWithoutListenerIsAnErrorByVersion) {
         << "version " << version;
     EXPECT_EQ(partition.leader_id, -1);
   }
+}
+
+TEST_F(TopicQuestions, ReplicaInALostOrOfflineDirectoryIsOffline) {
+  const auto is_offline_in = [this](const Uuid& directory) {
+    protocol::PartitionChangeRecord change;
+    change.topic_id = world.topic_id("orders");
+    change.partition_id = 0;
+    change.directories = std::vector{directory};
+    apply(metadata, change);
+    MetadataRequest request;
+    request.topics.emplace(1).front().name = "orders";
+    return !caller.call<MetadataResponse>(request, 9).topics.at(0).partitions.at(0).offline_replicas.empty();
+  };
+  EXPECT_FALSE(is_offline_in(Uuid::reserved(201))) << "the broker has registered no directories";
+  EXPECT_TRUE(is_offline_in(controller::kDirectoryLost));
+  add_broker(testing::kBrokerId, {Uuid::reserved(200)});
+  EXPECT_FALSE(is_offline_in(Uuid::reserved(200)));
+  EXPECT_FALSE(is_offline_in(controller::kDirectoryUnassigned));
+  EXPECT_FALSE(is_offline_in(controller::kDirectoryMigrating));
+  EXPECT_TRUE(is_offline_in(Uuid::reserved(201)));
 }
 
 TEST_F(TopicQuestions, ListOffsetsRejectsDuplicatePartitions) {

@@ -71,6 +71,50 @@ TEST_F(InSyncReplicasTest, ANewLeaderAwaitsOnlyTheFollowersInSync) {
   EXPECT_FALSE(replicas.awaits_follower());
 }
 
+TEST_F(InSyncReplicasTest, AFollowerOutsideTheSetHoldsBackCommitsOnlyBriefly) {
+  replicas.update(image_of({1, 2}, 8), now);
+  fetch(3, 110);
+  log_end = 500;
+  fetch(2, 500);
+  EXPECT_EQ(committed(), 110);
+  now += 1'001;
+  fetch(3, 120);
+  now += 1'001;
+  EXPECT_EQ(committed(), 120) << "it is slow, but has kept pace";
+  fetch(3, 130);
+  EXPECT_EQ(committed(), 500);
+}
+
+TEST_F(InSyncReplicasTest, AFollowerThatReturnsFarBehindHoldsBackNothing) {
+  replicas.update(image_of({1, 2}, 8), now);
+  fetch(3, 110);
+  log_end = 500;
+  fetch(2, 500);
+  EXPECT_TRUE(replicas.fetched({3, 51, 110, 0}, log_end, now));
+  EXPECT_EQ(committed(), 500);
+}
+
+TEST_F(InSyncReplicasTest, ASilentFollowerMayHaveTheMostRecordsUnlessItIsBeingRemoved) {
+  fetch(2, 70);
+  EXPECT_EQ(replicas.highest_follower_end(), std::nullopt);
+  controller::PartitionImage image = image_of({1}, 8);
+  image.removing_replicas = {3};
+  replicas.update(image, now);
+  fetch(2, 70);
+  EXPECT_EQ(replicas.highest_follower_end(), 70);
+}
+
+TEST_F(InSyncReplicasTest, AFollowerThatRepeatsAnOffsetIsStuckOnce) {
+  int stuck = 0;
+  for (int i = 0; i < 10; ++i) {
+    fetch(2, 50);
+    fetch(3, log_end);
+    stuck += replicas.is_stuck(2) ? 1 : 0;
+    EXPECT_FALSE(replicas.is_stuck(3));
+  }
+  EXPECT_EQ(stuck, 1);
+}
+
 TEST_F(InSyncReplicasTest, RecordsAreCommittedWhenTheSlowestMemberHasThem) {
   EXPECT_EQ(committed(), -1) << "no follower has fetched from this leader yet";
   fetch(2, 110);

@@ -100,6 +100,12 @@ def test_rights_of_a_route(url, bob, method, path, body, rights, status):
     assert answer[0] == status, answer
 
 
+def test_rights_of_the_damaged_replicas(service, bob):
+    url = f"{service.endpoints[0]}/barnabas/v1/damaged-replicas"
+    assert ask("GET", url, None, bob([("ALL TOPIC", "ALLOW")]))[0] == 403
+    assert ask("GET", url, None, bob([("DESCRIBE CLUSTER", "ALLOW")]))[0] == 200
+
+
 @pytest.mark.parametrize(("path", "rights"), [
     ("topics/t/records?count=0", ["READ TOPIC"]),
     ("groups/g/assigned?topic=t", ["DESCRIBE GROUP", "DESCRIBE TOPIC"]),

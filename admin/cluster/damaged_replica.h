@@ -1,0 +1,26 @@
+// A replica of the endpoint's own node whose files were found damaged since the node's start.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "common/topic_partition.h"
+
+namespace barnabas::admin::cluster {
+
+struct DamagedReplica {
+  enum class State : std::uint8_t {
+    kWaiting,   // for an intact replica to lead
+    kCopying,   // from that replica
+    kRepaired,  // nothing was lost
+    kLost,      // no replica had the damaged records
+  };
+  TopicPartition partition;
+  State state = State::kWaiting;
+  // The damaged records, both included. Neither if no record is affected; no last one if it is unknown.
+  std::optional<std::int64_t> first_offset = {}, last_offset = {};
+  std::string cause = {};  // without a period
+};
+
+}  // namespace barnabas::admin::cluster

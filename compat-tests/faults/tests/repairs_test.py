@@ -1,0 +1,159 @@
+"""A damaged replica or controller gets its records from the others, and never the other way round."""
+import os
+import re
+
+import pytest
+
+from faults import requests
+from faults.batches import stored
+from faults.damage import FAST_CHECK, METADATA, flip
+from harness import calls
+from harness.broker import Broker
+from harness.nodes import REPLICATED
+from harness.waiting import eventually
+
+FIRST_SEGMENT = "00000000000000000000.log"
+TOPICS = [f"topic-{number}" for number in range(10)]
+
+
+def wait_unchanged(cluster, batches):
+    for node in cluster.nodes:
+        eventually(f"node {node.id} has all batches",
+                   lambda node=node: stored(node.data / "orders-0") == batches)
+    cluster.wait_whole()
+    assert cluster.count("orders") == batches[-1].next_offset
+
+
+def flip_topic(node, topic):
+    """Flips a bit of the record in the metadata log that creates this topic."""
+    segment = node.data / METADATA / FIRST_SEGMENT
+    flip(segment, segment.read_bytes().index(topic.encode()))
+
+
+def topics_of(node):
+    return sorted(topic for topic, _ in calls.partitions(node.address))
+
+
+@pytest.mark.quick
+@pytest.mark.parametrize("how", ["cut", "flipped", "deleted"])
+def test_a_damaged_segment_is_copied_from_an_intact_replica(new_cluster, how):
+    cluster = new_cluster("fixed").start()
+    cluster.create("orders", [1, 2, 3])
+    cluster.write("orders", 100)
+    for node in reversed(cluster.nodes):
+        node.stop()
+    batches = stored(cluster[2].data / "orders-0")
+    segment = cluster[1].data / "orders-0" / FIRST_SEGMENT
+    if how == "cut":
+        os.truncate(segment, segment.stat().st_size // 2)
+    elif how == "flipped":
+        flip(segment, sum(len(batch.data) for batch in batches[:30]) + 100)
+    else:
+        segment.unlink()
+
+    wait_unchanged(cluster.start(), batches)
+    assert "orders-0 is damaged at offset" in cluster[1].log()
+    eventually("the repair is logged", lambda: "orders-0 is repaired" in cluster[1].log())
+
+
+@pytest.mark.parametrize("victim", [1, 2], ids=["leader", "follower"])
+@pytest.mark.parametrize("segment", [1, -1], ids=["closed", "active"])
+def test_the_background_check_finds_damage_on_a_running_node(new_cluster, victim, segment):
+    cluster = new_cluster("fixed", settings={**REPLICATED, **FAST_CHECK}).start()
+    requests.create(cluster.address(), "orders", [[1, 2, 3]], {"internal.segment.bytes": 4096})
+    cluster.write("orders", 100)
+    batches = stored(cluster[1].data / "orders-0")
+    flip(sorted((cluster[victim].data / "orders-0").glob("*.log"))[segment], 100)
+
+    eventually("the damage is found", lambda: "orders-0 is damaged at offset" in cluster[victim].log())
+    eventually("the repair is logged", lambda: "orders-0 is repaired" in cluster[victim].log())
+    wait_unchanged(cluster, batches)
+    requests.elect_preferred_leaders(cluster.address())
+    cluster.write("orders", 1)
+    assert [node.id for node in cluster.nodes if "is damaged" in node.log()] == [victim]
+
+
+def test_a_follower_that_meets_damage_makes_its_leader_give_way(new_cluster):
+    cluster = new_cluster("fixed", settings={**REPLICATED, "barnabas.log.check.bytes.per.second": 0}).start()
+    cluster.create("orders", [1, 2, 3])
+    cluster[3].stop()
+    cluster.write("orders", 100)
+    batches = stored(cluster[1].data / "orders-0")
+    flip(cluster[1].data / "orders-0" / FIRST_SEGMENT, sum(len(batch.data) for batch in batches[:30]) + 100)
+    wait_unchanged(cluster.start(), batches)
+
+
+@pytest.mark.parametrize("how", ["two places", "all"])
+def test_a_replica_that_is_behind_gives_what_it_has(new_cluster, how):
+    """No replica is complete. Only the records that both lack are lost."""
+    cluster = new_cluster("fixed", settings={**REPLICATED, "min.insync.replicas": 1}).start()
+    cluster.create("orders", [1, 2])
+    cluster.write("orders", 20)
+    eventually("the follower has 20 records", lambda: len(stored(cluster[2].data / "orders-0")) == 20)
+    cluster[2].stop()
+    cluster.write("orders", 80)
+    cluster[1].stop()
+    batches = stored(cluster[1].data / "orders-0")
+    segment = cluster[1].data / "orders-0" / FIRST_SEGMENT
+    if how == "all":
+        segment.unlink()
+    else:
+        flip(segment, sum(len(batch.data) for batch in batches[:10]) + 100)
+        os.truncate(segment, segment.stat().st_size - 10)
+    kept = batches[:20] if how == "all" else batches[:99]
+
+    cluster.start()
+    for node in (cluster[1], cluster[2]):
+        eventually(f"node {node.id} has the intact records",
+                   lambda node=node: stored(node.data / "orders-0")[:len(kept)] == kept)
+    eventually("the loss is logged", lambda: "orders-0 has lost records" in cluster[1].log())
+
+
+@pytest.mark.quick
+@pytest.mark.parametrize("ending", ["stop", "kill"])
+def test_a_single_node_refuses_a_damaged_metadata_log_until_it_may_cut_it(tmp_path, stack, ending):
+    node = stack.enter_context(Broker(tmp_path))
+    for topic in TOPICS:
+        requests.create(node.address, topic, [[1]], {})
+    getattr(node, ending)()
+    flip_topic(node, TOPICS[5])
+
+    # The first refusal must not change the files so that the second start succeeds.
+    for attempt in (1, 2):
+        node.launch()
+        eventually("the node refuses to start", lambda: not node.runs(), 30)
+        assert node.process.returncode != 0
+        assert node.log().count("The metadata is damaged") >= attempt
+    offsets = set(re.findall(r"barnabas\.metadata\.log\.cut\.at=(\d+)", node.log()))
+    assert len(offsets) == 1
+
+    node.change({"barnabas.metadata.log.cut.at": offsets.pop()})
+    node.start()
+    eventually("the earlier topics are there", lambda: topics_of(node) == TOPICS[:5])
+    assert any(TOPICS[-1].encode() in file.read_bytes() for file in (node.data / METADATA).glob("*.damaged"))
+    requests.create(node.address, "written-later", [[1]], {})
+    node.stop()
+    del node.settings["barnabas.metadata.log.cut.at"]
+    node.change({})
+    node.start()
+    eventually("the topics are there again", lambda: topics_of(node) == [*TOPICS[:5], "written-later"])
+
+
+@pytest.mark.parametrize("layout", ["fixed", "changing"])
+def test_a_node_of_a_quorum_gets_a_damaged_metadata_log_from_the_others(new_cluster, layout):
+    cluster = new_cluster(layout).start()
+    cluster[3].stop()
+    for topic in TOPICS:
+        cluster.create(topic, [1, 2])
+    cluster[2].stop()
+    cluster[1].stop()
+    flip_topic(cluster[1], TOPICS[5])
+
+    # The damaged node and the stale one are a majority, but only node 2 has all topics.
+    cluster.launch(1, 3)
+    eventually("node 1 reports the damage or is ready",
+               lambda: "The metadata is damaged" in cluster[1].log() or cluster[1].is_ready())
+    cluster.start()
+    for node in cluster.nodes:
+        eventually(f"node {node.id} knows all topics", lambda node=node: topics_of(node) == TOPICS)
+    assert all(batch.is_sound() for batch in stored(cluster[1].data / METADATA))

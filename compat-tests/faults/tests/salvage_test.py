@@ -1,0 +1,149 @@
+"""A single node loses only the damaged batches, and Apache Kafka still opens its directory."""
+import pytest
+
+from faults import requests
+from faults.batches import CONTROL, TRANSACTIONAL, encode, split, stored
+from faults.damage import FAST_CHECK, INVENTORY, flip
+from faults.ledger import KEPT, START, Ledger, aborted_in, ledger_settings, read
+from harness.broker import Broker, Kafka
+from harness.waiting import eventually
+
+
+def is_marker(batch, kind):
+    return batch.attributes & CONTROL and next(batch.records())[1][3] == kind
+
+
+# Partition N of KEPT loses the second batch of kind N.
+KINDS = {
+    "plain": lambda batch: not batch.attributes & TRANSACTIONAL,
+    "committed": lambda batch: b"committed" in batch.data,
+    "aborted": lambda batch: b"aborted" in batch.data,
+    "commit marker": lambda batch: is_marker(batch, 1),
+    "abort marker": lambda batch: is_marker(batch, 0),
+}
+# The last partition loses an abort marker and all transaction indexes.
+WITHOUT_INDEX = len(KINDS)
+PARTITIONS = range(len(KINDS) + 1)
+
+
+def damage_batch(directory, is_wanted):
+    """Flips a bit in the last byte of the second such batch above the log's start, and returns the batch."""
+    batch = [one for one in stored(directory) if one.offset >= START and is_wanted(one)][1]
+    segment = next(file for file in directory.glob("*.log") if batch in split(file.read_bytes()))
+    flip(segment, segment.read_bytes().index(batch.data) + len(batch.data) - 1)
+    return batch
+
+
+def salvaged(folder, stack, ending):
+    """Returns a node that has given up one batch of each partition, its ledger, and the intact records."""
+    node = stack.enter_context(Broker(folder, {**ledger_settings(len(PARTITIONS)), **FAST_CHECK}))
+    ledger = Ledger([node], [[1]] * len(PARTITIONS))
+    ledger.write(6)
+    if ending == "kill":
+        # Only synced records are kept after damage, and a clean stop syncs them.
+        node.stop()
+        node.start()
+        ledger.write(1)
+    if ending != "running":
+        getattr(node, ending)()
+    expected, lost = {}, {}
+    for index, is_wanted in enumerate([*KINDS.values(), KINDS["abort marker"]]):
+        directory = node.data / f"{KEPT}-{index}"
+        for file in directory.glob("*.txnindex") if index == WITHOUT_INDEX and ending != "running" else ():
+            file.unlink()
+        lost[index] = damage_batch(directory, is_wanted)
+        expected[index] = {offset: value for offset, value in ledger.acknowledged[KEPT, index].items()
+                           if not lost[index].offset <= offset < lost[index].next_offset}
+    if ending != "running":
+        node.start()
+
+    # A lost marker is written again.
+    outcomes = [f"{KEPT}-{index} is repaired" if is_marker(batch, 0) or is_marker(batch, 1)
+                else f"{KEPT}-{index} has lost records between the offsets {batch.offset} and "
+                for index, batch in lost.items()]
+
+    def has_given_up():
+        # No aborted record may be visible before the repair either, which read_all() checks.
+        read_all(node)
+        return all(outcome in node.log() for outcome in outcomes)
+
+    eventually("the losses are logged", has_given_up)
+    for index, batch in lost.items():
+        aside = b"".join(file.read_bytes() for file in (node.data / f"{KEPT}-{index}").glob("*.damaged"))
+        assert batch.data[:-1] in aside
+    wait_for_records(node, expected)
+    return node, ledger, expected
+
+
+def read_all(node, start=START):
+    found = read(node.address, KEPT, dict.fromkeys(PARTITIONS, start))
+    for index, values in found.items():
+        assert not aborted_in(values), f"{node.name} shows aborted records of {KEPT}-{index}"
+    return found
+
+
+def wait_for_records(node, expected, start=START):
+    def compare():
+        wrong = {index: sorted(values.items() ^ expected[index].items())
+                 for index, values in read_all(node, start).items() if values != expected[index]}
+        if wrong:
+            raise OSError(f"these records are missing or unexpected: {wrong}")
+
+    requests.retried(f"{node.name} serves the intact records", compare)
+
+
+def restart_without_damage(node):
+    """Starts the node, and waits until the background check has read everything."""
+    known = len(node.log())
+    node.change({})
+    node.start()
+    # Each pass reads all logs. Damage that is made after the first finding is found by a later pass.
+    for number in range(2):
+        topic = f"bait-{known}-{number}"
+        requests.create(node.address, topic, [[1]], {})
+        requests.retried("a record is written", lambda topic=topic: requests.accepted(
+            requests.produce(node.address, topic, {0: encode([b"record"])})[0]))
+        flip(next((node.data / f"{topic}-0").glob("*.log")), 65)
+        eventually("the background check has run", lambda topic=topic: f"{topic}-0 has lost" in node.log())
+    assert not [line for line in node.log()[known:].splitlines() if "damaged" in line and "bait-" not in line]
+
+
+@pytest.mark.quick
+@pytest.mark.parametrize("ending", ["running", "stop", "kill"])
+def test_a_single_node_keeps_the_batches_after_the_damage(tmp_path, stack, ending):
+    node, ledger, expected = salvaged(tmp_path, stack, ending)
+    known = {index: set(ledger.acknowledged[KEPT, index]) for index in PARTITIONS}
+    ledger.write(1)
+    for index in PARTITIONS:
+        expected[index] |= {offset: value for offset, value in ledger.acknowledged[KEPT, index].items()
+                            if offset not in known[index]}
+    node.kill()
+    restart_without_damage(node)
+    wait_for_records(node, expected)
+
+
+@pytest.mark.parametrize("retention", [False, True], ids=["unchanged", "after_retention"])
+def test_apache_kafka_opens_a_salvaged_directory_and_gives_it_back(tmp_path, stack, retention):
+    node, _, expected = salvaged(tmp_path, stack, "stop")
+    node.stop()
+    assert all((node.data / f"{KEPT}-{index}" / INVENTORY).exists() for index in PARTITIONS)
+
+    settings = {**ledger_settings(len(PARTITIONS)), "log.initial.task.delay.ms": 0,
+                "log.segment.delete.delay.ms": 0}
+    with Kafka(tmp_path, settings, like=node) as kafka:
+        wait_for_records(kafka, expected)
+        assert not list(node.data.glob(f"*/{INVENTORY}"))
+        for index in PARTITIONS:
+            answer = requests.produce(kafka.address, KEPT, {index: encode([b"kafka"])})[index]
+            expected[index][requests.accepted(answer)["BaseOffset"]] = b"kafka"
+        if retention:
+            requests.configure(kafka.address, requests.TOPIC, KEPT, {"retention.bytes": 1500})
+            eventually("retention has deleted segments", lambda: all(
+                requests.start_offset(kafka.address, KEPT, index) > START for index in PARTITIONS))
+            requests.configure(kafka.address, requests.TOPIC, KEPT, {"retention.bytes": None})
+    start = max(START, *(stored(node.data / f"{KEPT}-{index}")[0].offset for index in PARTITIONS))
+    assert (start > START) == retention
+
+    restart_without_damage(node)
+    wait_for_records(node, {index: {offset: value for offset, value in values.items() if offset >= start}
+                            for index, values in expected.items()}, start)

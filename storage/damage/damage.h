@@ -1,0 +1,23 @@
+// What is wrong with a log whose files have lost synced records.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace barnabas::storage {
+
+struct Damage {
+  // The records from `from` to below `to` may be lost. The range is empty if only other bytes are wrong.
+  std::int64_t from = 0;
+  std::int64_t to = 0;
+  std::string cause;    // one line for the operator, about the first damage that was found
+  bool is_cut = false;  // the log now ends before the damage, and gets the rest from its leader
+  // Where the last damaged range begins. The records before it may be intact.
+  std::int64_t last_from = from;
+  // Of a log that is cut: its high watermark before. The copy is complete only if it gets that far.
+  std::int64_t committed_end = 0;
+
+  bool operator==(const Damage&) const = default;
+};
+
+}  // namespace barnabas::storage

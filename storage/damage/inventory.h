@@ -1,0 +1,61 @@
+// The inventory of a partition's directory: what was on disk, so that a start notices what is missing.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/uuid.h"
+#include "storage/damage/damage.h"
+#include "storage/file_system.h"
+#include "storage/leader_epoch_cache.h"
+#include "storage/transaction_index.h"
+
+namespace barnabas::storage {
+
+// Apache Kafka and Barnabas 0.1 remove files with this ending when they open a log. So the inventory cannot
+// describe a log that another program has changed since.
+inline constexpr std::string_view kInventoryName = "barnabas.inventory.deleted";
+
+// Lists only what is durable. A log changes its inventory before it removes or replaces anything listed.
+struct Inventory {
+  struct Listed {
+    std::int64_t base_offset = 0;
+    std::int64_t bytes = -1;  // -1: the segment may have grown
+    std::uint32_t aborted_crc = 0;
+    bool operator==(const Listed&) const = default;
+  };
+
+  Uuid topic_id;
+  std::int64_t start = 0;  // the log start offset
+  std::int64_t end = 0;    // all records below it were synced
+  std::uint32_t epochs_crc = 0;
+  std::vector<Listed> segments;
+  std::optional<Damage> damage;
+  // The CRCs of the producer snapshots that a start begins with, by offset.
+  std::map<std::int64_t, std::uint32_t> snapshots = {};
+
+  // Null if the segment is not listed.
+  const Listed* find(std::int64_t base_offset) const;
+  // Checksums of the entries that concern the offsets from `start` to `end`.
+  std::uint32_t crc_of(LeaderEpochCache epochs) const;
+  std::uint32_t crc_of(std::span<const AbortedEntry> aborted) const;
+
+  // The first line has the version, and the length and CRC-32C of the other lines.
+  std::string to_text() const;
+  // Nullopt if the text is damaged or has another version. Ignores bytes after the stated length.
+  static std::optional<Inventory> parse(std::string_view text);
+  // Without `sync`, and on a full disk, the file is overwritten in place. A crash can then make it invalid.
+  IoResult<void> write(FileSystem& files, const std::string& directory, bool sync) const;
+
+  bool operator==(const Inventory&) const = default;
+};
+
+// The CRC in the header of a producer snapshot, of which `head` has at least six bytes; otherwise 0.
+std::uint32_t snapshot_crc(ByteView head);
+
+}  // namespace barnabas::storage

@@ -1,0 +1,320 @@
+#include "storage/damage/salvage.h"
+
+#include <algorithm>
+#include <limits>
+#include <map>
+
+#include "common/logging.h"
+#include "common/text.h"
+#include "records/batch_builder.h"
+#include "storage/compaction/cleaned_output.h"
+#include "storage/segment.h"
+
+namespace barnabas::storage {
+namespace {
+
+const Logger salvager_logger("storage.Salvage");
+
+constexpr std::int64_t kCopyBytes = 1 << 20;
+
+// Only this segment is affected, so the log directory stays online.
+std::unexpected<StorageError> unreadable(const IoError& error) {
+  return fail(StorageErrorCode::kDamaged, error.to_string());
+}
+
+// Producers with an open transaction, and their epochs.
+using OpenProducers = std::map<std::int64_t, std::int16_t>;
+
+struct Hole {
+  FileRange range;
+  OpenProducers open;  // before the hole
+  // The next marker of each of these producers in the segment: true for a commit.
+  std::map<std::int64_t, bool> next_commits;
+};
+
+bool is_commit(const records::BatchView& batch) {
+  records::BatchRecords walk(batch);
+  const records::RecordView* record = walk.next();
+  const auto marker = record == nullptr ? std::nullopt : records::parse_end_transaction(*record);
+  return marker && marker->committed;
+}
+
+// Reads the segment twice: what follows a hole tells which markers were in it.
+class Salvager {
+ public:
+  Salvager(Log& log, LogEnvironment& environment, const CleaningView& view, const SalvagePlan& plan,
+           File& file)
+      : log_(log),
+        environment_(environment),
+        view_(view),
+        plan_(plan),
+        file_(file),
+        segment_(*plan.segment),
+        output_(log, ".salvaged.cleaned") {}
+
+  StorageResult<bool> run() {
+    if (auto done = find_holes(); !done) return unreadable(done.error());
+    if (auto done = rewrite(); !done) return std::unexpected(done.error());
+    const auto replaced = log_.replace_segments(view_, {&plan_.segment, 1}, output_.segments());
+    // After an error, the next start completes or undoes the replacement.
+    if (!replaced || *replaced) output_.release();
+    return replaced;
+  }
+
+ private:
+  std::optional<ProducerState> producers_at(std::int64_t offset) const {
+    const auto bytes =
+        read_file(environment_.files, concat(log_.directory(), '/', offset_name(offset), ".snapshot"));
+    ProducerState producers;
+    if (!bytes || !producers.load_snapshot(*bytes, 0, INT64_MAX)) return std::nullopt;
+    return producers;
+  }
+
+  // The segment's own snapshot may be lost with it. An earlier one and the batches since then replace it.
+  IoResult<void> find_open_at_start(OpenProducers& open) {
+    const auto own = std::ranges::find(view_.segments, plan_.segment);
+    auto from = own;
+    std::optional<ProducerState> known;
+    while (!(known = producers_at((*from)->base_offset())) && from != view_.segments.begin()) --from;
+    if (known)
+      for (const ProducerEntry& entry : known->entries())
+        if (entry.transaction_first_offset >= 0) open[entry.producer_id] = entry.epoch;
+    for (; from != own; ++from) {
+      const auto file = (*from)->file();
+      if (!file) return std::unexpected(file.error());
+      SoundBatches batches(**file, {0, (*from)->size(), (*from)->base_offset(), from[1]->base_offset()});
+      for (auto batch = batches.next(); !batch || *batch != nullptr; batch = batches.next()) {
+        if (!batch) return std::unexpected(batch.error());
+        note(**batch, open);
+      }
+    }
+    return {};
+  }
+
+  IoResult<void> find_holes() {
+    for (const auto& segment : view_.segments) {
+      if (!plan_.knows_aborts || segment->base_offset() < segment_.base_offset()) continue;
+      const auto entries = segment->aborted();
+      if (!entries) return std::unexpected(entries.error());
+      aborted_.insert(aborted_.end(), entries->begin(), entries->end());
+    }
+    OpenProducers open;
+    if (auto done = find_open_at_start(open); !done) return done;
+    after_ = producers_at(plan_.reached_offset);
+    SoundBatches batches(file_, plan_.range);
+    for (;;) {
+      const std::int64_t offset = batches.next_offset();
+      const auto batch = batches.next();
+      if (!batch) return std::unexpected(batch.error());
+      const auto& skipped = batches.skipped();
+      if (*batch == nullptr || (skipped && skipped->end_offset > plan_.synced_offset)) {
+        const std::int64_t position = skipped ? skipped->position : segment_.size();
+        holes_.push_back(
+            {{position, segment_.size(), offset, std::max(offset, plan_.reached_offset)}, open, {}});
+        return {};
+      }
+      if (skipped) holes_.push_back({*skipped, open, {}});
+      note(**batch, open);
+    }
+  }
+
+  void note(const records::BatchView& batch, OpenProducers& open) {
+    if (!batch.is_transactional()) return;
+    if (!batch.is_control()) {
+      open[batch.producer_id()] = batch.producer_epoch();
+      return;
+    }
+    open.erase(batch.producer_id());
+    for (Hole& hole : holes_)
+      if (hole.open.contains(batch.producer_id()))
+        hole.next_commits.try_emplace(batch.producer_id(), is_commit(batch));
+  }
+
+  struct LostMarker {
+    std::int64_t producer_id = -1;
+    bool commits = false;
+  };
+
+  // The markers to write into the hole, by offset. Aborts come first, in case there is no room for all.
+  std::map<std::int64_t, LostMarker> lost_markers(const Hole& hole) const {
+    const std::int64_t from = hole.range.offset, to = hole.range.end_offset;
+    std::map<std::int64_t, LostMarker> markers;
+    std::vector<LostMarker> unplaced;
+    for (const auto& [producer, epoch] : hole.open) {
+      const auto abort = std::ranges::find_if(aborted_, [&, id = producer](const AbortedEntry& entry) {
+        return entry.producer_id == id && entry.first_offset < from && entry.last_offset >= from;
+      });
+      if (abort != aborted_.end()) {
+        if (abort->last_offset < to) markers[abort->last_offset] = {producer, false};
+        continue;
+      }
+      const auto next = hole.next_commits.find(producer);
+      const bool has_next = next != hole.next_commits.end();
+      if (!plan_.knows_aborts) {
+        if (has_next && !next->second) continue;
+        salvager_logger.error("Aborting the transaction of producer ", producer, " that was open at offset ",
+                              from, " of ", log_.partition(),
+                              ", because its end is unknown. It may have been committed");
+        unplaced.push_back({producer, false});
+      } else if (has_next ? !next->second : has_ended(producer, from)) {
+        unplaced.push_back({producer, true});
+      }
+    }
+    for (std::int64_t offset = from; offset < to && !unplaced.empty(); ++offset)
+      if (markers.try_emplace(offset, unplaced.back()).second) unplaced.pop_back();
+    return markers;
+  }
+
+  // Whether the producer's transaction that was open at `offset` is known to be over at the segment's end.
+  bool has_ended(std::int64_t producer, std::int64_t offset) const {
+    if (!after_) return false;
+    const ProducerEntry* entry = after_->find(producer);
+    return entry == nullptr || entry->transaction_first_offset < 0 ||
+           entry->transaction_first_offset >= offset;
+  }
+
+  StorageResult<void> rewrite() {
+    if (auto done = output_.begin(segment_.base_offset()); !done) return done;
+    FileRange kept = plan_.range;
+    kept.end_position = holes_.back().range.position;
+    SoundBatches batches(file_, kept);
+    for (auto hole = holes_.begin();;) {
+      const auto batch = batches.next();
+      if (!batch) return std::unexpected(log_.report_io_error(batch.error()));
+      for (; hole != holes_.end() && (*batch == nullptr || hole->range.position < batches.position()); ++hole)
+        if (auto done = bridge(*hole); !done) return done;
+      if (*batch == nullptr) break;
+      Buffer bytes((*batch)->bytes().begin(), (*batch)->bytes().end());
+      last_epoch_ = (*batch)->leader_epoch();
+      if ((*batch)->base_offset() < plan_.synced_offset)
+        last_epoch_ = batches.corrected_epoch(plan_.epochs).value_or(last_epoch_);
+      last_timestamp_ = (*batch)->max_timestamp();
+      records::set_leader_epoch(bytes, last_epoch_);
+      if (auto done = add(std::move(bytes)); !done) return done;
+    }
+    const auto modified = segment_.modified_ms();
+    if (!modified) return std::unexpected(log_.report_io_error(modified.error()));
+    if (auto done = output_.write(); !done) return done;
+    return output_.finish(*modified);
+  }
+
+  StorageResult<void> bridge(const Hole& hole) {
+    const FileRange& range = hole.range;
+    if (auto done = set_aside(environment_.files, log_.directory(), range.offset, file_, range.position,
+                              range.end_position);
+        !done)
+      return std::unexpected(log_.report_io_error(done.error()));
+    if (range.end_offset > range.offset)
+      salvager_logger.warn(segment_.path(".log"), " has lost the offsets from ", range.offset, " to ",
+                           range.end_offset - 1, ". The intact records are kept");
+    std::int64_t offset = range.offset;
+    for (const auto& [at, marker] : lost_markers(hole)) {
+      if (auto done = fill(offset, at); !done) return done;
+      records::BatchOptions options;
+      options.base_offset = at;
+      options.leader_epoch = epoch_at(at);
+      options.producer_id = marker.producer_id;
+      options.producer_epoch = hole.open.at(marker.producer_id);
+      if (auto done = add(records::end_transaction_batch(options, last_timestamp_, {marker.commits, 0}));
+          !done)
+        return done;
+      offset = at + 1;
+    }
+    return fill(offset, range.end_offset);
+  }
+
+  std::int32_t epoch_at(std::int64_t offset) const {
+    return plan_.epochs.epoch_of(offset).value_or(last_epoch_);
+  }
+
+  StorageResult<void> fill(std::int64_t from, std::int64_t to) {
+    while (from < to) {
+      const std::int64_t next =
+          from + std::min<std::int64_t>(to - from, std::numeric_limits<std::int32_t>::max());
+      if (auto done = add(filler_batch(from, next, epoch_at(from))); !done) return done;
+      from = next;
+    }
+    return {};
+  }
+
+  // An entry of the transaction index stays only with its marker. Without the marker, consumers would take
+  // the producer's later records for aborted ones.
+  StorageResult<void> add(Buffer bytes) {
+    const records::BatchView batch(bytes);
+    const auto abort =
+        std::ranges::lower_bound(aborted_, batch.base_offset(), {}, &AbortedEntry::last_offset);
+    const bool aborts = batch.is_control() && abort != aborted_.end() &&
+                        abort->last_offset == batch.base_offset() &&
+                        abort->producer_id == batch.producer_id();
+    unwritten_bytes_ += std::ssize(bytes);
+    if (auto done = output_.add(std::move(bytes)); !done) return done;
+    if (aborts)
+      if (auto done = output_.add_aborted(*abort); !done) return done;
+    if (unwritten_bytes_ < kCopyBytes) return {};
+    unwritten_bytes_ = 0;
+    return output_.write();
+  }
+
+  Log& log_;
+  LogEnvironment& environment_;
+  const CleaningView& view_;
+  const SalvagePlan& plan_;
+  File& file_;
+  const Segment& segment_;
+  std::vector<AbortedEntry> aborted_;   // of this segment and the later ones
+  std::optional<ProducerState> after_;  // at the end of the segment, if a snapshot has it
+  std::vector<Hole> holes_;             // the last one reaches to the end of the file, and may be empty
+  CleanedOutput output_;
+  std::int64_t unwritten_bytes_ = 0;
+  std::int32_t last_epoch_ = -1;
+  std::int64_t last_timestamp_ = 0;
+};
+
+}  // namespace
+
+StorageResult<bool> salvage_segment(Log& log, LogEnvironment& environment, const CleaningView& view,
+                                    const SalvagePlan& plan) {
+  const auto file = plan.segment->file();
+  if (!file) return unreadable(file.error());
+  // Filling the disk would fail the writes of other partitions.
+  const std::int64_t needed = plan.segment->size() + 2 * kCopyBytes;
+  if (const auto space = environment.files.disk_space(log.directory()); space && space->usable_bytes < needed)
+    return fail(StorageErrorCode::kNoSpace,
+                concat("rewriting ", plan.segment->path(".log"), " needs ", needed, " bytes of free space"));
+  return Salvager(log, environment, view, plan, **file).run();
+}
+
+IoResult<void> set_aside(FileSystem& files, const std::string& directory, std::int64_t offset, File& file,
+                         std::int64_t position, std::int64_t end_position) {
+  std::shared_ptr<File> aside;
+  std::int64_t shift = 0;  // from a position in `file` to one in `aside`
+  for (std::int64_t at = position; at < end_position; at += kCopyBytes) {
+    Buffer bytes(static_cast<std::size_t>(std::min(kCopyBytes, end_position - at)));
+    if (const auto got = file.read_at(at, bytes); !got) return std::unexpected(got.error());
+    if (std::ranges::count(bytes, 0) == std::ssize(bytes)) continue;
+    if (!aside) {
+      const auto opened =
+          files.open(concat(directory, '/', offset_name(offset), ".damaged"), OpenMode::kCreate);
+      if (!opened) return std::unexpected(opened.error());
+      aside = *opened;
+      const auto size = aside->size();
+      if (!size) return std::unexpected(size.error());
+      shift = *size - position;
+    }
+    if (auto done = aside->write_at(at + shift, bytes); !done) return done;
+  }
+  return aside ? aside->sync_data() : IoResult<void>();
+}
+
+Buffer filler_batch(std::int64_t from, std::int64_t to, std::int32_t leader_epoch) {
+  records::BatchOptions options;
+  options.base_offset = from;
+  options.leader_epoch = leader_epoch;
+  return records::BatchBuilder(options).build(static_cast<std::int32_t>(to - from - 1));
+}
+
+bool is_filler(const records::BatchView& batch) {
+  return batch.count() == 0 && !batch.has_producer_id() && batch.max_timestamp() == records::kNoTimestamp;
+}
+
+}  // namespace barnabas::storage

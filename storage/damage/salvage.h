@@ -1,0 +1,39 @@
+// Rewrites a segment without its damaged bytes, which move to a file beside the log.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "storage/damage/sound_batches.h"
+#include "storage/log.h"
+
+namespace barnabas::storage {
+
+struct SalvagePlan {
+  std::shared_ptr<Segment> segment;
+  FileRange range;  // the whole file
+  // Damage below this offset is bridged. The segment ends at the first damage above it.
+  std::int64_t synced_offset = 0;
+  // The segment is known to have reached this offset.
+  std::int64_t reached_offset = 0;
+  // The right leader epochs of the synced records; empty if they are unknown.
+  LeaderEpochCache epochs = {};
+  // False if a transaction index is damaged, too. Transactions whose end is unknown are then aborted.
+  bool knows_aborts = true;
+};
+
+// Empty batches take the place of the lost offsets, and the markers of transactions that ended there are
+// written again. Returns false and changes nothing if the log has changed since `view`.
+StorageResult<bool> salvage_segment(Log& log, LogEnvironment& environment, const CleaningView& view,
+                                    const SalvagePlan& plan);
+
+// Appends a range of `file` to "<offset>.damaged" in `directory`, unless it has only zeros.
+IoResult<void> set_aside(FileSystem& files, const std::string& directory, std::int64_t offset, File& file,
+                         std::int64_t position, std::int64_t end_position);
+
+// An empty batch that covers the offsets from `from` to below `to`.
+Buffer filler_batch(std::int64_t from, std::int64_t to, std::int32_t leader_epoch);
+bool is_filler(const records::BatchView& batch);
+
+}  // namespace barnabas::storage

@@ -1,0 +1,53 @@
+#include "storage/damage/segment_check.h"
+
+#include <algorithm>
+#include <cerrno>
+
+#include "common/text.h"
+
+namespace barnabas::storage {
+
+IoResult<SegmentFindings> check_segment(File& file, std::string_view name, const FileRange& range,
+                                        const LeaderEpochCache& epochs, std::int64_t bytes_max,
+                                        std::int64_t offset_max) {
+  SegmentFindings findings;
+  findings.next_offset = range.offset;
+  SoundBatches batches(file, range);
+  while (findings.bytes < bytes_max && findings.next_offset < offset_max) {
+    const auto batch = batches.next();
+    if (!batch && batch.error().code == ENOTSUP) {
+      findings.next_offset = range.end_offset;
+      return findings;
+    }
+    if (!batch) return std::unexpected(batch.error());
+    if (const auto& skipped = batches.skipped())
+      add_damage(findings.damage, {skipped->offset, skipped->end_offset,
+                                   concat(name, " has ", skipped->end_position - skipped->position,
+                                          " damaged bytes at position ", skipped->position)});
+    findings.bytes = batches.end_position() - range.position;
+    if (*batch == nullptr) return findings;
+    findings.next_offset = (*batch)->next_offset();
+    findings.sound_bytes = findings.bytes;
+    if (batches.corrected_epoch(epochs))
+      add_damage(findings.damage,
+                 {(*batch)->base_offset(), (*batch)->base_offset(),
+                  concat(name, " has a wrong leader epoch at position ", batches.position())});
+  }
+  findings.is_complete = false;
+  return findings;
+}
+
+void add_damage(std::optional<Damage>& known, const Damage& found) {
+  if (!known || known->is_cut) known = found;
+  const bool are_empty = known->from == known->to && found.from == found.to;
+  if (found.to > known->to || (found.to == known->to && found.last_from < known->last_from))
+    known->last_from = found.last_from;
+  known->from = std::min(known->from, found.from);
+  known->to = are_empty ? known->from : std::max(known->to, found.to);
+}
+
+void keep_inside(Damage& damage, std::int64_t last_offset) {
+  if (damage.from > last_offset) damage.from = damage.to = damage.last_from = last_offset;
+}
+
+}  // namespace barnabas::storage

@@ -1,0 +1,54 @@
+#include "storage/damage/stored_segment.h"
+
+#include <algorithm>
+
+#include "common/text.h"
+#include "storage/segment.h"
+
+namespace barnabas::storage {
+
+bool StoredSegment::is_resized() const {
+  const Inventory::Listed* listed = inventory == nullptr ? nullptr : inventory->find(base_offset);
+  return listed != nullptr && listed->bytes >= 0 && listed->bytes != bytes;
+}
+
+FileRange StoredSegment::range() const {
+  const std::int64_t limit = base_offset + std::min<std::int64_t>(INT64_MAX - base_offset, 1LL << 31);
+  const bool has_boundary = inventory != nullptr && inventory->start < inventory->end;
+  return {0, bytes, base_offset, next_base.value_or(limit), has_boundary ? inventory->end : INT64_MAX};
+}
+
+std::int64_t StoredSegment::reached_offset() const {
+  if (next_base && *next_base <= synced_offset) return *next_base;
+  return inventory == nullptr ? 0 : inventory->end;
+}
+
+IoResult<SegmentFindings> StoredSegment::check(File& file, const LeaderEpochCache& epochs) const {
+  const std::string name = concat(offset_name(base_offset), ".log");
+  auto findings = check_segment(file, name, range(), epochs, INT64_MAX, synced_offset);
+  if (!findings) return findings;
+  std::optional<Damage>& damage = findings->damage;
+  const std::int64_t end = findings->next_offset, reached = reached_offset();
+  if (damage) {
+    damage->to =
+        std::clamp(damage->to, damage->from, std::max({damage->from, std::min(end, synced_offset), reached}));
+    // Without an inventory, the recovery point may be from before a truncation, so this is a torn end.
+    if (inventory == nullptr && damage->from >= end && synced_offset != INT64_MAX && reached != next_base) {
+      damage.reset();
+      findings->is_complete = false;
+      findings->bytes = findings->sound_bytes;
+    }
+  }
+  // A closed segment of the right size may end early because of a compaction.
+  if (!is_resized() && (inventory == nullptr || reached == next_base || end >= reached)) return findings;
+  if (bytes == 0 || end < reached)
+    add_damage(damage, {end, std::max(end, reached),
+                        bytes == 0 ? concat(name, " is missing or empty")
+                                   : concat(name, " ends at offset ", end, " instead of ", reached)});
+  else if (!damage)
+    damage = Damage{base_offset, base_offset, concat(name, " has another size than it had")};
+  keep_inside(*damage, std::max(reached - 1, base_offset));
+  return findings;
+}
+
+}  // namespace barnabas::storage
