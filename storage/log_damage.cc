@@ -156,7 +156,7 @@ StorageResult<Log::Checked> Log::check(std::int64_t offset, std::int64_t max_byt
   auto findings = check_from(segment, whole, offset, epochs, max_bytes);
   if (!findings && findings.error().is_too_many_files()) return io_failure(findings.error());
   if (!findings) {
-    // One file that nobody has asked for must not take the whole directory offline.
+    // An unreadable segment counts as damage of this log. The log directory stays online.
     if (findings.error().is_not_found()) (void)segment.create_file();
     findings = SegmentFindings{Damage{whole.offset, whole.end_offset, findings.error().to_string()}};
   }

@@ -76,7 +76,7 @@ std::chrono::milliseconds StackAcls::restore(const client::zookeeper::Nodes& nod
     const auto written = nodes.exists(path) == true ? Result<void, client::zookeeper::Error>()
                                                     : client::zookeeper::put_node(nodes, path, data);
     if (written) continue;
-    // After a refusal, the ACLs apply until somebody else writes some.
+    // If ZooKeeper refuses the write, the known ACLs apply until ZooKeeper has other ACLs.
     is_restoring_ = written.error().kind != client::zookeeper::Error::Kind::kRefused;
     had_no_folders_ = true;
     return is_restoring_ ? kUntilRestored : kAfterRefusal;

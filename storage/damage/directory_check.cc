@@ -198,7 +198,7 @@ class LogExamination {
 
     if (!found->is_complete)
       check_unsynced(**file, name, {found->bytes, *size, end, stored.range().end_offset});
-    // A start recovers the segments above the recovery point, and writes their indexes anew.
+    // A start rebuilds the indexes of segments above the recovery point, so they need no check.
     if (next.value_or(INT64_MAX) > settled_) return;
     check_aborts(base, listed);
     if (!damage && *size > 0) check_indexes(**file, {0, *size, base, end});

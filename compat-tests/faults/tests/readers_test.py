@@ -46,7 +46,7 @@ def write_all(node):
 
 
 def stall(node, stack, api, version, request):
-    """Sends a request, and returns when the response has begun. Nobody reads it."""
+    """Sends a request, waits until the response begins, and leaves the response unread."""
     reader = stack.enter_context(socket.socket())
     reader.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
     reader.settimeout(60)
