@@ -25,10 +25,11 @@ include(cmake/folder.cmake)
 
 enable_testing()
 
-# A folder comes after those that it includes. cmake/floors.txt lists what each may include, and a
+# A folder comes after those that it includes. cmake/layers.txt lists what each may include, and a
 # test checks every #include.
-foreach(folder common records protocol network http schemas storage simulation controller security api client
-        client/registry coordinators broker coordinators/simulation admin registry proxy proxy/http tools node apps)
+foreach(folder common records protocol network network/http serde storage storage/simulation controller security
+        dispatch client client/registry coordinators broker coordinators/simulation services services/registry proxy
+        proxy/http tools node apps)
   if(EXISTS ${CMAKE_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()
@@ -41,5 +42,5 @@ if(BARNABAS_COMPAT)
   endforeach()
 endif()
 if(BARNABAS_TESTS)
-  add_subdirectory(tests)
+  add_subdirectory(dev.d/checks)
 endif()

@@ -34,7 +34,7 @@ RUN [ -n "$PREBUILT" ] || bash dev build release barnabas
 COPY --from=context /git .git
 RUN if [ -z "$PREBUILT" ]; then \
       bash dev build release barnabas && mkdir -p build/image \
-      && cp build/release/barnabas build/image/ && packaging/notices.sh >build/image/copyright; fi \
+      && cp build/release/barnabas build/image/ && dev.d/packaging/notices.sh >build/image/copyright; fi \
  && docker/rootfs.sh build/image/barnabas /rootfs \
  && install -D -m 644 build/image/copyright /rootfs/usr/share/doc/barnabas/copyright
 

@@ -6,9 +6,9 @@
 #include <cstdlib>
 #include <thread>
 
-#include "admin/server.h"
 #include "apps/foreign_cluster.h"
 #include "node/admin_token.h"
+#include "services/admin/server.h"
 #include "tools/framework/print.h"
 #include "tools/tools.h"
 

@@ -4,10 +4,10 @@
 #include <future>
 #include <thread>
 
-#include "admin/doctor/report.h"
 #include "apps/foreign_cluster.h"
-#include "http/client.h"
+#include "network/http/client.h"
 #include "security/tls/renewed_tls.h"
+#include "services/doctor/report.h"
 #include "tools/framework/print.h"
 #include "tools/tools.h"
 

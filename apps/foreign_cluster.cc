@@ -1,8 +1,8 @@
 #include "apps/foreign_cluster.h"
 
-#include "admin/api.h"
-#include "admin/cluster/backend.h"
 #include "client/registry/registry_client.h"
+#include "services/admin/api.h"
+#include "services/admin/cluster/backend.h"
 
 namespace barnabas::apps {
 namespace {

@@ -4,9 +4,9 @@
 #include <chrono>
 #include <memory>
 
-#include "admin/backend.h"
-#include "admin/router.h"
 #include "network/blocking_pool.h"
+#include "services/admin/backend.h"
+#include "services/admin/router.h"
 #include "tools/admin/client.h"
 
 namespace barnabas::apps {

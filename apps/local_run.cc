@@ -5,7 +5,7 @@
 #include "common/letter_case.h"
 #include "common/text.h"
 #include "node/address_report.h"
-#include "node/testing/test_controls.h"
+#include "node/test_controls/test_controls.h"
 
 namespace barnabas::apps {
 

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "admin/router.h"
-#include "admin/server.h"
 #include "common/host_port.h"
 #include "common/text.h"
 #include "proxy/proxy.h"
+#include "services/admin/router.h"
+#include "services/admin/server.h"
 
 namespace barnabas::apps {
 namespace {

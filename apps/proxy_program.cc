@@ -7,7 +7,6 @@
 #include <memory>
 #include <vector>
 
-#include "admin/server.h"
 #include "apps/command_line.h"
 #include "apps/proxy_check.h"
 #include "apps/proxy_settings.h"
@@ -18,6 +17,7 @@
 #include "node/open_files.h"
 #include "proxy/http/routes.h"
 #include "proxy/proxy.h"
+#include "services/admin/server.h"
 
 namespace barnabas::apps {
 namespace {

@@ -10,7 +10,7 @@
 #include "common/joined.h"
 #include "common/letter_case.h"
 #include "common/logging.h"
-#include "registry/service.h"
+#include "services/registry/service.h"
 #include "tools/admin/client.h"
 #include "tools/framework/property_options.h"
 

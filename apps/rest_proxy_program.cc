@@ -6,15 +6,15 @@
 #include <cstdlib>
 #include <thread>
 
-#include "admin/cluster/backend.h"
-#include "admin/cluster/cluster.h"
-#include "admin/rest/rest_proxy.h"
 #include "apps/rest_settings.h"
 #include "client/registry/registry_client.h"
 #include "common/joined.h"
 #include "common/letter_case.h"
 #include "common/logging.h"
 #include "node/open_files.h"
+#include "services/admin/cluster/backend.h"
+#include "services/admin/cluster/cluster.h"
+#include "services/rest_proxy/rest_proxy.h"
 #include "tools/admin/client.h"
 #include "tools/framework/property_options.h"
 

@@ -11,9 +11,9 @@
 #include "common/joined.h"
 #include "common/letter_case.h"
 #include "network/socket_address.h"
-#include "schemas/framing.h"
 #include "security/sasl/jaas.h"
 #include "security/tls/renewed_tls.h"
+#include "serde/framing.h"
 #include "tools/admin/zookeeper_brokers.h"
 #include "tools/framework/property_options.h"
 #include "tools/framework/stop_signal.h"
@@ -62,7 +62,7 @@ Result<std::string, admin::Response> user_of(const Passwords& passwords, const s
     std::string given(login.substr(login.find(':') + 1)), wanted = user->second;
     if (wanted.starts_with(kHashed)) {
       wanted = lower_case(wanted.substr(kHashed.size()));
-      given = schemas::guid_text(md5(as_bytes(given)));
+      given = serde::guid_text(md5(as_bytes(given)));
       std::erase(given, '-');
     }
     if (admin::equal_in_constant_time(wanted, given)) return "User:" + user->first;

@@ -1,9 +1,9 @@
 // The settings that Confluent's HTTP services have in common: listeners, TLS, logins and CORS.
 #pragma once
 
-#include "admin/server.h"
 #include "common/properties.h"
 #include "common/scheduler.h"
+#include "services/admin/server.h"
 #include "tools/admin/settings.h"
 
 namespace barnabas::apps {

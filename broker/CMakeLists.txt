@@ -1,2 +1,3 @@
-barnabas_folder(NAME broker NEEDS coordinators api client security controller storage network protocol records common)
-barnabas_fuzzers(broker)
+barnabas_folder(NAME broker NEEDS coordinators dispatch client security controller storage network protocol records
+                common)
+barnabas_fuzzers(broker storage_simulation)

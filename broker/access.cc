@@ -23,7 +23,7 @@ std::int32_t supported_operations(ResourceType type) {
 
 }  // namespace
 
-std::shared_ptr<const Access::Asker> Access::asker_of(const api::RequestContext& context) {
+std::shared_ptr<const Access::Asker> Access::asker_of(const dispatch::RequestContext& context) {
   const security::Subject subject = context.subject();
   return std::make_shared<const Asker>(
       Asker{std::string(subject.principal), std::string(subject.host), subject.request});

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "api/request_context.h"
 #include "controller/image/metadata_image.h"
+#include "dispatch/request_context.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::broker {
@@ -22,7 +22,7 @@ inline constexpr std::string_view kClusterResource = "kafka-cluster";
 // Cheap to copy, also into callbacks on other threads.
 class Access {
  public:
-  explicit Access(const api::RequestContext& context)
+  explicit Access(const dispatch::RequestContext& context)
       : authorizer_(context.authorizer), asker_(authorizer_ == nullptr ? nullptr : asker_of(context)) {}
 
   // False without an authorizer: the client may do everything.
@@ -59,7 +59,7 @@ class Access {
     std::string host;
     std::string_view request;
   };
-  static std::shared_ptr<const Asker> asker_of(const api::RequestContext& context);
+  static std::shared_ptr<const Asker> asker_of(const dispatch::RequestContext& context);
   security::Subject subject() const { return {asker_->principal, asker_->host, asker_->request}; }
   bool allows(Operation operation, ResourceType type, std::string_view name, Audit audit) const {
     return authorizer_ == nullptr || authorizer_->allows(subject(), operation, type, name, audit);

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "api/request_context.h"
 #include "controller/image/registration.h"
+#include "dispatch/request_context.h"
 
 namespace barnabas::broker {
 
@@ -39,7 +39,7 @@ class AdvertisedAddresses {
   // Returns the registered address. For this broker's listeners without an advertised host, returns the local
   // address of the client's connection, which the client can reach unless its port is forwarded.
   Address of(std::int32_t broker_id, const controller::Endpoint& endpoint,
-             const api::ClientConnection& client) const {
+             const dispatch::ClientConnection& client) const {
     const Address registered{endpoint.host, endpoint.port};
     if (broker_id != broker_id_) return registered;
     if (adaptive_ && client.local_port != 0) return {client.local_address, client.local_port};

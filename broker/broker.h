@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "api/dispatcher.h"
 #include "broker/auto_topic_creator.h"
 #include "broker/cluster/membership.h"
 #include "broker/cluster/remote_cluster.h"
@@ -26,6 +25,7 @@
 #include "broker/shared_parts.h"
 #include "client/sender.h"
 #include "coordinators/delivery/share_session.h"
+#include "dispatch/dispatcher.h"
 #include "storage/compaction/log_cleaner.h"
 #include "storage/log_maintenance.h"
 
@@ -60,7 +60,7 @@ class Broker {
   // clean. The listeners must have stopped reading before. Idempotent.
   void stop();
 
-  const api::Dispatcher& dispatcher() const { return dispatcher_; }
+  const dispatch::Dispatcher& dispatcher() const { return dispatcher_; }
   RemoteCluster* remote() const { return remote_.get(); }
   // For requests of the node itself to its cluster; see OwnClient. Also before start(), but not to send.
   std::shared_ptr<client::Sender> own_client() const;
@@ -121,8 +121,8 @@ class Broker {
   FollowerHurry follower_hurry_{environment_.clock};
   TopicMetrics topic_metrics_;
   std::vector<std::shared_ptr<const void>> services_;  // see keep()
-  api::ApiTable apis_;
-  api::Dispatcher dispatcher_;
+  dispatch::ApiTable apis_;
+  dispatch::Dispatcher dispatcher_;
   const std::shared_ptr<OwnClient> own_client_;
   std::unique_ptr<StateMetrics> state_metrics_;
   std::atomic<bool> left_ = false;

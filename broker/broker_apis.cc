@@ -91,7 +91,7 @@ void Broker::add_apis() {
                                    shared_.other_entries);
   add_description_apis(apis_, admin);
   if (!remote_) add_change_apis(apis_, admin);
-  api::ApiTable& own_apis = own_client_->apis() = apis_;
+  dispatch::ApiTable& own_apis = own_client_->apis() = apis_;
   add_own_api_versions(own_apis, metadata_);
   if (remote_) {
     add_forwarded_apis(apis_, remote_->forwarding());

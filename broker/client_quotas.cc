@@ -5,9 +5,9 @@
 #include <optional>
 #include <string_view>
 
-#include "api/facts.h"
-#include "api/request_context.h"
 #include "common/text.h"
+#include "dispatch/facts.h"
+#include "dispatch/request_context.h"
 
 namespace barnabas::broker {
 namespace {
@@ -21,12 +21,12 @@ using std::chrono::milliseconds;
 constexpr std::size_t kShownClients = 1000;
 
 // "alice" of "User:alice".
-std::string_view user_of(const api::RequestContext& context) {
+std::string_view user_of(const dispatch::RequestContext& context) {
   const std::string_view principal = context.client->principal;
   return principal.substr(principal.find(':') + 1);
 }
 
-std::optional<ClientRules::Match> match(const ClientRules& rules, const api::RequestContext& context) {
+std::optional<ClientRules::Match> match(const ClientRules& rules, const dispatch::RequestContext& context) {
   if (rules.empty()) return std::nullopt;
   return rules.find(user_of(context), context.client_id_or_empty());
 }
@@ -46,7 +46,7 @@ void add_rule(ClientRules& rules, const controller::QuotaEntity& entity,
 
 }  // namespace
 
-class ClientQuotas::RequestMeter final : public api::Meter {
+class ClientQuotas::RequestMeter final : public dispatch::Meter {
  public:
   // The quotas that apply to the request: `bytes`, those of `rates`, and `time`.
   RequestMeter(ApiKey key, std::size_t request_bytes, Rates& rates, std::optional<ClientRules::Match> bytes,
@@ -131,10 +131,10 @@ void ClientQuotas::set(const controller::QuotaMap& quotas) {
   addresses_->set(quotas);
 }
 
-std::shared_ptr<api::Meter> ClientQuotas::meter(const api::RequestContext& context,
-                                                std::size_t request_bytes) {
+std::shared_ptr<dispatch::Meter> ClientQuotas::meter(const dispatch::RequestContext& context,
+                                                     std::size_t request_bytes) {
   if (!has_rules_.load(std::memory_order_relaxed)) return nullptr;
-  if (api::facts_of(context.api_key).has_any(api::kInternal | api::kNoQuota)) return nullptr;
+  if (dispatch::facts_of(context.api_key).has_any(dispatch::kInternal | dispatch::kNoQuota)) return nullptr;
   const auto rules = rules_.load();
   std::optional<ClientRules::Match> bytes;
   const bool is_produce = context.api_key == ApiKey::kProduce;
@@ -148,7 +148,8 @@ std::shared_ptr<api::Meter> ClientQuotas::meter(const api::RequestContext& conte
                                         std::move(bytes), time_, std::move(time));
 }
 
-milliseconds ClientQuotas::change_partitions(const api::RequestContext& context, double count, bool refuses) {
+milliseconds ClientQuotas::change_partitions(const dispatch::RequestContext& context, double count,
+                                             bool refuses) {
   if (!has_rules_.load(std::memory_order_relaxed)) return milliseconds(0);
   const auto rules = rules_.load();
   const auto quota = match(rules->changes, context);

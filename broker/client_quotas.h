@@ -5,11 +5,11 @@
 #include <chrono>
 #include <memory>
 
-#include "api/quotas.h"
 #include "broker/address_quotas.h"
 #include "common/clock.h"
 #include "common/metrics.h"
 #include "controller/image/metadata_image.h"
+#include "dispatch/quotas.h"
 #include "security/quotas/client_rules.h"
 #include "security/quotas/limiter.h"
 #include "security/quotas/token_bucket.h"
@@ -18,7 +18,7 @@ namespace barnabas::broker {
 
 // Any thread. While there are no quotas, a request costs one atomic load. Must outlive the replies to all
 // requests.
-class ClientQuotas final : public api::Quotas {
+class ClientQuotas final : public dispatch::Quotas {
  public:
   struct Windows {
     security::SampleWindow clients;     // quota.window.*
@@ -29,8 +29,9 @@ class ClientQuotas final : public api::Quotas {
   // Replaces all quotas. What clients have used before still counts.
   void set(const controller::QuotaMap& quotas);
 
-  std::shared_ptr<api::Meter> meter(const api::RequestContext& context, std::size_t request_bytes) override;
-  std::chrono::milliseconds change_partitions(const api::RequestContext& context, double count,
+  std::shared_ptr<dispatch::Meter> meter(const dispatch::RequestContext& context,
+                                         std::size_t request_bytes) override;
+  std::chrono::milliseconds change_partitions(const dispatch::RequestContext& context, double count,
                                               bool refuses) override;
 
   // For the listeners; can outlive this object.

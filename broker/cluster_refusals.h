@@ -5,9 +5,9 @@
 #include <type_traits>
 #include <utility>
 
-#include "api/reply.h"
 #include "broker/access.h"
 #include "broker/refuse_request.h"
+#include "dispatch/reply.h"
 #include "protocol/messages/alter_client_quotas_request.h"
 #include "protocol/messages/alter_client_quotas_response.h"
 #include "protocol/messages/alter_partition_reassignments_request.h"
@@ -69,7 +69,7 @@ template <Operation kOperation, class... Parameters, void (*kHandler)(Parameters
 struct ClusterGuard<kOperation, kHandler> {
   static void handle(Parameters... parameters) {
     const auto all = std::tie(parameters...);
-    const api::RequestContext& context = std::get<0>(all);
+    const dispatch::RequestContext& context = std::get<0>(all);
     if (context.allows(kOperation, ResourceType::kCluster, kClusterResource))
       return kHandler(std::forward<Parameters>(parameters)...);
     auto& reply = std::get<sizeof...(Parameters) - 1>(all);

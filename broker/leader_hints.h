@@ -6,9 +6,9 @@
 #include <optional>
 #include <string>
 
-#include "api/request_context.h"
 #include "broker/advertised_addresses.h"
 #include "broker/metadata_cache.h"
+#include "dispatch/request_context.h"
 
 namespace barnabas::broker {
 
@@ -22,7 +22,7 @@ class LeaderHints {
   // client can reach. The topic is looked up by id if that is not zero, else by name.
   template <class Response, class Partition>
   void add(Response& response, Partition& partition, const Uuid& topic_id, const std::string& topic,
-           std::int32_t number, const api::ClientConnection& client) const {
+           std::int32_t number, const dispatch::ClientConnection& client) const {
     const auto leader = find(topic_id, topic, number, client);
     if (!leader) return;
     partition.current_leader.leader_id = leader->id;
@@ -46,7 +46,7 @@ class LeaderHints {
   };
 
   std::optional<Leader> find(const Uuid& topic_id, const std::string& name, std::int32_t number,
-                             const api::ClientConnection& client) const {
+                             const dispatch::ClientConnection& client) const {
     const auto image = metadata_.get();
     const auto topic = topic_id.is_zero() ? image->topic(name) : image->topic(topic_id);
     const auto* partition = topic ? topic->partition(number) : nullptr;

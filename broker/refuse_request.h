@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "api/reply.h"
+#include "dispatch/reply.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::broker {
@@ -17,7 +17,7 @@ void mark_refused(At& at, protocol::ErrorCode error) {
 }
 
 template <class Response>
-void refuse_request(api::Reply<Response>& reply, protocol::ErrorCode error) {
+void refuse_request(dispatch::Reply<Response>& reply, protocol::ErrorCode error) {
   Response response;
   mark_refused(response, error);
   reply.send(response);

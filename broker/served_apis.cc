@@ -1,10 +1,14 @@
 // The handlers of all APIs. A row contains the handler and its dependencies. The request, the response and
-// the versions follow from the handler's type. api/facts.h says which handlers are called only if the client
-// may perform an operation on the cluster.
+// the versions follow from the handler's type. dispatch/facts.h says which handlers are called only if the
+// client may perform an operation on the cluster.
 #include "broker/served_apis.h"
 
-#include "api/facts.h"
 #include "broker/cluster_refusals.h"
+#include "broker/controller_apis/broker_lifecycle.h"
+#include "broker/controller_apis/envelope.h"
+#include "broker/controller_apis/metadata_log.h"
+#include "broker/controller_apis/partition_states.h"
+#include "broker/controller_apis/quorum.h"
 #include "broker/handlers/acls.h"
 #include "broker/handlers/add_offsets_to_txn.h"
 #include "broker/handlers/add_partitions_to_txn.h"
@@ -53,25 +57,21 @@
 #include "broker/handlers/unregister_broker.h"
 #include "broker/handlers/update_features.h"
 #include "broker/handlers/user_scram_credentials.h"
-#include "broker/nodes/broker_lifecycle.h"
-#include "broker/nodes/envelope.h"
-#include "broker/nodes/metadata_log.h"
-#include "broker/nodes/partition_states.h"
-#include "broker/nodes/quorum.h"
+#include "dispatch/facts.h"
 
 namespace barnabas::broker {
 namespace {
 
 template <class... Parameters>
-constexpr const api::ApiFacts& facts_of_handler(void (*)(Parameters...)) {
+constexpr const dispatch::ApiFacts& facts_of_handler(void (*)(Parameters...)) {
   using Request = std::tuple_element_t<sizeof...(Parameters) - 2, std::tuple<Parameters...>>;
-  return api::facts_of(std::remove_cvref_t<Request>::kApiKey);
+  return dispatch::facts_of(std::remove_cvref_t<Request>::kApiKey);
 }
 
 template <auto* kHandler, class... Services>
-void serve(api::ApiTable& apis, Services&... services) {
-  constexpr api::ApiFacts kFacts = facts_of_handler(kHandler);
-  if constexpr (kFacts.has_any(api::kGuarded))
+void serve(dispatch::ApiTable& apis, Services&... services) {
+  constexpr dispatch::ApiFacts kFacts = facts_of_handler(kHandler);
+  if constexpr (kFacts.has_any(dispatch::kGuarded))
     apis.serve(guarded<kFacts.cluster.value(), kHandler>, services...);
   else
     apis.serve(kHandler, services...);
@@ -79,7 +79,7 @@ void serve(api::ApiTable& apis, Services&... services) {
 
 }  // namespace
 
-void add_log_apis(api::ApiTable& apis, const LogServices& services) {
+void add_log_apis(dispatch::ApiTable& apis, const LogServices& services) {
   serve<handle_produce>(apis, services.produce);
   serve<handle_fetch>(apis, services.fetch);
   serve<handle_share_fetch>(apis, services.share);
@@ -94,7 +94,7 @@ void add_log_apis(api::ApiTable& apis, const LogServices& services) {
   serve<handle_txn_offset_commit>(apis, services.offsets);
 }
 
-void add_cluster_apis(api::ApiTable& apis, const ClusterServices& services) {
+void add_cluster_apis(dispatch::ApiTable& apis, const ClusterServices& services) {
   serve<handle_metadata>(apis, services.metadata);
   add_config_apis(apis, services.configs);
   serve<handle_list_config_resources>(apis, services.cache);
@@ -102,13 +102,13 @@ void add_cluster_apis(api::ApiTable& apis, const ClusterServices& services) {
   serve<handle_push_telemetry>(apis, services.telemetry);
 }
 
-void add_config_apis(api::ApiTable& apis, const ConfigService& service) {
+void add_config_apis(dispatch::ApiTable& apis, const ConfigService& service) {
   serve<handle_describe_configs>(apis, service);
   serve<handle_alter_configs>(apis, service);
   serve<handle_incremental_alter_configs>(apis, service);
 }
 
-void add_change_apis(api::ApiTable& apis, const AdminService& service) {
+void add_change_apis(dispatch::ApiTable& apis, const AdminService& service) {
   serve<handle_create_topics>(apis, service);
   serve<handle_delete_topics>(apis, service);
   serve<handle_create_partitions>(apis, service);
@@ -129,7 +129,7 @@ void add_change_apis(api::ApiTable& apis, const AdminService& service) {
   serve<handle_expire_delegation_token>(apis, service);
 }
 
-void add_description_apis(api::ApiTable& apis, const AdminService& service) {
+void add_description_apis(dispatch::ApiTable& apis, const AdminService& service) {
   serve<handle_describe_cluster>(apis, service);
   serve<handle_describe_topic_partitions>(apis, service);
   serve<handle_describe_acls>(apis, service);
@@ -138,7 +138,7 @@ void add_description_apis(api::ApiTable& apis, const AdminService& service) {
   serve<handle_describe_delegation_token>(apis, service);
 }
 
-void add_node_apis(api::ApiTable& apis, const NodeService& service) {
+void add_node_apis(dispatch::ApiTable& apis, const NodeService& service) {
   // Unlike the Fetch of consumers
   apis.serve(guarded<Operation::kClusterAction, handle_metadata_fetch>, service);
   serve<handle_fetch_snapshot>(apis, service);
@@ -155,7 +155,7 @@ void add_node_apis(api::ApiTable& apis, const NodeService& service) {
   serve<handle_controller_registration>(apis, service);
 }
 
-void add_group_apis(api::ApiTable& apis, groups::GroupCoordinator& groups, const MetadataCache& metadata,
+void add_group_apis(dispatch::ApiTable& apis, groups::GroupCoordinator& groups, const MetadataCache& metadata,
                     CoordinatorLookup& lookup) {
   serve<handle_find_coordinator>(apis, lookup);
   serve<handle_join_group>(apis, groups);
@@ -172,12 +172,12 @@ void add_group_apis(api::ApiTable& apis, groups::GroupCoordinator& groups, const
   serve<handle_offset_delete>(apis, groups, metadata);
 }
 
-void add_streams_group_apis(api::ApiTable& apis, const StreamsGroupService& service) {
+void add_streams_group_apis(dispatch::ApiTable& apis, const StreamsGroupService& service) {
   serve<handle_streams_group_heartbeat>(apis, service);
   serve<handle_streams_group_describe>(apis, service);
 }
 
-void add_share_group_apis(api::ApiTable& apis, const ShareGroupService& service) {
+void add_share_group_apis(dispatch::ApiTable& apis, const ShareGroupService& service) {
   serve<handle_share_group_heartbeat>(apis, service.groups, service.metadata);
   serve<handle_share_group_describe>(apis, service.groups, service.metadata);
   serve<handle_describe_share_group_offsets>(apis, service);
@@ -185,7 +185,7 @@ void add_share_group_apis(api::ApiTable& apis, const ShareGroupService& service)
   serve<handle_delete_share_group_offsets>(apis, service);
 }
 
-void add_share_state_apis(api::ApiTable& apis, share::Persister& coordinator) {
+void add_share_state_apis(dispatch::ApiTable& apis, share::Persister& coordinator) {
   serve<handle_initialize_share_group_state>(apis, coordinator);
   serve<handle_read_share_group_state>(apis, coordinator);
   serve<handle_write_share_group_state>(apis, coordinator);
@@ -193,7 +193,7 @@ void add_share_state_apis(api::ApiTable& apis, share::Persister& coordinator) {
   serve<handle_read_share_group_state_summary>(apis, coordinator);
 }
 
-void add_transaction_apis(api::ApiTable& apis, const TransactionServices& services) {
+void add_transaction_apis(dispatch::ApiTable& apis, const TransactionServices& services) {
   serve<handle_init_producer_id>(apis, services.producer_ids, services.transactions);
   serve<handle_add_partitions_to_txn>(apis, services.transactions, services.metadata);
   serve<handle_add_offsets_to_txn>(apis, services.transactions, services.groups);
@@ -202,19 +202,19 @@ void add_transaction_apis(api::ApiTable& apis, const TransactionServices& servic
   serve<handle_list_transactions>(apis, services.transactions);
 }
 
-void add_login_apis(api::ApiTable& apis) {
+void add_login_apis(dispatch::ApiTable& apis) {
   serve<handle_sasl_handshake>(apis);
   serve<handle_sasl_authenticate>(apis);
 }
 
-void add_own_api_versions(api::ApiTable& apis, const MetadataCache& metadata) {
+void add_own_api_versions(dispatch::ApiTable& apis, const MetadataCache& metadata) {
   apis.add<protocol::ApiVersionsRequest, protocol::ApiVersionsResponse>(
       [&](const auto& context, auto&& request, auto reply) {
         handle_api_versions(context, apis, *metadata.get(), false, std::move(request), std::move(reply));
       });
 }
 
-void add_api_versions(api::ApiTable& apis, const MetadataCache& metadata, const ClientMetrics& telemetry,
+void add_api_versions(dispatch::ApiTable& apis, const MetadataCache& metadata, const ClientMetrics& telemetry,
                       ClientSoftware& software, UnreachedAddresses& unreached) {
   apis.add<protocol::ApiVersionsRequest, protocol::ApiVersionsResponse>(
       [&](const auto& context, auto&& request, auto reply) {

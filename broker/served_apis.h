@@ -1,7 +1,7 @@
 // The table of served APIs: served_apis.cc has one row for each, by subject.
 #pragma once
 
-#include "api/api_table.h"
+#include "broker/controller_apis/node_service.h"
 #include "broker/handlers/admin_service.h"
 #include "broker/handlers/alter_replica_log_dirs.h"
 #include "broker/handlers/config_service.h"
@@ -15,12 +15,12 @@
 #include "broker/handlers/txn_offset_commit.h"
 #include "broker/handlers/write_txn_markers.h"
 #include "broker/metrics/client_software.h"
-#include "broker/nodes/node_service.h"
 #include "broker/telemetry/client_metrics.h"
 #include "broker/unreached_addresses.h"
 #include "coordinators/share/persister.h"
 #include "coordinators/transactions/producer_ids.h"
 #include "coordinators/transactions/transaction_coordinator.h"
+#include "dispatch/api_table.h"
 #include "storage/log_manager.h"
 
 namespace barnabas::broker {
@@ -51,28 +51,28 @@ struct TransactionServices {
   ProducerIds& producer_ids;
 };
 
-void add_log_apis(api::ApiTable& apis, const LogServices& services);
-void add_cluster_apis(api::ApiTable& apis, const ClusterServices& services);
+void add_log_apis(dispatch::ApiTable& apis, const LogServices& services);
+void add_cluster_apis(dispatch::ApiTable& apis, const ClusterServices& services);
 // What every broker answers from its metadata.
-void add_description_apis(api::ApiTable& apis, const AdminService& service);
-void add_config_apis(api::ApiTable& apis, const ConfigService& service);
+void add_description_apis(dispatch::ApiTable& apis, const AdminService& service);
+void add_config_apis(dispatch::ApiTable& apis, const ConfigService& service);
 // What only the active controller serves.
-void add_change_apis(api::ApiTable& apis, const AdminService& service);
-void add_group_apis(api::ApiTable& apis, groups::GroupCoordinator& groups, const MetadataCache& metadata,
+void add_change_apis(dispatch::ApiTable& apis, const AdminService& service);
+void add_group_apis(dispatch::ApiTable& apis, groups::GroupCoordinator& groups, const MetadataCache& metadata,
                     CoordinatorLookup& lookup);
-void add_streams_group_apis(api::ApiTable& apis, const StreamsGroupService& service);
-void add_share_group_apis(api::ApiTable& apis, const ShareGroupService& service);
+void add_streams_group_apis(dispatch::ApiTable& apis, const StreamsGroupService& service);
+void add_share_group_apis(dispatch::ApiTable& apis, const ShareGroupService& service);
 // For controller listeners.
-void add_node_apis(api::ApiTable& apis, const NodeService& service);
+void add_node_apis(dispatch::ApiTable& apis, const NodeService& service);
 // `coordinator` is the share coordinator of this broker; clients find it with FindCoordinator.
-void add_share_state_apis(api::ApiTable& apis, share::Persister& coordinator);
-void add_transaction_apis(api::ApiTable& apis, const TransactionServices& services);
+void add_share_state_apis(dispatch::ApiTable& apis, share::Persister& coordinator);
+void add_transaction_apis(dispatch::ApiTable& apis, const TransactionServices& services);
 // For every listener.
-void add_login_apis(api::ApiTable& apis);
+void add_login_apis(dispatch::ApiTable& apis);
 // For the node's own requests, which count as no client.
-void add_own_api_versions(api::ApiTable& apis, const MetadataCache& metadata);
+void add_own_api_versions(dispatch::ApiTable& apis, const MetadataCache& metadata);
 // ApiVersions describes the same table to which it is added.
-void add_api_versions(api::ApiTable& apis, const MetadataCache& metadata, const ClientMetrics& telemetry,
+void add_api_versions(dispatch::ApiTable& apis, const MetadataCache& metadata, const ClientMetrics& telemetry,
                       ClientSoftware& software, UnreachedAddresses& unreached);
 
 }  // namespace barnabas::broker

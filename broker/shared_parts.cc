@@ -60,7 +60,7 @@ void SharedParts::note(ClientEvent event) {
   client_events.add(std::move(event));
 }
 
-void SharedParts::add_connection_apis(api::ApiTable& apis, const MetadataCache& features) {
+void SharedParts::add_connection_apis(dispatch::ApiTable& apis, const MetadataCache& features) {
   add_login_apis(apis);
   add_api_versions(apis, features, client_metrics, client_software, unreached);
 }

@@ -6,8 +6,6 @@
 #include <memory>
 #include <string>
 
-#include "api/api_table.h"
-#include "api/request_log.h"
 #include "broker/advertised_addresses.h"
 #include "broker/authorization.h"
 #include "broker/client_quotas.h"
@@ -23,6 +21,8 @@
 #include "common/metrics.h"
 #include "common/random.h"
 #include "controller/controller.h"
+#include "dispatch/api_table.h"
+#include "dispatch/request_log.h"
 #include "network/io_threads.h"
 #include "security/settings.h"
 #include "storage/log_manager.h"
@@ -63,7 +63,7 @@ struct SharedParts {
   // The endpoint that this node registers for an advertised listener.
   controller::Endpoint registered(const ListenerEndpoint& endpoint) const;
   // Adds the APIs that every listener has: logins, and ApiVersions with the features of `features`.
-  void add_connection_apis(api::ApiTable& apis, const MetadataCache& features);
+  void add_connection_apis(dispatch::ApiTable& apis, const MetadataCache& features);
   // Adds the event to `client_events`, with the current time.
   void note(ClientEvent event);
 
@@ -77,7 +77,7 @@ struct SharedParts {
   MetadataCache metadata;  // as the broker role has applied it
   controller::OtherEntries other_entries;
   Authorization authorization;  // by `metadata`
-  api::RequestLog request_log;
+  dispatch::RequestLog request_log;
   RequestMetrics request_metrics;
   QuorumTraffic quorum_traffic;
   ClientQuotas client_quotas;

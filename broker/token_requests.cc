@@ -13,13 +13,13 @@ using protocol::ErrorCode;
 
 // Tokens are only for clients that have proved who they are, and not by another token. Forwarded requests
 // come over the broker's own connection.
-bool may_use_tokens(const api::ClientConnection& client) {
+bool may_use_tokens(const dispatch::ClientConnection& client) {
   if (client.has_token) return false;
   return client.is_forwarded || (client.login != nullptr && client.principal != "User:ANONYMOUS");
 }
 
 template <class Response>
-bool refuse_change(const api::RequestContext& context, api::Reply<Response>& reply) {
+bool refuse_change(const dispatch::RequestContext& context, dispatch::Reply<Response>& reply) {
   if (may_use_tokens(*context.client)) return false;
   Response response;
   response.expiry_timestamp_ms = -1;
@@ -28,8 +28,8 @@ bool refuse_change(const api::RequestContext& context, api::Reply<Response>& rep
   return true;
 }
 
-ErrorCode check(const api::RequestContext& context, const protocol::CreateDelegationTokenRequest& request,
-                const std::string& owner) {
+ErrorCode check(const dispatch::RequestContext& context,
+                const protocol::CreateDelegationTokenRequest& request, const std::string& owner) {
   if (!may_use_tokens(*context.client)) return ErrorCode::kDelegationTokenRequestNotAllowed;
   if (owner != context.client->principal &&
       !context.allows(security::Operation::kCreateTokens, security::ResourceType::kUser, owner))
@@ -41,7 +41,7 @@ ErrorCode check(const api::RequestContext& context, const protocol::CreateDelega
 
 }  // namespace
 
-std::string owner_of(const api::RequestContext& context,
+std::string owner_of(const dispatch::RequestContext& context,
                      const protocol::CreateDelegationTokenRequest& request) {
   if (request.owner_principal_name.value_or("").empty()) return context.client->principal;
   return concat(request.owner_principal_type.value_or(""), ":", *request.owner_principal_name);
@@ -60,8 +60,9 @@ std::pair<std::string, std::string> principal_parts(const std::string& principal
   return {principal.substr(0, colon), principal.substr(colon + 1)};
 }
 
-bool refuse_tokens(const api::RequestContext& context, const protocol::CreateDelegationTokenRequest& request,
-                   api::Reply<protocol::CreateDelegationTokenResponse>& reply) {
+bool refuse_tokens(const dispatch::RequestContext& context,
+                   const protocol::CreateDelegationTokenRequest& request,
+                   dispatch::Reply<protocol::CreateDelegationTokenResponse>& reply) {
   const std::string owner = owner_of(context, request);
   const ErrorCode error = check(context, request, owner);
   if (error == ErrorCode::kNone) return false;
@@ -72,18 +73,18 @@ bool refuse_tokens(const api::RequestContext& context, const protocol::CreateDel
   return true;
 }
 
-bool refuse_tokens(const api::RequestContext& context, const protocol::RenewDelegationTokenRequest&,
-                   api::Reply<protocol::RenewDelegationTokenResponse>& reply) {
+bool refuse_tokens(const dispatch::RequestContext& context, const protocol::RenewDelegationTokenRequest&,
+                   dispatch::Reply<protocol::RenewDelegationTokenResponse>& reply) {
   return refuse_change(context, reply);
 }
 
-bool refuse_tokens(const api::RequestContext& context, const protocol::ExpireDelegationTokenRequest&,
-                   api::Reply<protocol::ExpireDelegationTokenResponse>& reply) {
+bool refuse_tokens(const dispatch::RequestContext& context, const protocol::ExpireDelegationTokenRequest&,
+                   dispatch::Reply<protocol::ExpireDelegationTokenResponse>& reply) {
   return refuse_change(context, reply);
 }
 
-bool refuse_tokens(const api::RequestContext& context, const protocol::DescribeDelegationTokenRequest&,
-                   api::Reply<protocol::DescribeDelegationTokenResponse>& reply) {
+bool refuse_tokens(const dispatch::RequestContext& context, const protocol::DescribeDelegationTokenRequest&,
+                   dispatch::Reply<protocol::DescribeDelegationTokenResponse>& reply) {
   if (may_use_tokens(*context.client)) return false;
   refuse_request(reply, ErrorCode::kDelegationTokenRequestNotAllowed);
   return true;

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "api/reply.h"
-#include "api/request_context.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/create_delegation_token_request.h"
 #include "protocol/messages/create_delegation_token_response.h"
 #include "protocol/messages/describe_delegation_token_request.h"
@@ -19,18 +19,21 @@
 namespace barnabas::broker {
 
 // Each sends the refusal and returns true if the client may not make the request.
-bool refuse_tokens(const api::RequestContext& context, const protocol::CreateDelegationTokenRequest& request,
-                   api::Reply<protocol::CreateDelegationTokenResponse>& reply);
-bool refuse_tokens(const api::RequestContext& context, const protocol::RenewDelegationTokenRequest& request,
-                   api::Reply<protocol::RenewDelegationTokenResponse>& reply);
-bool refuse_tokens(const api::RequestContext& context, const protocol::ExpireDelegationTokenRequest& request,
-                   api::Reply<protocol::ExpireDelegationTokenResponse>& reply);
-bool refuse_tokens(const api::RequestContext& context,
+bool refuse_tokens(const dispatch::RequestContext& context,
+                   const protocol::CreateDelegationTokenRequest& request,
+                   dispatch::Reply<protocol::CreateDelegationTokenResponse>& reply);
+bool refuse_tokens(const dispatch::RequestContext& context,
+                   const protocol::RenewDelegationTokenRequest& request,
+                   dispatch::Reply<protocol::RenewDelegationTokenResponse>& reply);
+bool refuse_tokens(const dispatch::RequestContext& context,
+                   const protocol::ExpireDelegationTokenRequest& request,
+                   dispatch::Reply<protocol::ExpireDelegationTokenResponse>& reply);
+bool refuse_tokens(const dispatch::RequestContext& context,
                    const protocol::DescribeDelegationTokenRequest& request,
-                   api::Reply<protocol::DescribeDelegationTokenResponse>& reply);
+                   dispatch::Reply<protocol::DescribeDelegationTokenResponse>& reply);
 
 // The principal that the token will stand for: the client, unless the request names another one.
-std::string owner_of(const api::RequestContext& context,
+std::string owner_of(const dispatch::RequestContext& context,
                      const protocol::CreateDelegationTokenRequest& request);
 // A response with the names of the owner and the requester, which also refusals have.
 protocol::CreateDelegationTokenResponse response_for(const std::string& owner, const std::string& requester);

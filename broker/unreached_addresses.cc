@@ -14,7 +14,7 @@ const Logger addresses_logger("kafka.server.AdvertisedListeners");
 constexpr std::size_t kMostClients = 64;  // that are watched at a time, and that are reported in total
 constexpr std::size_t kReturns = 3;       // connections without work that show a client which starts over
 
-std::string sentence(const std::string& client_id, const api::ClientConnection& client,
+std::string sentence(const std::string& client_id, const dispatch::ClientConnection& client,
                      const Address& advertised) {
   return concat("Client ", client_id, " at ", client.peer_address, " has connected to ", client.local_address,
                 ":", client.local_port, " and was told to continue at ", advertised.host, ":",
@@ -23,7 +23,7 @@ std::string sentence(const std::string& client_id, const api::ClientConnection& 
                 " in advertised.listeners, or set barnabas.advertise.adaptive=true");
 }
 
-ClientEvent event_of(const std::string& client_id, const api::ClientConnection& client,
+ClientEvent event_of(const std::string& client_id, const dispatch::ClientConnection& client,
                      const Address& advertised) {
   return {
       .kind = ClientEvent::Kind::kMissedAddress,
@@ -36,18 +36,18 @@ ClientEvent event_of(const std::string& client_id, const api::ClientConnection& 
                        " seconds.", client.gone ? " This is normal only if it has ended meanwhile." : "")};
 }
 
-bool is_librdkafka(const api::ClientConnection& client) {
+bool is_librdkafka(const dispatch::ClientConnection& client) {
   return client.software_name.contains("rdkafka") || client.software_name.starts_with("confluent-kafka");
 }
 
-bool has_ended_idle(const std::shared_ptr<api::ClientConnection>& client) {
+bool has_ended_idle(const std::shared_ptr<dispatch::ClientConnection>& client) {
   return client->gone && !client->works;
 }
 
 }  // namespace
 
-void UnreachedAddresses::told(const api::RequestContext& context, const Address& advertised) {
-  const api::ClientConnection& client = *context.client;
+void UnreachedAddresses::told(const dispatch::RequestContext& context, const Address& advertised) {
+  const dispatch::ClientConnection& client = *context.client;
   if (client.works || advertised == Address{client.local_address, client.local_port}) return;
   const bool may_return = note_ && is_librdkafka(client);
   std::uint64_t number = 0;
@@ -79,7 +79,7 @@ void UnreachedAddresses::told(const api::RequestContext& context, const Address&
 }
 
 // The client id does not count: a proxy introduces itself under its own.
-void UnreachedAddresses::connected(const api::RequestContext& context) {
+void UnreachedAddresses::connected(const dispatch::RequestContext& context) {
   if (count_ == 0) return;
   const MutexLock lock(mutex_);
   const std::string& peer = context.client->peer_address;
@@ -91,7 +91,7 @@ void UnreachedAddresses::connected(const api::RequestContext& context) {
 
 void UnreachedAddresses::check(std::uint64_t number) {
   std::optional<Missing> missing;
-  std::shared_ptr<api::ClientConnection> client;
+  std::shared_ptr<dispatch::ClientConnection> client;
   {
     const MutexLock lock(mutex_);
     const auto found = std::ranges::find(missing_, number, &Missing::number);

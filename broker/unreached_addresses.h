@@ -12,11 +12,11 @@
 #include <utility>
 #include <vector>
 
-#include "api/request_context.h"
 #include "broker/advertised_addresses.h"
 #include "common/client_events.h"
 #include "common/mutex.h"
 #include "common/scheduler.h"
+#include "dispatch/request_context.h"
 
 namespace barnabas::broker {
 
@@ -33,21 +33,21 @@ class UnreachedAddresses {
       : scheduler_(scheduler), note_(std::move(note)) {}
 
   // Called when a response with the metadata of named topics sends a client to `advertised`, the only broker.
-  void told(const api::RequestContext& context, const Address& advertised);
+  void told(const dispatch::RequestContext& context, const Address& advertised);
   // Called when a client introduces itself on a connection.
-  void connected(const api::RequestContext& context);
+  void connected(const dispatch::RequestContext& context);
 
  private:
   struct Missing {
     std::uint64_t number = 0;
-    std::weak_ptr<api::ClientConnection> connection;
+    std::weak_ptr<dispatch::ClientConnection> connection;
     std::string client_id;
     std::string peer;
     Address advertised;
     // librdkafka returns to the bootstrap address every two seconds, so its next connections prove nothing
     // yet.
     bool may_return = false;
-    std::vector<std::shared_ptr<api::ClientConnection>> next = {};  // the first ones from that host
+    std::vector<std::shared_ptr<dispatch::ClientConnection>> next = {};  // the first ones from that host
   };
   void check(std::uint64_t number);
 

@@ -21,8 +21,8 @@ endfunction()
 
 # Two thirds of the release build is optimization, mostly of inlined code. Hot targets touch every byte or record, and
 # get the preset's -O2. No record of a Kafka client passes through the cold ones. All other targets are warm.
-set(BARNABAS_HOT_TARGETS network api storage records common)
-set(BARNABAS_COLD_TARGETS admin apps controller node proxy_http registry tools)
+set(BARNABAS_HOT_TARGETS network dispatch storage records common)
+set(BARNABAS_COLD_TARGETS services apps controller node proxy_http services_registry tools)
 set(BARNABAS_OPTIONS_hot "")
 set(BARNABAS_OPTIONS_warm $<$<CXX_COMPILER_ID:Clang>:-Os>)
 set(BARNABAS_OPTIONS_cold $<IF:$<CXX_COMPILER_ID:Clang>,-Oz,-O1>)
@@ -112,6 +112,9 @@ function(barnabas_folder_tests folder)
   include(GoogleTest)
   add_executable(${folder}_tests ${tests})
   target_link_libraries(${folder}_tests PRIVATE ${folder})
+  if(folder MATCHES "^(storage|controller|coordinators|broker|node)$") # their tests run on simulated files
+    target_link_libraries(${folder}_tests PRIVATE storage_simulation)
+  endif()
   barnabas_test_code(${folder}_tests)
   target_link_libraries(${folder}_tests PRIVATE GTest::gtest_main)
   target_precompile_headers(${folder}_tests REUSE_FROM precompiled_tests)

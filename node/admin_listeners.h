@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "admin/server.h"
 #include "broker/configs/config_layers.h"
 #include "broker/configs/listeners.h"
+#include "services/admin/server.h"
 
 namespace barnabas::node {
 

@@ -1,9 +1,9 @@
 #include "node/backend.h"
 
-#include "admin/cluster/backend.h"
 #include "broker/replication/replica_repairs.h"
 #include "common/text.h"
 #include "coordinators/groups/group_coordinator.h"
+#include "services/admin/cluster/backend.h"
 
 namespace barnabas::node {
 namespace {
@@ -26,7 +26,7 @@ admin::cluster::DamagedReplica::State shown_state(broker::ReplicaDamage::State s
 
 class OwnNode final : public admin::cluster::Node {
  public:
-  OwnNode(const node::Node& node, MetricsRegistry& metrics, const api::OpenConnections& connections)
+  OwnNode(const node::Node& node, MetricsRegistry& metrics, const dispatch::OpenConnections& connections)
       : node_(node), metrics_(metrics), connections_(connections) {}
 
   std::int32_t id() const override { return node_.node_id(); }
@@ -78,7 +78,7 @@ class OwnNode final : public admin::cluster::Node {
  private:
   const node::Node& node_;
   MetricsRegistry& metrics_;
-  const api::OpenConnections& connections_;
+  const dispatch::OpenConnections& connections_;
   // A scrape waits briefly for other brokers, and must not queue behind requests that wait for long.
   mutable network::BlockingPool scrapes_{1, "metrics"};
 };
@@ -93,7 +93,7 @@ std::optional<client::Address> first_address(const controller::MetadataImage& im
 }  // namespace
 
 std::unique_ptr<admin::BrokerBackend> make_node_backend(const Node& node, MetricsRegistry& metrics,
-                                                        const api::OpenConnections& connections,
+                                                        const dispatch::OpenConnections& connections,
                                                         network::BlockingPool& waiting,
                                                         std::shared_ptr<client::RegistryClient> schemas) {
   return admin::cluster::make_backend(

@@ -3,11 +3,11 @@
 
 #include <memory>
 
-#include "admin/backend.h"
-#include "api/open_connections.h"
 #include "common/metrics.h"
+#include "dispatch/open_connections.h"
 #include "network/blocking_pool.h"
 #include "node/node.h"
+#include "services/admin/backend.h"
 
 namespace barnabas::client {
 class RegistryClient;
@@ -17,7 +17,7 @@ namespace barnabas::node {
 
 // Call its methods after the broker has started. The arguments outlive the result and its answers.
 std::unique_ptr<admin::BrokerBackend> make_node_backend(
-    const Node& node, MetricsRegistry& metrics, const api::OpenConnections& connections,
+    const Node& node, MetricsRegistry& metrics, const dispatch::OpenConnections& connections,
     network::BlockingPool& waiting, std::shared_ptr<client::RegistryClient> schemas = nullptr);
 
 }  // namespace barnabas::node

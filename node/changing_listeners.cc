@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "api/kafka_frames.h"
 #include "common/logging.h"
 #include "common/text.h"
+#include "dispatch/kafka_frames.h"
 #include "node/listener_security.h"
 #include "node/network_settings.h"
 
@@ -23,7 +23,7 @@ bool have_same_listeners(const broker::ConfigLayers& one, const broker::ConfigLa
 }
 
 struct AddedListener {
-  api::KafkaFrames frames;
+  dispatch::KafkaFrames frames;
   std::unique_ptr<network::Listener> listener;
 };
 
@@ -31,7 +31,8 @@ struct AddedListener {
 
 ChangingListeners::ChangingListeners(broker::LiveConfigs& configs, broker::ListenerSettings fixed,
                                      const Listeners& bound, network::NetworkResources resources,
-                                     security::LoginEnvironment logins, api::OpenConnections& connections)
+                                     security::LoginEnvironment logins,
+                                     dispatch::OpenConnections& connections)
     : configs_(configs),
       fixed_(std::move(fixed)),
       resources_(std::move(resources)),
@@ -50,7 +51,7 @@ ChangingListeners::ChangingListeners(broker::LiveConfigs& configs, broker::Liste
   });
 }
 
-void ChangingListeners::start(const api::Dispatcher& dispatcher, FunctionRef<void()> accept) {
+void ChangingListeners::start(const dispatch::Dispatcher& dispatcher, FunctionRef<void()> accept) {
   const MutexLock lock(applying_);
   dispatcher_ = &dispatcher;
   if (!have_same_listeners(*configs_.static_layers(), *configs_.layers())) apply();

@@ -5,12 +5,12 @@
 #include <string>
 #include <vector>
 
-#include "api/dispatcher.h"
-#include "api/open_connections.h"
 #include "broker/configs/listeners.h"
 #include "broker/configs/live_configs.h"
 #include "common/function_ref.h"
 #include "common/mutex.h"
+#include "dispatch/dispatcher.h"
+#include "dispatch/open_connections.h"
 #include "network/blocking_pool.h"
 #include "network/listener.h"
 #include "security/settings.h"
@@ -28,10 +28,10 @@ class ChangingListeners {
   // controller's. The references, also those in `resources` and `logins`, outlive the object.
   ChangingListeners(broker::LiveConfigs& configs, broker::ListenerSettings fixed, const Listeners& bound,
                     network::NetworkResources resources, security::LoginEnvironment logins,
-                    api::OpenConnections& connections);
+                    dispatch::OpenConnections& connections);
 
   // Applies the stored settings, then calls `accept`, which starts those of `bound`. Later changes follow.
-  void start(const api::Dispatcher& dispatcher, FunctionRef<void()> accept);
+  void start(const dispatch::Dispatcher& dispatcher, FunctionRef<void()> accept);
   // Ends the changes.
   void stop() { worker_.stop(); }
   // Those of the broker and the controller that are open. Any thread.
@@ -54,9 +54,9 @@ class ChangingListeners {
   const broker::ListenerSettings fixed_;
   const network::NetworkResources resources_;
   const security::LoginEnvironment logins_;
-  api::OpenConnections& connections_;
+  dispatch::OpenConnections& connections_;
   Mutex applying_;  // taken before mutex_
-  const api::Dispatcher* dispatcher_ GUARDED_BY(applying_) = nullptr;
+  const dispatch::Dispatcher* dispatcher_ GUARDED_BY(applying_) = nullptr;
   mutable Mutex mutex_;
   std::vector<Open> open_ GUARDED_BY(mutex_);
   network::BlockingPool worker_{1, "listeners"};

@@ -72,9 +72,9 @@ Result<void, std::string> ControllerRole::start(Publish to_broker) {
   return started;
 }
 
-const api::Dispatcher& ControllerRole::serve() {
+const dispatch::Dispatcher& ControllerRole::serve() {
   broker::add_node_apis(apis_, nodes_);
-  api::ApiTable all;
+  dispatch::ApiTable all;
   broker::add_change_apis(all, admin_);
   broker::add_description_apis(all, admin_);
   broker::add_config_apis(all, configs_);

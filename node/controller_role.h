@@ -8,14 +8,14 @@
 #include <optional>
 #include <string>
 
-#include "api/dispatcher.h"
 #include "broker/configs/config_schema.h"
+#include "broker/controller_apis/liveness.h"
+#include "broker/controller_apis/node_service.h"
 #include "broker/handlers/admin_service.h"
 #include "broker/handlers/config_service.h"
-#include "broker/nodes/liveness.h"
-#include "broker/nodes/node_service.h"
 #include "broker/shared_parts.h"
 #include "controller/controller.h"
+#include "dispatch/dispatcher.h"
 #include "node/quorum_search.h"
 #include "node/voter_link.h"
 
@@ -42,7 +42,7 @@ class ControllerRole {
   // Replays the metadata log. `to_broker` gets each image, unless the broker role follows the leader.
   Result<void, std::string> start(Publish to_broker);
   // Returns the dispatcher for the controller listeners, with the APIs that Kafka serves there. Call once.
-  const api::Dispatcher& serve();
+  const dispatch::Dispatcher& serve();
   void stop();
 
   controller::Controller& controller() { return controller_; }
@@ -58,8 +58,8 @@ class ControllerRole {
   broker::BrokerConfigSchema schema_;
   controller::Controller controller_;
   std::optional<VoterLink> voter_link_;  // none if no other controllers are possible
-  api::ApiTable apis_;
-  api::Dispatcher dispatcher_;
+  dispatch::ApiTable apis_;
+  dispatch::Dispatcher dispatcher_;
   std::atomic<bool> was_active_ = false;
   broker::Liveness liveness_;
   const broker::NodeService nodes_;

@@ -4,7 +4,6 @@
 
 #include <utility>
 
-#include "admin/gate.h"
 #include "common/base64.h"
 #include "common/digest.h"
 #include "common/letter_case.h"
@@ -12,6 +11,7 @@
 #include "controller/image/metadata_image.h"
 #include "controller/managers/scram.h"
 #include "security/sasl/scram.h"
+#include "services/admin/gate.h"
 
 namespace barnabas::node {
 namespace {

@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "admin/server.h"
 #include "broker/metadata_cache.h"
 #include "common/bytes.h"
 #include "common/clock.h"
@@ -17,6 +16,7 @@
 #include "common/random.h"
 #include "common/scheduler.h"
 #include "security/listener_login.h"
+#include "services/admin/server.h"
 
 namespace barnabas::node {
 

@@ -5,9 +5,9 @@
 #include <array>
 #include <sstream>
 
-#include "admin/gate.h"
 #include "common/file_reader.h"
 #include "common/text.h"
+#include "services/admin/gate.h"
 
 namespace barnabas::node {
 

@@ -95,7 +95,7 @@ Result<void, std::string> Node::start_metadata(const QuorumPlace& place) {
 }
 
 void Node::serve_controllers() {
-  const api::Dispatcher& served = controller_->serve();
+  const dispatch::Dispatcher& served = controller_->serve();
   if (hooks_.serve_controllers) hooks_.serve_controllers(served);
 }
 
@@ -111,7 +111,7 @@ void Node::stop() {
   shared_.logs.release_locks();
 }
 
-const api::Dispatcher& Node::dispatcher() const {
+const dispatch::Dispatcher& Node::dispatcher() const {
   return broker_->dispatcher();
 }
 

@@ -9,12 +9,12 @@
 #include <optional>
 #include <string>
 
-#include "api/dispatcher.h"
 #include "broker/shared_parts.h"
 #include "broker/token_logins.h"
 #include "client/metadata.h"
 #include "client/sender.h"
 #include "common/mutex.h"
+#include "dispatch/dispatcher.h"
 
 namespace barnabas::broker {
 class Broker;
@@ -35,9 +35,9 @@ struct QuorumPlace;
 struct NodeHooks {
   // Called once, from start(): the controller listeners must serve this dispatcher now. With several
   // controllers, that is before the broker is ready.
-  std::function<void(const api::Dispatcher&)> serve_controllers = {};
+  std::function<void(const dispatch::Dispatcher&)> serve_controllers = {};
   // Called from start() if a new controller waits for a cluster: others that do the same need these APIs.
-  std::function<void(const api::Dispatcher&)> serve_survey = {};
+  std::function<void(const dispatch::Dispatcher&)> serve_survey = {};
   // This node has founded a cluster, but is a voter of an older one. Any thread, and repeatedly.
   std::function<void(const std::string& reason)> found_other_cluster = {};
   controller::Arbiter* arbiter = nullptr;
@@ -73,7 +73,7 @@ class Node {
   const security::Authorizer* authorizer() const { return shared_.authorization.authorizer(); }
 
   // These as in Broker.
-  const api::Dispatcher& dispatcher() const;
+  const dispatch::Dispatcher& dispatcher() const;
   std::shared_ptr<client::Sender> own_client() const;
   const broker::PartitionManager& partitions() const;
   const broker::ReplicaRepairs& repairs() const;
@@ -107,8 +107,8 @@ class Node {
   broker::TokenLogins token_logins_;
   std::unique_ptr<ControllerRole> controller_;  // null until the directories are open
   const std::unique_ptr<broker::Broker> broker_;
-  api::ApiTable survey_apis_;
-  api::Dispatcher survey_dispatcher_;
+  dispatch::ApiTable survey_apis_;
+  dispatch::Dispatcher survey_dispatcher_;
   mutable Mutex trouble_mutex_;
   std::string trouble_ GUARDED_BY(trouble_mutex_);
   bool stopped_ = false;

@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
-#include "admin/server.h"
 #include "broker/configs/config_layers.h"
 #include "broker/configs/listeners.h"
 #include "node/node.h"
-#include "registry/service.h"
+#include "services/admin/server.h"
+#include "services/registry/service.h"
 
 namespace barnabas::node {
 

@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "admin/rest/rest_proxy.h"
-#include "admin/server.h"
 #include "broker/configs/config_layers.h"
 #include "node/node.h"
+#include "services/admin/server.h"
+#include "services/rest_proxy/rest_proxy.h"
 
 namespace barnabas::node {
 

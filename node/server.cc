@@ -4,8 +4,6 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "admin/api.h"
-#include "api/faults/injector.h"
 #include "broker/cluster/peers.h"
 #include "broker/configs/component_settings.h"
 #include "broker/options/all_options.h"
@@ -13,6 +11,7 @@
 #include "common/logging.h"
 #include "common/process_metrics.h"
 #include "common/text.h"
+#include "dispatch/faults/injector.h"
 #include "node/admin_listeners.h"
 #include "node/backend.h"
 #include "node/listener_security.h"
@@ -20,7 +19,8 @@
 #include "node/own_registry.h"
 #include "node/own_rest_proxy.h"
 #include "node/starting_api.h"
-#include "node/testing/kept_endpoint.h"
+#include "node/test_controls/kept_endpoint.h"
+#include "services/admin/api.h"
 #include "storage/posix_file_system.h"
 
 namespace barnabas::node {
@@ -80,7 +80,7 @@ Server::~Server() {
   stop();
 }
 
-void Server::use_test_controls(KeptEndpoint& endpoint, api::Faults& faults) {
+void Server::use_test_controls(KeptEndpoint& endpoint, dispatch::Faults& faults) {
   kept_endpoint_ = &endpoint;
   faults_ = &faults;
   files_ = storage::unsynced_file_system();
@@ -159,7 +159,7 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
 }
 
 // The listeners of controllers follow those of the broker.
-void Server::serve_controllers(const api::Dispatcher& dispatcher) {
+void Server::serve_controllers(const dispatch::Dispatcher& dispatcher) {
   controller_frames_.serve(dispatcher);
   controller_dispatcher_ = &dispatcher;
   accept(endpoints_.broker.size(), listeners_.size());
@@ -180,7 +180,8 @@ void Server::serve_brokers() {
 }
 
 // Chooses the dispatcher for requests of other nodes; null for those of clients.
-const api::Dispatcher* Server::divert(api::ClientConnection& client, std::string_view client_id) const {
+const dispatch::Dispatcher* Server::divert(dispatch::ClientConnection& client,
+                                           std::string_view client_id) const {
   const std::string_view purpose = broker::Peers::purpose_in(client_id);
   if (!shared_listener_ || !broker::Peers::is_for_controllers(purpose))
     return !purpose.empty() && serves_brokers_ ? &node_->dispatcher() : nullptr;
@@ -189,8 +190,8 @@ const api::Dispatcher* Server::divert(api::ClientConnection& client, std::string
   return client.listener == name ? controller_dispatcher_.load() : nullptr;
 }
 
-void Server::serve_survey(const api::Dispatcher& dispatcher) {
-  controller_frames_.divert([this, &dispatcher](api::ClientConnection&, std::string_view id) {
+void Server::serve_survey(const dispatch::Dispatcher& dispatcher) {
+  controller_frames_.divert([this, &dispatcher](dispatch::ClientConnection&, std::string_view id) {
     return controller_dispatcher_ == nullptr && broker::Peers::purpose_in(id) == "start" ? &dispatcher
                                                                                          : nullptr;
   });
@@ -204,7 +205,7 @@ void Server::accept(std::size_t first, std::size_t end) {
 
 Result<void, std::string> Server::open_listeners() {
   if (faults_ != nullptr) {
-    injector_ = std::make_unique<api::FaultInjector>(
+    injector_ = std::make_unique<dispatch::FaultInjector>(
         *faults_, *threads_, [](std::string_view id) { return !broker::Peers::purpose_in(id).empty(); });
     broker_frames_.inject(*injector_);
   }
@@ -220,7 +221,7 @@ Result<void, std::string> Server::open_listeners() {
 
 Result<void, std::string> Server::open_listener(broker::ListenerEndpoint& endpoint,
                                                 std::vector<broker::ListenerEndpoint>& advertised,
-                                                api::KafkaFrames& frames) {
+                                                dispatch::KafkaFrames& frames) {
   network::ListenerOptions options = listener_options(*configs_.layers(), endpoint);
   auto login = secure_listener(configs_, endpoint, login_environment(), options);
   if (!login) return unexpected(std::move(login.error()));

@@ -10,12 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "admin/backend.h"
-#include "admin/router.h"
-#include "admin/server.h"
-#include "api/kafka_frames.h"
 #include "common/options.h"
 #include "common/result.h"
+#include "dispatch/kafka_frames.h"
 #include "network/blocking_pool.h"
 #include "network/io_threads.h"
 #include "network/listener.h"
@@ -28,9 +25,12 @@
 #include "node/open_files.h"
 #include "security/sasl/scram.h"
 #include "security/settings.h"
+#include "services/admin/backend.h"
+#include "services/admin/router.h"
+#include "services/admin/server.h"
 #include "storage/file_system.h"
 
-namespace barnabas::api {
+namespace barnabas::dispatch {
 class Faults;
 }
 namespace barnabas::client {
@@ -62,7 +62,7 @@ class Server {
     found_other_cluster_ = std::move(found);
   }
   // Call before start(). Both outlive the server, which then syncs no file and stops without a grace period.
-  void use_test_controls(KeptEndpoint& endpoint, api::Faults& faults);
+  void use_test_controls(KeptEndpoint& endpoint, dispatch::Faults& faults);
   bool has_test_controls() const { return kept_endpoint_ != nullptr; }
   // As Node::trouble and Node::set_trouble.
   std::string trouble() const { return node_->trouble(); }
@@ -103,9 +103,9 @@ class Server {
 
  private:
   Result<void, std::string> open_listeners();
-  void serve_controllers(const api::Dispatcher& dispatcher);
-  const api::Dispatcher* divert(api::ClientConnection& client, std::string_view client_id) const;
-  void serve_survey(const api::Dispatcher& dispatcher);
+  void serve_controllers(const dispatch::Dispatcher& dispatcher);
+  const dispatch::Dispatcher* divert(dispatch::ClientConnection& client, std::string_view client_id) const;
+  void serve_survey(const dispatch::Dispatcher& dispatcher);
   // Has the listeners from `first` to before `end` accept connections, unless they do.
   void accept(std::size_t first, std::size_t end);
   Result<void, std::string> start_admin();
@@ -118,7 +118,7 @@ class Server {
   void check_user(std::string authorization, admin::UserAnswer answer);
   Result<void, std::string> open_listener(broker::ListenerEndpoint& endpoint,
                                           std::vector<broker::ListenerEndpoint>& advertised,
-                                          api::KafkaFrames& frames);
+                                          dispatch::KafkaFrames& frames);
 
   security::LoginEnvironment login_environment();
   Result<void, std::string> apply_stored_logins();
@@ -136,9 +136,9 @@ class Server {
   std::unique_ptr<network::IoThreads> threads_;
   network::NetworkResources resources_;
   broker::ListenerSettings endpoints_;
-  api::OpenConnections connections_{clock_};
-  api::KafkaFrames broker_frames_;
-  api::KafkaFrames controller_frames_;
+  dispatch::OpenConnections connections_{clock_};
+  dispatch::KafkaFrames broker_frames_;
+  dispatch::KafkaFrames controller_frames_;
   ChangingListeners::Listeners listeners_;  // of the static configuration
   std::unique_ptr<ChangingListeners> changing_;
   std::unique_ptr<ListenerMetrics> listener_metrics_;
@@ -152,9 +152,9 @@ class Server {
   std::unique_ptr<OwnRegistry> registry_;
   std::shared_ptr<client::RegistryClient> schemas_;
   std::unique_ptr<OwnRestProxy> rest_proxy_;
-  std::vector<std::string> admin_addresses_;                             // with the actual ports
-  std::atomic<bool> serves_ = false;                                     // read by the HTTP endpoint
-  std::atomic<const api::Dispatcher*> controller_dispatcher_ = nullptr;  // null until it is served
+  std::vector<std::string> admin_addresses_;                                  // with the actual ports
+  std::atomic<bool> serves_ = false;                                          // read by the HTTP endpoint
+  std::atomic<const dispatch::Dispatcher*> controller_dispatcher_ = nullptr;  // null until it is served
   std::atomic<bool> serves_brokers_ = false;
   std::set<std::size_t> accepting_;
   // The inter-broker listener, if the controller is advertised at its address.
@@ -162,8 +162,8 @@ class Server {
   controller::Arbiter* arbiter_ = nullptr;
   std::function<void(const std::string&)> found_other_cluster_;
   KeptEndpoint* kept_endpoint_ = nullptr;  // in place of `admin_`
-  api::Faults* faults_ = nullptr;
-  std::unique_ptr<api::FaultInjector> injector_;
+  dispatch::Faults* faults_ = nullptr;
+  std::unique_ptr<dispatch::FaultInjector> injector_;
   bool stopped_ = false;
 };
 

@@ -3,7 +3,7 @@
 
 #include <atomic>
 
-#include "admin/router.h"
+#include "services/admin/router.h"
 
 namespace barnabas::node {
 

@@ -1,5 +1,5 @@
 // Constant tables that describe the requests and responses of brokers, for code that treats all APIs alike.
-// The generator writes them beside the codec; api/fields/message.h reads and changes messages with them.
+// The generator writes them beside the codec; dispatch/fields/message.h reads and changes messages with them.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-barnabas_folder(NAME proxy NEEDS client client_registry security api network protocol records common PkgConfig::RE2
+barnabas_folder(NAME proxy NEEDS client client_registry security dispatch network protocol records common PkgConfig::RE2
                 nlohmann_json::nlohmann_json ${YAML_CPP_LIBRARY})
 if(TARGET proxy_tests)
   target_link_libraries(proxy_tests PRIVATE protocol_testing)

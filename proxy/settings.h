@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "api/faults/faults.h"
+#include "dispatch/faults/faults.h"
 #include "network/dialing.h"
 #include "proxy/address.h"
 #include "proxy/broker_names.h"
@@ -46,7 +46,7 @@ struct ClusterSettings {
   network::Dialing dialing = {};  // the way to the brokers
   // Which files the proxy uses instead of upstream_security for which clients; empty: that one for all.
   std::vector<IdentityRule> upstream_identities = {};
-  std::vector<api::FaultRule> faults = {};
+  std::vector<dispatch::FaultRule> faults = {};
   FilterSettings filters = {};  // what clients see of the cluster, and what they may do with it
   bool trace = false;           // logs each request
   std::vector<Address> compare_with =

@@ -45,7 +45,7 @@ std::string set_upstream_identities(ProxySettings&, ClusterSettings* cluster, st
 }
 
 std::string set_faults(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
-  return set_rules(cluster->faults, text, api::parse_fault);
+  return set_rules(cluster->faults, text, dispatch::parse_fault);
 }
 
 std::string set_prefix(ProxySettings&, ClusterSettings* cluster, std::string_view text) {

@@ -46,8 +46,8 @@ class VirtualCluster {
   const BrokerDirectory& brokers() const { return brokers_; }
   const RelayMetrics& metrics() const { return metrics_; }
   const LiveConnections& connections() const { return connections_; }
-  api::Faults& faults() { return faults_; }
-  const api::Faults& faults() const { return faults_; }
+  dispatch::Faults& faults() { return faults_; }
+  const dispatch::Faults& faults() const { return faults_; }
   FilterChain& filters() { return filters_; }
   const FilterChain& filters() const { return filters_; }
   // Begins or ends the trace.
@@ -82,7 +82,7 @@ class VirtualCluster {
   const network::ListenerOptions options_;
   RelayMetrics metrics_;
   LiveConnections connections_;
-  api::Faults faults_;
+  dispatch::Faults faults_;
   std::atomic<bool> traces_;
   FilterChain filters_;
   BrokerDirectory brokers_;

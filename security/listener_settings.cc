@@ -5,7 +5,7 @@
 #include "common/letter_case.h"
 #include "common/logging.h"
 #include "common/text.h"
-#include "http/urls.h"
+#include "network/http/urls.h"
 #include "security/oauth/document.h"
 #include "security/oauth/key_set.h"
 #include "security/oauth/token.h"

@@ -1,6 +1,6 @@
 // The interface for all file access of the storage layer. The broker uses the POSIX implementation. Tests use
-// simulated files (simulation/simulated_file_system.h), which lose unsynced data in a crash and can fail at
-// any operation.
+// simulated files (storage/simulation/simulated_file_system.h), which lose unsynced data in a crash and can
+// fail at any operation.
 #pragma once
 
 #include <cstdint>

@@ -5,7 +5,7 @@
 #include <cstdlib>
 
 #include "common/logging.h"
-#include "schemas/schema.h"
+#include "serde/schema.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/failure.h"
 #include "tools/framework/print.h"
@@ -17,7 +17,7 @@ namespace {
 int run_class(Arguments arguments);
 
 // Confluent's tools for schemas are Kafka's console tools with another class for their lines.
-template <schemas::Format kFormat, bool kProduces>
+template <serde::Format kFormat, bool kProduces>
 int run_with_schemas(Arguments arguments) {
   constexpr const char* kClasses[] = {"Avro", "Protobuf", "JsonSchema"};
   std::vector<std::string> all(arguments.begin(), arguments.end());
@@ -77,27 +77,27 @@ constexpr std::array kTools{
     Tool{"avro-console-producer",
          {},
          "write lines of JSON as records with Avro",
-         run_with_schemas<schemas::Format::kAvro, true>},
+         run_with_schemas<serde::Format::kAvro, true>},
     Tool{"avro-console-consumer",
          {},
          "print records with Avro as JSON",
-         run_with_schemas<schemas::Format::kAvro, false>},
+         run_with_schemas<serde::Format::kAvro, false>},
     Tool{"protobuf-console-producer",
          {},
          "write lines of JSON as records with Protobuf",
-         run_with_schemas<schemas::Format::kProtobuf, true>},
+         run_with_schemas<serde::Format::kProtobuf, true>},
     Tool{"protobuf-console-consumer",
          {},
          "print records with Protobuf as JSON",
-         run_with_schemas<schemas::Format::kProtobuf, false>},
+         run_with_schemas<serde::Format::kProtobuf, false>},
     Tool{"json-schema-console-producer",
          {},
          "write lines of JSON as records with JSON Schema",
-         run_with_schemas<schemas::Format::kJson, true>},
+         run_with_schemas<serde::Format::kJson, true>},
     Tool{"json-schema-console-consumer",
          {},
          "print records with JSON Schema as JSON",
-         run_with_schemas<schemas::Format::kJson, false>},
+         run_with_schemas<serde::Format::kJson, false>},
     Tool{"run-class", {}, "run the tool that belongs to one of Kafka's Java classes", run_class},
 };
 

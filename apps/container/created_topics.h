@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "admin/model.h"
 #include "common/result.h"
+#include "services/admin/model.h"
 
 namespace barnabas::apps {
 

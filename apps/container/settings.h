@@ -6,13 +6,13 @@
 #include <string>
 #include <vector>
 
-#include "admin/model.h"
 #include "apps/container/security.h"
 #include "apps/container/variables.h"
 #include "broker/configs/config_layers.h"
 #include "common/logging.h"
 #include "common/options.h"
 #include "common/result.h"
+#include "services/admin/model.h"
 
 namespace barnabas::apps {
 

@@ -6,10 +6,10 @@
 #include <string_view>
 #include <vector>
 
-#include "admin/router.h"
-#include "admin/server.h"
 #include "node/tests/running_server.h"
 #include "proxy/proxy.h"
+#include "services/admin/router.h"
+#include "services/admin/server.h"
 
 namespace barnabas::apps {
 

@@ -6,9 +6,9 @@
 #include <string_view>
 #include <utility>
 
-#include "api/facts.h"
 #include "broker/token_requests.h"
 #include "common/text.h"
+#include "dispatch/facts.h"
 #include "protocol/messages/alter_client_quotas_request.h"
 #include "protocol/messages/alter_client_quotas_response.h"
 #include "protocol/messages/alter_partition_reassignments_request.h"
@@ -44,7 +44,7 @@ using protocol::ErrorCode;
 constexpr std::chrono::milliseconds kForwardTimeout(30'000);
 
 // The client's principal, after a version.
-Buffer principal_bytes(const api::ClientConnection& client) {
+Buffer principal_bytes(const dispatch::ClientConnection& client) {
   const std::string_view principal = client.principal;
   const auto colon = principal.find(':');
   protocol::DefaultPrincipalData data;
@@ -64,7 +64,7 @@ Buffer address_bytes(const std::string& address) {
   return {127, 0, 0, 1};
 }
 
-void forward(ControllerClient& client, const api::RequestContext& context, api::RawReply reply) {
+void forward(ControllerClient& client, const dispatch::RequestContext& context, dispatch::RawReply reply) {
   protocol::EnvelopeRequest envelope;
   envelope.request_data.assign(context.frame.view.begin(), context.frame.view.end());
   envelope.request_principal = principal_bytes(*context.client);
@@ -83,17 +83,17 @@ void forward(ControllerClient& client, const api::RequestContext& context, api::
 
 // The controller does not see how the client is connected.
 template <class Request, class Response>
-void add_token_api(api::ApiTable& apis, ControllerClient& client) {
-  apis.add<Request, Response>(
-      [&client](const api::RequestContext& context, const Request& request, api::Reply<Response> reply) {
-        if (!refuse_tokens(context, request, reply)) forward(client, context, std::move(reply).take());
-      });
+void add_token_api(dispatch::ApiTable& apis, ControllerClient& client) {
+  apis.add<Request, Response>([&client](const dispatch::RequestContext& context, const Request& request,
+                                        dispatch::Reply<Response> reply) {
+    if (!refuse_tokens(context, request, reply)) forward(client, context, std::move(reply).take());
+  });
 }
 
 template <class Request, class Response>
-void add_own_api(api::ApiTable& apis, ControllerClient& client) {
+void add_own_api(dispatch::ApiTable& apis, ControllerClient& client) {
   apis.add<Request, Response>(
-      [&client](const api::RequestContext& context, Request&& request, api::Reply<Response> reply) {
+      [&client](const dispatch::RequestContext& context, Request&& request, dispatch::Reply<Response> reply) {
         auto answered = [reply = std::move(reply)](Result<Response, client::Error> response) mutable {
           if (response) return reply.send(*response);
           reply.close(concat("the controller does not answer: ", response.error().to_string()));
@@ -104,7 +104,7 @@ void add_own_api(api::ApiTable& apis, ControllerClient& client) {
 
 }  // namespace
 
-void add_own_change_apis(api::ApiTable& apis, ControllerClient& client) {
+void add_own_change_apis(dispatch::ApiTable& apis, ControllerClient& client) {
   add_own_api<protocol::CreateTopicsRequest, protocol::CreateTopicsResponse>(apis, client);
   add_own_api<protocol::DeleteTopicsRequest, protocol::DeleteTopicsResponse>(apis, client);
   add_own_api<protocol::CreatePartitionsRequest, protocol::CreatePartitionsResponse>(apis, client);
@@ -120,10 +120,10 @@ void add_own_change_apis(api::ApiTable& apis, ControllerClient& client) {
   add_own_api<protocol::UpdateFeaturesRequest, protocol::UpdateFeaturesResponse>(apis, client);
 }
 
-void add_forwarded_apis(api::ApiTable& apis, ControllerClient& client) {
-  for (const api::ApiFacts& facts : api::facts_table::kRows)
-    if (facts.has_any(api::kRelayed))
-      apis.relay(facts.key, [&client](const api::RequestContext& context, api::RawReply reply) {
+void add_forwarded_apis(dispatch::ApiTable& apis, ControllerClient& client) {
+  for (const dispatch::ApiFacts& facts : dispatch::facts_table::kRows)
+    if (facts.has_any(dispatch::kRelayed))
+      apis.relay(facts.key, [&client](const dispatch::RequestContext& context, dispatch::RawReply reply) {
         forward(client, context, std::move(reply));
       });
   add_token_api<protocol::CreateDelegationTokenRequest, protocol::CreateDelegationTokenResponse>(apis,

@@ -1,17 +1,17 @@
 // Forwards changes of the cluster to the active controller (KIP-590).
 #pragma once
 
-#include "api/api_table.h"
 #include "broker/cluster/controller_client.h"
+#include "dispatch/api_table.h"
 
 namespace barnabas::broker {
 
 // Adds the APIs that only the controller serves. It gets the client's request as it came, with the client's
 // name and address, and makes the response. `client` must outlive the table's last request.
-void add_forwarded_apis(api::ApiTable& apis, ControllerClient& client);
+void add_forwarded_apis(dispatch::ApiTable& apis, ControllerClient& client);
 
 // Adds the changes of topics and ACLs for requests of this node itself. They go to the controller without an
 // envelope, and so with the rights of the broker.
-void add_own_change_apis(api::ApiTable& apis, ControllerClient& client);
+void add_own_change_apis(dispatch::ApiTable& apis, ControllerClient& client);
 
 }  // namespace barnabas::broker

@@ -49,7 +49,7 @@ bool OwnClient::is_stopped() {
 
 void OwnClient::send_here(std::unique_ptr<client::Call> call) {
   const protocol::ApiInfo& api = call->api();
-  const api::ServedApi* served = apis_.find(static_cast<std::int16_t>(api.key));
+  const dispatch::ServedApi* served = apis_.find(static_cast<std::int16_t>(api.key));
   if (served == nullptr)
     return call->fail({client::Error::Kind::kUnsupportedVersion, concat("the node lacks ", api.name)});
   const std::int16_t version = std::min(served->max_version, call->options().max_version);
@@ -62,7 +62,7 @@ void OwnClient::send_here(std::unique_ptr<client::Call> call) {
   if (writer.failed())
     return call->fail({client::Error::Kind::kUnsupportedVersion, concat(api.name, ": ", writer.error())});
 
-  auto asker = std::make_shared<api::ClientConnection>();
+  auto asker = std::make_shared<dispatch::ClientConnection>();
   ReleasableLock lock(mutex_);
   if (stopped_) {
     lock.unlock();
@@ -76,7 +76,7 @@ void OwnClient::send_here(std::unique_ptr<client::Call> call) {
   });
 }
 
-void OwnClient::dispatch(std::uint64_t id, std::shared_ptr<api::ClientConnection> asker, Buffer frame) {
+void OwnClient::dispatch(std::uint64_t id, std::shared_ptr<dispatch::ClientConnection> asker, Buffer frame) {
   if (is_stopped()) return;
   asker->listener = listener();
   asker->peer_address = asker->local_address = "127.0.0.1";

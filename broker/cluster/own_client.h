@@ -6,10 +6,10 @@
 #include <memory>
 #include <string>
 
-#include "api/dispatcher.h"
 #include "broker/cluster/peers.h"
 #include "client/sender.h"
 #include "common/mutex.h"
+#include "dispatch/dispatcher.h"
 #include "network/response_slot.h"
 
 namespace barnabas::broker {
@@ -26,7 +26,7 @@ class OwnClient final : public client::Sender,
             PeerListener listener, std::int32_t own_id);
 
   // Fill it before the first request.
-  api::ApiTable& apis() { return apis_; }
+  dispatch::ApiTable& apis() { return apis_; }
 
   void send(client::Target target, std::unique_ptr<client::Call> call) override;
   void after(std::chrono::milliseconds delay, client::Callback<void> done) override;
@@ -38,12 +38,12 @@ class OwnClient final : public client::Sender,
   struct Waiting {
     std::unique_ptr<client::Call> call;
     std::int16_t version = 0;
-    std::shared_ptr<api::ClientConnection> asker;  // is gone after stop(), as a closed connection is
+    std::shared_ptr<dispatch::ClientConnection> asker;  // is gone after stop(), as a closed connection is
   };
 
   bool is_stopped();
   void send_here(std::unique_ptr<client::Call> call);
-  void dispatch(std::uint64_t id, std::shared_ptr<api::ClientConnection> asker, Buffer frame);
+  void dispatch(std::uint64_t id, std::shared_ptr<dispatch::ClientConnection> asker, Buffer frame);
   std::string listener() const;
   void complete(std::uint64_t id, network::ResponseOutcome outcome) override;
 
@@ -52,8 +52,8 @@ class OwnClient final : public client::Sender,
   const std::string inter_broker_name_;
   const std::int32_t own_id_;
   Peers peers_;
-  api::ApiTable apis_;
-  const api::Dispatcher dispatcher_;
+  dispatch::ApiTable apis_;
+  const dispatch::Dispatcher dispatcher_;
   Mutex mutex_;
   std::map<std::uint64_t, Waiting> waiting_ GUARDED_BY(mutex_);
   std::uint64_t next_id_ GUARDED_BY(mutex_) = 0;

@@ -165,7 +165,7 @@ bool ParkedFetch::look(bool now) {
 }
 
 void ParkedFetch::answer(FetchPass&& pass) {
-  api::Reply<FetchResponse> reply = std::move(*reply_);
+  dispatch::Reply<FetchResponse> reply = std::move(*reply_);
   stop_waiting();
   if (reply.charge(static_cast<std::size_t>(pass.bytes)).count() > 0) return reply.send(empty_response());
   reply.send(response(std::move(pass)));

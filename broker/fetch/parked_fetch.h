@@ -4,12 +4,12 @@
 #include <memory>
 #include <optional>
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "broker/fetch/fetch_plan.h"
 #include "broker/fetch/fetch_reader.h"
 #include "broker/fetch/fetch_service.h"
 #include "common/mutex.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/fetch_response.h"
 
 namespace barnabas::broker {
@@ -26,7 +26,8 @@ class ParkedFetch final : public DataWatcher, public std::enable_shared_from_thi
     bool wants_leaders = false;  // in errors (KIP-951)
   };
   ParkedFetch(FetchService& service, FetchPlan plan, const Wants& wants,
-              std::shared_ptr<const api::ClientConnection> client, api::Reply<protocol::FetchResponse> reply)
+              std::shared_ptr<const dispatch::ClientConnection> client,
+              dispatch::Reply<protocol::FetchResponse> reply)
       : service_(service),
         plan_(std::move(plan)),
         wants_(wants),
@@ -66,10 +67,11 @@ class ParkedFetch final : public DataWatcher, public std::enable_shared_from_thi
   FetchService& service_;
   FetchPlan plan_ GUARDED_BY(mutex_);
   const Wants wants_;
-  const std::shared_ptr<const api::ClientConnection> client_;
+  const std::shared_ptr<const dispatch::ClientConnection> client_;
   Mutex mutex_;
   std::int32_t left_ms_ GUARDED_BY(mutex_);  // remaining wait time after the current timer expires
-  std::optional<api::Reply<protocol::FetchResponse>> reply_ GUARDED_BY(mutex_);  // empty after the response
+  std::optional<dispatch::Reply<protocol::FetchResponse>> reply_
+      GUARDED_BY(mutex_);  // empty after the response
   TimerId timer_ GUARDED_BY(mutex_) = 0;
   bool may_block_ GUARDED_BY(mutex_) = false;
   bool waits_ GUARDED_BY(mutex_) = false;

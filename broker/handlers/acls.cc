@@ -94,8 +94,9 @@ void add_deleted(DeleteAclsResponse& response, controller::DeletedAcls&& deleted
 
 }  // namespace
 
-void handle_describe_acls(const api::RequestContext&, const AdminService& service,
-                          protocol::DescribeAclsRequest&& request, api::Reply<DescribeAclsResponse> reply) {
+void handle_describe_acls(const dispatch::RequestContext&, const AdminService& service,
+                          protocol::DescribeAclsRequest&& request,
+                          dispatch::Reply<DescribeAclsResponse> reply) {
   DescribeAclsResponse response;
   const AclFilter filter = filter_of(std::move(request));
   if (disabled(service)) {
@@ -108,8 +109,8 @@ void handle_describe_acls(const api::RequestContext&, const AdminService& servic
   reply.send(response);
 }
 
-void handle_create_acls(const api::RequestContext&, const AdminService& service,
-                        protocol::CreateAclsRequest&& request, api::Reply<CreateAclsResponse> reply) {
+void handle_create_acls(const dispatch::RequestContext&, const AdminService& service,
+                        protocol::CreateAclsRequest&& request, dispatch::Reply<CreateAclsResponse> reply) {
   auto answer = [reply = std::move(reply)](const std::vector<ApiError>& errors) mutable {
     CreateAclsResponse response;
     for (const ApiError& error : errors) {
@@ -124,8 +125,8 @@ void handle_create_acls(const api::RequestContext&, const AdminService& service,
   service.controller.create_acls(std::move(entries), std::move(answer));
 }
 
-void handle_delete_acls(const api::RequestContext&, const AdminService& service,
-                        protocol::DeleteAclsRequest&& request, api::Reply<DeleteAclsResponse> reply) {
+void handle_delete_acls(const dispatch::RequestContext&, const AdminService& service,
+                        protocol::DeleteAclsRequest&& request, dispatch::Reply<DeleteAclsResponse> reply) {
   auto answer = [reply = std::move(reply)](std::vector<controller::DeletedAcls> all) mutable {
     DeleteAclsResponse response;
     for (auto& deleted : all) add_deleted(response, std::move(deleted));

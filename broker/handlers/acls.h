@@ -2,9 +2,9 @@
 // authorizer the error is SECURITY_DISABLED.
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "broker/handlers/admin_service.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/create_acls_request.h"
 #include "protocol/messages/create_acls_response.h"
 #include "protocol/messages/delete_acls_request.h"
@@ -14,14 +14,14 @@
 
 namespace barnabas::broker {
 
-void handle_describe_acls(const api::RequestContext& context, const AdminService& service,
+void handle_describe_acls(const dispatch::RequestContext& context, const AdminService& service,
                           protocol::DescribeAclsRequest&& request,
-                          api::Reply<protocol::DescribeAclsResponse> reply);
-void handle_create_acls(const api::RequestContext& context, const AdminService& service,
+                          dispatch::Reply<protocol::DescribeAclsResponse> reply);
+void handle_create_acls(const dispatch::RequestContext& context, const AdminService& service,
                         protocol::CreateAclsRequest&& request,
-                        api::Reply<protocol::CreateAclsResponse> reply);
-void handle_delete_acls(const api::RequestContext& context, const AdminService& service,
+                        dispatch::Reply<protocol::CreateAclsResponse> reply);
+void handle_delete_acls(const dispatch::RequestContext& context, const AdminService& service,
                         protocol::DeleteAclsRequest&& request,
-                        api::Reply<protocol::DeleteAclsResponse> reply);
+                        dispatch::Reply<protocol::DeleteAclsResponse> reply);
 
 }  // namespace barnabas::broker

@@ -12,11 +12,11 @@ constexpr std::int16_t kFirstAddOffsetsWithFencing = 2;
 
 }  // namespace
 
-void handle_add_offsets_to_txn(const api::RequestContext& context,
+void handle_add_offsets_to_txn(const dispatch::RequestContext& context,
                                transactions::TransactionCoordinator& coordinator,
                                const groups::GroupCoordinator& groups,
                                protocol::AddOffsetsToTxnRequest&& request,
-                               api::Reply<protocol::AddOffsetsToTxnResponse> reply) {
+                               dispatch::Reply<protocol::AddOffsetsToTxnResponse> reply) {
   const Access access(context);
   if (!access.allows_transaction(Operation::kWrite, request.transactional_id))
     return refuse_request(reply, protocol::ErrorCode::kTransactionalIdAuthorizationFailed);

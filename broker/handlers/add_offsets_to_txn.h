@@ -1,19 +1,19 @@
 // AddOffsetsToTxn (25): adds a group's partition of __consumer_offsets to a transaction.
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "coordinators/groups/group_coordinator.h"
 #include "coordinators/transactions/transaction_coordinator.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/add_offsets_to_txn_request.h"
 #include "protocol/messages/add_offsets_to_txn_response.h"
 
 namespace barnabas::broker {
 
-void handle_add_offsets_to_txn(const api::RequestContext& context,
+void handle_add_offsets_to_txn(const dispatch::RequestContext& context,
                                transactions::TransactionCoordinator& coordinator,
                                const groups::GroupCoordinator& groups,
                                protocol::AddOffsetsToTxnRequest&& request,
-                               api::Reply<protocol::AddOffsetsToTxnResponse> reply);
+                               dispatch::Reply<protocol::AddOffsetsToTxnResponse> reply);
 
 }  // namespace barnabas::broker

@@ -114,10 +114,10 @@ AddPartitionsToTxnResponse response_of(std::vector<Asked>&& asked, std::int16_t 
 
 }  // namespace
 
-void handle_add_partitions_to_txn(const api::RequestContext& context,
+void handle_add_partitions_to_txn(const dispatch::RequestContext& context,
                                   transactions::TransactionCoordinator& coordinator,
                                   const MetadataCache& metadata, AddPartitionsToTxnRequest&& request,
-                                  api::Reply<AddPartitionsToTxnResponse> reply) {
+                                  dispatch::Reply<AddPartitionsToTxnResponse> reply) {
   const std::int16_t version = context.api_version;
   const Access access(context);
   const bool is_broker = version >= kFirstVersionOfBrokers;

@@ -7,9 +7,9 @@
 
 namespace barnabas::broker {
 
-void handle_alter_client_quotas(const api::RequestContext&, const AdminService& service,
+void handle_alter_client_quotas(const dispatch::RequestContext&, const AdminService& service,
                                 protocol::AlterClientQuotasRequest&& request,
-                                api::Reply<protocol::AlterClientQuotasResponse> reply) {
+                                dispatch::Reply<protocol::AlterClientQuotasResponse> reply) {
   controller::AlterQuotasCommand command;
   command.validate_only = request.validate_only;
   protocol::AlterClientQuotasResponse response;

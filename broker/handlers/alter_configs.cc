@@ -236,7 +236,7 @@ void take_outcomes(std::vector<Alteration>& alterations, std::vector<controller:
 
 template <class Response>
 void alter(const Access& access, const ConfigService& service, std::vector<Alteration> alterations,
-           bool replace, bool validate_only, api::Reply<Response> reply) {
+           bool replace, bool validate_only, dispatch::Reply<Response> reply) {
   refuse_repeated(alterations);
   controller::AlterConfigsCommand command;
   command.replace = replace;
@@ -268,9 +268,9 @@ Alteration begin_alteration(const Resource& resource) {
 
 }  // namespace
 
-void handle_alter_configs(const api::RequestContext& context, const ConfigService& service,
+void handle_alter_configs(const dispatch::RequestContext& context, const ConfigService& service,
                           protocol::AlterConfigsRequest&& request,
-                          api::Reply<protocol::AlterConfigsResponse> reply) {
+                          dispatch::Reply<protocol::AlterConfigsResponse> reply) {
   std::vector<Alteration> alterations;
   for (auto& resource : request.resources) {
     Alteration& alteration = alterations.emplace_back(begin_alteration(resource));
@@ -282,9 +282,9 @@ void handle_alter_configs(const api::RequestContext& context, const ConfigServic
   alter(Access(context), service, std::move(alterations), true, request.validate_only, std::move(reply));
 }
 
-void handle_incremental_alter_configs(const api::RequestContext& context, const ConfigService& service,
+void handle_incremental_alter_configs(const dispatch::RequestContext& context, const ConfigService& service,
                                       protocol::IncrementalAlterConfigsRequest&& request,
-                                      api::Reply<protocol::IncrementalAlterConfigsResponse> reply) {
+                                      dispatch::Reply<protocol::IncrementalAlterConfigsResponse> reply) {
   constexpr std::int8_t kLastOperation = static_cast<std::int8_t>(ConfigOperation::kSubtract);
   std::vector<Alteration> alterations;
   for (auto& resource : request.resources) {

@@ -56,9 +56,9 @@ protocol::AlterReplicaLogDirsResponse move_all(const ReplicaMoveService& service
 }  // namespace
 
 // Creates files, so not on the connection's thread.
-void handle_alter_replica_log_dirs(const api::RequestContext&, const ReplicaMoveService& service,
+void handle_alter_replica_log_dirs(const dispatch::RequestContext&, const ReplicaMoveService& service,
                                    protocol::AlterReplicaLogDirsRequest&& request,
-                                   api::Reply<protocol::AlterReplicaLogDirsResponse> reply) {
+                                   dispatch::Reply<protocol::AlterReplicaLogDirsResponse> reply) {
   service.scheduler.run_blocking(
       [&service, request = std::move(request), reply = std::move(reply)]() mutable {
         reply.send(move_all(service, request));

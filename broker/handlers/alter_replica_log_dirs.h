@@ -1,11 +1,11 @@
 // AlterReplicaLogDirs (34): moves replicas to other log directories of this broker (KIP-113).
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "broker/partition/partition_manager.h"
 #include "broker/partition/replica_moves.h"
 #include "common/scheduler.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/alter_replica_log_dirs_request.h"
 #include "protocol/messages/alter_replica_log_dirs_response.h"
 
@@ -20,8 +20,8 @@ struct ReplicaMoveService {
 };
 
 // Answers when the moves have begun; DescribeLogDirs shows their progress.
-void handle_alter_replica_log_dirs(const api::RequestContext& context, const ReplicaMoveService& service,
+void handle_alter_replica_log_dirs(const dispatch::RequestContext& context, const ReplicaMoveService& service,
                                    protocol::AlterReplicaLogDirsRequest&& request,
-                                   api::Reply<protocol::AlterReplicaLogDirsResponse> reply);
+                                   dispatch::Reply<protocol::AlterReplicaLogDirsResponse> reply);
 
 }  // namespace barnabas::broker

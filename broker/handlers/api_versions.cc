@@ -29,8 +29,8 @@ bool is_telemetry(protocol::ApiKey key) {
   return key == protocol::ApiKey::kGetTelemetrySubscriptions || key == protocol::ApiKey::kPushTelemetry;
 }
 
-void add_apis(ApiVersionsResponse& response, const api::ApiTable& apis, bool telemetry) {
-  for (const api::ServedApi* api : apis.all()) {
+void add_apis(ApiVersionsResponse& response, const dispatch::ApiTable& apis, bool telemetry) {
+  for (const dispatch::ServedApi* api : apis.all()) {
     if (is_telemetry(api->info->key) && !telemetry) continue;
     auto& range = response.api_keys.emplace_back();
     range.api_key = static_cast<std::int16_t>(api->info->key);
@@ -63,9 +63,9 @@ void add_features(ApiVersionsResponse& response, const controller::MetadataImage
 
 }  // namespace
 
-void handle_api_versions(const api::RequestContext& context, const api::ApiTable& apis,
+void handle_api_versions(const dispatch::RequestContext& context, const dispatch::ApiTable& apis,
                          const controller::MetadataImage& image, bool telemetry, ApiVersionsRequest&& request,
-                         api::Reply<ApiVersionsResponse> reply) {
+                         dispatch::Reply<ApiVersionsResponse> reply) {
   ApiVersionsResponse response;
   if (context.api_version >= kFirstVersionWithSoftware) {
     if (!is_software_word(request.client_software_name) ||

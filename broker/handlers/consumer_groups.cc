@@ -26,7 +26,7 @@ bool is_served(const groups::GroupCoordinator& groups, const MetadataCache& meta
   return groups.settings().consumer.enabled && metadata.get()->feature(kGroupVersionFeature) >= 1;
 }
 
-groups::consumer::HeartbeatCommand command_of(const api::RequestContext& context,
+groups::consumer::HeartbeatCommand command_of(const dispatch::RequestContext& context,
                                               ConsumerGroupHeartbeatRequest&& request) {
   groups::consumer::HeartbeatCommand command;
   command.group_id = std::move(request.group_id);
@@ -113,9 +113,10 @@ ConsumerGroupDescribeResponse::DescribedGroup described(groups::consumer::Descri
 
 }  // namespace
 
-void handle_consumer_group_heartbeat(const api::RequestContext& context, groups::GroupCoordinator& groups,
-                                     const MetadataCache& metadata, ConsumerGroupHeartbeatRequest&& request,
-                                     api::Reply<ConsumerGroupHeartbeatResponse> reply) {
+void handle_consumer_group_heartbeat(const dispatch::RequestContext& context,
+                                     groups::GroupCoordinator& groups, const MetadataCache& metadata,
+                                     ConsumerGroupHeartbeatRequest&& request,
+                                     dispatch::Reply<ConsumerGroupHeartbeatResponse> reply) {
   if (!is_served(groups, metadata)) {
     return reply.send(response_of(groups::consumer::HeartbeatReply(ErrorCode::kUnsupportedVersion, "")));
   }
@@ -135,9 +136,9 @@ void handle_consumer_group_heartbeat(const api::RequestContext& context, groups:
                             });
 }
 
-void handle_consumer_group_describe(const api::RequestContext& context, groups::GroupCoordinator& groups,
+void handle_consumer_group_describe(const dispatch::RequestContext& context, groups::GroupCoordinator& groups,
                                     const MetadataCache& metadata, ConsumerGroupDescribeRequest&& request,
-                                    api::Reply<ConsumerGroupDescribeResponse> reply) {
+                                    dispatch::Reply<ConsumerGroupDescribeResponse> reply) {
   const Access access(context);
   ConsumerGroupDescribeResponse response;
   if (!is_served(groups, metadata)) {

@@ -39,8 +39,9 @@ controller::GrowTopic to_command(CreatePartitionsRequest::CreatePartitionsTopic&
 
 }  // namespace
 
-void handle_create_partitions(const api::RequestContext& context, const AdminService& service,
-                              CreatePartitionsRequest&& request, api::Reply<CreatePartitionsResponse> reply) {
+void handle_create_partitions(const dispatch::RequestContext& context, const AdminService& service,
+                              CreatePartitionsRequest&& request,
+                              dispatch::Reply<CreatePartitionsResponse> reply) {
   const Access access(context);
   std::map<std::string, int> times;
   for (const auto& topic : request.topics) ++times[topic.name];

@@ -84,8 +84,8 @@ void refuse(CreateTopicsResponse& response, const std::string& name, ErrorCode e
 
 }  // namespace
 
-void handle_create_topics(const api::RequestContext& context, const AdminService& service,
-                          CreateTopicsRequest&& request, api::Reply<CreateTopicsResponse> reply) {
+void handle_create_topics(const dispatch::RequestContext& context, const AdminService& service,
+                          CreateTopicsRequest&& request, dispatch::Reply<CreateTopicsResponse> reply) {
   std::map<std::string, int> times;
   for (const auto& topic : request.topics) ++times[topic.name];
   const Access access(context);

@@ -2,9 +2,9 @@
 // their settings.
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "broker/handlers/admin_service.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/create_topics_request.h"
 #include "protocol/messages/create_topics_response.h"
 
@@ -12,8 +12,8 @@ namespace barnabas::broker {
 
 // Responds after the topics are committed and this broker serves them. From version 5 on the response
 // contains their effective settings.
-void handle_create_topics(const api::RequestContext& context, const AdminService& service,
+void handle_create_topics(const dispatch::RequestContext& context, const AdminService& service,
                           protocol::CreateTopicsRequest&& request,
-                          api::Reply<protocol::CreateTopicsResponse> reply);
+                          dispatch::Reply<protocol::CreateTopicsResponse> reply);
 
 }  // namespace barnabas::broker

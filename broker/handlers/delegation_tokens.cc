@@ -18,7 +18,7 @@ using controller::DelegationToken;
 using protocol::DescribeDelegationTokenResponse;
 using protocol::ErrorCode;
 
-controller::ChangeTokenCommand change_of(const api::RequestContext& context, Buffer hmac,
+controller::ChangeTokenCommand change_of(const dispatch::RequestContext& context, Buffer hmac,
                                          std::int64_t period_ms) {
   controller::ChangeTokenCommand command;
   command.requester = context.client->principal;
@@ -28,7 +28,7 @@ controller::ChangeTokenCommand change_of(const api::RequestContext& context, Buf
 }
 
 template <class Response>
-auto answer_change(api::Reply<Response> reply) {
+auto answer_change(dispatch::Reply<Response> reply) {
   return [reply = std::move(reply)](ApiResult<std::int64_t> expiry_ms) mutable {
     Response response;
     if (expiry_ms)
@@ -44,7 +44,7 @@ bool is_meant(const DelegationToken& token, const std::optional<std::vector<std:
   return !owners || std::ranges::any_of(*owners, [&](const auto& owner) { return token.belongs_to(owner); });
 }
 
-bool may_see(const api::RequestContext& context, const std::string& id, const DelegationToken& token) {
+bool may_see(const dispatch::RequestContext& context, const std::string& id, const DelegationToken& token) {
   using enum security::Operation;
   using enum security::ResourceType;
   return token.belongs_to(context.client->principal) || context.allows(kDescribe, kDelegationToken, id) ||
@@ -70,9 +70,9 @@ void add_token(DescribeDelegationTokenResponse& response, const std::string& id,
 
 }  // namespace
 
-void handle_create_delegation_token(const api::RequestContext& context, const AdminService& service,
+void handle_create_delegation_token(const dispatch::RequestContext& context, const AdminService& service,
                                     protocol::CreateDelegationTokenRequest&& request,
-                                    api::Reply<protocol::CreateDelegationTokenResponse> reply) {
+                                    dispatch::Reply<protocol::CreateDelegationTokenResponse> reply) {
   if (refuse_tokens(context, request, reply)) return;
   controller::CreateTokenCommand command;
   command.owner = owner_of(context, request);
@@ -97,25 +97,25 @@ void handle_create_delegation_token(const api::RequestContext& context, const Ad
       });
 }
 
-void handle_renew_delegation_token(const api::RequestContext& context, const AdminService& service,
+void handle_renew_delegation_token(const dispatch::RequestContext& context, const AdminService& service,
                                    protocol::RenewDelegationTokenRequest&& request,
-                                   api::Reply<protocol::RenewDelegationTokenResponse> reply) {
+                                   dispatch::Reply<protocol::RenewDelegationTokenResponse> reply) {
   if (refuse_tokens(context, request, reply)) return;
   service.controller.renew_token(change_of(context, std::move(request.hmac), request.renew_period_ms),
                                  answer_change(std::move(reply)));
 }
 
-void handle_expire_delegation_token(const api::RequestContext& context, const AdminService& service,
+void handle_expire_delegation_token(const dispatch::RequestContext& context, const AdminService& service,
                                     protocol::ExpireDelegationTokenRequest&& request,
-                                    api::Reply<protocol::ExpireDelegationTokenResponse> reply) {
+                                    dispatch::Reply<protocol::ExpireDelegationTokenResponse> reply) {
   if (refuse_tokens(context, request, reply)) return;
   service.controller.expire_token(change_of(context, std::move(request.hmac), request.expiry_time_period_ms),
                                   answer_change(std::move(reply)));
 }
 
-void handle_describe_delegation_token(const api::RequestContext& context, const AdminService& service,
+void handle_describe_delegation_token(const dispatch::RequestContext& context, const AdminService& service,
                                       protocol::DescribeDelegationTokenRequest&& request,
-                                      api::Reply<DescribeDelegationTokenResponse> reply) {
+                                      dispatch::Reply<DescribeDelegationTokenResponse> reply) {
   if (refuse_tokens(context, request, reply)) return;
   const std::string secret = token_secret(*service.configs.layers());
   if (secret.empty()) return refuse_request(reply, ErrorCode::kDelegationTokenAuthDisabled);

@@ -7,19 +7,19 @@
 
 namespace barnabas::broker {
 
-void handle_create_delegation_token(const api::RequestContext& context, const AdminService& service,
+void handle_create_delegation_token(const dispatch::RequestContext& context, const AdminService& service,
                                     protocol::CreateDelegationTokenRequest&& request,
-                                    api::Reply<protocol::CreateDelegationTokenResponse> reply);
-void handle_renew_delegation_token(const api::RequestContext& context, const AdminService& service,
+                                    dispatch::Reply<protocol::CreateDelegationTokenResponse> reply);
+void handle_renew_delegation_token(const dispatch::RequestContext& context, const AdminService& service,
                                    protocol::RenewDelegationTokenRequest&& request,
-                                   api::Reply<protocol::RenewDelegationTokenResponse> reply);
-void handle_expire_delegation_token(const api::RequestContext& context, const AdminService& service,
+                                   dispatch::Reply<protocol::RenewDelegationTokenResponse> reply);
+void handle_expire_delegation_token(const dispatch::RequestContext& context, const AdminService& service,
                                     protocol::ExpireDelegationTokenRequest&& request,
-                                    api::Reply<protocol::ExpireDelegationTokenResponse> reply);
+                                    dispatch::Reply<protocol::ExpireDelegationTokenResponse> reply);
 // Shows a token to its owner, its renewers, and clients with the ACL Describe on the token or DescribeTokens
 // on its owner.
-void handle_describe_delegation_token(const api::RequestContext& context, const AdminService& service,
+void handle_describe_delegation_token(const dispatch::RequestContext& context, const AdminService& service,
                                       protocol::DescribeDelegationTokenRequest&& request,
-                                      api::Reply<protocol::DescribeDelegationTokenResponse> reply);
+                                      dispatch::Reply<protocol::DescribeDelegationTokenResponse> reply);
 
 }  // namespace barnabas::broker

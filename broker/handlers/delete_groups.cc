@@ -6,9 +6,9 @@
 
 namespace barnabas::broker {
 
-void handle_delete_groups(const api::RequestContext& context, groups::GroupCoordinator& groups,
+void handle_delete_groups(const dispatch::RequestContext& context, groups::GroupCoordinator& groups,
                           protocol::DeleteGroupsRequest&& request,
-                          api::Reply<protocol::DeleteGroupsResponse> reply) {
+                          dispatch::Reply<protocol::DeleteGroupsResponse> reply) {
   // Duplicate names get one result.
   const Access access(context);
   std::vector<std::string> names, refused;

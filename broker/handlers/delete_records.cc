@@ -45,9 +45,9 @@ Result<Deleted, ErrorCode> delete_records(const PartitionManager& partitions, co
 
 }  // namespace
 
-void handle_delete_records(const api::RequestContext& context, const PartitionManager& partitions,
+void handle_delete_records(const dispatch::RequestContext& context, const PartitionManager& partitions,
                            Scheduler& scheduler, protocol::DeleteRecordsRequest&& request,
-                           api::Reply<protocol::DeleteRecordsResponse> reply) {
+                           dispatch::Reply<protocol::DeleteRecordsResponse> reply) {
   const Access access(context);
   protocol::DeleteRecordsResponse response;
   struct Waiting {

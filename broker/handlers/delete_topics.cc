@@ -133,8 +133,8 @@ class Selection {
 
 }  // namespace
 
-void handle_delete_topics(const api::RequestContext& context, const AdminService& service,
-                          DeleteTopicsRequest&& request, api::Reply<DeleteTopicsResponse> reply) {
+void handle_delete_topics(const dispatch::RequestContext& context, const AdminService& service,
+                          DeleteTopicsRequest&& request, dispatch::Reply<DeleteTopicsResponse> reply) {
   DeleteTopicsResponse response;
   if (!service.configs.layers()->flag("delete.topic.enable")) {
     refuse_all(request, response, context.api_version);

@@ -1,16 +1,16 @@
 // DeleteTopics (20): deletes topics by name and, from version 6 on, by id.
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "broker/handlers/admin_service.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/delete_topics_request.h"
 #include "protocol/messages/delete_topics_response.h"
 
 namespace barnabas::broker {
 
-void handle_delete_topics(const api::RequestContext& context, const AdminService& service,
+void handle_delete_topics(const dispatch::RequestContext& context, const AdminService& service,
                           protocol::DeleteTopicsRequest&& request,
-                          api::Reply<protocol::DeleteTopicsResponse> reply);
+                          dispatch::Reply<protocol::DeleteTopicsResponse> reply);
 
 }  // namespace barnabas::broker

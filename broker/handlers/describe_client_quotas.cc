@@ -106,9 +106,9 @@ DescribeClientQuotasResponse::EntryData entry_of(const controller::QuotaEntity& 
 
 }  // namespace
 
-void handle_describe_client_quotas(const api::RequestContext&, const MetadataCache& metadata,
+void handle_describe_client_quotas(const dispatch::RequestContext&, const MetadataCache& metadata,
                                    DescribeClientQuotasRequest&& request,
-                                   api::Reply<DescribeClientQuotasResponse> reply) {
+                                   dispatch::Reply<DescribeClientQuotasResponse> reply) {
   DescribeClientQuotasResponse response;
   const auto filter = read_filter(request);
   if (!filter) {

@@ -2,16 +2,16 @@
 // metadata log.
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "broker/metadata_cache.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/describe_client_quotas_request.h"
 #include "protocol/messages/describe_client_quotas_response.h"
 
 namespace barnabas::broker {
 
-void handle_describe_client_quotas(const api::RequestContext& context, const MetadataCache& metadata,
+void handle_describe_client_quotas(const dispatch::RequestContext& context, const MetadataCache& metadata,
                                    protocol::DescribeClientQuotasRequest&& request,
-                                   api::Reply<protocol::DescribeClientQuotasResponse> reply);
+                                   dispatch::Reply<protocol::DescribeClientQuotasResponse> reply);
 
 }  // namespace barnabas::broker

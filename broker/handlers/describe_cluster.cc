@@ -35,7 +35,7 @@ void refuse(DescribeClusterResponse& response, std::int8_t wanted, std::int8_t h
 }
 
 void add_brokers(DescribeClusterResponse& response, const MetadataImage& image, const AdminService& service,
-                 const api::ClientConnection& client, bool with_fenced) {
+                 const dispatch::ClientConnection& client, bool with_fenced) {
   for (const auto& [id, broker] : image.brokers()) {
     const auto* endpoint = broker->endpoint(client.listener);
     const bool fenced = broker->fenced;
@@ -53,7 +53,7 @@ void add_brokers(DescribeClusterResponse& response, const MetadataImage& image, 
 }
 
 void add_controllers(DescribeClusterResponse& response, const MetadataImage& image,
-                     const AdminService& service, const api::ClientConnection& client) {
+                     const AdminService& service, const dispatch::ClientConnection& client) {
   response.controller_id = image.controller_id();
   for (const auto& [id, controller] : image.controllers()) {
     for (const auto& endpoint : controller->endpoints) {
@@ -69,8 +69,9 @@ void add_controllers(DescribeClusterResponse& response, const MetadataImage& ima
 
 }  // namespace
 
-void handle_describe_cluster(const api::RequestContext& context, const AdminService& service,
-                             DescribeClusterRequest&& request, api::Reply<DescribeClusterResponse> reply) {
+void handle_describe_cluster(const dispatch::RequestContext& context, const AdminService& service,
+                             DescribeClusterRequest&& request,
+                             dispatch::Reply<DescribeClusterResponse> reply) {
   const auto image = service.metadata.get();
   const bool on_controller = service.is_of_controller;
   const Access access(context);

@@ -133,8 +133,9 @@ bool is_wanted(const DescribeConfigsRequest::DescribeConfigsResource& resource, 
 
 }  // namespace
 
-void handle_describe_configs(const api::RequestContext& context, const ConfigService& service,
-                             DescribeConfigsRequest&& request, api::Reply<DescribeConfigsResponse> reply) {
+void handle_describe_configs(const dispatch::RequestContext& context, const ConfigService& service,
+                             DescribeConfigsRequest&& request,
+                             dispatch::Reply<DescribeConfigsResponse> reply) {
   const auto image = service.metadata.get();
   const auto layers = service.configs.layers();
   const Access access(context);

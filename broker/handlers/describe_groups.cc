@@ -46,8 +46,8 @@ DescribedGroup described(groups::GroupDescription&& group, const Access& access,
 
 }  // namespace
 
-void handle_describe_groups(const api::RequestContext& context, groups::GroupCoordinator& groups,
-                            DescribeGroupsRequest&& request, api::Reply<DescribeGroupsResponse> reply) {
+void handle_describe_groups(const dispatch::RequestContext& context, groups::GroupCoordinator& groups,
+                            DescribeGroupsRequest&& request, dispatch::Reply<DescribeGroupsResponse> reply) {
   drop_repeats(request.groups);
   const Access access(context);
   auto hidden = take_hidden<groups::GroupDescription>(request.groups, access);

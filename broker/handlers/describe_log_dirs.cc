@@ -54,9 +54,9 @@ void describe(DescribedDirectory& result, const storage::DirectoryDescription& d
 
 }  // namespace
 
-void handle_describe_log_dirs(const api::RequestContext&, const storage::LogManager& logs,
+void handle_describe_log_dirs(const dispatch::RequestContext&, const storage::LogManager& logs,
                               protocol::DescribeLogDirsRequest&& request,
-                              api::Reply<protocol::DescribeLogDirsResponse> reply) {
+                              dispatch::Reply<protocol::DescribeLogDirsResponse> reply) {
   const auto asked = asked_for(request);
   protocol::DescribeLogDirsResponse response;
   for (const auto& directory : logs.describe()) describe(response.results.emplace_back(), directory, asked);

@@ -1,16 +1,16 @@
 // DescribeLogDirs (35): log directories, their disk space and their partitions (KIP-113, KIP-827).
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/describe_log_dirs_request.h"
 #include "protocol/messages/describe_log_dirs_response.h"
 #include "storage/log_manager.h"
 
 namespace barnabas::broker {
 
-void handle_describe_log_dirs(const api::RequestContext& context, const storage::LogManager& logs,
+void handle_describe_log_dirs(const dispatch::RequestContext& context, const storage::LogManager& logs,
                               protocol::DescribeLogDirsRequest&& request,
-                              api::Reply<protocol::DescribeLogDirsResponse> reply);
+                              dispatch::Reply<protocol::DescribeLogDirsResponse> reply);
 
 }  // namespace barnabas::broker

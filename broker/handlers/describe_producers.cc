@@ -40,9 +40,9 @@ ErrorCode describe(const PartitionManager& partitions, const std::string& topic,
 
 }  // namespace
 
-void handle_describe_producers(const api::RequestContext& context, const PartitionManager& partitions,
+void handle_describe_producers(const dispatch::RequestContext& context, const PartitionManager& partitions,
                                DescribeProducersRequest&& request,
-                               api::Reply<DescribeProducersResponse> reply) {
+                               dispatch::Reply<DescribeProducersResponse> reply) {
   const Access access(context);
   DescribeProducersResponse response;
   std::map<std::string_view, std::set<std::int32_t>>

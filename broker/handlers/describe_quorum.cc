@@ -66,8 +66,8 @@ DescribeQuorumResponse build_response(const DescribeQuorumRequest& request, cons
 
 }  // namespace
 
-void handle_describe_quorum(const api::RequestContext& context, const AdminService& service,
-                            DescribeQuorumRequest&& request, api::Reply<DescribeQuorumResponse> reply) {
+void handle_describe_quorum(const dispatch::RequestContext& context, const AdminService& service,
+                            DescribeQuorumRequest&& request, dispatch::Reply<DescribeQuorumResponse> reply) {
   service.controller.describe_quorum([request = std::move(request), reply = std::move(reply),
                                       version = context.api_version](QuorumDescription quorum) mutable {
     reply.send(build_response(request, quorum, version));

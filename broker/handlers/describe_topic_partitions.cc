@@ -104,9 +104,9 @@ class Page {
 
 }  // namespace
 
-void handle_describe_topic_partitions(const api::RequestContext& context, const AdminService& service,
+void handle_describe_topic_partitions(const dispatch::RequestContext& context, const AdminService& service,
                                       DescribeTopicPartitionsRequest&& request,
-                                      api::Reply<DescribeTopicPartitionsResponse> reply) {
+                                      dispatch::Reply<DescribeTopicPartitionsResponse> reply) {
   const auto image = service.metadata.get();
   const bool all = request.topics.empty();
   std::set<std::string> names;

@@ -36,10 +36,10 @@ void describe(TransactionDescription&& description, const Access& access,
 
 }  // namespace
 
-void handle_describe_transactions(const api::RequestContext& context,
+void handle_describe_transactions(const dispatch::RequestContext& context,
                                   transactions::TransactionCoordinator& coordinator,
                                   protocol::DescribeTransactionsRequest&& request,
-                                  api::Reply<DescribeTransactionsResponse> reply) {
+                                  dispatch::Reply<DescribeTransactionsResponse> reply) {
   drop_repeats(request.transactional_ids);
   const Access access(context);
   DescribeTransactionsResponse response;

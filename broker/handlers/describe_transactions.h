@@ -1,17 +1,17 @@
 // DescribeTransactions (65): state and partitions of transactional ids (KIP-664).
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "coordinators/transactions/transaction_coordinator.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/describe_transactions_request.h"
 #include "protocol/messages/describe_transactions_response.h"
 
 namespace barnabas::broker {
 
-void handle_describe_transactions(const api::RequestContext& context,
+void handle_describe_transactions(const dispatch::RequestContext& context,
                                   transactions::TransactionCoordinator& coordinator,
                                   protocol::DescribeTransactionsRequest&& request,
-                                  api::Reply<protocol::DescribeTransactionsResponse> reply);
+                                  dispatch::Reply<protocol::DescribeTransactionsResponse> reply);
 
 }  // namespace barnabas::broker

@@ -50,8 +50,8 @@ ElectLeadersResponse build_response(const std::vector<ElectedPartition>& elected
 
 }  // namespace
 
-void handle_elect_leaders(const api::RequestContext& context, const AdminService& service,
-                          ElectLeadersRequest&& request, api::Reply<ElectLeadersResponse> reply) {
+void handle_elect_leaders(const dispatch::RequestContext& context, const AdminService& service,
+                          ElectLeadersRequest&& request, dispatch::Reply<ElectLeadersResponse> reply) {
   if (!Access(context).allows_cluster(Operation::kAlter))
     return reply.send(cluster_refusal(request, context.api_version));
   if (request.election_type != 0 && request.election_type != 1) {

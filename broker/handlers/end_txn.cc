@@ -12,8 +12,9 @@ constexpr std::int16_t kFirstVersionWithEpochBump = 5;
 
 }  // namespace
 
-void handle_end_txn(const api::RequestContext& context, transactions::TransactionCoordinator& coordinator,
-                    protocol::EndTxnRequest&& request, api::Reply<protocol::EndTxnResponse> reply) {
+void handle_end_txn(const dispatch::RequestContext& context,
+                    transactions::TransactionCoordinator& coordinator, protocol::EndTxnRequest&& request,
+                    dispatch::Reply<protocol::EndTxnResponse> reply) {
   if (!Access(context).allows_transaction(Operation::kWrite, request.transactional_id))
     return refuse_request(reply, protocol::ErrorCode::kTransactionalIdAuthorizationFailed);
   const std::int16_t version = context.api_version;

@@ -43,8 +43,8 @@ void check_rights(const Access& access, const FetchService& service, bool is_fol
 
 }  // namespace
 
-void handle_fetch(const api::RequestContext& context, FetchService& service, protocol::FetchRequest&& request,
-                  api::Reply<protocol::FetchResponse> reply) {
+void handle_fetch(const dispatch::RequestContext& context, FetchService& service,
+                  protocol::FetchRequest&& request, dispatch::Reply<protocol::FetchResponse> reply) {
   const std::int16_t version = context.api_version;
   const Follower follower{replica_id(request, version), request.replica_state.replica_epoch};
   const bool is_follower = follower.broker >= 0;

@@ -80,7 +80,7 @@ ErrorCode rights_refusal(const Access& access, std::int8_t key_type, const std::
 }
 
 Coordinator find(const controller::MetadataImage& image, const AdvertisedAddresses& addresses,
-                 const api::ClientConnection& client, const Kind& kind, const std::string& key) {
+                 const dispatch::ClientConnection& client, const Kind& kind, const std::string& key) {
   const auto normal_key = kind.normal(key);
   if (!normal_key) return refused(key, ErrorCode::kInvalidRequest, "");
   const auto topic = image.topic(kind.topic);
@@ -117,7 +117,7 @@ FindCoordinatorResponse response_of(std::vector<Coordinator> coordinators, std::
   return response;
 }
 
-FindCoordinatorResponse answer(const CoordinatorLookup& lookup, const api::ClientConnection& client,
+FindCoordinatorResponse answer(const CoordinatorLookup& lookup, const dispatch::ClientConnection& client,
                                const Kind& kind, const std::vector<Key>& keys, std::int16_t version) {
   const auto image = lookup.metadata.get();
   std::vector<Coordinator> coordinators;
@@ -132,8 +132,9 @@ FindCoordinatorResponse answer(const CoordinatorLookup& lookup, const api::Clien
 
 }  // namespace
 
-void handle_find_coordinator(const api::RequestContext& context, CoordinatorLookup& lookup,
-                             FindCoordinatorRequest&& request, api::Reply<FindCoordinatorResponse> reply) {
+void handle_find_coordinator(const dispatch::RequestContext& context, CoordinatorLookup& lookup,
+                             FindCoordinatorRequest&& request,
+                             dispatch::Reply<FindCoordinatorResponse> reply) {
   std::vector<std::string> texts = std::move(request.coordinator_keys);
   if (context.api_version < kFirstVersionWithManyKeys) texts = {std::move(request.key)};
   const auto kind = kind_of(request.key_type, context.api_version);

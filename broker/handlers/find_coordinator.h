@@ -2,11 +2,11 @@
 // partition (KIP-932). Creates the coordinator's topic if it does not exist.
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "broker/advertised_addresses.h"
 #include "broker/metadata_cache.h"
 #include "broker/topic_creator.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/find_coordinator_request.h"
 #include "protocol/messages/find_coordinator_response.h"
 
@@ -21,8 +21,8 @@ struct CoordinatorLookup {
 
 // If the topic is missing, the response is sent after its creation, so that the client need not retry.
 // INVALID_REQUEST for a share partition if the key is not "group:topic id:partition".
-void handle_find_coordinator(const api::RequestContext& context, CoordinatorLookup& lookup,
+void handle_find_coordinator(const dispatch::RequestContext& context, CoordinatorLookup& lookup,
                              protocol::FindCoordinatorRequest&& request,
-                             api::Reply<protocol::FindCoordinatorResponse> reply);
+                             dispatch::Reply<protocol::FindCoordinatorResponse> reply);
 
 }  // namespace barnabas::broker

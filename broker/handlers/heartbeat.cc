@@ -5,8 +5,9 @@
 
 namespace barnabas::broker {
 
-void handle_heartbeat(const api::RequestContext& context, groups::GroupCoordinator& groups,
-                      protocol::HeartbeatRequest&& request, api::Reply<protocol::HeartbeatResponse> reply) {
+void handle_heartbeat(const dispatch::RequestContext& context, groups::GroupCoordinator& groups,
+                      protocol::HeartbeatRequest&& request,
+                      dispatch::Reply<protocol::HeartbeatResponse> reply) {
   if (!Access(context).allows_group(Operation::kRead, request.group_id))
     return refuse_request(reply, protocol::ErrorCode::kGroupAuthorizationFailed);
   groups::HeartbeatCommand command;

@@ -35,10 +35,10 @@ ErrorCode rights_refusal_of(const Access& access, const protocol::InitProducerId
 
 }  // namespace
 
-void handle_init_producer_id(const api::RequestContext& context, ProducerIds& ids,
+void handle_init_producer_id(const dispatch::RequestContext& context, ProducerIds& ids,
                              transactions::TransactionCoordinator& coordinator,
                              protocol::InitProducerIdRequest&& request,
-                             api::Reply<InitProducerIdResponse> reply) {
+                             dispatch::Reply<InitProducerIdResponse> reply) {
   const std::int16_t version = context.api_version;
   if (const ErrorCode refused = rights_refusal_of(Access(context), request); refused != ErrorCode::kNone)
     return reply.send(response_of({.error = refused}, version));

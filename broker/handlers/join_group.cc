@@ -12,7 +12,7 @@ constexpr std::int16_t kFirstVersionWithKnownMemberIds = 4;
 constexpr std::int16_t kFirstVersionWithNullProtocol = 7;
 constexpr std::int16_t kFirstVersionThatSkipsAssignments = 9;
 
-groups::JoinCommand command_of(const api::RequestContext& context, JoinGroupRequest&& request) {
+groups::JoinCommand command_of(const dispatch::RequestContext& context, JoinGroupRequest&& request) {
   groups::JoinCommand command;
   command.group_id = std::move(request.group_id);
   command.member_id = std::move(request.member_id);
@@ -55,8 +55,8 @@ JoinGroupResponse response_of(groups::JoinReply&& joined, std::int16_t version) 
 
 }  // namespace
 
-void handle_join_group(const api::RequestContext& context, groups::GroupCoordinator& groups,
-                       JoinGroupRequest&& request, api::Reply<JoinGroupResponse> reply) {
+void handle_join_group(const dispatch::RequestContext& context, groups::GroupCoordinator& groups,
+                       JoinGroupRequest&& request, dispatch::Reply<JoinGroupResponse> reply) {
   if (!Access(context).allows_group(Operation::kRead, request.group_id)) {
     groups::JoinReply refused{.error = protocol::ErrorCode::kGroupAuthorizationFailed};
     return reply.send(response_of(std::move(refused), context.api_version));

@@ -2,15 +2,16 @@
 // rebalance completes.
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "coordinators/groups/group_coordinator.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/join_group_request.h"
 #include "protocol/messages/join_group_response.h"
 
 namespace barnabas::broker {
 
-void handle_join_group(const api::RequestContext& context, groups::GroupCoordinator& groups,
-                       protocol::JoinGroupRequest&& request, api::Reply<protocol::JoinGroupResponse> reply);
+void handle_join_group(const dispatch::RequestContext& context, groups::GroupCoordinator& groups,
+                       protocol::JoinGroupRequest&& request,
+                       dispatch::Reply<protocol::JoinGroupResponse> reply);
 
 }  // namespace barnabas::broker

@@ -45,8 +45,8 @@ LeaveGroupResponse response_of(groups::LeaveReply&& left, std::int16_t version) 
 
 }  // namespace
 
-void handle_leave_group(const api::RequestContext& context, groups::GroupCoordinator& groups,
-                        LeaveGroupRequest&& request, api::Reply<LeaveGroupResponse> reply) {
+void handle_leave_group(const dispatch::RequestContext& context, groups::GroupCoordinator& groups,
+                        LeaveGroupRequest&& request, dispatch::Reply<LeaveGroupResponse> reply) {
   if (!Access(context).allows_group(Operation::kRead, request.group_id))
     return refuse_request(reply, protocol::ErrorCode::kGroupAuthorizationFailed);
   groups.leave(command_of(std::move(request), context.api_version),

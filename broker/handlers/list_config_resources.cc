@@ -44,9 +44,9 @@ std::set<std::string> names_of(const controller::MetadataImage& image, ConfigRes
 
 }  // namespace
 
-void handle_list_config_resources(const api::RequestContext& context, const MetadataCache& metadata,
+void handle_list_config_resources(const dispatch::RequestContext& context, const MetadataCache& metadata,
                                   protocol::ListConfigResourcesRequest&& request,
-                                  api::Reply<ListConfigResourcesResponse> reply) {
+                                  dispatch::Reply<ListConfigResourcesResponse> reply) {
   ListConfigResourcesResponse response;
   std::set<std::int8_t> types(request.resource_types.begin(), request.resource_types.end());
   if (context.api_version == 0) {

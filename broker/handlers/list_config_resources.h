@@ -2,16 +2,16 @@
 // was ListClientMetricsResources).
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "broker/metadata_cache.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/list_config_resources_request.h"
 #include "protocol/messages/list_config_resources_response.h"
 
 namespace barnabas::broker {
 
-void handle_list_config_resources(const api::RequestContext& context, const MetadataCache& metadata,
+void handle_list_config_resources(const dispatch::RequestContext& context, const MetadataCache& metadata,
                                   protocol::ListConfigResourcesRequest&& request,
-                                  api::Reply<protocol::ListConfigResourcesResponse> reply);
+                                  dispatch::Reply<protocol::ListConfigResourcesResponse> reply);
 
 }  // namespace barnabas::broker

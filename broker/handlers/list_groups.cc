@@ -5,9 +5,9 @@
 
 namespace barnabas::broker {
 
-void handle_list_groups(const api::RequestContext& context, groups::GroupCoordinator& groups,
+void handle_list_groups(const dispatch::RequestContext& context, groups::GroupCoordinator& groups,
                         protocol::ListGroupsRequest&& request,
-                        api::Reply<protocol::ListGroupsResponse> reply) {
+                        dispatch::Reply<protocol::ListGroupsResponse> reply) {
   groups::GroupFilter filter;
   for (const std::string& state : request.states_filter) filter.states.push_back(coordination::folded(state));
   for (const std::string& type : request.types_filter) filter.types.push_back(coordination::folded(type));

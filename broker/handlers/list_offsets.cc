@@ -94,7 +94,7 @@ Found look_up(const Partition& partition, std::int64_t timestamp, Reader reader,
   }
 }
 
-PartitionManager::PartitionResult find_partition(const api::RequestContext& context,
+PartitionManager::PartitionResult find_partition(const dispatch::RequestContext& context,
                                                  const PartitionManager& partitions, const std::string& topic,
                                                  const ListOffsetsRequest::ListOffsetsPartition& wanted,
                                                  std::int32_t replica_id) {
@@ -108,7 +108,7 @@ PartitionManager::PartitionResult find_partition(const api::RequestContext& cont
   return partition;
 }
 
-Found look_up(const api::RequestContext& context, const PartitionManager& partitions,
+Found look_up(const dispatch::RequestContext& context, const PartitionManager& partitions,
               const ListOffsetsRequest& request, const std::string& topic,
               const ListOffsetsRequest::ListOffsetsPartition& wanted) {
   const auto partition = find_partition(context, partitions, topic, wanted, request.replica_id);
@@ -161,7 +161,7 @@ Offsets segment_offsets(const storage::Log& log, std::int64_t timestamp, std::in
   return offsets;
 }
 
-ListOffsetsResponse list_segment_offsets(const api::RequestContext& context,
+ListOffsetsResponse list_segment_offsets(const dispatch::RequestContext& context,
                                          const PartitionManager& partitions,
                                          const ListOffsetsRequest& request, std::int64_t now_ms) {
   const Access access(context);
@@ -215,9 +215,9 @@ std::vector<bool> repeated(const ListOffsetsRequest& request) {
 
 }  // namespace
 
-void handle_list_offsets(const api::RequestContext& context, const PartitionManager& partitions,
+void handle_list_offsets(const dispatch::RequestContext& context, const PartitionManager& partitions,
                          const Clock& clock, ListOffsetsRequest&& request,
-                         api::Reply<ListOffsetsResponse> reply) {
+                         dispatch::Reply<ListOffsetsResponse> reply) {
   if (context.api_version == 0)
     return reply.send(list_segment_offsets(context, partitions, request, clock.wall_ms()));
   const Access access(context);
@@ -247,9 +247,9 @@ void handle_list_offsets(const api::RequestContext& context, const PartitionMana
   reply.send(response);
 }
 
-void dispatch_list_offsets(const api::RequestContext& context, const PartitionManager& partitions,
+void dispatch_list_offsets(const dispatch::RequestContext& context, const PartitionManager& partitions,
                            const Clock& clock, Scheduler& pool, ListOffsetsRequest&& request,
-                           api::Reply<ListOffsetsResponse> reply) {
+                           dispatch::Reply<ListOffsetsResponse> reply) {
   const bool searches = std::ranges::any_of(request.topics, [](const auto& topic) {
     return std::ranges::any_of(topic.partitions, [](const auto& wanted) {
       return wanted.timestamp >= 0 || wanted.timestamp == kMaxTimestamp;

@@ -21,10 +21,10 @@ RE2::Options pattern_options() {
 
 }  // namespace
 
-void handle_list_transactions(const api::RequestContext& context,
+void handle_list_transactions(const dispatch::RequestContext& context,
                               transactions::TransactionCoordinator& coordinator,
                               protocol::ListTransactionsRequest&& request,
-                              api::Reply<ListTransactionsResponse> reply) {
+                              dispatch::Reply<ListTransactionsResponse> reply) {
   transactions::TransactionFilter filter;
   std::vector<std::string> unknown;
   filter.any_state = request.state_filters.empty();

@@ -41,7 +41,7 @@ bool is_malformed(const MetadataRequest& request, std::int16_t version) {
 // Builds one response from one metadata image for clients of one listener.
 class Answer {
  public:
-  Answer(const MetadataImage& image, const MetadataService& service, const api::ClientConnection& client,
+  Answer(const MetadataImage& image, const MetadataService& service, const dispatch::ClientConnection& client,
          const Access& access, std::int16_t version, const MetadataRequest& request)
       : image_(image),
         client_(client),
@@ -133,7 +133,7 @@ class Answer {
   }
 
   const MetadataImage& image_;
-  const api::ClientConnection& client_;
+  const dispatch::ClientConnection& client_;
   const Access& access_;
   const AdvertisedAddresses& addresses_;
   const std::int16_t version_;
@@ -152,7 +152,7 @@ ErrorCode error_for_missing(const std::string& name, const Errors& creation) {
 }
 
 MetadataResponse answer(const MetadataService& service, const MetadataImage& image,
-                        const api::ClientConnection& client, const Access& access, std::int16_t version,
+                        const dispatch::ClientConnection& client, const Access& access, std::int16_t version,
                         const MetadataRequest& request, const Errors& creation) {
   Answer answer(image, service, client, access, version, request);
   if (asks_for_all(request, version)) {
@@ -213,7 +213,8 @@ std::vector<std::string> to_create(const MetadataImage& image, const MetadataSer
 
 // A client that asks for topics by name goes on to their leaders, which are all at one address if there is
 // only one broker.
-void expect_client(const api::RequestContext& context, MetadataService& service, const MetadataImage& image) {
+void expect_client(const dispatch::RequestContext& context, MetadataService& service,
+                   const MetadataImage& image) {
   if (context.client->works || image.brokers().size() != 1) return;
   const auto& [id, broker] = *image.brokers().begin();
   if (const auto* endpoint = broker->endpoint(context.client->listener); endpoint != nullptr)
@@ -234,8 +235,8 @@ MetadataResponse malformed(const MetadataRequest& request) {
 
 }  // namespace
 
-void handle_metadata(const api::RequestContext& context, MetadataService& service, MetadataRequest&& request,
-                     api::Reply<MetadataResponse> reply) {
+void handle_metadata(const dispatch::RequestContext& context, MetadataService& service,
+                     MetadataRequest&& request, dispatch::Reply<MetadataResponse> reply) {
   if (is_malformed(request, context.api_version)) return reply.send(malformed(request));
   const auto image = service.metadata.get();
   if (request.topics && !request.topics->empty()) expect_client(context, service, *image);

@@ -3,12 +3,12 @@
 
 #include <functional>
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "broker/advertised_addresses.h"
 #include "broker/metadata_cache.h"
 #include "broker/topic_creator.h"
 #include "broker/unreached_addresses.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/metadata_request.h"
 #include "protocol/messages/metadata_response.h"
 
@@ -25,7 +25,7 @@ struct MetadataService {
 };
 
 // If topics are created, the response is sent after that, so that the client need not retry.
-void handle_metadata(const api::RequestContext& context, MetadataService& service,
-                     protocol::MetadataRequest&& request, api::Reply<protocol::MetadataResponse> reply);
+void handle_metadata(const dispatch::RequestContext& context, MetadataService& service,
+                     protocol::MetadataRequest&& request, dispatch::Reply<protocol::MetadataResponse> reply);
 
 }  // namespace barnabas::broker

@@ -109,9 +109,9 @@ OffsetCommitResponse group_refusal(const OffsetCommitRequest& request) {
 
 }  // namespace
 
-void handle_offset_commit(const api::RequestContext& context, groups::GroupCoordinator& groups,
+void handle_offset_commit(const dispatch::RequestContext& context, groups::GroupCoordinator& groups,
                           const MetadataCache& metadata, OffsetCommitRequest&& request,
-                          api::Reply<OffsetCommitResponse> reply) {
+                          dispatch::Reply<OffsetCommitResponse> reply) {
   const Access access(context);
   if (!access.allows_group(Operation::kRead, request.group_id)) return reply.send(group_refusal(request));
   Split split;

@@ -2,17 +2,17 @@
 // it gets UNSUPPORTED_VERSION, as from Kafka 3.9 without ZooKeeper.
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "broker/metadata_cache.h"
 #include "coordinators/groups/group_coordinator.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/offset_commit_request.h"
 #include "protocol/messages/offset_commit_response.h"
 
 namespace barnabas::broker {
 
-void handle_offset_commit(const api::RequestContext& context, groups::GroupCoordinator& groups,
+void handle_offset_commit(const dispatch::RequestContext& context, groups::GroupCoordinator& groups,
                           const MetadataCache& metadata, protocol::OffsetCommitRequest&& request,
-                          api::Reply<protocol::OffsetCommitResponse> reply);
+                          dispatch::Reply<protocol::OffsetCommitResponse> reply);
 
 }  // namespace barnabas::broker

@@ -31,9 +31,9 @@ void merge(std::vector<groups::TopicResult>&& deleted, OffsetDeleteResponse& res
 
 }  // namespace
 
-void handle_offset_delete(const api::RequestContext& context, groups::GroupCoordinator& groups,
+void handle_offset_delete(const dispatch::RequestContext& context, groups::GroupCoordinator& groups,
                           const MetadataCache& metadata, OffsetDeleteRequest&& request,
-                          api::Reply<OffsetDeleteResponse> reply) {
+                          dispatch::Reply<OffsetDeleteResponse> reply) {
   const Access access(context);
   if (!access.allows_group(Operation::kDelete, request.group_id))
     return refuse_request(reply, ErrorCode::kGroupAuthorizationFailed);

@@ -159,9 +159,9 @@ OffsetFetchResponse response_of_one(groups::FetchOffsetsReply&& fetched,
 
 }  // namespace
 
-void handle_offset_fetch(const api::RequestContext& context, groups::GroupCoordinator& groups,
+void handle_offset_fetch(const dispatch::RequestContext& context, groups::GroupCoordinator& groups,
                          const MetadataCache& metadata, OffsetFetchRequest&& request,
-                         api::Reply<OffsetFetchResponse> reply) {
+                         dispatch::Reply<OffsetFetchResponse> reply) {
   const auto image = metadata.get();
   const std::int16_t version = context.api_version;
   const bool require_stable = request.require_stable;

@@ -6,9 +6,10 @@ namespace barnabas::broker {
 
 using protocol::ErrorCode;
 
-void handle_offset_for_leader_epoch(const api::RequestContext& context, const PartitionManager& partitions,
+void handle_offset_for_leader_epoch(const dispatch::RequestContext& context,
+                                    const PartitionManager& partitions,
                                     protocol::OffsetForLeaderEpochRequest&& request,
-                                    api::Reply<protocol::OffsetForLeaderEpochResponse> reply) {
+                                    dispatch::Reply<protocol::OffsetForLeaderEpochResponse> reply) {
   const Access access(context);
   const bool is_broker = access.allows_cluster(Operation::kClusterAction, Audit::kAllowed);
   protocol::OffsetForLeaderEpochResponse response;

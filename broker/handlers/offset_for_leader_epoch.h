@@ -2,16 +2,17 @@
 // (KIP-320).
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "broker/partition/partition_manager.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/offset_for_leader_epoch_request.h"
 #include "protocol/messages/offset_for_leader_epoch_response.h"
 
 namespace barnabas::broker {
 
-void handle_offset_for_leader_epoch(const api::RequestContext& context, const PartitionManager& partitions,
+void handle_offset_for_leader_epoch(const dispatch::RequestContext& context,
+                                    const PartitionManager& partitions,
                                     protocol::OffsetForLeaderEpochRequest&& request,
-                                    api::Reply<protocol::OffsetForLeaderEpochResponse> reply);
+                                    dispatch::Reply<protocol::OffsetForLeaderEpochResponse> reply);
 
 }  // namespace barnabas::broker

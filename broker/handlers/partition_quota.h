@@ -5,9 +5,9 @@
 #include <chrono>
 #include <cstdint>
 
-#include "api/quotas.h"
-#include "api/request_context.h"
 #include "controller/api_error.h"
+#include "dispatch/quotas.h"
+#include "dispatch/request_context.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::broker {
@@ -17,7 +17,7 @@ class PartitionQuota {
  public:
   // Requests before `first_strict_version` do not know THROTTLING_QUOTA_EXCEEDED. They may do everything, and
   // the client waits afterwards.
-  PartitionQuota(const api::RequestContext& context, std::int16_t first_strict_version)
+  PartitionQuota(const dispatch::RequestContext& context, std::int16_t first_strict_version)
       : context_(context), refuses_(context.api_version >= first_strict_version) {}
 
   // Counts partitions. False: the client must wait before it may create or delete them; respond with error().
@@ -34,7 +34,7 @@ class PartitionQuota {
   std::int32_t throttle_time_ms() const { return static_cast<std::int32_t>(wait_.count()); }
 
  private:
-  const api::RequestContext& context_;
+  const dispatch::RequestContext& context_;
   const bool refuses_;
   std::chrono::milliseconds wait_{0};
 };

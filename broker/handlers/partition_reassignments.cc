@@ -34,9 +34,9 @@ void add_ongoing(ListPartitionReassignmentsResponse& response, const controller:
 
 }  // namespace
 
-void handle_alter_partition_reassignments(const api::RequestContext&, const AdminService& service,
+void handle_alter_partition_reassignments(const dispatch::RequestContext&, const AdminService& service,
                                           AlterPartitionReassignmentsRequest&& request,
-                                          api::Reply<AlterPartitionReassignmentsResponse> reply) {
+                                          dispatch::Reply<AlterPartitionReassignmentsResponse> reply) {
   controller::ReassignPartitionsCommand command;
   command.may_change_factor = request.allow_replication_factor_change;
   AlterPartitionReassignmentsResponse response;
@@ -67,9 +67,9 @@ void handle_alter_partition_reassignments(const api::RequestContext&, const Admi
       });
 }
 
-void handle_list_partition_reassignments(const api::RequestContext&, const AdminService& service,
+void handle_list_partition_reassignments(const dispatch::RequestContext&, const AdminService& service,
                                          ListPartitionReassignmentsRequest&& request,
-                                         api::Reply<ListPartitionReassignmentsResponse> reply) {
+                                         dispatch::Reply<ListPartitionReassignmentsResponse> reply) {
   const auto image = service.metadata.get();
   ListPartitionReassignmentsResponse response;
   if (request.topics) {

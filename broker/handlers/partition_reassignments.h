@@ -2,9 +2,9 @@
 // (KIP-455).
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "broker/handlers/admin_service.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/alter_partition_reassignments_request.h"
 #include "protocol/messages/alter_partition_reassignments_response.h"
 #include "protocol/messages/list_partition_reassignments_request.h"
@@ -12,13 +12,14 @@
 
 namespace barnabas::broker {
 
-void handle_alter_partition_reassignments(const api::RequestContext& context, const AdminService& service,
-                                          protocol::AlterPartitionReassignmentsRequest&& request,
-                                          api::Reply<protocol::AlterPartitionReassignmentsResponse> reply);
+void handle_alter_partition_reassignments(
+    const dispatch::RequestContext& context, const AdminService& service,
+    protocol::AlterPartitionReassignmentsRequest&& request,
+    dispatch::Reply<protocol::AlterPartitionReassignmentsResponse> reply);
 
 // Lists the partitions whose reassignment is not complete.
-void handle_list_partition_reassignments(const api::RequestContext& context, const AdminService& service,
+void handle_list_partition_reassignments(const dispatch::RequestContext& context, const AdminService& service,
                                          protocol::ListPartitionReassignmentsRequest&& request,
-                                         api::Reply<protocol::ListPartitionReassignmentsResponse> reply);
+                                         dispatch::Reply<protocol::ListPartitionReassignmentsResponse> reply);
 
 }  // namespace barnabas::broker

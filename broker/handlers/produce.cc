@@ -59,8 +59,8 @@ void produce_in_transaction(ProduceService& service, ProduceSource from, Produce
 
 }  // namespace
 
-void handle_produce(const api::RequestContext& context, ProduceService& service, ProduceRequest&& request,
-                    api::Reply<ProduceResponse> reply) {
+void handle_produce(const dispatch::RequestContext& context, ProduceService& service,
+                    ProduceRequest&& request, dispatch::Reply<ProduceResponse> reply) {
   const ProduceSource from{context.api_version, context.client, Access(context)};
   std::optional<ProduceCall> call(ProduceCall{context.frame, std::move(request), std::move(reply)});
   std::vector<ProduceCall> together;
@@ -70,7 +70,7 @@ void handle_produce(const api::RequestContext& context, ProduceService& service,
       together.clear();
     }
     together.push_back(std::move(*call));
-    call = together.size() < kMostTogether ? api::take_behind<ProduceRequest, ProduceResponse>(context)
+    call = together.size() < kMostTogether ? dispatch::take_behind<ProduceRequest, ProduceResponse>(context)
                                            : std::nullopt;
   }
   if (!together.empty()) run_produces(service, from, std::move(together), nullptr, call.has_value());

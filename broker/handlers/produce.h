@@ -3,8 +3,6 @@
 
 #include <memory>
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "broker/handlers/expected_retries.h"
 #include "broker/leader_hints.h"
 #include "broker/metadata_cache.h"
@@ -14,6 +12,8 @@
 #include "common/clock.h"
 #include "common/metrics.h"
 #include "common/scheduler.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/produce_request.h"
 #include "protocol/messages/produce_response.h"
 
@@ -42,7 +42,7 @@ struct ProduceService {
 // coordinator has verified its partitions, on the thread that reports this. Later produce requests that have
 // already arrived on the connection are written together with this one, because the file system writes them
 // much faster in one call.
-void handle_produce(const api::RequestContext& context, ProduceService& service,
-                    protocol::ProduceRequest&& request, api::Reply<protocol::ProduceResponse> reply);
+void handle_produce(const dispatch::RequestContext& context, ProduceService& service,
+                    protocol::ProduceRequest&& request, dispatch::Reply<protocol::ProduceResponse> reply);
 
 }  // namespace barnabas::broker

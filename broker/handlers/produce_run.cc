@@ -57,12 +57,12 @@ struct Write {
 
 // A response that waits for commits. Owned by the callbacks of its partitions; the last callback sends it.
 struct Waiting {
-  Waiting(ProduceResponse&& answer, api::Reply<ProduceResponse>&& to, std::size_t count)
+  Waiting(ProduceResponse&& answer, dispatch::Reply<ProduceResponse>&& to, std::size_t count)
       : response(std::move(answer)), reply(std::move(to)), left(count) {}
 
   Mutex mutex;  // guards response
   ProduceResponse response;
-  api::Reply<ProduceResponse> reply;
+  dispatch::Reply<ProduceResponse> reply;
   std::atomic<std::size_t> left;
 };
 
@@ -187,7 +187,7 @@ class Run {
   void add_leaders(ProduceResponse& response) const;
 
   ProduceService& service_;
-  const std::shared_ptr<const api::ClientConnection> client_;
+  const std::shared_ptr<const dispatch::ClientConnection> client_;
   const Access access_;
   const TransactionalWrites* const transactional_;  // for plan()
   Partition::ClientAppend how_;
@@ -353,7 +353,7 @@ void Run::note(Write& write, Partition::Appended&& appended) {
 }
 
 void Run::answer(Produce& produce) {
-  api::Reply<ProduceResponse>& reply = produce.call.reply;
+  dispatch::Reply<ProduceResponse>& reply = produce.call.reply;
   if (!produce.first_failure.empty()) add_leaders(produce.response);
   if (!produce.uncommitted.empty())
     answer_when_committed(produce);

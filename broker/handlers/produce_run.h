@@ -4,19 +4,19 @@
 #include <cstdint>
 #include <vector>
 
-#include "api/requests_behind.h"
 #include "broker/access.h"
 #include "broker/handlers/produce.h"
 #include "broker/handlers/transactional_produce.h"
+#include "dispatch/requests_behind.h"
 
 namespace barnabas::broker {
 
-using ProduceCall = api::Call<protocol::ProduceRequest, protocol::ProduceResponse>;
+using ProduceCall = dispatch::Call<protocol::ProduceRequest, protocol::ProduceResponse>;
 
 // Where requests come from.
 struct ProduceSource {
   std::int16_t version = 0;
-  std::shared_ptr<const api::ClientConnection> client;
+  std::shared_ptr<const dispatch::ClientConnection> client;
   Access access;
 };
 

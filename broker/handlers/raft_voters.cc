@@ -21,7 +21,7 @@ ApiError voter_refusal(const AdminService& service, const Request& request) {
 }
 
 template <class Response>
-void answer_voter_change(api::Reply<Response>& reply, const ApiError& error) {
+void answer_voter_change(dispatch::Reply<Response>& reply, const ApiError& error) {
   Response response;
   // Clients look for the leader of the quorum after this error.
   const bool is_elsewhere = error.code == ErrorCode::kNotController;
@@ -32,9 +32,9 @@ void answer_voter_change(api::Reply<Response>& reply, const ApiError& error) {
 
 }  // namespace
 
-void handle_add_raft_voter(const api::RequestContext&, const AdminService& service,
+void handle_add_raft_voter(const dispatch::RequestContext&, const AdminService& service,
                            protocol::AddRaftVoterRequest&& request,
-                           api::Reply<protocol::AddRaftVoterResponse> reply) {
+                           dispatch::Reply<protocol::AddRaftVoterResponse> reply) {
   if (const ApiError error = voter_refusal(service, request); !error.ok())
     return answer_voter_change(reply, error);
   controller::Voter voter;
@@ -50,9 +50,9 @@ void handle_add_raft_voter(const api::RequestContext&, const AdminService& servi
       [reply = std::move(reply)](const ApiError& error) mutable { answer_voter_change(reply, error); });
 }
 
-void handle_remove_raft_voter(const api::RequestContext&, const AdminService& service,
+void handle_remove_raft_voter(const dispatch::RequestContext&, const AdminService& service,
                               protocol::RemoveRaftVoterRequest&& request,
-                              api::Reply<protocol::RemoveRaftVoterResponse> reply) {
+                              dispatch::Reply<protocol::RemoveRaftVoterResponse> reply) {
   if (const ApiError error = voter_refusal(service, request); !error.ok())
     return answer_voter_change(reply, error);
   service.controller.remove_voter(

@@ -4,15 +4,15 @@
 
 namespace barnabas::broker {
 
-void handle_sasl_handshake(const api::RequestContext&, protocol::SaslHandshakeRequest&&,
-                           api::Reply<protocol::SaslHandshakeResponse> reply) {
+void handle_sasl_handshake(const dispatch::RequestContext&, protocol::SaslHandshakeRequest&&,
+                           dispatch::Reply<protocol::SaslHandshakeResponse> reply) {
   protocol::SaslHandshakeResponse response;
   response.error_code = protocol::wire(protocol::ErrorCode::kIllegalSaslState);
   reply.send(response);
 }
 
-void handle_sasl_authenticate(const api::RequestContext&, protocol::SaslAuthenticateRequest&&,
-                              api::Reply<protocol::SaslAuthenticateResponse> reply) {
+void handle_sasl_authenticate(const dispatch::RequestContext&, protocol::SaslAuthenticateRequest&&,
+                              dispatch::Reply<protocol::SaslAuthenticateResponse> reply) {
   protocol::SaslAuthenticateResponse response;
   response.error_code = protocol::wire(protocol::ErrorCode::kIllegalSaslState);
   response.error_message = "SaslAuthenticate request received after successful authentication";

@@ -21,7 +21,7 @@ ErrorCode check(const ShareService& service, const Access& access, const ShareAc
   return service.sessions.acknowledge(*request.group_id, *request.member_id, request.share_session_epoch);
 }
 
-ShareAcknowledgeResponse response_of(const ShareService& service, const api::ClientConnection& client,
+ShareAcknowledgeResponse response_of(const ShareService& service, const dispatch::ClientConnection& client,
                                      const std::string& group_id, AcknowledgeResults&& results) {
   ShareAcknowledgeResponse response;
   response.acquisition_lock_timeout_ms =
@@ -41,8 +41,9 @@ ShareAcknowledgeResponse response_of(const ShareService& service, const api::Cli
 
 }  // namespace
 
-void handle_share_acknowledge(const api::RequestContext& context, ShareService& service,
-                              ShareAcknowledgeRequest&& request, api::Reply<ShareAcknowledgeResponse> reply) {
+void handle_share_acknowledge(const dispatch::RequestContext& context, ShareService& service,
+                              ShareAcknowledgeRequest&& request,
+                              dispatch::Reply<ShareAcknowledgeResponse> reply) {
   Acknowledgements acknowledgements(context);
   const ErrorCode error = check(service, acknowledgements.access, request);
   if (error != ErrorCode::kNone) return refuse_request(reply, error);

@@ -20,7 +20,7 @@ using SharePartitionId = std::pair<Uuid, std::int32_t>;
 
 // The acknowledgements of a request, by partition.
 struct Acknowledgements {
-  explicit Acknowledgements(const api::RequestContext& context) : access(context) {}
+  explicit Acknowledgements(const dispatch::RequestContext& context) : access(context) {}
 
   Access access;
   std::string group_id;

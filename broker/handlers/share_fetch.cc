@@ -61,8 +61,8 @@ ShareSessions::Request session_request(const ShareFetchRequest& request,
 // A request with two parts, records and acknowledgements, which can complete on different threads.
 class Call : public std::enable_shared_from_this<Call> {
  public:
-  Call(ShareService& service, std::shared_ptr<api::ClientConnection> client, SharePlan plan,
-       std::string group_id, std::string member_id, api::Reply<ShareFetchResponse> reply)
+  Call(ShareService& service, std::shared_ptr<dispatch::ClientConnection> client, SharePlan plan,
+       std::string group_id, std::string member_id, dispatch::Reply<ShareFetchResponse> reply)
       : service_(service),
         client_(std::move(client)),
         plan_(std::move(plan)),
@@ -161,11 +161,11 @@ class Call : public std::enable_shared_from_this<Call> {
   }
 
   ShareService& service_;
-  const std::shared_ptr<api::ClientConnection> client_;
+  const std::shared_ptr<dispatch::ClientConnection> client_;
   const SharePlan plan_;
   const std::string group_id_;
   const std::string member_id_;
-  api::Reply<ShareFetchResponse> reply_;
+  dispatch::Reply<ShareFetchResponse> reply_;
   Mutex mutex_;
   int halves_ GUARDED_BY(mutex_) = 0;
   // Each is written by one thread before that thread counts its half.
@@ -203,7 +203,8 @@ std::vector<SharedRecords> take_refused(const Access& access, std::vector<Sessio
 }
 
 // The client retries immediately after this error, so the response is delayed by max_wait_ms.
-void refuse_later(ShareService& service, std::int32_t max_wait_ms, api::Reply<ShareFetchResponse> reply) {
+void refuse_later(ShareService& service, std::int32_t max_wait_ms,
+                  dispatch::Reply<ShareFetchResponse> reply) {
   service.scheduler.after(
       std::chrono::milliseconds(std::max(0, max_wait_ms)),
       [reply = std::move(reply)]() mutable { refuse_request(reply, ErrorCode::kShareSessionLimitReached); });
@@ -211,8 +212,8 @@ void refuse_later(ShareService& service, std::int32_t max_wait_ms, api::Reply<Sh
 
 }  // namespace
 
-void handle_share_fetch(const api::RequestContext& context, ShareService& service,
-                        ShareFetchRequest&& request, api::Reply<ShareFetchResponse> reply) {
+void handle_share_fetch(const dispatch::RequestContext& context, ShareService& service,
+                        ShareFetchRequest&& request, dispatch::Reply<ShareFetchResponse> reply) {
   Acknowledgements acknowledgements(context);
   const ErrorCode error = check(service, acknowledgements.access, request);
   if (error != ErrorCode::kNone) return refuse_request(reply, error);

@@ -2,9 +2,9 @@
 // (KIP-932).
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "broker/handlers/share_service.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/share_fetch_request.h"
 #include "protocol/messages/share_fetch_response.h"
 
@@ -12,8 +12,8 @@ namespace barnabas::broker {
 
 // Responds when the acknowledgements are persisted and one of these holds: records are available, a partition
 // has an error, or max_wait_ms has passed.
-void handle_share_fetch(const api::RequestContext& context, ShareService& service,
+void handle_share_fetch(const dispatch::RequestContext& context, ShareService& service,
                         protocol::ShareFetchRequest&& request,
-                        api::Reply<protocol::ShareFetchResponse> reply);
+                        dispatch::Reply<protocol::ShareFetchResponse> reply);
 
 }  // namespace barnabas::broker

@@ -195,9 +195,10 @@ void describe(const ShareGroupService& service, const Access& access, GroupReque
 
 }  // namespace
 
-void handle_describe_share_group_offsets(const api::RequestContext& context, const ShareGroupService& service,
+void handle_describe_share_group_offsets(const dispatch::RequestContext& context,
+                                         const ShareGroupService& service,
                                          DescribeShareGroupOffsetsRequest&& request,
-                                         api::Reply<DescribeShareGroupOffsetsResponse> reply) {
+                                         dispatch::Reply<DescribeShareGroupOffsetsResponse> reply) {
   const Access access(context);
   merge_repeats(request.groups);
   const std::size_t count = request.groups.size();
@@ -247,9 +248,10 @@ void put_topic(groups::share::AlteredTopic&& topic, AlterShareGroupOffsetsRespon
 
 }  // namespace
 
-void handle_alter_share_group_offsets(const api::RequestContext& context, const ShareGroupService& service,
+void handle_alter_share_group_offsets(const dispatch::RequestContext& context,
+                                      const ShareGroupService& service,
                                       AlterShareGroupOffsetsRequest&& request,
-                                      api::Reply<AlterShareGroupOffsetsResponse> reply) {
+                                      dispatch::Reply<AlterShareGroupOffsetsResponse> reply) {
   AlterShareGroupOffsetsResponse response;
   if (!serves_share_groups(service.metadata)) {
     put_error(response, ErrorCode::kUnsupportedVersion);
@@ -291,9 +293,10 @@ void handle_alter_share_group_offsets(const api::RequestContext& context, const 
       });
 }
 
-void handle_delete_share_group_offsets(const api::RequestContext& context, const ShareGroupService& service,
+void handle_delete_share_group_offsets(const dispatch::RequestContext& context,
+                                       const ShareGroupService& service,
                                        DeleteShareGroupOffsetsRequest&& request,
-                                       api::Reply<DeleteShareGroupOffsetsResponse> reply) {
+                                       dispatch::Reply<DeleteShareGroupOffsetsResponse> reply) {
   DeleteShareGroupOffsetsResponse response;
   if (!serves_share_groups(service.metadata)) {
     put_error(response, ErrorCode::kUnsupportedVersion);

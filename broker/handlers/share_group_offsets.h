@@ -2,13 +2,13 @@
 // share groups, which the share coordinator stores (KIP-932, KIP-1226).
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "broker/metadata_cache.h"
 #include "broker/partition/partition_manager.h"
 #include "client/sender.h"
 #include "coordinators/groups/group_coordinator.h"
 #include "coordinators/share/persister.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/alter_share_group_offsets_request.h"
 #include "protocol/messages/alter_share_group_offsets_response.h"
 #include "protocol/messages/delete_share_group_offsets_request.h"
@@ -27,14 +27,17 @@ struct ShareGroupService {
   client::Sender* brokers = nullptr;  // to ask the leaders of other partitions; null: there are none
 };
 
-void handle_describe_share_group_offsets(const api::RequestContext& context, const ShareGroupService& service,
+void handle_describe_share_group_offsets(const dispatch::RequestContext& context,
+                                         const ShareGroupService& service,
                                          protocol::DescribeShareGroupOffsetsRequest&& request,
-                                         api::Reply<protocol::DescribeShareGroupOffsetsResponse> reply);
-void handle_alter_share_group_offsets(const api::RequestContext& context, const ShareGroupService& service,
+                                         dispatch::Reply<protocol::DescribeShareGroupOffsetsResponse> reply);
+void handle_alter_share_group_offsets(const dispatch::RequestContext& context,
+                                      const ShareGroupService& service,
                                       protocol::AlterShareGroupOffsetsRequest&& request,
-                                      api::Reply<protocol::AlterShareGroupOffsetsResponse> reply);
-void handle_delete_share_group_offsets(const api::RequestContext& context, const ShareGroupService& service,
+                                      dispatch::Reply<protocol::AlterShareGroupOffsetsResponse> reply);
+void handle_delete_share_group_offsets(const dispatch::RequestContext& context,
+                                       const ShareGroupService& service,
                                        protocol::DeleteShareGroupOffsetsRequest&& request,
-                                       api::Reply<protocol::DeleteShareGroupOffsetsResponse> reply);
+                                       dispatch::Reply<protocol::DeleteShareGroupOffsetsResponse> reply);
 
 }  // namespace barnabas::broker

@@ -70,9 +70,9 @@ bool serves_share_groups(const MetadataCache& metadata) {
   return metadata.get()->feature(kShareVersionFeature) >= 1;
 }
 
-void handle_share_group_heartbeat(const api::RequestContext& context, groups::GroupCoordinator& groups,
+void handle_share_group_heartbeat(const dispatch::RequestContext& context, groups::GroupCoordinator& groups,
                                   const MetadataCache& metadata, ShareGroupHeartbeatRequest&& request,
-                                  api::Reply<ShareGroupHeartbeatResponse> reply) {
+                                  dispatch::Reply<ShareGroupHeartbeatResponse> reply) {
   if (!serves_share_groups(metadata)) {
     return reply.send(response_of(groups::share::HeartbeatReply(ErrorCode::kUnsupportedVersion, "")));
   }
@@ -95,9 +95,9 @@ void handle_share_group_heartbeat(const api::RequestContext& context, groups::Gr
                          });
 }
 
-void handle_share_group_describe(const api::RequestContext& context, groups::GroupCoordinator& groups,
+void handle_share_group_describe(const dispatch::RequestContext& context, groups::GroupCoordinator& groups,
                                  const MetadataCache& metadata, ShareGroupDescribeRequest&& request,
-                                 api::Reply<ShareGroupDescribeResponse> reply) {
+                                 dispatch::Reply<ShareGroupDescribeResponse> reply) {
   const Access access(context);
   if (!serves_share_groups(metadata)) {
     ShareGroupDescribeResponse response;

@@ -6,7 +6,7 @@ void ShareService::end_session(const std::string& group_id, const std::string& m
   if (const auto about = sessions.close(group_id, member_id)) partitions.release(group_id, member_id, *about);
 }
 
-void ShareService::end_with_connection(const std::shared_ptr<api::ClientConnection>& client,
+void ShareService::end_with_connection(const std::shared_ptr<dispatch::ClientConnection>& client,
                                        const std::string& group_id, const std::string& member_id) {
   const std::uint64_t serial = sessions.serial_of(group_id, member_id);
   client->on_close = [this, group_id, member_id, serial] {

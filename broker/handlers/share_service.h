@@ -5,7 +5,6 @@
 #include <memory>
 #include <string>
 
-#include "api/request_context.h"
 #include "broker/advertised_addresses.h"
 #include "broker/metadata_cache.h"
 #include "broker/partition/response_files.h"
@@ -14,6 +13,7 @@
 #include "common/metrics.h"
 #include "common/scheduler.h"
 #include "coordinators/delivery/share_session.h"
+#include "dispatch/request_context.h"
 
 namespace barnabas::broker {
 
@@ -33,8 +33,8 @@ struct ShareService {
   // Closes a session and releases the records that its member has acquired.
   void end_session(const std::string& group_id, const std::string& member_id);
   // Closes the session when the connection of `client` closes. Call on the connection's thread.
-  void end_with_connection(const std::shared_ptr<api::ClientConnection>& client, const std::string& group_id,
-                           const std::string& member_id);
+  void end_with_connection(const std::shared_ptr<dispatch::ClientConnection>& client,
+                           const std::string& group_id, const std::string& member_id);
 };
 
 // Longer member ids are rejected, as in Kafka.
@@ -44,7 +44,7 @@ inline constexpr std::size_t kMaxShareMemberIdLength = 36;
 // the new leader.
 template <class Endpoint>
 void add_leader_endpoint(std::vector<Endpoint>& endpoints, const ShareService& service,
-                         const api::ClientConnection& client, std::int32_t leader) {
+                         const dispatch::ClientConnection& client, std::int32_t leader) {
   for (const Endpoint& known : endpoints) {
     if (known.node_id == leader) return;
   }
@@ -63,7 +63,7 @@ void add_leader_endpoint(std::vector<Endpoint>& endpoints, const ShareService& s
 // Sets the current leader of a partition if the error reports a leader change (KIP-951).
 template <class PartitionData, class Endpoint>
 void tell_leader(PartitionData& data, std::vector<Endpoint>& endpoints, const ShareService& service,
-                 const api::ClientConnection& client, const Uuid& topic_id, protocol::ErrorCode error) {
+                 const dispatch::ClientConnection& client, const Uuid& topic_id, protocol::ErrorCode error) {
   if (error != protocol::ErrorCode::kNotLeaderOrFollower &&
       error != protocol::ErrorCode::kFencedLeaderEpoch) {
     return;

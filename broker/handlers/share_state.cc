@@ -89,7 +89,7 @@ bool is_complete(const Request& request) {
 // Calls `ask` for every partition and responds after all have completed.
 //   ask: void(SharePartitionKey, Partition of the request, Answerer<Answer>)
 template <class Answer, class Request, class Response, class Ask>
-void answer_partitions(Request&& request, api::Reply<Response> reply, Ask ask) {
+void answer_partitions(Request&& request, dispatch::Reply<Response> reply, Ask ask) {
   if (!is_complete(request)) return reply.send(Response());
   std::size_t count = 0;
   for (const auto& topic : request.topics) count += topic.partitions.size();
@@ -126,9 +126,9 @@ StateWrite to_write(const protocol::WriteShareGroupStateRequest::PartitionData& 
 
 }  // namespace
 
-void handle_initialize_share_group_state(const api::RequestContext&, Persister& coordinator,
+void handle_initialize_share_group_state(const dispatch::RequestContext&, Persister& coordinator,
                                          protocol::InitializeShareGroupStateRequest&& request,
-                                         api::Reply<protocol::InitializeShareGroupStateResponse> reply) {
+                                         dispatch::Reply<protocol::InitializeShareGroupStateResponse> reply) {
   answer_partitions<StateResult>(
       std::move(request), std::move(reply),
       [&](SharePartitionKey key, const auto& partition, Answerer<StateResult> answerer) {
@@ -137,9 +137,9 @@ void handle_initialize_share_group_state(const api::RequestContext&, Persister& 
       });
 }
 
-void handle_read_share_group_state(const api::RequestContext&, Persister& coordinator,
+void handle_read_share_group_state(const dispatch::RequestContext&, Persister& coordinator,
                                    protocol::ReadShareGroupStateRequest&& request,
-                                   api::Reply<protocol::ReadShareGroupStateResponse> reply) {
+                                   dispatch::Reply<protocol::ReadShareGroupStateResponse> reply) {
   answer_partitions<PartitionState>(
       std::move(request), std::move(reply),
       [&](SharePartitionKey key, const auto& partition, Answerer<PartitionState> answerer) {
@@ -147,9 +147,9 @@ void handle_read_share_group_state(const api::RequestContext&, Persister& coordi
       });
 }
 
-void handle_write_share_group_state(const api::RequestContext&, Persister& coordinator,
+void handle_write_share_group_state(const dispatch::RequestContext&, Persister& coordinator,
                                     protocol::WriteShareGroupStateRequest&& request,
-                                    api::Reply<protocol::WriteShareGroupStateResponse> reply) {
+                                    dispatch::Reply<protocol::WriteShareGroupStateResponse> reply) {
   answer_partitions<StateResult>(
       std::move(request), std::move(reply),
       [&](SharePartitionKey key, const auto& partition, Answerer<StateResult> answerer) {
@@ -157,18 +157,19 @@ void handle_write_share_group_state(const api::RequestContext&, Persister& coord
       });
 }
 
-void handle_delete_share_group_state(const api::RequestContext&, Persister& coordinator,
+void handle_delete_share_group_state(const dispatch::RequestContext&, Persister& coordinator,
                                      protocol::DeleteShareGroupStateRequest&& request,
-                                     api::Reply<protocol::DeleteShareGroupStateResponse> reply) {
+                                     dispatch::Reply<protocol::DeleteShareGroupStateResponse> reply) {
   answer_partitions<StateResult>(std::move(request), std::move(reply),
                                  [&](SharePartitionKey key, const auto&, Answerer<StateResult> answerer) {
                                    coordinator.remove(std::move(key), std::move(answerer));
                                  });
 }
 
-void handle_read_share_group_state_summary(const api::RequestContext&, Persister& coordinator,
-                                           protocol::ReadShareGroupStateSummaryRequest&& request,
-                                           api::Reply<protocol::ReadShareGroupStateSummaryResponse> reply) {
+void handle_read_share_group_state_summary(
+    const dispatch::RequestContext&, Persister& coordinator,
+    protocol::ReadShareGroupStateSummaryRequest&& request,
+    dispatch::Reply<protocol::ReadShareGroupStateSummaryResponse> reply) {
   answer_partitions<StateSummary>(
       std::move(request), std::move(reply),
       [&](SharePartitionKey key, const auto& partition, Answerer<StateSummary> answerer) {

@@ -3,10 +3,10 @@
 // ReadShareGroupStateSummary (87). Each partition has its own result.
 #pragma once
 
-#include "api/api_table.h"
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "coordinators/share/persister.h"
+#include "dispatch/api_table.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/delete_share_group_state_request.h"
 #include "protocol/messages/delete_share_group_state_response.h"
 #include "protocol/messages/initialize_share_group_state_request.h"
@@ -21,20 +21,22 @@
 namespace barnabas::broker {
 
 // The response has no results if the request has no group or no topics, or if a topic has no partitions.
-void handle_initialize_share_group_state(const api::RequestContext& context, share::Persister& coordinator,
+void handle_initialize_share_group_state(const dispatch::RequestContext& context,
+                                         share::Persister& coordinator,
                                          protocol::InitializeShareGroupStateRequest&& request,
-                                         api::Reply<protocol::InitializeShareGroupStateResponse> reply);
-void handle_read_share_group_state(const api::RequestContext& context, share::Persister& coordinator,
+                                         dispatch::Reply<protocol::InitializeShareGroupStateResponse> reply);
+void handle_read_share_group_state(const dispatch::RequestContext& context, share::Persister& coordinator,
                                    protocol::ReadShareGroupStateRequest&& request,
-                                   api::Reply<protocol::ReadShareGroupStateResponse> reply);
-void handle_write_share_group_state(const api::RequestContext& context, share::Persister& coordinator,
+                                   dispatch::Reply<protocol::ReadShareGroupStateResponse> reply);
+void handle_write_share_group_state(const dispatch::RequestContext& context, share::Persister& coordinator,
                                     protocol::WriteShareGroupStateRequest&& request,
-                                    api::Reply<protocol::WriteShareGroupStateResponse> reply);
-void handle_delete_share_group_state(const api::RequestContext& context, share::Persister& coordinator,
+                                    dispatch::Reply<protocol::WriteShareGroupStateResponse> reply);
+void handle_delete_share_group_state(const dispatch::RequestContext& context, share::Persister& coordinator,
                                      protocol::DeleteShareGroupStateRequest&& request,
-                                     api::Reply<protocol::DeleteShareGroupStateResponse> reply);
-void handle_read_share_group_state_summary(const api::RequestContext& context, share::Persister& coordinator,
-                                           protocol::ReadShareGroupStateSummaryRequest&& request,
-                                           api::Reply<protocol::ReadShareGroupStateSummaryResponse> reply);
+                                     dispatch::Reply<protocol::DeleteShareGroupStateResponse> reply);
+void handle_read_share_group_state_summary(
+    const dispatch::RequestContext& context, share::Persister& coordinator,
+    protocol::ReadShareGroupStateSummaryRequest&& request,
+    dispatch::Reply<protocol::ReadShareGroupStateSummaryResponse> reply);
 
 }  // namespace barnabas::broker

@@ -87,7 +87,7 @@ std::optional<TaskSet> tasks_of(
   return out;
 }
 
-groups::streams::HeartbeatCommand command_of(const api::RequestContext& context,
+groups::streams::HeartbeatCommand command_of(const dispatch::RequestContext& context,
                                              StreamsGroupHeartbeatRequest&& request) {
   groups::streams::HeartbeatCommand command;
   command.group_id = std::move(request.group_id);
@@ -258,9 +258,10 @@ void create_missing(StreamsTopicCreator& creator, const Access& access,
 
 }  // namespace
 
-void handle_streams_group_heartbeat(const api::RequestContext& context, const StreamsGroupService& service,
+void handle_streams_group_heartbeat(const dispatch::RequestContext& context,
+                                    const StreamsGroupService& service,
                                     StreamsGroupHeartbeatRequest&& request,
-                                    api::Reply<StreamsGroupHeartbeatResponse> reply) {
+                                    dispatch::Reply<StreamsGroupHeartbeatResponse> reply) {
   if (!is_served(service)) {
     return reply.send(response_of(groups::streams::HeartbeatReply(ErrorCode::kUnsupportedVersion, "")));
   }
@@ -390,9 +391,9 @@ StreamsGroupDescribeResponse::DescribedGroup described(groups::streams::Descript
 
 }  // namespace
 
-void handle_streams_group_describe(const api::RequestContext& context, const StreamsGroupService& service,
-                                   StreamsGroupDescribeRequest&& request,
-                                   api::Reply<StreamsGroupDescribeResponse> reply) {
+void handle_streams_group_describe(const dispatch::RequestContext& context,
+                                   const StreamsGroupService& service, StreamsGroupDescribeRequest&& request,
+                                   dispatch::Reply<StreamsGroupDescribeResponse> reply) {
   const Access access(context);
   if (!is_served(service)) {
     StreamsGroupDescribeResponse response;

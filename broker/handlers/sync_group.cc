@@ -15,8 +15,8 @@ constexpr std::int16_t kFirstVersionThatNamesTheProtocol = 5;
 
 }  // namespace
 
-void handle_sync_group(const api::RequestContext& context, groups::GroupCoordinator& groups,
-                       SyncGroupRequest&& request, api::Reply<SyncGroupResponse> reply) {
+void handle_sync_group(const dispatch::RequestContext& context, groups::GroupCoordinator& groups,
+                       SyncGroupRequest&& request, dispatch::Reply<SyncGroupResponse> reply) {
   if (context.api_version >= kFirstVersionThatNamesTheProtocol &&
       (!request.protocol_type || !request.protocol_name)) {
     SyncGroupResponse refusal;

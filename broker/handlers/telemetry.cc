@@ -6,17 +6,17 @@ namespace {
 // zstd, lz4, gzip, snappy: in order of preference.
 const std::vector<std::int8_t> kCompressionTypes = {4, 3, 1, 2};
 
-ClientAttributes attributes_of(const api::RequestContext& context, const Uuid& client_instance_id) {
-  const api::ClientConnection& client = *context.client;
+ClientAttributes attributes_of(const dispatch::RequestContext& context, const Uuid& client_instance_id) {
+  const dispatch::ClientConnection& client = *context.client;
   return {client_instance_id.to_string(), context.client_id_or_empty(), client.software_name,
           client.software_version,        client.peer_address,          std::to_string(client.peer_port)};
 }
 
 }  // namespace
 
-void handle_get_telemetry_subscriptions(const api::RequestContext& context, ClientMetrics& metrics,
+void handle_get_telemetry_subscriptions(const dispatch::RequestContext& context, ClientMetrics& metrics,
                                         protocol::GetTelemetrySubscriptionsRequest&& request,
-                                        api::Reply<protocol::GetTelemetrySubscriptionsResponse> reply) {
+                                        dispatch::Reply<protocol::GetTelemetrySubscriptionsResponse> reply) {
   const auto plan =
       metrics.plan_for(attributes_of(context, request.client_instance_id), request.client_instance_id);
   protocol::GetTelemetrySubscriptionsResponse response;
@@ -33,9 +33,9 @@ void handle_get_telemetry_subscriptions(const api::RequestContext& context, Clie
   reply.send(response);
 }
 
-void handle_push_telemetry(const api::RequestContext& context, ClientMetrics& metrics,
+void handle_push_telemetry(const dispatch::RequestContext& context, ClientMetrics& metrics,
                            protocol::PushTelemetryRequest&& request,
-                           api::Reply<protocol::PushTelemetryResponse> reply) {
+                           dispatch::Reply<protocol::PushTelemetryResponse> reply) {
   protocol::PushTelemetryResponse response;
   response.error_code = static_cast<std::int16_t>(
       metrics.accept_push(attributes_of(context, request.client_instance_id),

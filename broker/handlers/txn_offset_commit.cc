@@ -97,7 +97,7 @@ ErrorCode txn_commit_error_for(ErrorCode error, std::int16_t version) {
 }
 
 void answer(Commit& commit, const groups::CommitReply& committed,
-            api::Reply<TxnOffsetCommitResponse>& reply) {
+            dispatch::Reply<TxnOffsetCommitResponse>& reply) {
   for (std::size_t i = 0; i < commit.places.size(); ++i) {
     auto& topic = commit.response.topics[commit.places[i].topic];
     for (std::size_t k = 0; k < commit.places[i].partitions.size(); ++k) {
@@ -112,8 +112,9 @@ void answer(Commit& commit, const groups::CommitReply& committed,
 
 }  // namespace
 
-void handle_txn_offset_commit(const api::RequestContext& context, TxnOffsetCommitService& service,
-                              TxnOffsetCommitRequest&& request, api::Reply<TxnOffsetCommitResponse> reply) {
+void handle_txn_offset_commit(const dispatch::RequestContext& context, TxnOffsetCommitService& service,
+                              TxnOffsetCommitRequest&& request,
+                              dispatch::Reply<TxnOffsetCommitResponse> reply) {
   const Access access(context);
   if (const ErrorCode refused = refusal_of(access, request); refused != ErrorCode::kNone)
     return reply.send(refused_response(request, refused));

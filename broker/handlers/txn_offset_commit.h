@@ -1,12 +1,12 @@
 // TxnOffsetCommit (28): stores a group's offsets as part of a transaction (KIP-98, KIP-447, KIP-890).
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "broker/metadata_cache.h"
 #include "broker/partition/partition_manager.h"
 #include "broker/partition/transaction_verifier.h"
 #include "coordinators/groups/group_coordinator.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/txn_offset_commit_request.h"
 #include "protocol/messages/txn_offset_commit_response.h"
 
@@ -22,8 +22,8 @@ struct TxnOffsetCommitService {
 
 // The group's partition of __consumer_offsets must be part of the transaction. For version 5, the broker adds
 // it (KIP-890). For older versions, the client must have added it before.
-void handle_txn_offset_commit(const api::RequestContext& context, TxnOffsetCommitService& service,
+void handle_txn_offset_commit(const dispatch::RequestContext& context, TxnOffsetCommitService& service,
                               protocol::TxnOffsetCommitRequest&& request,
-                              api::Reply<protocol::TxnOffsetCommitResponse> reply);
+                              dispatch::Reply<protocol::TxnOffsetCommitResponse> reply);
 
 }  // namespace barnabas::broker

@@ -4,9 +4,9 @@
 
 namespace barnabas::broker {
 
-void handle_unregister_broker(const api::RequestContext&, const AdminService& service,
+void handle_unregister_broker(const dispatch::RequestContext&, const AdminService& service,
                               protocol::UnregisterBrokerRequest&& request,
-                              api::Reply<protocol::UnregisterBrokerResponse> reply) {
+                              dispatch::Reply<protocol::UnregisterBrokerResponse> reply) {
   service.controller.unregister_broker(request.broker_id,
                                        [reply = std::move(reply)](controller::ApiError error) mutable {
                                          protocol::UnregisterBrokerResponse response;

@@ -47,8 +47,8 @@ UpdateFeaturesResponse build_response(const controller::ApiResult<std::vector<Na
 
 }  // namespace
 
-void handle_update_features(const api::RequestContext& context, const AdminService& service,
-                            UpdateFeaturesRequest&& request, api::Reply<UpdateFeaturesResponse> reply) {
+void handle_update_features(const dispatch::RequestContext& context, const AdminService& service,
+                            UpdateFeaturesRequest&& request, dispatch::Reply<UpdateFeaturesResponse> reply) {
   // If a feature is repeated, the last entry applies.
   std::map<std::string, FeatureUpdate> updates;
   for (const auto& key : request.feature_updates) updates[key.feature] = to_update(key, context.api_version);

@@ -43,9 +43,9 @@ void refuse_user(DescribedUser& result, ErrorCode code, std::string message) {
 
 }  // namespace
 
-void handle_describe_user_scram_credentials(const api::RequestContext&, const AdminService& service,
+void handle_describe_user_scram_credentials(const dispatch::RequestContext&, const AdminService& service,
                                             protocol::DescribeUserScramCredentialsRequest&& request,
-                                            api::Reply<DescribeUserScramCredentialsResponse> reply) {
+                                            dispatch::Reply<DescribeUserScramCredentialsResponse> reply) {
   const auto image = service.metadata.get();
   DescribeUserScramCredentialsResponse response;
   for (const auto& [user, times] : asked_users(request, *image)) {
@@ -66,9 +66,9 @@ void handle_describe_user_scram_credentials(const api::RequestContext&, const Ad
   reply.send(response);
 }
 
-void handle_alter_user_scram_credentials(const api::RequestContext&, const AdminService& service,
+void handle_alter_user_scram_credentials(const dispatch::RequestContext&, const AdminService& service,
                                          protocol::AlterUserScramCredentialsRequest&& request,
-                                         api::Reply<AlterUserScramCredentialsResponse> reply) {
+                                         dispatch::Reply<AlterUserScramCredentialsResponse> reply) {
   controller::AlterScramCommand command;
   for (auto& from : request.deletions) {
     auto& deletion = command.deletions.emplace_back();

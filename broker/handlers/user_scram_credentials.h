@@ -1,9 +1,9 @@
 // DescribeUserScramCredentials (50) and AlterUserScramCredentials (51): the users of SASL/SCRAM (KIP-554).
 #pragma once
 
-#include "api/reply.h"
-#include "api/request_context.h"
 #include "broker/handlers/admin_service.h"
+#include "dispatch/reply.h"
+#include "dispatch/request_context.h"
 #include "protocol/messages/alter_user_scram_credentials_request.h"
 #include "protocol/messages/alter_user_scram_credentials_response.h"
 #include "protocol/messages/describe_user_scram_credentials_request.h"
@@ -11,11 +11,12 @@
 
 namespace barnabas::broker {
 
-void handle_describe_user_scram_credentials(const api::RequestContext& context, const AdminService& service,
-                                            protocol::DescribeUserScramCredentialsRequest&& request,
-                                            api::Reply<protocol::DescribeUserScramCredentialsResponse> reply);
-void handle_alter_user_scram_credentials(const api::RequestContext& context, const AdminService& service,
+void handle_describe_user_scram_credentials(
+    const dispatch::RequestContext& context, const AdminService& service,
+    protocol::DescribeUserScramCredentialsRequest&& request,
+    dispatch::Reply<protocol::DescribeUserScramCredentialsResponse> reply);
+void handle_alter_user_scram_credentials(const dispatch::RequestContext& context, const AdminService& service,
                                          protocol::AlterUserScramCredentialsRequest&& request,
-                                         api::Reply<protocol::AlterUserScramCredentialsResponse> reply);
+                                         dispatch::Reply<protocol::AlterUserScramCredentialsResponse> reply);
 
 }  // namespace barnabas::broker

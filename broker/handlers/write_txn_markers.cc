@@ -87,8 +87,9 @@ WriteTxnMarkersResponse response_of(const WriteTxnMarkersRequest& request, std::
 
 }  // namespace
 
-void handle_write_txn_markers(const api::RequestContext& context, const MarkerServices& services,
-                              WriteTxnMarkersRequest&& request, api::Reply<WriteTxnMarkersResponse> reply) {
+void handle_write_txn_markers(const dispatch::RequestContext& context, const MarkerServices& services,
+                              WriteTxnMarkersRequest&& request,
+                              dispatch::Reply<WriteTxnMarkersResponse> reply) {
   const Access access(context);
   const bool may_write = access.allows_cluster(Operation::kAlter, Audit::kAllowed) ||
                          access.allows_cluster(Operation::kClusterAction);

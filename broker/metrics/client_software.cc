@@ -6,7 +6,7 @@
 
 namespace barnabas::broker {
 
-void ClientSoftware::introduced(const std::shared_ptr<api::ClientConnection>& client) {
+void ClientSoftware::introduced(const std::shared_ptr<dispatch::ClientConnection>& client) {
   const MutexLock lock(mutex_);
   known_[client.get()] = {client, client->software_name, client->software_version, client->listener};
   if (known_.size() < forget_at_) return;

@@ -17,9 +17,9 @@ thread_local bool handles_follower = false;
 
 }  // namespace
 
-void RequestMetrics::add(const api::ApiTable& apis) {
+void RequestMetrics::add(const dispatch::ApiTable& apis) {
   registration_ = {};  // waits for a scrape, which reads apis_
-  for (const api::ServedApi* served : apis.all()) {
+  for (const dispatch::ServedApi* served : apis.all()) {
     auto& api = apis_.at(static_cast<std::size_t>(served->info->key));
     if (served->info->key != protocol::ApiKey::kFetch) {
       add(api, served->info->name, *served);
@@ -27,14 +27,14 @@ void RequestMetrics::add(const api::ApiTable& apis) {
     }
     add(apis_.back(), "Fetch", *served);
     add(api, "FetchConsumer", *served, apis_.back().get());
-    add(apis_.at(static_cast<std::size_t>(api::kFollowerFetch)), "FetchFollower", *served,
+    add(apis_.at(static_cast<std::size_t>(dispatch::kFollowerFetch)), "FetchFollower", *served,
         apis_.back().get());
   }
   registration_ = registry_.collect([this](MetricsWriter& writer) { write_queues(writer); });
 }
 
 // Brokers and controllers serve different versions of some APIs.
-void RequestMetrics::add(std::unique_ptr<Api>& api, std::string_view name, const api::ServedApi& served,
+void RequestMetrics::add(std::unique_ptr<Api>& api, std::string_view name, const dispatch::ServedApi& served,
                          Api* whole) {
   const std::string request(name);
   if (!api) {
@@ -106,7 +106,7 @@ void RequestMetrics::sent(protocol::ApiKey key, std::int64_t elapsed_ns) {
 
 void RequestMetrics::handled(protocol::ApiKey key, std::int64_t received_ns, int requests) {
   handling_ns = -1;
-  if (std::exchange(handles_follower, false)) key = api::kFollowerFetch;
+  if (std::exchange(handles_follower, false)) key = dispatch::kFollowerFetch;
   // Requests that were handled together share the time equally.
   const std::int64_t each_us = (clock_.monotonic_ns() - received_ns) / 1000 / requests;
   for (const Api* api = find(key); api != nullptr; api = api->whole)

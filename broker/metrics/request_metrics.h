@@ -7,24 +7,24 @@
 #include <string>
 #include <vector>
 
-#include "api/api_table.h"
-#include "api/reply.h"
 #include "common/clock.h"
 #include "common/metrics.h"
 #include "common/mutex.h"
+#include "dispatch/api_table.h"
+#include "dispatch/reply.h"
 
 namespace barnabas::broker {
 
 // kafka_network_requestmetrics_* and kafka_network_requestchannel_*. Thread-safe. A response takes a
 // lock only for the first occurrence of an error code. Requests do not queue between a connection and its
 // handlers, so queue times are written as 0 without being measured.
-class RequestMetrics final : public api::ReplyObserver {
+class RequestMetrics final : public dispatch::ReplyObserver {
  public:
   RequestMetrics(MetricsRegistry& registry, const Clock& clock) : registry_(registry), clock_(clock) {}
 
   // Creates the metrics of all APIs in `apis`, so that they are shown before they are used. Call before the
   // first request of these APIs. Fetch is also shown in two parts, FetchConsumer and FetchFollower.
-  void add(const api::ApiTable& apis);
+  void add(const dispatch::ApiTable& apis);
   void began(std::int64_t received_ns) override;
   void from_follower() override;
   void replied(protocol::ApiKey key, std::int16_t version, std::int64_t received_ns,
@@ -48,7 +48,7 @@ class RequestMetrics final : public api::ReplyObserver {
     std::array<std::atomic<Counter*>, kErrors> errors{};  // null until the error first occurs
   };
 
-  void add(std::unique_ptr<Api>& api, std::string_view name, const api::ServedApi& served,
+  void add(std::unique_ptr<Api>& api, std::string_view name, const dispatch::ServedApi& served,
            Api* whole = nullptr);
   Api* find(protocol::ApiKey key) const { return apis_.at(static_cast<std::size_t>(key)).get(); }
   Counter* first_of(const Api& api, std::int16_t error_code);

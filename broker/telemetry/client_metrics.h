@@ -9,7 +9,6 @@
 #include <unordered_map>
 #include <vector>
 
-#include "api/request_context.h"
 #include "broker/telemetry/client_subscription.h"
 #include "broker/telemetry/pushed_metrics.h"
 #include "common/clock.h"
@@ -17,6 +16,7 @@
 #include "common/random.h"
 #include "common/result.h"
 #include "common/uuid.h"
+#include "dispatch/request_context.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::broker {

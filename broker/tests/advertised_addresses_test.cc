@@ -6,7 +6,7 @@ namespace barnabas::broker {
 namespace {
 
 TEST(AdvertisedAddresses, AdaptiveBrokerNamesTheAddressThatTheClientUsed) {
-  api::ClientConnection client;
+  dispatch::ClientConnection client;
   client.local_address = "172.18.0.2";
   client.local_port = 29092;
   const controller::Endpoint registered{"PLAINTEXT", "kafka", 9092, 0};
@@ -18,7 +18,7 @@ TEST(AdvertisedAddresses, AdaptiveBrokerNamesTheAddressThatTheClientUsed) {
 TEST(AdvertisedAddresses, ClientsBehindAForwardedPortGetLocalhost) {
   const AdvertisedAddresses addresses(1, {"PLAINTEXT"}, false, {"172.18.0.1"});
   const controller::Endpoint registered{"PLAINTEXT", "f00d", 9092, 0};
-  api::ClientConnection client;
+  dispatch::ClientConnection client;
   client.local_address = "172.18.0.2";
   client.peer_address = "172.18.0.1";
   EXPECT_EQ(addresses.of(1, registered, client), (Address{"localhost", 9092}));

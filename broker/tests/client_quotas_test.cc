@@ -1,20 +1,20 @@
 #include "broker/client_quotas.h"
 
-#include "api/tests/support/call.h"
 #include "broker/handlers/fetch.h"
 #include "broker/handlers/produce.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
 #include "broker/tests/support/stand_ins.h"
+#include "dispatch/tests/support/call.h"
 #include "protocol/messages/heartbeat_request.h"
 #include "protocol/messages/heartbeat_response.h"
 
 namespace barnabas::broker {
 namespace {
 
-using api::testing::Caller;
 using controller::QuotaEntity;
 using controller::QuotaMap;
+using dispatch::testing::Caller;
 using protocol::FetchRequest;
 using protocol::FetchResponse;
 using protocol::HeartbeatRequest;
@@ -47,7 +47,7 @@ class QuotaTest : public ::testing::Test {
     world.create_topic("orders", 1);
   }
 
-  std::shared_ptr<api::testing::Outcome> produce(std::int16_t acks = 1) {
+  std::shared_ptr<dispatch::testing::Outcome> produce(std::int16_t acks = 1) {
     ProduceRequest request;
     request.acks = acks;
     auto& topic = request.topic_data.emplace_back();
@@ -85,10 +85,10 @@ class QuotaTest : public ::testing::Test {
   ProduceService produce_service{*world.partitions, world.clock, traffic, verifier};
   FetchSessionCache sessions{{}, world.clock, seeded_random(2)};
   FetchService fetch_service{*world.partitions, sessions, world.scheduler, traffic};
-  api::ApiTable apis;
-  api::Dispatcher dispatcher{apis, world.clock, nullptr};
+  dispatch::ApiTable apis;
+  dispatch::Dispatcher dispatcher{apis, world.clock, nullptr};
   Caller caller{dispatcher};
-  std::shared_ptr<api::testing::Outcome> last;
+  std::shared_ptr<dispatch::testing::Outcome> last;
 };
 
 TEST_F(QuotaTest, ProducersWaitAboveTheirRate) {

@@ -1,1 +1,1 @@
-barnabas_folder(NAME client_registry NEEDS schemas records security http)
+barnabas_folder(NAME client_registry NEEDS serde records security network_http)

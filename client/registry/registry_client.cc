@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "http/urls.h"
+#include "network/http/urls.h"
 
 namespace barnabas::client {
 namespace {
@@ -19,11 +19,11 @@ std::string subject_path(std::string_view subject) {
 std::string version_path(std::string_view subject, std::int32_t version) {
   // A schema may refer to a version that is deleted softly.
   return concat(subject_path(subject), "/versions/",
-                version == schemas::kLatestVersion ? "latest" : concat(version, "?deleted=true"));
+                version == serde::kLatestVersion ? "latest" : concat(version, "?deleted=true"));
 }
 
 std::string context_query(std::string_view subject) {
-  return schemas::context_of(subject) == "." ? "" : "?subject=" + http::form_encoded(subject);
+  return serde::context_of(subject) == "." ? "" : "?subject=" + http::form_encoded(subject);
 }
 
 FromRegistry<Value> parsed(const FromRegistry<std::string>& body) {
@@ -33,9 +33,9 @@ FromRegistry<Value> parsed(const FromRegistry<std::string>& body) {
   return std::move(*value);
 }
 
-FromRegistry<schemas::Source> source_in(const FromRegistry<Value>& answer) {
+FromRegistry<serde::Source> source_in(const FromRegistry<Value>& answer) {
   if (!answer) return unexpected(answer.error());
-  auto source = schemas::read_source(*answer);
+  auto source = serde::read_source(*answer);
   if (!source) return unexpected(RegistryError{RegistryError::kInvalidSchema, std::move(source.error())});
   return std::move(*source);
 }
@@ -86,17 +86,16 @@ RegistryClient::Entry RegistryClient::cached(const std::string& target, const st
   return cache_.insert_or_assign(key, std::move(entry)).first->second;
 }
 
-FromRegistry<schemas::SchemaPtr> RegistryClient::parse(const schemas::Source& source,
-                                                       std::string_view context) {
+FromRegistry<serde::SchemaPtr> RegistryClient::parse(const serde::Source& source, std::string_view context) {
   int code = RegistryError::kInvalidSchema;
-  const auto find = [&](const schemas::Reference& reference) -> Result<schemas::Source, std::string> {
+  const auto find = [&](const serde::Reference& reference) -> Result<serde::Source, std::string> {
     const std::string path = version_path(reference.subject, reference.version);
     auto found = source_in(parsed(cached(path, {}, reference.version > 0).body));
     if (found) return std::move(*found);
     if (!found.error().is_not_found()) code = found.error().code;
     return unexpected(std::move(found.error().message));
   };
-  auto schema = schemas::parse_source(source, context, find, schemas::Origin::kStored);
+  auto schema = serde::parse_source(source, context, find, serde::Origin::kStored);
   if (!schema) return unexpected(RegistryError{code, std::move(schema.error())});
   return std::move(*schema);
 }
@@ -125,24 +124,23 @@ FromRegistry<KnownSchema> RegistryClient::schema_at(const std::string& target, s
 }
 
 FromRegistry<KnownSchema> RegistryClient::by_id(std::int32_t id, std::string_view subject) {
-  return schema_at(concat("/schemas/ids/", id, context_query(subject)), schemas::context_of(subject), true,
-                   id);
+  return schema_at(concat("/schemas/ids/", id, context_query(subject)), serde::context_of(subject), true, id);
 }
 
-FromRegistry<KnownSchema> RegistryClient::by_frame(const schemas::Frame& frame, std::string_view subject) {
+FromRegistry<KnownSchema> RegistryClient::by_frame(const serde::Frame& frame, std::string_view subject) {
   if (frame.guid.empty()) return by_id(frame.id, subject);
-  return schema_at("/schemas/guids/" + frame.guid, schemas::context_of(subject), true);
+  return schema_at("/schemas/guids/" + frame.guid, serde::context_of(subject), true);
 }
 
 FromRegistry<KnownSchema> RegistryClient::by_version(std::string_view subject, std::int32_t version) {
-  const bool is_latest = version == schemas::kLatestVersion;
-  return schema_at(version_path(subject, version), schemas::context_of(subject), !is_latest);
+  const bool is_latest = version == serde::kLatestVersion;
+  return schema_at(version_path(subject, version), serde::context_of(subject), !is_latest);
 }
 
 FromRegistry<KnownSchema> RegistryClient::post(const std::string& target, std::string_view subject,
-                                               const schemas::Source& source) {
+                                               const serde::Source& source) {
   Value request = {{"schema", source.text}};
-  if (source.format != schemas::Format::kAvro) request["schemaType"] = name_of(source.format);
+  if (source.format != serde::Format::kAvro) request["schemaType"] = name_of(source.format);
   if (!source.references.empty()) request["references"] = json_of(source.references);
   const auto answer = parsed(cached(target, json::print(request), false).body);
   if (!answer) return unexpected(answer.error());
@@ -152,20 +150,20 @@ FromRegistry<KnownSchema> RegistryClient::post(const std::string& target, std::s
     const MutexLock lock(mutex_);
     std::erase_if(cache_,
                   [&](const auto& one) { return !one.second.body && one.first.starts_with("/schemas/"); });
-    cache_.erase(version_path(subject, schemas::kLatestVersion));
+    cache_.erase(version_path(subject, serde::kLatestVersion));
   }
   return by_id(id, subject);
 }
 
-FromRegistry<KnownSchema> RegistryClient::add(std::string_view subject, const schemas::Source& source) {
+FromRegistry<KnownSchema> RegistryClient::add(std::string_view subject, const serde::Source& source) {
   return post(subject_path(subject) + "/versions", subject, source);
 }
 
-FromRegistry<KnownSchema> RegistryClient::find(std::string_view subject, const schemas::Source& source) {
+FromRegistry<KnownSchema> RegistryClient::find(std::string_view subject, const serde::Source& source) {
   return post(subject_path(subject), subject, source);
 }
 
-FromRegistry<std::vector<std::string>> RegistryClient::subjects_of(const schemas::Frame& frame,
+FromRegistry<std::vector<std::string>> RegistryClient::subjects_of(const serde::Frame& frame,
                                                                    std::string_view subject) {
   FromRegistry<std::vector<std::string>> names;
   std::int32_t id = frame.id;
@@ -174,7 +172,7 @@ FromRegistry<std::vector<std::string>> RegistryClient::subjects_of(const schemas
     if (!ids) return ids.error().is_not_found() ? names : unexpected(ids.error());
     for (const Value& one : *ids) {
       const std::string* context = json::text_member(one, "context");
-      if (context != nullptr && *context == schemas::context_of(subject)) id = number_in(one, "id");
+      if (context != nullptr && *context == serde::context_of(subject)) id = number_in(one, "id");
     }
   }
   const auto versions =
@@ -186,7 +184,7 @@ FromRegistry<std::vector<std::string>> RegistryClient::subjects_of(const schemas
   return names;
 }
 
-FromRegistry<bool> RegistryClient::belongs_to(const schemas::Frame& frame, std::string_view subject) {
+FromRegistry<bool> RegistryClient::belongs_to(const serde::Frame& frame, std::string_view subject) {
   const auto names = subjects_of(frame, subject);
   if (!names) return unexpected(names.error());
   return std::ranges::count(*names, subject) > 0;

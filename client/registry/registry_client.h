@@ -9,10 +9,10 @@
 
 #include "common/mutex.h"
 #include "common/text_map.h"
-#include "http/client.h"
-#include "schemas/framing.h"
-#include "schemas/source.h"
+#include "network/http/client.h"
 #include "security/setting_lookup.h"
+#include "serde/framing.h"
+#include "serde/source.h"
 
 namespace barnabas::client {
 
@@ -44,7 +44,7 @@ Result<RegistryTransport, std::string> registry_transport(const std::string& url
 
 struct KnownSchema {
   std::int32_t id = 0;  // 0 if it was asked for by its GUID
-  schemas::SchemaPtr schema = {};
+  serde::SchemaPtr schema = {};
 };
 
 // Any thread. Calls block while they ask the registry. Schemas are cached until the cache is full; latest
@@ -58,19 +58,19 @@ class RegistryClient {
 
   // `subject` only chooses the context.
   FromRegistry<KnownSchema> by_id(std::int32_t id, std::string_view subject = {});
-  FromRegistry<KnownSchema> by_frame(const schemas::Frame& frame, std::string_view subject = {});
+  FromRegistry<KnownSchema> by_frame(const serde::Frame& frame, std::string_view subject = {});
   FromRegistry<KnownSchema> by_version(std::string_view subject,
-                                       std::int32_t version = schemas::kLatestVersion);
+                                       std::int32_t version = serde::kLatestVersion);
   // Registers the schema, unless the subject has it.
-  FromRegistry<KnownSchema> add(std::string_view subject, const schemas::Source& source);
+  FromRegistry<KnownSchema> add(std::string_view subject, const serde::Source& source);
   // Fails with 40401 or 40403 unless the subject has the schema.
-  FromRegistry<KnownSchema> find(std::string_view subject, const schemas::Source& source);
+  FromRegistry<KnownSchema> find(std::string_view subject, const serde::Source& source);
   // Gets only the references from the registry.
-  FromRegistry<schemas::SchemaPtr> parse(const schemas::Source& source, std::string_view context);
+  FromRegistry<serde::SchemaPtr> parse(const serde::Source& source, std::string_view context);
   // The subjects that have the schema of the frame, in the context of `subject`; none for an unknown schema.
-  FromRegistry<std::vector<std::string>> subjects_of(const schemas::Frame& frame, std::string_view subject);
+  FromRegistry<std::vector<std::string>> subjects_of(const serde::Frame& frame, std::string_view subject);
   // Whether the schema of the frame is a version of the subject.
-  FromRegistry<bool> belongs_to(const schemas::Frame& frame, std::string_view subject);
+  FromRegistry<bool> belongs_to(const serde::Frame& frame, std::string_view subject);
 
   // The body of a successful response, without the cache.
   FromRegistry<std::string> ask(const std::string& method, const std::string& target,
@@ -88,7 +88,7 @@ class RegistryClient {
   FromRegistry<KnownSchema> schema_at(const std::string& target, std::string_view context, bool is_constant,
                                       std::int32_t id = 0);
   FromRegistry<KnownSchema> post(const std::string& target, std::string_view subject,
-                                 const schemas::Source& source);
+                                 const serde::Source& source);
 
   const RegistryTransport transport_;
   Mutex mutex_;

@@ -97,7 +97,7 @@ class Reader(contextlib.ExitStack):
         installation = out / "barnabas-1.0"
         (installation / "bin").mkdir(parents=True)
         run("strip", PROGRAM, "-o", installation / "bin/barnabas")
-        run(sys.executable, ROOT / "packaging/wheel.py", installation, out)
+        run(sys.executable, ROOT / "dev.d/packaging/wheel.py", installation, out)
 
 
 def step(number: int, replaced: Mapping[str, object]) -> str:

@@ -11,7 +11,7 @@
 
 #include "coordinators/simulation/machine.h"
 #include "coordinators/transactions/transaction_commands.h"
-#include "simulation/violation.h"
+#include "storage/simulation/violation.h"
 
 namespace barnabas::coordination::simulation {
 

@@ -3,10 +3,10 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "admin/http.h"
 #include "common/json.h"
 #include "common/logging.h"
 #include "common/text.h"
+#include "services/admin/http.h"
 
 namespace barnabas::node {
 namespace {

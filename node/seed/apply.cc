@@ -5,18 +5,18 @@
 #include <functional>
 #include <optional>
 
-#include "admin/cluster/configs.h"
-#include "admin/cluster/coordinators.h"
-#include "admin/cluster/errors.h"
-#include "admin/cluster/groups.h"
-#include "admin/cluster/offsets.h"
-#include "admin/cluster/topics.h"
 #include "common/logging.h"
 #include "common/text.h"
 #include "node/seed/records.h"
 #include "node/seed/schemas.h"
 #include "protocol/messages/offset_commit_request.h"
 #include "protocol/messages/offset_commit_response.h"
+#include "services/admin/cluster/configs.h"
+#include "services/admin/cluster/coordinators.h"
+#include "services/admin/cluster/errors.h"
+#include "services/admin/cluster/groups.h"
+#include "services/admin/cluster/offsets.h"
+#include "services/admin/cluster/topics.h"
 
 namespace barnabas::node {
 namespace {

@@ -4,15 +4,15 @@
 #include <deque>
 #include <map>
 
-#include "admin/cluster/errors.h"
-#include "admin/cluster/offsets.h"
-#include "admin/cluster/producer.h"
-#include "admin/cluster/topics.h"
 #include "common/clock.h"
 #include "common/crc32c.h"
 #include "protocol/messages/describe_producers_request.h"
 #include "protocol/messages/describe_producers_response.h"
 #include "records/key_partition.h"
+#include "services/admin/cluster/errors.h"
+#include "services/admin/cluster/offsets.h"
+#include "services/admin/cluster/producer.h"
+#include "services/admin/cluster/topics.h"
 
 namespace barnabas::node {
 namespace {

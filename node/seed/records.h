@@ -4,8 +4,8 @@
 // number from its place in the file. The leader of a partition appends each number once.
 #pragma once
 
-#include "admin/cluster/requester.h"
 #include "node/seed/seed.h"
+#include "services/admin/cluster/requester.h"
 
 namespace barnabas::node {
 

@@ -1,7 +1,7 @@
 #include "node/seed/schemas.h"
 
 #include "client/registry/record_frame.h"
-#include "schemas/java_json.h"
+#include "serde/java_json.h"
 
 namespace barnabas::node {
 namespace {
@@ -15,11 +15,11 @@ Result<void, std::string> encode_part(const KnownSchema& known, std::optional<Bu
   if (!payload) {
     // A text of YAML has lost its quotes.
     std::string quoted;
-    schemas::append_quoted(quoted, as_text(*bytes));
+    serde::append_quoted(quoted, as_text(*bytes));
     if (auto as_string = known.schema->encode(quoted)) payload = std::move(as_string);
   }
   if (!payload) return unexpected(std::move(payload.error()));
-  bytes = schemas::framed(known.id, *payload);
+  bytes = serde::framed(known.id, *payload);
   return {};
 }
 

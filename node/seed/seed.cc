@@ -208,15 +208,15 @@ class SeedParser {
   }
 
   void read_schema(const std::string& subject, const YAML::Node& node) {
-    schemas::Source source;
+    serde::Source source;
     const auto read_type = [&](const YAML::Node& type) {
-      const auto format = schemas::format_named(upper_case(type.IsScalar() ? type.Scalar() : ""));
+      const auto format = serde::format_named(upper_case(type.IsScalar() ? type.Scalar() : ""));
       if (!format) return fail(type.Mark(), "type must be avro, protobuf or json");
       source.format = *format;
     };
     const auto read_file = [&](const YAML::Node& name) {
       const auto text = read_file_text(std::filesystem::path(file_).parent_path() / name.as<std::string>(),
-                                       FileKind::kAny, schemas::kMostSchemaBytes);
+                                       FileKind::kAny, serde::kMostSchemaBytes);
       if (!text) fail(name.Mark(), text.error());
       source.text = text.value_or("unread");
     };

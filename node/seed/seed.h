@@ -19,9 +19,9 @@
 #include <string>
 #include <vector>
 
-#include "admin/model.h"
 #include "common/result.h"
-#include "schemas/source.h"
+#include "serde/source.h"
+#include "services/admin/model.h"
 
 namespace barnabas::node {
 
@@ -46,7 +46,7 @@ struct SeedGroup {
 struct Seed {
   std::vector<SeedTopic> topics = {};
   std::vector<SeedGroup> groups = {};
-  std::vector<std::pair<std::string, schemas::Source>> schemas = {};  // with their subjects
+  std::vector<std::pair<std::string, serde::Source>> schemas = {};  // with their subjects
 
   bool empty() const { return topics.empty() && groups.empty() && schemas.empty(); }
 };

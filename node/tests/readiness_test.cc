@@ -34,7 +34,7 @@ TEST(ReadinessTest, IsNotReadyAfterMetadataLogWriteFails) {
   const auto started = node.start();
   ASSERT_TRUE(started) << started.error();
   network::BlockingPool waiting(1, "admin");
-  const api::OpenConnections connections(clock);
+  const dispatch::OpenConnections connections(clock);
   const auto backend = make_node_backend(node, metrics, connections, waiting);
   EXPECT_TRUE(readiness_of(*backend).ready);
 

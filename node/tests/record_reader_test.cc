@@ -1,4 +1,4 @@
-#include "admin/cluster/paging/record_reader.h"
+#include "services/admin/cluster/paging/record_reader.h"
 
 #include <deque>
 

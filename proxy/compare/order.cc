@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/facts.h"
+#include "dispatch/facts.h"
 
 namespace barnabas::proxy::compare {
 namespace {
@@ -12,7 +12,7 @@ using protocol::ApiKey;
 
 bool changes_something(const protocol::ApiInfo& api, const std::vector<Subject>& subjects) {
   if (api.key == ApiKey::kMetadata) return !subjects.empty();  // may create the topics that it names
-  return !api::facts_of(api.key).has_any(api::kReads);
+  return !dispatch::facts_of(api.key).has_any(dispatch::kReads);
 }
 
 }  // namespace

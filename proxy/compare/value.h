@@ -5,13 +5,13 @@
 #include <string>
 #include <variant>
 
-#include "api/fields/message.h"
 #include "common/uuid.h"
+#include "dispatch/fields/message.h"
 
 namespace barnabas::proxy::compare {
 
-using api::Field;
-using api::Message;
+using dispatch::Field;
+using dispatch::Message;
 using protocol::Shape;
 
 // Bytes are described by their size and checksum, since they may be records.

@@ -1,14 +1,14 @@
 // Applies the access rules as Apache Kafka applies ACLs.
 #include <algorithm>
 
-#include "api/facts.h"
+#include "dispatch/facts.h"
 #include "proxy/filters/filters.h"
 
 namespace barnabas::proxy {
 namespace {
 
-using api::Operation;
-using api::Resource;
+using dispatch::Operation;
+using dispatch::Resource;
 using protocol::ApiKey;
 using protocol::Entity;
 using protocol::ErrorCode;
@@ -80,7 +80,7 @@ class AccessFilter final : public Filter {
     const bool is_indivisible =
         is_heartbeat_with_topics(api) || (api == ApiKey::kAddPartitionsToTxn && is_of_broker(request));
     visit_names(request, [&](const Name& name) {
-      const auto operation = api::required_operation(api, resource_of(name.entity));
+      const auto operation = dispatch::required_operation(api, resource_of(name.entity));
       if (!operation || name.is_forgotten() || name.list() == "cursor") return Fate::kStays;
       // Heartbeats name their topics, and the response to Metadata does.
       if (name.text == nullptr && (is_indivisible || api == ApiKey::kMetadata)) return Fate::kStays;
@@ -144,7 +144,7 @@ class AccessFilter final : public Filter {
       if (may_write_any_topic(rules_, passage.who, passage.api)) return std::nullopt;
       return access_refusal(rules_, passage, Operation::kIdempotentWrite, Resource::kCluster, "");
     }
-    const auto operation = api::required_operation(passage.api, Resource::kCluster);
+    const auto operation = dispatch::required_operation(passage.api, Resource::kCluster);
     const bool is_of_items =
         names_config_resources(passage.api) && passage.api != ApiKey::kListConfigResources;
     return operation && !is_of_items ? access_refusal(rules_, passage, *operation, Resource::kCluster, "")
@@ -254,7 +254,7 @@ std::optional<Refusal> access_refusal(const AccessRules& rules, const Passage& p
                                                           : ErrorCode::kTransactionalIdAuthorizationFailed;
   return Refusal{.code = code,
                  .rule = rule->text,
-                 .operation = api::operation_name(operation),
+                 .operation = dispatch::operation_name(operation),
                  .resource = resource_word(resource),
                  .name = std::string(name),
                  .reports_only = rule->reports_only};

@@ -2,18 +2,18 @@
 
 #include <algorithm>
 
-#include "api/facts.h"
 #include "common/bytes.h"
 #include "common/letter_case.h"
 #include "common/name_hint.h"
 #include "common/text.h"
+#include "dispatch/facts.h"
 #include "protocol/api_list.h"
 
 namespace barnabas::proxy {
 namespace {
 
-using api::Operation;
-using api::Resource;
+using dispatch::Operation;
+using dispatch::Resource;
 using protocol::ApiKey;
 
 constexpr Operation kOperations[] = {Operation::kRead,
@@ -30,7 +30,7 @@ constexpr Operation kOperations[] = {Operation::kRead,
 std::string unknown_word(std::string_view word) {
   std::vector<std::string_view> known{
       "topic", "group", "transactional_id", "cluster", "client", "address", "principal", "api", "report"};
-  for (const Operation operation : kOperations) known.push_back(api::operation_name(operation));
+  for (const Operation operation : kOperations) known.push_back(dispatch::operation_name(operation));
   const std::string hint = name_hint(word.substr(0, word.find('=')), known, "words");
   return concat("unknown word '", word, "'. ", hint);
 }
@@ -57,7 +57,7 @@ std::string read_word(AccessRule& rule, const RuleWord& next) {
   if (!word.contains('=')) {
     const std::string name = lower_case(word);
     const auto found = std::ranges::find(
-        kOperations, name, [](Operation each) { return lower_case(api::operation_name(each)); });
+        kOperations, name, [](Operation each) { return lower_case(dispatch::operation_name(each)); });
     if (found != std::end(kOperations)) {
       rule.operations.push_back(*found);
     } else if (name == "all") {
@@ -118,7 +118,7 @@ bool applies(const AccessRule& rule, const Requester& who, const Access& access)
 // Whether a request can need the operation on the resource. Besides those of the API's facts, these are the
 // checks of the filters: what responses show, topics that brokers create, and requests in a broker's name.
 bool is_checked(ApiKey api, Operation operation, Resource resource) {
-  const auto required = api::required_operation(api, resource);
+  const auto required = dispatch::required_operation(api, resource);
   if (required == operation ||
       (required && operation == Operation::kDescribe && api == ApiKey::kDeleteTopics))
     return true;
@@ -173,7 +173,7 @@ std::string_view resource_word(Resource resource) {
 }
 
 bool needs_permission(ApiKey api) {
-  const api::ApiFacts& facts = api::facts_of(api);
+  const dispatch::ApiFacts& facts = dispatch::facts_of(api);
   return facts.cluster || facts.topic || facts.group || facts.transactional_id;
 }
 

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "api/operations.h"
 #include "common/address_range.h"
 #include "common/result.h"
+#include "dispatch/operations.h"
 #include "protocol/fields.h"
 #include "proxy/filters/rule_text.h"
 
@@ -25,14 +25,14 @@ struct Requester {
 struct AccessRule {
   std::string text;  // as given
   bool allows = false;
-  bool reports_only = false;                    // what it would deny is logged, and later rules decide
-  std::vector<api::Operation> operations = {};  // empty: all
-  std::optional<protocol::ApiKey> api = {};     // none: all
-  std::optional<api::Resource> resource = {};   // none: all
-  std::string name = {};                        // "*" stands for any text
-  std::optional<std::string> client_id = {};    // the same; none: every client
-  std::optional<AddressRange> address = {};     // none: every address
-  std::optional<std::string> principal = {};    // "User:alice"; "*" as above; none: every client
+  bool reports_only = false;                         // what it would deny is logged, and later rules decide
+  std::vector<dispatch::Operation> operations = {};  // empty: all
+  std::optional<protocol::ApiKey> api = {};          // none: all
+  std::optional<dispatch::Resource> resource = {};   // none: all
+  std::string name = {};                             // "*" stands for any text
+  std::optional<std::string> client_id = {};         // the same; none: every client
+  std::optional<AddressRange> address = {};          // none: every address
+  std::optional<std::string> principal = {};         // "User:alice"; "*" as above; none: every client
   bool operator==(const AccessRule&) const = default;
 };
 
@@ -42,16 +42,16 @@ struct AccessRule {
 Result<AccessRule, std::string> parse_access_rule(std::string_view text);
 
 // What a name in a message refers to; the cluster for other entities.
-api::Resource resource_of(protocol::Entity entity);
+dispatch::Resource resource_of(protocol::Entity entity);
 // As in a rule: "topic".
-std::string_view resource_word(api::Resource resource);
+std::string_view resource_word(dispatch::Resource resource);
 // False for APIs that every client may use, such as ApiVersions.
 bool needs_permission(protocol::ApiKey api);
 
 struct Access {
   protocol::ApiKey api;
-  api::Operation operation;
-  api::Resource resource;
+  dispatch::Operation operation;
+  dispatch::Resource resource;
   std::string_view name;  // of the cluster: empty, or the id of a broker
 };
 

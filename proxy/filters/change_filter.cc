@@ -1,27 +1,27 @@
 // Writes administrative changes to the audit log. It does so before the broker gets them, because a client
 // may leave without its response.
-#include "api/facts.h"
 #include "common/text.h"
+#include "dispatch/facts.h"
 #include "proxy/filters/filters.h"
 
 namespace barnabas::proxy {
 namespace {
 
-using api::Operation;
+using dispatch::Operation;
 using protocol::ApiKey;
 
 bool is_administrative(const Passage& passage) {
-  const api::ApiFacts& facts = api::facts_of(passage.api);
-  if (facts.has_any(api::kReads) || passage.api == ApiKey::kMetadata || passage.api == ApiKey::kProduce)
+  const dispatch::ApiFacts& facts = dispatch::facts_of(passage.api);
+  if (facts.has_any(dispatch::kReads) || passage.api == ApiKey::kMetadata || passage.api == ApiKey::kProduce)
     return false;
   // With these requests, HTTP resets offsets and aborts transactions.
   if (!passage.client->live) return true;
-  const auto changes = [](api::ApiFacts::Right right) {
+  const auto changes = [](dispatch::ApiFacts::Right right) {
     return right && *right != Operation::kRead && *right != Operation::kWrite &&
            *right != Operation::kDescribe;
   };
   return changes(facts.cluster) || changes(facts.topic) || changes(facts.group) ||
-         facts.has_any(api::kCredentials) || passage.api == ApiKey::kAlterShareGroupOffsets;
+         facts.has_any(dispatch::kCredentials) || passage.api == ApiKey::kAlterShareGroupOffsets;
 }
 
 // Adds the names of settings, users and features, and the parts of ACLs. Values may be secrets.
@@ -59,7 +59,7 @@ class ChangeFilter final : public Filter {
       return Fate::kStays;
     });
     if (!has_names && !passage.has_refused_items())
-      write(passage, api::Resource::kCluster, "", request.root());
+      write(passage, dispatch::Resource::kCluster, "", request.root());
   }
 
   bool wants_response(Passage& passage) override { return passage.notes.find<IsChange>() != nullptr; }
@@ -75,12 +75,12 @@ class ChangeFilter final : public Filter {
   }
 
  private:
-  void write(Passage& passage, api::Resource resource, std::string_view name, const Field& item) const {
+  void write(Passage& passage, dispatch::Resource resource, std::string_view name, const Field& item) const {
     passage.notes.get<IsChange>();
     // Some requests name topics, but need a permission for the cluster.
-    const api::Resource decided =
-        api::required_operation(passage.api, resource) ? resource : api::Resource::kCluster;
-    const auto operation = api::required_operation(passage.api, decided);
+    const dispatch::Resource decided =
+        dispatch::required_operation(passage.api, resource) ? resource : dispatch::Resource::kCluster;
+    const auto operation = dispatch::required_operation(passage.api, decided);
     const AccessRule* rule =
         operation ? deciding_rule(rules_, passage.who, {passage.api, *operation, decided, name}) : nullptr;
     std::string subjects;
@@ -88,7 +88,7 @@ class ChangeFilter final : public Filter {
     passage.audit({.event = "change",
                    .result = "passed",
                    .rule = rule != nullptr ? rule->text : std::string_view(),
-                   .operation = operation ? api::operation_name(*operation) : "",
+                   .operation = operation ? dispatch::operation_name(*operation) : "",
                    .resource = resource_word(resource),
                    .name = name,
                    .detail = subjects});

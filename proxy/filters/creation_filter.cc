@@ -66,7 +66,7 @@ class CreationFilter final : public Filter {
       return name.item[field].number() > 0 ? name.item[field].number() : -1;
     };
     auto refusal =
-        access_refusal(rules_, passage, api::Operation::kCreate, api::Resource::kTopic, *name.text);
+        access_refusal(rules_, passage, dispatch::Operation::kCreate, dispatch::Resource::kTopic, *name.text);
     keep_stronger(refusal, policy_.check({.name = *name.text,
                                           .partitions = count("partitions"),
                                           .replicas = count("replication_factor"),

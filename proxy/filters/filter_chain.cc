@@ -50,7 +50,7 @@ bool needs_broker(Message& response) {
 
 }  // namespace
 
-FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, api::Faults& faults,
+FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, dispatch::Faults& faults,
                          const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client)
     : settings_(std::move(settings)),
       faults_(faults),

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "api/faults/faults.h"
 #include "common/bytes.h"
 #include "common/clock.h"
+#include "dispatch/faults/faults.h"
 #include "proxy/filters/audit.h"
 #include "proxy/filters/filter.h"
 #include "proxy/filters/filter_settings.h"
@@ -35,7 +35,7 @@ struct Filtered {
 class FilterChain {
  public:
   // The references outlive the chain, which outlives its passages.
-  FilterChain(const std::string& cluster, FilterSettings settings, api::Faults& faults,
+  FilterChain(const std::string& cluster, FilterSettings settings, dispatch::Faults& faults,
               const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client = {});
 
   // If not, requests need no passage.
@@ -63,7 +63,7 @@ class FilterChain {
   Filtered unreadable(Passage& passage, bool is_needed, std::string_view what, std::string_view reason) const;
 
   const FilterSettings settings_;
-  api::Faults& faults_;
+  dispatch::Faults& faults_;
   const std::atomic<bool>& traces_;
   Audit audit_;
   const std::shared_ptr<TopicLookup> topics_;

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "api/faults/faults.h"
 #include "common/clock.h"
+#include "dispatch/faults/faults.h"
 #include "proxy/filters/filter.h"
 #include "proxy/filters/filter_settings.h"
 #include "proxy/filters/limits.h"
@@ -23,7 +23,7 @@ using AccessRules = std::vector<AccessRule>;
 
 // Observers: they see requests as clients send them, and responses as clients get them.
 FilterPtr make_trace_filter(std::string cluster, const std::atomic<bool>& is_on, const Clock& clock);
-FilterPtr make_fault_filter(api::Faults& faults);
+FilterPtr make_fault_filter(dispatch::Faults& faults);
 FilterPtr make_limit_filter(const std::vector<LimitRule>& rules, const Clock& clock);
 
 // Guards: they decide what reaches the upstream.
@@ -39,7 +39,7 @@ FilterPtr make_prefix_filter(TopicLookup& topics);
 
 // What the rules have against an operation of the passage's client.
 std::optional<Refusal> access_refusal(const AccessRules& rules, const Passage& passage,
-                                      api::Operation operation, api::Resource resource,
+                                      dispatch::Operation operation, dispatch::Resource resource,
                                       std::string_view name);
 // Requests of group members: a member with fewer topics than it has asked for would be another member.
 bool is_heartbeat_with_topics(protocol::ApiKey api);

@@ -1,13 +1,13 @@
 // The messages that filters work with.
 #pragma once
 
-#include "api/fields/message.h"
+#include "dispatch/fields/message.h"
 
 namespace barnabas::proxy {
 
-using api::Field;
-using api::is_error_code;
-using api::Message;
-using api::Shape;
+using dispatch::Field;
+using dispatch::is_error_code;
+using dispatch::Message;
+using dispatch::Shape;
 
 }  // namespace barnabas::proxy

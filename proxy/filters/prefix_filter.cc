@@ -1,7 +1,7 @@
 // Adds a tenant's prefix to the names in requests. Removes it from responses, and the names without it.
 #include <cctype>
 
-#include "api/facts.h"
+#include "dispatch/facts.h"
 #include "proxy/filters/acl_names.h"
 #include "proxy/filters/embedded_names.h"
 #include "proxy/filters/filters.h"

@@ -4,13 +4,13 @@
 #include <string>
 #include <string_view>
 
-#include "api/faults/rule_words.h"
+#include "dispatch/faults/rule_words.h"
 
 namespace barnabas::proxy {
 
-using api::matches;
-using api::rule_words;
-using api::RuleWord;
+using dispatch::matches;
+using dispatch::rule_words;
+using dispatch::RuleWord;
 
 // The principals of clients that the proxy does not know, and of requests to its HTTP endpoint.
 constexpr std::string_view kAnonymous = "User:ANONYMOUS";

@@ -4,15 +4,15 @@
 
 namespace barnabas::proxy {
 
-schemas::SchemaPtr SchemaLookup::known(const SchemaName& name) const {
+serde::SchemaPtr SchemaLookup::known(const SchemaName& name) const {
   const SharedLock lock(mutex_);
   const auto found = known_.find(name);
   return found != known_.end() ? found->second : nullptr;
 }
 
-client::FromRegistry<schemas::SchemaPtr> SchemaLookup::ask(const SchemaName& name) {
+client::FromRegistry<serde::SchemaPtr> SchemaLookup::ask(const SchemaName& name) {
   constexpr int kNoSchema = 40403;
-  const schemas::Frame frame{name.id, name.guid};
+  const serde::Frame frame{name.id, name.guid};
   const auto belongs = registry_.belongs_to(frame, name.subject);
   if (!belongs) return unexpected(belongs.error());
   if (!*belongs)

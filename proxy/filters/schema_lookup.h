@@ -19,7 +19,7 @@ struct SchemaName {
   auto operator<=>(const SchemaName&) const = default;
 };
 // The schema, if it is a version of the subject.
-using FoundSchemas = std::map<SchemaName, client::FromRegistry<schemas::SchemaPtr>>;
+using FoundSchemas = std::map<SchemaName, client::FromRegistry<serde::SchemaPtr>>;
 
 // Any thread. Only its own threads wait for the registry.
 class SchemaLookup {
@@ -28,7 +28,7 @@ class SchemaLookup {
   ~SchemaLookup() { is_stopping_ = true; }
 
   // Null unless an earlier lookup has found it.
-  schemas::SchemaPtr known(const SchemaName& name) const;
+  serde::SchemaPtr known(const SchemaName& name) const;
   // Begins a lookup, as Filter::waits() does. `found` is complete before `resume` is called; it lacks the
   // names after one for which the registry did not answer.
   void find(Passage& passage, std::set<SchemaName> names, std::shared_ptr<FoundSchemas> found, Resume resume);
@@ -37,11 +37,11 @@ class SchemaLookup {
   // Beyond this, all are forgotten and looked up again.
   static constexpr std::size_t kKnownMax = 10'000;
 
-  client::FromRegistry<schemas::SchemaPtr> ask(const SchemaName& name);
+  client::FromRegistry<serde::SchemaPtr> ask(const SchemaName& name);
 
   client::RegistryClient registry_;
   mutable SharedMutex mutex_;
-  std::map<SchemaName, schemas::SchemaPtr> known_ GUARDED_BY(mutex_);
+  std::map<SchemaName, serde::SchemaPtr> known_ GUARDED_BY(mutex_);
   std::atomic<bool> is_stopping_ = false;
   network::BlockingPool threads_{4, "schemas"};  // last, so that its tasks end first
 };

@@ -1,6 +1,6 @@
 // Makes sure that the later filters know the name for each topic id, and refuses the ids of other tenants.
-#include "api/facts.h"
 #include "common/text.h"
+#include "dispatch/facts.h"
 #include "proxy/filters/filters.h"
 
 namespace barnabas::proxy {
@@ -14,7 +14,7 @@ class TopicIdFilter final : public Filter {
 
   // Members have the ids in their heartbeats from their coordinator.
   bool begin(Passage& passage) override {
-    return api::facts_of(passage.api).topic && !is_heartbeat_with_topics(passage.api);
+    return dispatch::facts_of(passage.api).topic && !is_heartbeat_with_topics(passage.api);
   }
 
   bool waits(Passage& passage, Message& message, const Resume& resume) override {

@@ -154,11 +154,11 @@ class ValidationFilter final : public Filter {
     };
     if (demand == Demand::kJson)
       return flaw_in(
-          json::parse(as_text(*bytes), {.depth_max = schemas::kMostDepth, .refuses_duplicates = false}));
+          json::parse(as_text(*bytes), {.depth_max = serde::kMostDepth, .refuses_duplicates = false}));
     const auto frame = client::frame_in(record, is_key);
     if (!frame) return Flaw{frame.error()};
     const SchemaName name{client::subject_of(topic, is_key), frame->id, frame->guid};
-    schemas::SchemaPtr schema = schemas_->known(name);
+    serde::SchemaPtr schema = schemas_->known(name);
     if (!schema && !state.found) {
       if (state.missing.size() < kLookedUpSchemasMax) state.missing.insert(name);
       return std::nullopt;

@@ -47,7 +47,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (size < 2) return 0;
   RelayMetrics metrics;
   LiveConnections connections;
-  api::Faults faults;
+  dispatch::Faults faults;
   const std::atomic<bool> traces = false;
   FilterChain filters("fuzz", {}, faults, traces, clock);
   const RelayContext context{.cluster = "fuzz",

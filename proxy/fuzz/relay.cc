@@ -43,7 +43,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   static const std::vector<Address> servers;
   RelayMetrics metrics;
   LiveConnections connections;
-  api::Faults faults;
+  dispatch::Faults faults;
   const std::atomic<bool> traces = size % 2 == 0;
   FilterSettings settings{.audit = AuditLevel::kNone};
   if (size % 3 == 0) settings.prefix = "tenant.";

@@ -1,1 +1,1 @@
-barnabas_folder(NAME proxy_http NEEDS proxy admin)
+barnabas_folder(NAME proxy_http NEEDS proxy services)

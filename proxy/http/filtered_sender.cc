@@ -70,8 +70,8 @@ class FilteredSender::Attempt final : public client::Call {
   }
   void for_each_error(FunctionRef<void(std::int16_t)> visit) const override {
     if (!response_) return;
-    api::for_each_error(response_->root(),
-                        [&](const Field& code) { visit(static_cast<std::int16_t>(code.number())); });
+    dispatch::for_each_error(response_->root(),
+                             [&](const Field& code) { visit(static_cast<std::int16_t>(code.number())); });
   }
   void succeed() override { response_ ? errand_->take_response() : errand_->call->succeed(); }
   void fail(client::Error error) override {

@@ -9,13 +9,13 @@
 #include <utility>
 #include <vector>
 
-#include "admin/api.h"
-#include "admin/cluster/backend.h"
 #include "client/registry/registry_client.h"
 #include "common/mutex.h"
 #include "common/text.h"
 #include "network/io_threads.h"
 #include "proxy/http/filtered_sender.h"
+#include "services/admin/api.h"
+#include "services/admin/cluster/backend.h"
 
 namespace barnabas::proxy {
 namespace {

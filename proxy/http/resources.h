@@ -1,8 +1,8 @@
 // The resources of the clusters behind the proxy in its HTTP endpoint.
 #pragma once
 
-#include "admin/router.h"
 #include "proxy/proxy.h"
+#include "services/admin/router.h"
 
 namespace barnabas::proxy {
 

@@ -3,16 +3,16 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
-#include "admin/console/routes.h"
-#include "admin/openapi.h"
-#include "admin/routes/own_list.h"
-#include "admin/time_text.h"
 #include "common/json.h"
 #include "common/metrics.h"
 #include "common/text.h"
 #include "protocol/api_list.h"
 #include "proxy/compare/left_out.h"
 #include "proxy/http/resources.h"
+#include "services/admin/openapi.h"
+#include "services/admin/routes/own_list.h"
+#include "services/admin/time_text.h"
+#include "services/console/routes.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -157,7 +157,7 @@ std::shared_ptr<VirtualCluster> find_cluster(const Proxy& proxy, const RequestPt
 
 // Replaces the fault rules of a cluster.
 void set_faults(const Proxy& proxy, const RequestPtr& request, Responder responder) {
-  auto rules = api::parse_faults(request->query_values("rule"));
+  auto rules = dispatch::parse_faults(request->query_values("rule"));
   if (!rules) return responder.send(admin::error_response(400, rules.error()));
   const auto seed = parse_number<std::uint64_t>(request->query_value("seed").value_or("1"));
   if (!seed) return responder.send(admin::error_response(400, "seed is not a number"));

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "admin/router.h"
 #include "common/result.h"
 #include "proxy/proxy.h"
+#include "services/admin/router.h"
 
 namespace barnabas::proxy {
 

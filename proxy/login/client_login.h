@@ -7,17 +7,17 @@
 #include <optional>
 #include <string>
 
-#include "api/login.h"
 #include "common/bytes.h"
 #include "common/clock.h"
 #include "common/scheduler.h"
+#include "dispatch/login.h"
 #include "network/connection.h"
 #include "network/response_slot.h"
 #include "security/listener_login.h"
 
 namespace barnabas::proxy {
 
-// Lets api::Login, which is made for the connections of brokers, work on a relayed one. Belongs to the
+// Lets dispatch::Login, which is made for the connections of brokers, work on a relayed one. Belongs to the
 // connection's thread. Held by shared_ptr, since a refusal may come after the connection's end.
 class ClientLogin final : public network::ResponseSink,
                           public std::enable_shared_from_this<ClientLogin>,
@@ -69,8 +69,8 @@ class ClientLogin final : public network::ResponseSink,
   const std::shared_ptr<const security::ListenerLogin> rules_;
   const Environment environment_;
   const network::ConnectionInfo info_;
-  api::ClientConnection client_;
-  api::Login login_;
+  dispatch::ClientConnection client_;
+  dispatch::Login login_;
   std::uint64_t sequence_ = 0;  // of the last frame
   bool taking_ = false;
   bool answered_ = false;  // the last frame

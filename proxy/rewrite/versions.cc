@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "api/facts.h"
+#include "dispatch/facts.h"
 #include "proxy/rewrite/old_versions.h"
 
 namespace barnabas::proxy {
@@ -12,11 +12,12 @@ using protocol::ApiKey;
 
 // The newest version to forward; nullopt if the API is not forwarded at all.
 std::optional<std::int16_t> newest_version(std::int16_t key, NewerRequests newer) {
-  if (api::facts_of(key).has_any(api::kInternal)) return std::nullopt;
+  if (dispatch::facts_of(key).has_any(dispatch::kInternal)) return std::nullopt;
   const protocol::ApiInfo* api = protocol::find_api(key);
   // Version 2 adds the addresses of the controllers, which clients cannot reach.
   if (static_cast<ApiKey>(key) == ApiKey::kDescribeQuorum) return std::int16_t{1};
-  if (newer == NewerRequests::kTransparent && !api::facts_of(key).has_any(api::kAddresses)) return INT16_MAX;
+  if (newer == NewerRequests::kTransparent && !dispatch::facts_of(key).has_any(dispatch::kAddresses))
+    return INT16_MAX;
   return api == nullptr ? std::nullopt : std::optional(api->max_version);
 }
 
@@ -38,7 +39,7 @@ void offer_versions(protocol::ApiVersionsResponse& response, NewerRequests newer
 }
 
 bool is_for_logins(std::int16_t key) {
-  return api::facts_of(key).has_any(api::kCredentials);
+  return dispatch::facts_of(key).has_any(dispatch::kCredentials);
 }
 
 void hide_logins(protocol::ApiVersionsResponse& response) {

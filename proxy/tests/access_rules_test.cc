@@ -5,8 +5,8 @@
 namespace barnabas::proxy {
 namespace {
 
-using api::Operation;
-using api::Resource;
+using dispatch::Operation;
+using dispatch::Resource;
 using protocol::ApiKey;
 
 std::vector<AccessRule> rules(std::initializer_list<std::string_view> texts) {

@@ -129,7 +129,7 @@ class FilterChainTest : public ::testing::Test {
   const std::unique_ptr<Random> random = seeded_random(1);
   std::vector<std::string> lines;
   ManualClock clock;
-  api::Faults faults;
+  dispatch::Faults faults;
   const std::atomic<bool> traces = false;
   LiveConnections connections;
   std::uint64_t ids = 0;
@@ -141,7 +141,7 @@ class FilterChainTest : public ::testing::Test {
 TEST_F(FilterChainTest, IsNotActiveWithoutSettings) {
   start({});
   EXPECT_FALSE(chain->is_active());
-  faults.set({*api::parse_fault("drop")});
+  faults.set({*dispatch::parse_fault("drop")});
   EXPECT_TRUE(chain->is_active());
 }
 

@@ -60,7 +60,7 @@ class InjectedFaultsTest : public ::testing::Test {
     const auto started = proxy.start();
     EXPECT_TRUE(started) << started.error();
   }
-  void inject(std::string_view rule) { proxy.clusters()[0]->faults().set({*api::parse_fault(rule)}); }
+  void inject(std::string_view rule) { proxy.clusters()[0]->faults().set({*dispatch::parse_fault(rule)}); }
   TestClient connect() { return TestClient(proxy.clusters()[0]->settings().listen.port); }
 
   std::atomic<int> handled = 0;

@@ -13,10 +13,10 @@
 #include <string_view>
 #include <utility>
 
-#include "api/tests/support/call.h"
 #include "client/cluster.h"
 #include "client/tests/support.h"
 #include "common/text.h"
+#include "dispatch/tests/support/call.h"
 #include "network/tests/support.h"
 #include "protocol/error_code.h"
 #include "protocol/messages/list_groups_request.h"
@@ -32,7 +32,7 @@
 
 namespace barnabas::proxy {
 
-using api::testing::Caller;
+using dispatch::testing::Caller;
 using network::TestClient;
 using protocol::ErrorCode;
 using std::chrono::milliseconds;
@@ -45,7 +45,7 @@ template <class Response, class Request>
 Response ask(TestClient& client, const Request& request, std::int16_t version) {
   client.send_frame(as_text(Caller::frame(request, version)));
   const auto frame = client.read_frame();
-  api::testing::Outcome outcome;
+  dispatch::testing::Outcome outcome;
   if (frame) outcome.response.emplace(frame->begin(), frame->end());
   return Caller::decode<Response>(outcome, version);
 }

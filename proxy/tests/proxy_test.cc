@@ -334,7 +334,9 @@ TEST_F(ProxyTest, InjectsFaults) {
     return response;
   });
   start();
-  const auto inject = [this](std::string_view rule) { cluster().faults().set({*api::parse_fault(rule)}); };
+  const auto inject = [this](std::string_view rule) {
+    cluster().faults().set({*dispatch::parse_fault(rule)});
+  };
   inject("Produce error=NOT_LEADER_OR_FOLLOWER");
   TestClient client = connect();
   protocol::ProduceRequest produce;

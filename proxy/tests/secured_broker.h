@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "api/login.h"
 #include "client/tests/support.h"
 #include "common/text.h"
+#include "dispatch/login.h"
 #include "protocol/messages/list_groups_response.h"
 #include "protocol/messages/metadata_response.h"
 #include "security/sasl/plain.h"
@@ -48,7 +48,7 @@ class SecuredBroker final : public network::FrameHandler {
 
   void on_open(network::Connection& connection) override {
     auto state = std::make_shared<State>();
-    state->login = std::make_unique<api::Login>(rules_, clock_, threads_);
+    state->login = std::make_unique<dispatch::Login>(rules_, clock_, threads_);
     connection.session = std::move(state);
   }
   void on_frame(network::Connection& connection, SharedBytes frame, network::ResponseSlot slot) override {
@@ -78,8 +78,8 @@ class SecuredBroker final : public network::FrameHandler {
 
  private:
   struct State {
-    std::unique_ptr<api::Login> login;
-    api::ClientConnection client;
+    std::unique_ptr<dispatch::Login> login;
+    dispatch::ClientConnection client;
   };
 
   SystemClock clock_;

@@ -62,7 +62,7 @@ class UpstreamsTest : public LoginProxyTest {
     client.send_frame(as_text(Caller::frame(protocol::MetadataRequest(), 12)));
     const auto frame = client.read_frame();
     if (!frame) return "closed";
-    api::testing::Outcome outcome;
+    dispatch::testing::Outcome outcome;
     outcome.response.emplace(frame->begin(), frame->end());
     return Caller::decode<protocol::MetadataResponse>(outcome, 12).cluster_id.value_or("");
   }
@@ -267,7 +267,7 @@ TEST_F(LongResponsesTest, AResponseMayHaveMoreThan100MiB) {
 TEST_F(LongResponsesTest, ThoseThatAreCollectedWaitForMemory) {
   constexpr std::size_t kBytes = 24 << 20;
   answer_fetches_with(kBytes);
-  cluster_.faults = {*api::parse_fault("Fetch error=OFFSET_OUT_OF_RANGE")};  // changes each response
+  cluster_.faults = {*dispatch::parse_fault("Fetch error=OFFSET_OUT_OF_RANGE")};  // changes each response
   run({.clusters = {cluster_}, .threads = 1, .memory_bytes = 4 << 20});
   const auto received = [this] {
     std::size_t answered = 0;

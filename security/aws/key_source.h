@@ -7,7 +7,7 @@
 
 #include "common/clock.h"
 #include "common/result.h"
-#include "http/client.h"
+#include "network/http/client.h"
 #include "security/aws/signature.h"
 #include "security/renewed.h"
 #include "security/sasl/jaas.h"

@@ -5,7 +5,7 @@
 
 #include "common/digest.h"
 #include "common/text.h"
-#include "http/urls.h"
+#include "network/http/urls.h"
 
 namespace barnabas::security::aws {
 namespace {

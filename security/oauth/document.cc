@@ -4,7 +4,7 @@
 
 #include "common/file_reader.h"
 #include "common/text.h"
-#include "http/urls.h"
+#include "network/http/urls.h"
 #include "security/java_properties.h"
 #include "security/tls/renewed_tls.h"
 

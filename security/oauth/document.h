@@ -4,7 +4,7 @@
 #include <string>
 
 #include "common/result.h"
-#include "http/client.h"
+#include "network/http/client.h"
 #include "security/sasl/jaas.h"
 #include "security/setting_lookup.h"
 

@@ -9,7 +9,7 @@
 #include "common/json.h"
 #include "common/logging.h"
 #include "common/text.h"
-#include "http/urls.h"
+#include "network/http/urls.h"
 #include "security/oauth/document.h"
 #include "security/oauth/json.h"
 #include "security/oauth/token.h"

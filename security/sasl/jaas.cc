@@ -6,7 +6,7 @@
 #include "common/letter_case.h"
 #include "common/text.h"
 #include "common/text_encoding.h"
-#include "http/urls.h"
+#include "network/http/urls.h"
 #include "security/java_properties.h"
 
 namespace barnabas::security {

@@ -2,7 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/json.h"
-#include "http/urls.h"
+#include "network/http/urls.h"
 #include "tools/admin/zookeeper_session.h"
 #include "tools/commands/configs.h"
 

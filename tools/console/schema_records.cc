@@ -34,7 +34,7 @@ client::RegistryTransport transport_of(const Properties& properties) {
       }));
 }
 
-std::string subject_for(const schemas::Source& source, client::RegistryClient& registry,
+std::string subject_for(const serde::Source& source, client::RegistryClient& registry,
                         const std::string& strategy, const std::string& topic, const std::string& part) {
   if (strategy.ends_with("TopicNameStrategy")) return concat(topic, "-", part);
   if (!strategy.ends_with("RecordNameStrategy") || source.text.empty())
@@ -46,8 +46,8 @@ std::string subject_for(const schemas::Source& source, client::RegistryClient& r
 
 }  // namespace
 
-std::optional<schemas::Format> format_of_class(std::string_view name, std::string_view kind) {
-  using schemas::Format;
+std::optional<serde::Format> format_of_class(std::string_view name, std::string_view kind) {
+  using serde::Format;
   for (const auto& [start, format] :
        {std::pair("Avro", Format::kAvro), std::pair("Protobuf", Format::kProtobuf),
         std::pair("JsonSchema", Format::kJson)}) {
@@ -56,13 +56,13 @@ std::optional<schemas::Format> format_of_class(std::string_view name, std::strin
   return std::nullopt;
 }
 
-SchemaEncoder::SchemaEncoder(schemas::Format format, const Properties& properties, const std::string& topic,
+SchemaEncoder::SchemaEncoder(serde::Format format, const Properties& properties, const std::string& topic,
                              const std::string& part)
     : message_(text_property(properties, part + ".schema.full.name", "")) {
   client::RegistryClient registry(transport_of(properties));
   const json::Value references = or_throw(
       json::parse(text_property(properties, part + ".refs", "[]"), {.what = "The list of references"}));
-  schemas::Source source = or_throw(schemas::read_source({{"references", references}}));
+  serde::Source source = or_throw(serde::read_source({{"references", references}}));
   source.format = format;
   const std::string* file = find_property(properties, part + ".schema.file");
   source.text = file != nullptr ? read_text_file(*file) : text_property(properties, part + ".schema", "");
@@ -83,7 +83,7 @@ SchemaEncoder::SchemaEncoder(schemas::Format format, const Properties& propertie
 }
 
 std::string SchemaEncoder::encode(std::string_view text) const {
-  return std::string(as_text(schemas::framed(id_, or_throw(schema_->encode(text, message_)))));
+  return std::string(as_text(serde::framed(id_, or_throw(schema_->encode(text, message_)))));
 }
 
 SchemaDecoder::SchemaDecoder(const Properties& properties)
@@ -92,7 +92,7 @@ SchemaDecoder::SchemaDecoder(const Properties& properties)
       id_separator_(text_property(properties, "schema.id.separator", "\t")) {}
 
 std::string SchemaDecoder::decode(const client::ReceivedRecord& received, bool is_key) const {
-  const schemas::Frame frame = or_throw(client::frame_in(*received.record, is_key));
+  const serde::Frame frame = or_throw(client::frame_in(*received.record, is_key));
   const client::KnownSchema known =
       or_throw(registry_->by_frame(frame, client::subject_of(received.topic, is_key)));
   std::string text = or_throw(known.schema->decode(frame.payload.view));

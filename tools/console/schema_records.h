@@ -7,7 +7,7 @@
 
 #include "client/consumer/fetched_records.h"
 #include "common/properties.h"
-#include "schemas/schema.h"
+#include "serde/schema.h"
 
 namespace barnabas::client {
 class RegistryClient;
@@ -16,7 +16,7 @@ class RegistryClient;
 namespace barnabas::tools {
 
 // The format of a class of Confluent's such as AvroMessageReader; `kind` is "Reader" or "Formatter".
-std::optional<schemas::Format> format_of_class(std::string_view name, std::string_view kind);
+std::optional<serde::Format> format_of_class(std::string_view name, std::string_view kind);
 
 // Encodes the keys or the values of a topic. `part` is "key" or "value". Properties: PART.schema,
 // .schema.file, .schema.id, .schema.full.name, .refs, .subject.name.strategy; auto.register; and those of
@@ -24,14 +24,14 @@ std::optional<schemas::Format> format_of_class(std::string_view name, std::strin
 class SchemaEncoder {
  public:
   // Throws Failure if the registry refuses the schema.
-  SchemaEncoder(schemas::Format format, const Properties& properties, const std::string& topic,
+  SchemaEncoder(serde::Format format, const Properties& properties, const std::string& topic,
                 const std::string& part);
   // Throws Failure for a text that does not fit.
   std::string encode(std::string_view text) const;
 
  private:
   std::int32_t id_ = 0;
-  schemas::SchemaPtr schema_;
+  serde::SchemaPtr schema_;
   const std::string message_;
 };
 

@@ -1,11 +1,11 @@
 // Sessions that read only the partitions that have changed.
 #include <gtest/gtest.h>
 
-#include "api/tests/support/call.h"
 #include "broker/fetch/fetch_plan.h"
 #include "broker/handlers/fetch.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/stand_ins.h"
+#include "dispatch/tests/support/call.h"
 #include "security/acl/acl_authorizer.h"
 
 namespace barnabas::broker {
@@ -50,7 +50,7 @@ struct SessionClient {
   // Returns the response as text, and continues behind its records.
   std::string take() {
     const auto ended = std::exchange(outcome, {});  // has the bytes of the records
-    const auto response = api::testing::Caller::decode<FetchResponse>(*ended, kFetchByName);
+    const auto response = dispatch::testing::Caller::decode<FetchResponse>(*ended, kFetchByName);
     request.session_id = response.session_id;
     request.session_epoch = response.session_id == 0 ? 0 : request.session_epoch + 1;
     std::string text = concat(response.error_code, ":");
@@ -73,11 +73,11 @@ struct SessionClient {
   NoTraffic traffic;
   FetchSessionCache sessions;
   FetchService service;
-  api::ApiTable apis;
-  api::Dispatcher dispatcher;
-  api::testing::Caller caller{dispatcher};
+  dispatch::ApiTable apis;
+  dispatch::Dispatcher dispatcher;
+  dispatch::testing::Caller caller{dispatcher};
   FetchRequest request;
-  std::shared_ptr<api::testing::Outcome> outcome;
+  std::shared_ptr<dispatch::testing::Outcome> outcome;
 };
 
 struct SessionWorld {

@@ -6,13 +6,13 @@
 #include <memory>
 #include <vector>
 
-#include "api/tests/support/call.h"
 #include "broker/handlers/fetch.h"
 #include "broker/handlers/metadata.h"
 #include "broker/handlers/produce.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
 #include "broker/tests/support/stand_ins.h"
+#include "dispatch/tests/support/call.h"
 #include "records/batch_builder.h"
 #include "security/acl/acl_authorizer.h"
 
@@ -90,9 +90,9 @@ class LimitedClient : public ::testing::Test {
   MetadataService metadata_service{metadata, creator, addresses, unreached, [] { return true; }};
   std::vector<security::AclRule> rules;
   security::AclAuthorizer authorizer{{}};
-  api::ApiTable apis;
-  api::Dispatcher dispatcher{apis, world.clock, nullptr};
-  api::testing::Caller caller{dispatcher};
+  dispatch::ApiTable apis;
+  dispatch::Dispatcher dispatcher{apis, world.clock, nullptr};
+  dispatch::testing::Caller caller{dispatcher};
 };
 
 TEST_F(LimitedClient, UsesOnlyPermittedTopics) {

@@ -4,11 +4,11 @@
 
 #include <algorithm>
 
-#include "api/tests/support/call.h"
 #include "broker/authorized_operations.h"
 #include "broker/tests/support/controller_world.h"
 #include "common/clock.h"
 #include "common/text.h"
+#include "dispatch/tests/support/call.h"
 #include "protocol/messages/create_partitions_request.h"
 #include "protocol/messages/create_partitions_response.h"
 #include "protocol/messages/create_topics_request.h"
@@ -47,7 +47,7 @@ class AdminApis : public ::testing::Test, protected testing::ControllerWorld {
     outcome = caller.send(request, version);
     settle();
     if (!outcome->answered()) settle();
-    return api::testing::Caller::decode<Response>(*outcome, version);
+    return dispatch::testing::Caller::decode<Response>(*outcome, version);
   }
 
   static CreateTopicsRequest create_request(const std::vector<std::string>& names,
@@ -67,7 +67,7 @@ class AdminApis : public ::testing::Test, protected testing::ControllerWorld {
     return response.topics.at(0).topic_id;
   }
 
-  std::shared_ptr<api::testing::Outcome> outcome;
+  std::shared_ptr<dispatch::testing::Outcome> outcome;
 };
 
 TEST_F(AdminApis, CreatedTopicIsDescribedWithItsEffectiveConfigs) {

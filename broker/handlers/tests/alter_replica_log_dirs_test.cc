@@ -1,7 +1,7 @@
 #include "broker/handlers/alter_replica_log_dirs.h"
 
-#include "api/tests/support/call.h"
 #include "broker/tests/support/partition_world.h"
+#include "dispatch/tests/support/call.h"
 #include "storage/simulation/simulated_file_system.h"
 
 namespace barnabas::broker {
@@ -64,9 +64,9 @@ class ReplicaMove : public ::testing::Test {
         reports.emplace_back(replica.directory, std::move(done));
       }});
   ReplicaMoveService service{partitions, logs, *moves, world.scheduler};
-  api::ApiTable apis;
-  api::Dispatcher dispatcher{apis, world.clock, nullptr};
-  api::testing::Caller caller{dispatcher};
+  dispatch::ApiTable apis;
+  dispatch::Dispatcher dispatcher{apis, world.clock, nullptr};
+  dispatch::testing::Caller caller{dispatcher};
 };
 
 TEST_F(ReplicaMove, ChangesTheDirectoryWhenTheControllerKnowsIt) {

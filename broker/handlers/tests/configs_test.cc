@@ -1,4 +1,3 @@
-#include "api/tests/support/call.h"
 #include "broker/handlers/alter_configs.h"
 #include "broker/handlers/describe_configs.h"
 #include "broker/handlers/list_config_resources.h"
@@ -7,6 +6,7 @@
 #include "common/logging.h"
 #include "common/text.h"
 #include "controller/image/image_builder.h"
+#include "dispatch/tests/support/call.h"
 
 namespace barnabas::broker {
 namespace {
@@ -120,10 +120,10 @@ class Configs : public ::testing::Test {
                           commands.push_back(std::move(command));
                           done(std::move(altered));
                         }};
-  api::ApiTable apis;
+  dispatch::ApiTable apis;
   ManualClock clock;
-  api::Dispatcher dispatcher{apis, clock, nullptr};
-  api::testing::Caller caller{dispatcher};
+  dispatch::Dispatcher dispatcher{apis, clock, nullptr};
+  dispatch::testing::Caller caller{dispatcher};
 };
 
 TEST_F(Configs, DescribeReturnsRequestedKeys) {

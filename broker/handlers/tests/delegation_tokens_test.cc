@@ -35,7 +35,7 @@ class DelegationTokenApis : public ::testing::Test, protected testing::Controlle
   Response call(const Request& request, std::int16_t version = Request::kMaxVersion) {
     const auto outcome = caller.send(request, version);
     settle();
-    return api::testing::Caller::decode<Response>(*outcome, version);
+    return dispatch::testing::Caller::decode<Response>(*outcome, version);
   }
   CreateDelegationTokenResponse create(const std::string& owner = "",
                                        const std::string& renewer_type = "User") {

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "api/tests/support/call.h"
 #include "common/clock.h"
 #include "common/text.h"
 #include "controller/image/image_builder.h"
+#include "dispatch/tests/support/call.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::broker {
@@ -94,9 +94,9 @@ class ClientQuotaApis : public ::testing::Test {
 
   ManualClock clock;
   MetadataCache metadata;
-  api::ApiTable apis;
-  api::Dispatcher dispatcher{apis, clock, nullptr};
-  api::testing::Caller caller{dispatcher};
+  dispatch::ApiTable apis;
+  dispatch::Dispatcher dispatcher{apis, clock, nullptr};
+  dispatch::testing::Caller caller{dispatcher};
 };
 
 using Texts = std::vector<std::string>;

@@ -1,7 +1,7 @@
-#include "api/dispatcher.h"
+#include "dispatch/dispatcher.h"
 
-#include "api/tests/support/call.h"
 #include "broker/handlers/api_versions.h"
+#include "dispatch/tests/support/call.h"
 #include "protocol/error_code.h"
 #include "protocol/messages/push_telemetry_request.h"
 #include "protocol/messages/push_telemetry_response.h"
@@ -31,9 +31,9 @@ class DispatcherTest : public ::testing::Test {
   controller::MetadataImage image;
   bool telemetry = false;
   ManualClock clock;
-  api::ApiTable apis;
-  api::Dispatcher dispatcher{apis, clock, nullptr};
-  api::testing::Caller caller{dispatcher};
+  dispatch::ApiTable apis;
+  dispatch::Dispatcher dispatcher{apis, clock, nullptr};
+  dispatch::testing::Caller caller{dispatcher};
 };
 
 TEST_F(DispatcherTest, AdvertisesExactlyWhatIsServed) {
@@ -56,10 +56,10 @@ TEST_F(DispatcherTest, AdvertisesTelemetryWithSubscriptions) {
 }
 
 TEST_F(DispatcherTest, AnUnknownVersionOfApiVersionsIsAnsweredAtVersionZero) {
-  Buffer frame = api::testing::Caller::frame(hello(), 4);
+  Buffer frame = dispatch::testing::Caller::frame(hello(), 4);
   store_be<std::int16_t>(frame.data() + 2, 99);
   const auto outcome = caller.send_bytes(std::move(frame));
-  const auto response = api::testing::Caller::decode<ApiVersionsResponse>(*outcome, 0);
+  const auto response = dispatch::testing::Caller::decode<ApiVersionsResponse>(*outcome, 0);
   EXPECT_EQ(response.error_code, static_cast<std::int16_t>(ErrorCode::kUnsupportedVersion));
   ASSERT_EQ(response.api_keys.size(), 1u);
   EXPECT_EQ(response.api_keys[0].max_version, 4);
@@ -75,7 +75,7 @@ TEST_F(DispatcherTest, RejectsInvalidSoftwareNames) {
 }
 
 TEST_F(DispatcherTest, UnservedKeysAndVersionsCloseTheConnection) {
-  Buffer frame = api::testing::Caller::frame(hello(), 4);
+  Buffer frame = dispatch::testing::Caller::frame(hello(), 4);
   store_be<std::int16_t>(frame.data(), 0);
   EXPECT_TRUE(caller.send_bytes(frame)->closed);
   store_be<std::int16_t>(frame.data(), -1);
@@ -85,7 +85,7 @@ TEST_F(DispatcherTest, UnservedKeysAndVersionsCloseTheConnection) {
 }
 
 TEST_F(DispatcherTest, EveryTruncationClosesTheConnection) {
-  const Buffer whole = api::testing::Caller::frame(hello(), 4);
+  const Buffer whole = dispatch::testing::Caller::frame(hello(), 4);
   for (std::size_t size = 0; size < whole.size(); ++size) {
     const auto outcome =
         caller.send_bytes(Buffer(whole.begin(), whole.begin() + static_cast<std::ptrdiff_t>(size)));
@@ -94,11 +94,11 @@ TEST_F(DispatcherTest, EveryTruncationClosesTheConnection) {
 }
 
 TEST_F(DispatcherTest, IgnoresBytesAfterTheRequest) {
-  Buffer frame = api::testing::Caller::frame(hello(), 4);
+  Buffer frame = dispatch::testing::Caller::frame(hello(), 4);
   frame.insert(frame.end(), {1, 0, 0});
   const auto outcome = caller.send_bytes(std::move(frame));
   EXPECT_FALSE(outcome->closed);
-  EXPECT_EQ(api::testing::Caller::decode<ApiVersionsResponse>(*outcome, 4).error_code, 0);
+  EXPECT_EQ(dispatch::testing::Caller::decode<ApiVersionsResponse>(*outcome, 4).error_code, 0);
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
 // Sends encoded requests of the group APIs at every supported version.
 #include "broker/served_apis.h"
 
-#include "api/tests/support/call.h"
 #include "broker/configs/live_configs.h"
 #include "broker/group_cluster_view.h"
 #include "broker/options/all_options.h"
@@ -11,6 +10,7 @@
 #include "coordinators/internal_topics.h"
 #include "coordinators/runtime/tests/memory_log.h"
 #include "coordinators/tests/support/virtual_scheduler.h"
+#include "dispatch/tests/support/call.h"
 #include "protocol/messages/consumer_group_describe_request.h"
 #include "protocol/messages/consumer_group_describe_response.h"
 #include "protocol/messages/consumer_group_heartbeat_request.h"
@@ -136,7 +136,7 @@ class GroupApisTest : public ::testing::Test {
     const auto parked = caller_.send(request, version);
     EXPECT_FALSE(parked->answered());
     scheduler_.advance_ms(3'000);
-    return api::testing::Caller::decode<protocol::JoinGroupResponse>(*parked, version);
+    return dispatch::testing::Caller::decode<protocol::JoinGroupResponse>(*parked, version);
   }
   protocol::SyncGroupResponse sync(const std::string& group_id, const protocol::JoinGroupResponse& joined,
                                    std::int16_t version) {
@@ -189,9 +189,9 @@ class GroupApisTest : public ::testing::Test {
   CoordinatorLookup lookup_{world_.cache, world_, addresses_};
   OptionRegistry registry_ = all_options();
   LiveConfigs layers_{registry_, {}};
-  api::ApiTable apis_;
-  api::Dispatcher dispatcher_{apis_, clock_, nullptr};
-  api::testing::Caller caller_{dispatcher_};
+  dispatch::ApiTable apis_;
+  dispatch::Dispatcher dispatcher_{apis_, clock_, nullptr};
+  dispatch::testing::Caller caller_{dispatcher_};
 };
 
 TEST_F(GroupApisTest, FindCoordinatorCreatesTheTopicAndNamesItsLeaderAtEveryVersion) {
@@ -309,7 +309,7 @@ TEST_F(GroupApisTest, ClassicGroupWorksAtEveryVersion) {
 TEST_F(GroupApisTest, VersionZeroRebalancesWithinItsSession) {
   const auto parked = caller_.send(join_request("g"), 0);
   scheduler_.advance_ms(3'000);
-  const auto joined = api::testing::Caller::decode<protocol::JoinGroupResponse>(*parked, 0);
+  const auto joined = dispatch::testing::Caller::decode<protocol::JoinGroupResponse>(*parked, 0);
   sync("g", joined, 0);
   caller_.send(join_request("g"), 0);
   scheduler_.advance_ms(9'000);
@@ -530,7 +530,7 @@ TEST_F(GroupApisTest, RemovesDuplicatesFromRequests) {
 }
 
 TEST_F(GroupApisTest, MalformedJoinClosesTheConnection) {
-  Buffer frame = api::testing::Caller::frame(join_request("g"), 9);
+  Buffer frame = dispatch::testing::Caller::frame(join_request("g"), 9);
   frame.resize(frame.size() - 3);
   EXPECT_TRUE(caller_.send_bytes(std::move(frame))->closed.has_value());
 }

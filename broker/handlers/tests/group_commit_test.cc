@@ -1,12 +1,12 @@
 // Tests barnabas.flush=group: records of producers and coordinators are not acknowledged or readable before
 // they are synced.
-#include "api/tests/support/call.h"
 #include "broker/handlers/fetch.h"
 #include "broker/handlers/produce.h"
 #include "broker/partition/partition_log.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
 #include "broker/tests/support/stand_ins.h"
+#include "dispatch/tests/support/call.h"
 
 namespace barnabas::broker {
 namespace {
@@ -31,7 +31,7 @@ class GroupCommitted : public ::testing::Test {
     world.scheduler.run_pending();
   }
 
-  std::shared_ptr<api::testing::Outcome> produce(std::int16_t acks, std::vector<std::int32_t> to) {
+  std::shared_ptr<dispatch::testing::Outcome> produce(std::int16_t acks, std::vector<std::int32_t> to) {
     ProduceRequest request;
     request.acks = acks;
     request.timeout_ms = 1000;
@@ -66,9 +66,9 @@ class GroupCommitted : public ::testing::Test {
   ProduceService produce_service{partitions, world.clock, traffic, verifier};
   FetchSessionCache sessions{{}, world.clock, seeded_random(2)};
   FetchService fetch_service{partitions, sessions, world.scheduler, traffic};
-  api::ApiTable apis;
-  api::Dispatcher dispatcher{apis, world.clock, nullptr};
-  api::testing::Caller caller{dispatcher};
+  dispatch::ApiTable apis;
+  dispatch::Dispatcher dispatcher{apis, world.clock, nullptr};
+  dispatch::testing::Caller caller{dispatcher};
 };
 
 TEST_F(GroupCommitted, ProduceRespondsAfterAllSyncs) {
@@ -77,7 +77,7 @@ TEST_F(GroupCommitted, ProduceRespondsAfterAllSyncs) {
   EXPECT_FALSE(both->answered());
   EXPECT_EQ(partition(0).log().high_watermark(), 0);
   world.scheduler.run_pending();
-  const auto response = api::testing::Caller::decode<ProduceResponse>(*both, 12);
+  const auto response = dispatch::testing::Caller::decode<ProduceResponse>(*both, 12);
   ASSERT_EQ(response.responses.at(0).partition_responses.size(), 2u);
   for (const auto& answered : response.responses[0].partition_responses) EXPECT_EQ(answered.error_code, 0);
   EXPECT_EQ(response.responses[0].partition_responses[0].base_offset, 1);
@@ -91,7 +91,7 @@ TEST_F(GroupCommitted, SyncMakesRecordsVisibleAndWakesFetches) {
   const auto fetch = caller.send(fetch_request(10'000), 12);
   EXPECT_FALSE(fetch->answered());
   world.scheduler.run_pending();
-  const auto response = api::testing::Caller::decode<FetchResponse>(*fetch, 12);
+  const auto response = dispatch::testing::Caller::decode<FetchResponse>(*fetch, 12);
   EXPECT_EQ(response.responses.at(0).partitions.at(0).high_watermark, 1);
   EXPECT_TRUE(response.responses[0].partitions[0].records);
 }
@@ -107,7 +107,7 @@ TEST_F(GroupCommitted, FailedSyncIsNotAcknowledged) {
   const auto waiting = produce(-1, {0});
   world.logs->set_offline(world.logs->metadata_directory(), "a test");
   world.scheduler.run_pending();
-  const auto response = api::testing::Caller::decode<ProduceResponse>(*waiting, 12);
+  const auto response = dispatch::testing::Caller::decode<ProduceResponse>(*waiting, 12);
   const auto& answered = response.responses.at(0).partition_responses.at(0);
   EXPECT_EQ(answered.error_code, static_cast<std::int16_t>(ErrorCode::kKafkaStorageError));
   EXPECT_EQ(answered.base_offset, -1);

@@ -4,12 +4,12 @@
 
 #include <gtest/gtest.h>
 
-#include "api/tests/support/call.h"
 #include "broker/handlers/describe_log_dirs.h"
 #include "broker/handlers/describe_producers.h"
 #include "broker/handlers/list_offsets.h"
 #include "broker/tests/support/partition_world.h"
 #include "common/logging.h"
+#include "dispatch/tests/support/call.h"
 #include "protocol/messages/partition_change_record.h"
 #include "protocol/messages/register_broker_record.h"
 #include "protocol/messages/topic_record.h"
@@ -97,9 +97,9 @@ class TopicQuestions : public ::testing::Test {
   AdvertisedAddresses addresses{testing::kBrokerId, {}};
   UnreachedAddresses unreached{world.scheduler};
   MetadataService service{metadata, creator, addresses, unreached, [] { return true; }};
-  api::ApiTable apis;
-  api::Dispatcher dispatcher{apis, world.clock, nullptr};
-  api::testing::Caller caller{dispatcher};
+  dispatch::ApiTable apis;
+  dispatch::Dispatcher dispatcher{apis, world.clock, nullptr};
+  dispatch::testing::Caller caller{dispatcher};
 };
 
 TEST_F(TopicQuestions, MetadataRemovesDuplicateTopics) {
@@ -162,8 +162,8 @@ TEST_F(TopicQuestions, ClientThatContinuesIsNotReported) {
   request.topics.emplace(1);
   request.topics->at(0).name = "orders";
   caller.call<MetadataResponse>(request, 9);
-  api::RequestContext again;  // on a second connection
-  again.client = std::make_shared<api::ClientConnection>();
+  dispatch::RequestContext again;  // on a second connection
+  again.client = std::make_shared<dispatch::ClientConnection>();
   again.client->peer_address = caller.client().peer_address;
   unreached.connected(again);
   world.scheduler.advance_ms(10'000);

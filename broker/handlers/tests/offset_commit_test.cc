@@ -1,12 +1,12 @@
 // OffsetCommit stores topic ids, so that a new topic with the same name does not get the offsets.
 #include "broker/handlers/offset_commit.h"
 
-#include "api/tests/support/call.h"
 #include "broker/handlers/offset_fetch.h"
 #include "broker/tests/support/partition_world.h"
 #include "coordinators/groups/consumer/tests/test_cluster.h"
 #include "coordinators/groups/group_records.h"
 #include "coordinators/runtime/tests/memory_log.h"
+#include "dispatch/tests/support/call.h"
 
 namespace barnabas::broker {
 namespace {
@@ -60,9 +60,9 @@ class OffsetCommitTopicIds : public ::testing::Test {
   coordination::MemoryLog log;
   groups::GroupCoordinator groups{
       {.offsets_topic_partitions = 1}, world.clock, *world.random, world.scheduler, log};
-  api::ApiTable apis;
-  api::Dispatcher dispatcher{apis, world.clock, nullptr};
-  api::testing::Caller caller{dispatcher};
+  dispatch::ApiTable apis;
+  dispatch::Dispatcher dispatcher{apis, world.clock, nullptr};
+  dispatch::testing::Caller caller{dispatcher};
 };
 
 TEST_F(OffsetCommitTopicIds, StoresTheTopicIdAtEveryVersion) {

@@ -30,7 +30,7 @@ class PartitionQuotaTest : public ::testing::Test, protected testing::Controller
   Response call(const Request& request, std::int16_t version) {
     outcome = caller.send(request, version);
     settle();
-    return api::testing::Caller::decode<Response>(*outcome, version);
+    return dispatch::testing::Caller::decode<Response>(*outcome, version);
   }
   protocol::CreateTopicsResponse create(const std::string& name, std::int32_t partitions,
                                         std::int16_t version = 7) {
@@ -44,7 +44,7 @@ class PartitionQuotaTest : public ::testing::Test, protected testing::Controller
 
   MetricsRegistry metrics{clock};
   ClientQuotas quotas{clock, metrics, {}};
-  std::shared_ptr<api::testing::Outcome> outcome;
+  std::shared_ptr<dispatch::testing::Outcome> outcome;
 };
 
 TEST_F(PartitionQuotaTest, RefusesTopicsWhileThereIsADebt) {

@@ -1,7 +1,6 @@
 // Test fixture: sends encoded requests of transactional clients to the partitions of a broker.
 #pragma once
 
-#include "api/tests/support/call.h"
 #include "broker/handlers/describe_producers.h"
 #include "broker/handlers/fetch.h"
 #include "broker/handlers/list_offsets.h"
@@ -11,6 +10,7 @@
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
 #include "broker/tests/support/stand_ins.h"
+#include "dispatch/tests/support/call.h"
 #include "records/batch_builder.h"
 
 namespace barnabas::broker::testing {
@@ -235,11 +235,11 @@ class Transactions : public ::testing::Test {
   std::optional<FetchService> fetch_service_;
   std::optional<MarkerWriter> markers_;
   MetadataCache metadata_;
-  api::ApiTable apis_;
-  api::Dispatcher dispatcher_{apis_, world.clock, nullptr};
+  dispatch::ApiTable apis_;
+  dispatch::Dispatcher dispatcher_{apis_, world.clock, nullptr};
 
  protected:
-  api::testing::Caller caller{dispatcher_};
+  dispatch::testing::Caller caller{dispatcher_};
 };
 
 }  // namespace barnabas::broker::testing

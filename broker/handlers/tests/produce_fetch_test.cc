@@ -5,11 +5,11 @@
 
 #include <limits>
 
-#include "api/tests/support/call.h"
 #include "broker/handlers/produce.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
 #include "broker/tests/support/stand_ins.h"
+#include "dispatch/tests/support/call.h"
 #include "network/send_queue.h"
 #include "records/batch_builder.h"
 
@@ -79,9 +79,9 @@ class ProduceAndFetch : public ::testing::Test {
   ProduceService produce_service{*world.partitions, world.clock, traffic, verifier};
   FetchSessionCache sessions{{}, world.clock, seeded_random(2)};
   FetchService service{*world.partitions, sessions, world.scheduler, traffic};
-  api::ApiTable apis;
-  api::Dispatcher dispatcher{apis, world.clock, nullptr};
-  api::testing::Caller caller{dispatcher};
+  dispatch::ApiTable apis;
+  dispatch::Dispatcher dispatcher{apis, world.clock, nullptr};
+  dispatch::testing::Caller caller{dispatcher};
 };
 
 TEST_F(ProduceAndFetch, FetchesProducedRecordsAtEveryVersion) {
@@ -121,7 +121,7 @@ TEST_F(ProduceAndFetch, AFetchThatWouldWaitForTheDiskContinuesOnThePool) {
     const auto outcome = caller.send(request, 12);
     deferred += outcome->answered() ? 0 : 1;
     world.scheduler.run_pending();
-    const auto response = api::testing::Caller::decode<FetchResponse>(*outcome, 12);
+    const auto response = dispatch::testing::Caller::decode<FetchResponse>(*outcome, 12);
     ASSERT_EQ(only(response).error_code, 0);
     EXPECT_EQ(values_in(only(response).records->contiguous()), std::vector{value});
   }
@@ -257,7 +257,7 @@ TEST_F(ProduceAndFetch, AFetchAtTheEndWaitsForData) {
   EXPECT_FALSE(waiting->answered());
   produce(batch_of({"late"}));
   ASSERT_TRUE(waiting->answered());
-  const auto response = api::testing::Caller::decode<FetchResponse>(*waiting, 12);
+  const auto response = dispatch::testing::Caller::decode<FetchResponse>(*waiting, 12);
   EXPECT_EQ(values_in(only(response).records->contiguous()), std::vector<std::string>{"late"});
   EXPECT_EQ(world.scheduler.timers(), 0u);
 }
@@ -269,7 +269,7 @@ TEST_F(ProduceAndFetch, EmptyFetchRespondsAfterMaxWait) {
   EXPECT_EQ(service.waiting->value(), 1);
   world.scheduler.advance_ms(1);
   EXPECT_EQ(service.waiting->value(), 0);
-  const auto response = api::testing::Caller::decode<FetchResponse>(*waiting, 12);
+  const auto response = dispatch::testing::Caller::decode<FetchResponse>(*waiting, 12);
   EXPECT_TRUE(only(response).records->empty());
   EXPECT_EQ((*world.partitions->find("orders", 0))->watchers().size(), 0u);
 }
@@ -335,14 +335,14 @@ TEST_F(HurriedFetch, AFollowerThatKnowsTheEpochFirstIsNotRefused) {
   hurry.begin();
   world.scheduler.advance_ms(30);
   ASSERT_TRUE(follower->answered());
-  EXPECT_EQ(only(api::testing::Caller::decode<FetchResponse>(*follower, 12)).error_code, 0);
+  EXPECT_EQ(only(dispatch::testing::Caller::decode<FetchResponse>(*follower, 12)).error_code, 0);
 }
 
 TEST_F(HurriedFetch, AnEpochThatDoesNotComeIsRefusedSoon) {
   const auto follower = follow(2);
   world.scheduler.advance_ms(100);
   ASSERT_TRUE(follower->answered());
-  EXPECT_EQ(only(api::testing::Caller::decode<FetchResponse>(*follower, 12)).error_code,
+  EXPECT_EQ(only(dispatch::testing::Caller::decode<FetchResponse>(*follower, 12)).error_code,
             code(ErrorCode::kUnknownLeaderEpoch));
 }
 
@@ -363,7 +363,7 @@ TEST_F(ProduceAndFetch, FetchDoesNotWaitAtItsSizeLimit) {
   request.topics[0].partitions[0].partition_max_bytes = 2 * size + 10;
   const auto first = caller.send(request, 12);
   ASSERT_TRUE(first->answered());
-  const auto response = api::testing::Caller::decode<FetchResponse>(*first, 12);
+  const auto response = dispatch::testing::Caller::decode<FetchResponse>(*first, 12);
   EXPECT_EQ(values_in(only(response).records->contiguous()).size(), 2u);
   request.topics[0].partitions[0].fetch_offset = 2;
   const auto rest = caller.send(request, 12);
@@ -396,7 +396,8 @@ TEST_F(ProduceAndFetch, WatchesRepeatedPartitionsOnce) {
   const auto waiting = caller.send(request, 12);
   EXPECT_EQ((*world.partitions->find("orders", 0))->watchers().size(), 1u);
   produce(batch_of({"late"}));
-  EXPECT_EQ(api::testing::Caller::decode<FetchResponse>(*waiting, 12).responses.at(0).partitions.size(), 1u);
+  EXPECT_EQ(dispatch::testing::Caller::decode<FetchResponse>(*waiting, 12).responses.at(0).partitions.size(),
+            1u);
 }
 
 TEST_F(ProduceAndFetch, DropsFetchesOfDisconnectedClients) {
@@ -453,7 +454,7 @@ TEST_F(ProduceAndFetch, LeaderEpochsAreChecked) {
 TEST_F(ProduceAndFetch, TopicDeletionCompletesFetches) {
   const auto waiting = caller.send(fetch_request(0, 500), 12);
   world.delete_topic("orders");
-  const auto response = api::testing::Caller::decode<FetchResponse>(*waiting, 12);
+  const auto response = dispatch::testing::Caller::decode<FetchResponse>(*waiting, 12);
   EXPECT_EQ(only(response).error_code, code(ErrorCode::kUnknownTopicOrPartition));
 }
 
@@ -475,7 +476,7 @@ TEST_F(ProduceAndFetch, IncrementalFetchReturnsOnlyChangedPartitions) {
   const auto waiting = caller.send(next, 13);
   EXPECT_FALSE(waiting->answered());
   caller.call<ProduceResponse>(produce_request(batch_of({"x"}), -1, 1), 12);
-  const auto response = api::testing::Caller::decode<FetchResponse>(*waiting, 13);
+  const auto response = dispatch::testing::Caller::decode<FetchResponse>(*waiting, 13);
   ASSERT_EQ(response.responses.size(), 1u);
   ASSERT_EQ(response.responses[0].partitions.size(), 1u);
   EXPECT_EQ(response.responses[0].partitions[0].partition_index, 1);

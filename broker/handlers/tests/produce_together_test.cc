@@ -1,15 +1,15 @@
 // Tests produce requests that arrive together: they are written at once, but each gets the same response as
 // if it were alone.
-#include "api/tests/support/call.h"
 #include "broker/handlers/produce.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
+#include "dispatch/tests/support/call.h"
 #include "records/batch_builder.h"
 
 namespace barnabas::broker {
 namespace {
 
-using api::testing::Caller;
+using dispatch::testing::Caller;
 using protocol::ErrorCode;
 using protocol::ProduceRequest;
 using protocol::ProduceResponse;
@@ -69,7 +69,7 @@ class ProducesTogether : public ::testing::Test {
     for (int i = 0; i < 40; ++i) builder.add(1'700'000'000'000, std::nullopt, value);
     return builder.build();
   }
-  static PartitionResponse answer(const api::testing::Outcome& outcome) {
+  static PartitionResponse answer(const dispatch::testing::Outcome& outcome) {
     const auto response = Caller::decode<ProduceResponse>(outcome, kVersion);
     return response.responses.at(0).partition_responses.at(0);
   }
@@ -93,8 +93,8 @@ class ProducesTogether : public ::testing::Test {
   testing::ScriptedGate gate;
   TransactionVerifier verifier{gate, world.clock, world.scheduler, {.enabled = [] { return true; }}};
   ProduceService service{*world.partitions, world.clock, traffic, verifier};
-  api::ApiTable apis;
-  api::Dispatcher dispatcher{apis, world.clock, nullptr};
+  dispatch::ApiTable apis;
+  dispatch::Dispatcher dispatcher{apis, world.clock, nullptr};
   Caller caller{dispatcher};
   int calls = 0;
 };

@@ -2,7 +2,6 @@
 
 #include <future>
 
-#include "api/tests/support/call.h"
 #include "broker/handlers/acls.h"
 #include "broker/handlers/alter_client_quotas.h"
 #include "broker/handlers/describe_client_quotas.h"
@@ -10,6 +9,7 @@
 #include "broker/served_apis.h"
 #include "broker/tests/support/controller_world.h"
 #include "common/clock.h"
+#include "dispatch/tests/support/call.h"
 
 namespace barnabas::broker {
 namespace {
@@ -34,7 +34,7 @@ class SecurityApis : public ::testing::Test, protected testing::ControllerWorld 
     const std::int16_t version = Request::kMaxVersion;
     const auto outcome = caller.send(request, version);
     settle();
-    return api::testing::Caller::decode<Response>(*outcome, version);
+    return dispatch::testing::Caller::decode<Response>(*outcome, version);
   }
 
   static void add(CreateAclsRequest& request, const std::string& topic, std::int8_t pattern) {

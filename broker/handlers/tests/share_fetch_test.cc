@@ -4,11 +4,11 @@
 
 #include <array>
 
-#include "api/tests/support/call.h"
 #include "broker/handlers/share_acknowledge.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/stand_ins.h"
 #include "coordinators/delivery/tests/fake_persister.h"
+#include "dispatch/tests/support/call.h"
 #include "records/batch_builder.h"
 
 namespace barnabas::broker {
@@ -144,9 +144,9 @@ class ShareFetching : public ::testing::Test {
       *world.partitions,
       {persister, world.clock, world.scheduler, [this](const std::string&) { return config; }}};
   ShareService service{partitions, sessions, metadata, addresses, world.scheduler, traffic};
-  api::ApiTable apis;
-  api::Dispatcher dispatcher{apis, world.clock, nullptr};
-  api::testing::Caller caller{dispatcher};
+  dispatch::ApiTable apis;
+  dispatch::Dispatcher dispatcher{apis, world.clock, nullptr};
+  dispatch::testing::Caller caller{dispatcher};
 };
 
 TEST_F(ShareFetching, DeliversAndAcknowledgesRecordsOnce) {
@@ -181,7 +181,7 @@ TEST_F(ShareFetching, FetchWaitsForRecords) {
   produce({"a"});
   ASSERT_TRUE(waiting->answered());
   EXPECT_EQ(service.waiting->value(), 0);
-  EXPECT_EQ(values(api::testing::Caller::decode<ShareFetchResponse>(*waiting, kShareVersion)),
+  EXPECT_EQ(values(dispatch::testing::Caller::decode<ShareFetchResponse>(*waiting, kShareVersion)),
             (std::vector<std::string>{"a"}));
 }
 
@@ -194,7 +194,7 @@ TEST_F(ShareFetching, FetchRespondsAfterMaxWait) {
   world.scheduler.advance_ms(499);
   EXPECT_FALSE(waiting->answered());
   world.scheduler.advance_ms(1);
-  EXPECT_EQ(values(api::testing::Caller::decode<ShareFetchResponse>(*waiting, kShareVersion)),
+  EXPECT_EQ(values(dispatch::testing::Caller::decode<ShareFetchResponse>(*waiting, kShareVersion)),
             (std::vector<std::string>{"a"}));
 }
 
@@ -220,7 +220,7 @@ TEST_F(ShareFetching, AReleaseWakesTheNextMember) {
   const auto waiting = caller.send(request, kShareVersion);
   EXPECT_FALSE(waiting->answered());
   EXPECT_EQ(only_error(acknowledge("m1", 1, 0, 0, kRelease)), 0);
-  const auto response = api::testing::Caller::decode<ShareFetchResponse>(*waiting, kShareVersion);
+  const auto response = dispatch::testing::Caller::decode<ShareFetchResponse>(*waiting, kShareVersion);
   EXPECT_EQ(only(response).acquired_records.at(0).delivery_count, 2);
 }
 
@@ -294,7 +294,7 @@ TEST_F(ShareFetching, AClosedConnectionReleasesTheRecordsOfItsMember) {
 
 TEST_F(ShareFetching, ClosedConnectionStopsItsFetch) {
   fetch("m2", 0);
-  api::testing::Caller other(dispatcher);
+  dispatch::testing::Caller other(dispatcher);
   auto request = fetch_request("m1", 0);
   request.max_wait_ms = 60'000;
   const auto waiting = other.send(request, kShareVersion);
@@ -328,7 +328,7 @@ TEST_F(ShareFetching, FetchThatSkipsManyRecordsRespondsEarly) {
     request.max_records = 1;
     const auto response = caller.send(request, kShareVersion);
     ASSERT_TRUE(response->answered()) << epoch;
-    const auto decoded = api::testing::Caller::decode<ShareFetchResponse>(*response, kShareVersion);
+    const auto decoded = dispatch::testing::Caller::decode<ShareFetchResponse>(*response, kShareVersion);
     if (!decoded.responses.empty())
       got = values(decoded);  // the first response can contain only the skipped transaction
   }
@@ -343,7 +343,7 @@ TEST_F(ShareFetching, SessionLimitErrorIsDelayed) {
   const auto waiting = caller.send(request, kShareVersion);
   EXPECT_FALSE(waiting->answered());
   world.scheduler.advance_ms(500);
-  EXPECT_EQ(api::testing::Caller::decode<ShareFetchResponse>(*waiting, kShareVersion).error_code,
+  EXPECT_EQ(dispatch::testing::Caller::decode<ShareFetchResponse>(*waiting, kShareVersion).error_code,
             code(ErrorCode::kShareSessionLimitReached));
 }
 

@@ -4,7 +4,6 @@
 #include <map>
 #include <tuple>
 
-#include "api/tests/support/call.h"
 #include "broker/configs/live_configs.h"
 #include "broker/group_cluster_view.h"
 #include "broker/handlers/share_group_offsets.h"
@@ -16,6 +15,7 @@
 #include "common/text.h"
 #include "controller/image/image_builder.h"
 #include "coordinators/runtime/tests/memory_log.h"
+#include "dispatch/tests/support/call.h"
 #include "protocol/messages/alter_share_group_offsets_request.h"
 #include "protocol/messages/alter_share_group_offsets_response.h"
 #include "protocol/messages/delete_groups_request.h"
@@ -180,9 +180,9 @@ class ShareGroupApis : public ::testing::Test {
   OptionRegistry registry_ = all_options();
   LiveConfigs layers_{registry_, {}};
   ShareGroupService service_{groups_, metadata_, *world_.partitions, persister_};
-  api::ApiTable apis_;
-  api::Dispatcher dispatcher_{apis_, world_.clock, nullptr};
-  api::testing::Caller caller_{dispatcher_};
+  dispatch::ApiTable apis_;
+  dispatch::Dispatcher dispatcher_{apis_, world_.clock, nullptr};
+  dispatch::testing::Caller caller_{dispatcher_};
 };
 
 TEST_F(ShareGroupApis, RequiresTheFeature) {

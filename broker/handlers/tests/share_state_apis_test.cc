@@ -1,7 +1,6 @@
 // Sends encoded requests to the share coordinator, with real partitions.
 #include <gtest/gtest.h>
 
-#include "api/tests/support/call.h"
 #include "broker/handlers/share_state.h"
 #include "broker/partition/partition_log.h"
 #include "broker/served_apis.h"
@@ -9,6 +8,7 @@
 #include "broker/tests/support/stand_ins.h"
 #include "coordinators/internal_topics.h"
 #include "coordinators/share/coordinator.h"
+#include "dispatch/tests/support/call.h"
 #include "records/batch.h"
 
 namespace barnabas::broker {
@@ -36,10 +36,10 @@ class ShareStateApis : public ::testing::Test {
     for (std::int32_t i = 0; i < kStatePartitions; ++i)
       coordinator->on_leader(i, (*world.partitions->find(kShareGroupStateTopic, i))->leader_epoch());
     world.scheduler.run_pending();
-    apis_ = std::make_unique<api::ApiTable>();
+    apis_ = std::make_unique<dispatch::ApiTable>();
     add_share_state_apis(*apis_, *coordinator);
-    dispatcher_ = std::make_unique<api::Dispatcher>(*apis_, world.clock, nullptr);
-    caller = std::make_unique<api::testing::Caller>(*dispatcher_);
+    dispatcher_ = std::make_unique<dispatch::Dispatcher>(*apis_, world.clock, nullptr);
+    caller = std::make_unique<dispatch::testing::Caller>(*dispatcher_);
   }
   void restart(records::Codec codec = records::Codec::kNone) {
     coordinator->shut_down();
@@ -101,19 +101,19 @@ class ShareStateApis : public ::testing::Test {
 
   testing::PartitionWorld world;
   std::unique_ptr<share::ShareStateCoordinator> coordinator;
-  std::unique_ptr<api::testing::Caller> caller;
+  std::unique_ptr<dispatch::testing::Caller> caller;
 
  private:
   std::unique_ptr<PartitionLog> log_;
-  std::unique_ptr<api::ApiTable> apis_;
-  std::unique_ptr<api::Dispatcher> dispatcher_;
+  std::unique_ptr<dispatch::ApiTable> apis_;
+  std::unique_ptr<dispatch::Dispatcher> dispatcher_;
 };
 
 TEST_F(ShareStateApis, ServeTheVersionsThatKafkaServes) {
-  api::ApiTable apis;
+  dispatch::ApiTable apis;
   add_share_state_apis(apis, *coordinator);
   std::vector<std::tuple<int, int, int>> served;
-  for (const api::ServedApi* api : apis.all())
+  for (const dispatch::ServedApi* api : apis.all())
     served.emplace_back(static_cast<int>(api->info->key), api->min_version, api->max_version);
   EXPECT_EQ(served, (std::vector<std::tuple<int, int, int>>{
                         {83, 0, 0}, {84, 0, 0}, {85, 0, 1}, {86, 0, 0}, {87, 0, 1}}));

@@ -3,7 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include "api/tests/support/call.h"
 #include "broker/configs/live_configs.h"
 #include "broker/group_cluster_view.h"
 #include "broker/options/all_options.h"
@@ -12,6 +11,7 @@
 #include "broker/tests/support/stand_ins.h"
 #include "controller/image/image_builder.h"
 #include "coordinators/runtime/tests/memory_log.h"
+#include "dispatch/tests/support/call.h"
 #include "protocol/messages/delete_groups_request.h"
 #include "protocol/messages/delete_groups_response.h"
 #include "protocol/messages/join_group_request.h"
@@ -141,9 +141,9 @@ class StreamsGroupApis : public ::testing::Test {
       },
       [] { return true; }};
   StreamsGroupService service_{groups_, metadata_, topics_};
-  api::ApiTable apis_;
-  api::Dispatcher dispatcher_{apis_, world_.clock, nullptr};
-  api::testing::Caller caller_{dispatcher_};
+  dispatch::ApiTable apis_;
+  dispatch::Dispatcher dispatcher_{apis_, world_.clock, nullptr};
+  dispatch::testing::Caller caller_{dispatcher_};
   std::vector<controller::CreateTopic> asked_;
   controller::ApiError refusal_;
   std::int64_t version_ = 1'000;

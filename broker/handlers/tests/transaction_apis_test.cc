@@ -6,7 +6,6 @@
 #include <ctime>
 #include <fstream>
 
-#include "api/tests/support/call.h"
 #include "broker/handlers/add_offsets_to_txn.h"
 #include "broker/handlers/add_partitions_to_txn.h"
 #include "broker/handlers/describe_transactions.h"
@@ -19,6 +18,7 @@
 #include "coordinators/internal_topics.h"
 #include "coordinators/runtime/java_text.h"
 #include "coordinators/runtime/tests/memory_log.h"
+#include "dispatch/tests/support/call.h"
 #include "records/batch.h"
 #include "records/batch_builder.h"
 
@@ -56,10 +56,10 @@ class TransactionApis : public ::testing::Test {
         transactions::TransactionEnvironment{world.clock, world.scheduler, *log_, ids, *markers_});
     transactions->set_transaction_version(2);
     lead();
-    apis_ = std::make_unique<api::ApiTable>();
+    apis_ = std::make_unique<dispatch::ApiTable>();
     add_transaction_apis(*apis_, {*transactions, *groups, metadata, ids});
-    dispatcher_ = std::make_unique<api::Dispatcher>(*apis_, world.clock, nullptr);
-    caller = std::make_unique<api::testing::Caller>(*dispatcher_);
+    dispatcher_ = std::make_unique<dispatch::Dispatcher>(*apis_, world.clock, nullptr);
+    caller = std::make_unique<dispatch::testing::Caller>(*dispatcher_);
   }
   void lead() {
     for (std::int32_t i = 0; i < kPartitions; ++i)
@@ -189,14 +189,14 @@ class TransactionApis : public ::testing::Test {
   }};
   std::unique_ptr<groups::GroupCoordinator> groups;
   std::unique_ptr<transactions::TransactionCoordinator> transactions;
-  std::unique_ptr<api::testing::Caller> caller;
+  std::unique_ptr<dispatch::testing::Caller> caller;
 
  private:
   coordination::MemoryLog groups_log_;
   std::unique_ptr<PartitionLog> log_;
   std::unique_ptr<MarkerWriter> markers_;
-  std::unique_ptr<api::ApiTable> apis_;
-  std::unique_ptr<api::Dispatcher> dispatcher_;
+  std::unique_ptr<dispatch::ApiTable> apis_;
+  std::unique_ptr<dispatch::Dispatcher> dispatcher_;
 };
 
 TEST_F(TransactionApis, TransactionsEndInEveryVersion) {

@@ -34,7 +34,7 @@ TEST_F(Transactions, WriteWaitsForVerification) {
   EXPECT_FALSE(parked->answered());
   EXPECT_EQ(log().log_end_offset(), 0);
   gate.answer(ErrorCode::kNone);
-  const auto response = api::testing::Caller::decode<ProduceResponse>(*parked, 12);
+  const auto response = dispatch::testing::Caller::decode<ProduceResponse>(*parked, 12);
   EXPECT_EQ(response.responses.at(0).partition_responses.at(0).error_code, 0);
   EXPECT_EQ(response.responses.at(0).partition_responses.at(1).error_code, 0);
   EXPECT_EQ(log().log_end_offset(), 1);
@@ -45,7 +45,7 @@ TEST_F(Transactions, MarkerBeforeVerificationRejectsTheWrite) {
   const auto parked = caller.send(request_of({batch({}, 0, "late")}), 12);
   ASSERT_EQ(abort({}), ErrorCode::kNone);
   gate.answer(ErrorCode::kNone);
-  const auto response = api::testing::Caller::decode<ProduceResponse>(*parked, 12);
+  const auto response = dispatch::testing::Caller::decode<ProduceResponse>(*parked, 12);
   EXPECT_EQ(error_of(response.responses.at(0).partition_responses.at(0).error_code),
             ErrorCode::kInvalidTxnState);
   EXPECT_EQ(log().log_end_offset(), 1);  // the marker
@@ -68,7 +68,7 @@ TEST_F(Transactions, UnverifiedPartitionIsNotWritten) {
   const auto parked = caller.send(request, 12);
   world.create_topic("late", 1);
   gate.answer(ErrorCode::kNone);
-  const auto response = api::testing::Caller::decode<ProduceResponse>(*parked, 12);
+  const auto response = dispatch::testing::Caller::decode<ProduceResponse>(*parked, 12);
   EXPECT_EQ(response.responses.at(0).partition_responses.at(1).error_code, 0);
   EXPECT_EQ(error_of(response.responses.at(1).partition_responses.at(0).error_code),
             ErrorCode::kUnknownTopicOrPartition);
@@ -112,7 +112,7 @@ TEST_F(Transactions, RetriesWhileATransactionCompletes) {
   gate.next = ErrorCode::kNone;
   world.scheduler.advance_ms(1);
   EXPECT_EQ(gate.asked, 2);
-  EXPECT_EQ(api::testing::Caller::decode<ProduceResponse>(*parked, 12)
+  EXPECT_EQ(dispatch::testing::Caller::decode<ProduceResponse>(*parked, 12)
                 .responses.at(0)
                 .partition_responses.at(0)
                 .error_code,
@@ -120,7 +120,7 @@ TEST_F(Transactions, RetriesWhileATransactionCompletes) {
   gate.next = ErrorCode::kConcurrentTransactions;
   const auto given_up = caller.send(request_of({batch({41}, 0, "a")}), 12);
   world.scheduler.advance_ms(100);
-  EXPECT_EQ(error_of(api::testing::Caller::decode<ProduceResponse>(*given_up, 12)
+  EXPECT_EQ(error_of(dispatch::testing::Caller::decode<ProduceResponse>(*given_up, 12)
                          .responses.at(0)
                          .partition_responses.at(0)
                          .error_code),

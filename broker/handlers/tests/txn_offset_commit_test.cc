@@ -1,7 +1,6 @@
 // TxnOffsetCommit end to end: encoded requests, real partitions, and records in __consumer_offsets.
 #include "broker/handlers/txn_offset_commit.h"
 
-#include "api/tests/support/call.h"
 #include "broker/handlers/offset_fetch.h"
 #include "broker/partition/marker_writer.h"
 #include "broker/partition/partition_log.h"
@@ -9,6 +8,7 @@
 #include "broker/tests/support/scripted_gate.h"
 #include "coordinators/groups/consumer/tests/test_cluster.h"
 #include "coordinators/internal_topics.h"
+#include "dispatch/tests/support/call.h"
 
 namespace barnabas::broker {
 namespace {
@@ -131,11 +131,11 @@ class TxnOffsetCommit : public ::testing::Test {
  private:
   std::unique_ptr<PartitionLog> log_;
   std::optional<TxnOffsetCommitService> service_;
-  api::ApiTable apis_;
-  api::Dispatcher dispatcher_{apis_, world.clock, nullptr};
+  dispatch::ApiTable apis_;
+  dispatch::Dispatcher dispatcher_{apis_, world.clock, nullptr};
 
  protected:
-  api::testing::Caller caller{dispatcher_};
+  dispatch::testing::Caller caller{dispatcher_};
 };
 
 TEST_F(TxnOffsetCommit, IsPendingUntilTheMarkerAtEveryVersion) {
@@ -194,7 +194,7 @@ TEST_F(TxnOffsetCommit, FailsIfAMarkerIsWrittenDuringVerification) {
   EXPECT_FALSE(parked->answered());
   ASSERT_EQ(end(false), ErrorCode::kNone);
   gate.answer(ErrorCode::kNone);
-  const auto response = api::testing::Caller::decode<TxnOffsetCommitResponse>(*parked, kAdding);
+  const auto response = dispatch::testing::Caller::decode<TxnOffsetCommitResponse>(*parked, kAdding);
   EXPECT_EQ(commit_error_of(response.topics.at(0).partitions.at(0).error_code), ErrorCode::kInvalidTxnState);
   EXPECT_EQ(commit_error_of(fetched(true).error_code), ErrorCode::kNone);
 }

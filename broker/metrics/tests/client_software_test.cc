@@ -6,8 +6,8 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-std::shared_ptr<api::ClientConnection> connect(const std::string& software, const std::string& version) {
-  auto client = std::make_shared<api::ClientConnection>();
+std::shared_ptr<dispatch::ClientConnection> connect(const std::string& software, const std::string& version) {
+  auto client = std::make_shared<dispatch::ClientConnection>();
   client->listener = "PLAINTEXT";
   client->software_name = software;
   client->software_version = version;
@@ -27,7 +27,7 @@ std::string line(const std::string& software, const std::string& version, int co
 
 TEST(ClientSoftware, CountsOpenConnectionsByProgram) {
   ClientSoftware clients;
-  std::vector<std::shared_ptr<api::ClientConnection>> open;
+  std::vector<std::shared_ptr<dispatch::ClientConnection>> open;
   for (const char* version : {"4.1.0", "4.1.0", "3.9.1"})
     clients.introduced(open.emplace_back(connect("apache-kafka-java", version)));
   clients.introduced(open.front());  // a repeated ApiVersions request
@@ -41,7 +41,7 @@ TEST(ClientSoftware, CountsOpenConnectionsByProgram) {
 
 TEST(ClientSoftware, DropsClosedConnections) {
   ClientSoftware clients;
-  std::weak_ptr<api::ClientConnection> first;
+  std::weak_ptr<dispatch::ClientConnection> first;
   for (int i = 0; i < 1000; ++i) {
     const auto client = connect("librdkafka", "2.5.0");
     if (i == 0) first = client;

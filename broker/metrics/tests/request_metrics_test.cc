@@ -31,7 +31,7 @@ struct Fixture : ::testing::Test {
   ManualClock clock;
   MetricsRegistry registry{clock};
   RequestMetrics metrics{registry, clock};
-  api::ApiTable apis;
+  dispatch::ApiTable apis;
 };
 
 using RequestMetricsTest = Fixture;
@@ -41,7 +41,7 @@ TEST_F(RequestMetricsTest, CountsEveryErrorCodeOfAResponse) {
   response.responses.resize(3);
   response.responses[1].error_code = 3;
   response.responses[2].error_code = 3;
-  api::RawReply reply(slot(), &metrics, *protocol::find_api(20), 4, 7, clock.monotonic_ns());
+  dispatch::RawReply reply(slot(), &metrics, *protocol::find_api(20), 4, 7, clock.monotonic_ns());
   reply.send(response);
 
   const std::string text = registry.text();
@@ -59,7 +59,7 @@ TEST_F(RequestMetricsTest, FetchIsTheSumOfConsumersAndFollowers) {
   apis.add<protocol::FetchRequest, protocol::FetchResponse>([](auto&&...) {});
   metrics.add(apis);
   for (const bool is_follower : {true, true, false}) {
-    api::RawReply reply(slot(), &metrics, *protocol::find_api(1), 12, 7, clock.monotonic_ns());
+    dispatch::RawReply reply(slot(), &metrics, *protocol::find_api(1), 12, 7, clock.monotonic_ns());
     if (is_follower) reply.from_follower();
     metrics.handled(ApiKey::kFetch, clock.monotonic_ns(), 1);
     reply.send(protocol::FetchResponse());

@@ -8,7 +8,6 @@
 #include <string>
 #include <utility>
 
-#include "api/tests/support/call.h"
 #include "broker/configs/component_settings.h"
 #include "broker/configs/config_schema.h"
 #include "broker/handlers/admin_service.h"
@@ -17,6 +16,7 @@
 #include "common/text.h"
 #include "controller/features.h"
 #include "controller/format.h"
+#include "dispatch/tests/support/call.h"
 #include "storage/file_cache.h"
 #include "storage/log_environment.h"
 #include "storage/simulation/simulated_file_system.h"
@@ -88,9 +88,9 @@ class ControllerWorld {
   AdvertisedAddresses addresses;
   std::unique_ptr<controller::Controller> active;
   std::unique_ptr<AdminService> service;
-  api::ApiTable apis;
-  api::Dispatcher dispatcher{apis, clock, nullptr};
-  api::testing::Caller caller{dispatcher};
+  dispatch::ApiTable apis;
+  dispatch::Dispatcher dispatcher{apis, clock, nullptr};
+  dispatch::testing::Caller caller{dispatcher};
 };
 
 }  // namespace barnabas::broker::testing

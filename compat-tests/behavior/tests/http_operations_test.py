@@ -1,4 +1,4 @@
-"""The routes of admin/operations give the same answers at every endpoint, and follow their schemas."""
+"""The routes of services/admin/operations give the same answers at every endpoint, and follow their schemas."""
 import itertools
 import re
 

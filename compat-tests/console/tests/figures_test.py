@@ -35,7 +35,7 @@ def test_figures_of_loading(new_service, open_tab, note):
     page = open_tab(new_service({}).endpoints[0])
     expect(page.get_by_text("Healthy.")).to_be_visible()
     loaded = page.evaluate("performance.getEntries().reduce((all, one) => all + (one.transferSize ?? 0), 0)")
-    files = sum(path.stat().st_size for path in (ROOT / "admin/console/pages").rglob("*.*"))
+    files = sum(path.stat().st_size for path in (ROOT / "services/console/pages").rglob("*.*"))
     note(f"the overview loads {loaded / 1000:.0f} KB; all files have {files / 1000:.0f} KB")
     assert 0 < loaded < 300_000
     assert files < 300_000

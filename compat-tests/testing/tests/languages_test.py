@@ -101,7 +101,7 @@ def test_the_wheel_runs_tests(tmp_path, note, count):
     for folder in (installation / "bin", project):
         folder.mkdir(parents=True)
     run("strip", PROGRAM, "-o", installation / "bin/barnabas")
-    wheel = run(sys.executable, ROOT / "packaging/wheel.py", installation, tmp_path).strip()
+    wheel = run(sys.executable, ROOT / "dev.d/packaging/wheel.py", installation, tmp_path).strip()
     run(sys.executable, "-m", "pip", "install", "--no-index", "--target", site, wheel)
     copy_example("test_orders.py", project)
     (project / "test_many.py").write_text(PYTHON.replace("COUNT", str(count)))

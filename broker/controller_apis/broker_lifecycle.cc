@@ -1,0 +1,121 @@
+#include "broker/controller_apis/broker_lifecycle.h"
+
+#include <utility>
+
+#include "broker/controller_apis/refusals.h"
+#include "common/logging.h"
+#include "common/text.h"
+#include "protocol/error_code.h"
+
+namespace barnabas::broker {
+namespace {
+
+using protocol::ErrorCode;
+using protocol::wire;
+
+const Logger lifecycle_logger("broker.Nodes");
+
+controller::BrokerDescription description_of(protocol::BrokerRegistrationRequest&& request) {
+  controller::BrokerDescription broker;
+  broker.id = request.broker_id;
+  broker.incarnation_id = request.incarnation_id;
+  for (auto& listener : request.listeners)
+    broker.endpoints.emplace_back(std::move(listener.name), std::move(listener.host), listener.port,
+                                  listener.security_protocol);
+  for (auto& feature : request.features)
+    broker.features[std::move(feature.name)] = {feature.min_supported_version, feature.max_supported_version};
+  broker.rack = std::move(request.rack);
+  broker.directories = std::move(request.log_dirs);
+  broker.previous_broker_epoch = request.previous_broker_epoch;
+  return broker;
+}
+
+}  // namespace
+
+void handle_broker_registration(const dispatch::RequestContext& context, const NodeService& service,
+                                protocol::BrokerRegistrationRequest&& request,
+                                dispatch::Reply<protocol::BrokerRegistrationResponse> reply) {
+  protocol::BrokerRegistrationResponse response;
+  const std::int32_t id = request.broker_id;
+  const Applicant applicant{id, request.incarnation_id, context.client->peer_address};
+  const auto refuse = [&](ErrorCode error, const std::string& why) {
+    note_refused_registration(applicant, {error, why});
+    response.error_code = wire(error);
+    reply.send(response);
+  };
+  const std::string cluster_id = service.metadata.get()->cluster_id();
+  if (request.cluster_id != cluster_id)
+    return refuse(ErrorCode::kInconsistentClusterId,
+                  concat("it belongs to cluster ", request.cluster_id, ", this controller to ", cluster_id));
+  if (service.has_own_broker && id == service.node_id)
+    return refuse(ErrorCode::kDuplicateBrokerRegistration, "the controller's own broker has this node.id");
+  const auto image = service.metadata.get();
+  const auto* known = image->broker(id);
+  if (known != nullptr && known->incarnation_id != request.incarnation_id) service.liveness.make_way(id);
+  service.controller.register_broker(
+      description_of(std::move(request)),
+      [applicant, reply = std::move(reply)](controller::ApiResult<std::int64_t> epoch) mutable {
+        protocol::BrokerRegistrationResponse registered;
+        if (epoch) {
+          lifecycle_logger.info("Registered broker ", applicant.id, " at ", applicant.host, " with epoch ",
+                                *epoch);
+          registered.broker_epoch = *epoch;
+        } else {
+          note_refused_registration(applicant, epoch.error());
+          registered.error_code = wire(epoch.error().code);
+        }
+        reply.send(registered);
+      });
+}
+
+void handle_broker_heartbeat(const dispatch::RequestContext& context, const NodeService& service,
+                             protocol::BrokerHeartbeatRequest&& request,
+                             dispatch::Reply<protocol::BrokerHeartbeatResponse> reply) {
+  service.liveness.watch(*context.client, request.broker_id, Liveness::Use::kHeartbeats);
+  controller::BrokerHeartbeat beat;
+  beat.broker = request.broker_id;
+  beat.epoch = request.broker_epoch;
+  beat.metadata_offset = request.current_metadata_offset;
+  beat.wants_fence = request.want_fence;
+  beat.wants_shutdown = request.want_shut_down;
+  beat.offline_directories = std::move(request.offline_log_dirs);
+  beat.replicas.full_directories = std::move(request.full_log_dirs);
+  for (const auto& log : request.leaderless_logs)
+    beat.replicas.leaderless.push_back({log.topic_id, log.partition_index, log.leader_epoch, log.last_epoch,
+                                        log.last_epoch_start_offset, log.end_offset});
+  service.controller.heartbeat(
+      std::move(beat),
+      [reply = std::move(reply)](controller::ApiResult<controller::HeartbeatReply> heard) mutable {
+        protocol::BrokerHeartbeatResponse response;
+        if (heard) {
+          response.is_caught_up = heard->is_caught_up;
+          response.is_fenced = heard->is_fenced;
+          response.should_shut_down = heard->may_shut_down;
+          response.knows_full_log_dirs = true;
+        } else {
+          note_stale_epoch(heard.error());
+          response.error_code = wire(heard.error().code);
+        }
+        reply.send(response);
+      });
+}
+
+void handle_allocate_producer_ids(const dispatch::RequestContext&, const NodeService& service,
+                                  protocol::AllocateProducerIdsRequest&& request,
+                                  dispatch::Reply<protocol::AllocateProducerIdsResponse> reply) {
+  service.controller.allocate_producer_ids(
+      request.broker_id, request.broker_epoch,
+      [reply = std::move(reply)](controller::ApiResult<controller::ProducerIdBlock> block) mutable {
+        protocol::AllocateProducerIdsResponse response;
+        if (block) {
+          response.producer_id_start = block->first;
+          response.producer_id_len = block->count;
+        } else {
+          note_stale_epoch(block.error());
+          response.error_code = wire(block.error().code);
+        }
+        reply.send(response);
+      });
+}
+
+}  // namespace barnabas::broker

@@ -1,0 +1,93 @@
+#include "broker/controller_apis/envelope.h"
+
+#include <arpa/inet.h>
+
+#include <array>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "common/text.h"
+#include "dispatch/facts.h"
+#include "protocol/error_code.h"
+#include "protocol/messages/default_principal_data.h"
+#include "protocol/wire/reader.h"
+
+namespace barnabas::broker {
+namespace {
+
+using protocol::ErrorCode;
+
+std::optional<std::string> address_of(const Buffer& bytes) {
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  const int family = bytes.size() == 4 ? AF_INET : AF_INET6;
+  if ((bytes.size() != 4 && bytes.size() != 16) ||
+      ::inet_ntop(family, bytes.data(), text.data(), text.size()) == nullptr)
+    return std::nullopt;
+  return text.data();
+}
+
+// nullopt if the principal cannot be read.
+std::optional<protocol::DefaultPrincipalData> principal_of(const std::optional<Buffer>& bytes) {
+  if (!bytes) return std::nullopt;
+  protocol::Reader reader(*bytes);
+  const std::int16_t version = reader.int16();
+  protocol::DefaultPrincipalData principal;
+  if (version != 0 || !principal.decode(reader, version) || reader.failed()) return std::nullopt;
+  return principal;
+}
+
+// Puts the response to the inner request into that of the envelope.
+class InnerResponse final : public network::ResponseSink {
+ public:
+  explicit InnerResponse(dispatch::Reply<protocol::EnvelopeResponse> reply) : reply_(std::move(reply)) {}
+
+  void complete(std::uint64_t, network::ResponseOutcome outcome) override {
+    protocol::EnvelopeResponse response;
+    if (outcome.kind == network::ResponseOutcome::Kind::kSend) {
+      response.response_data = outcome.payload.to_buffer();
+    } else {  // the broker then closes its client's connection, as this one would
+      response.error_code = protocol::wire(ErrorCode::kUnsupportedVersion);
+    }
+    reply_.send(response);
+  }
+
+ private:
+  dispatch::Reply<protocol::EnvelopeResponse> reply_;
+};
+
+}  // namespace
+
+void handle_envelope(const dispatch::RequestContext& context, const NodeService& service,
+                     protocol::EnvelopeRequest&& request, dispatch::Reply<protocol::EnvelopeResponse> reply) {
+  if (!service.controller.is_active()) {
+    protocol::EnvelopeResponse response;
+    response.error_code = protocol::wire(ErrorCode::kNotController);
+    return reply.send(response);
+  }
+  const auto address = address_of(request.client_host_address);
+  const auto principal = principal_of(request.request_principal);
+  const bool has_key = request.request_data.size() >= 2;
+  if (!address || !principal || !has_key ||
+      !dispatch::facts_of(load_be<std::int16_t>(request.request_data.data()))
+           .has_any(dispatch::kRelayed | dispatch::kInEnvelope)) {
+    protocol::EnvelopeResponse response;
+    response.error_code = protocol::wire(!principal ? ErrorCode::kPrincipalDeserializationFailure
+                                         : !has_key ? ErrorCode::kUnsupportedVersion
+                                                    : ErrorCode::kInvalidRequest);
+    return reply.send(response);
+  }
+  auto client = std::make_shared<dispatch::ClientConnection>();
+  client->connection_id = context.client->connection_id;
+  client->listener = context.client->listener;
+  client->peer_address = *address;
+  client->local_address = context.client->local_address;
+  client->local_port = context.client->local_port;
+  client->principal = concat(principal->type, ":", principal->name);
+  client->has_token = principal->token_authenticated;
+  client->is_forwarded = true;
+  service.dispatcher.dispatch(std::move(client), SharedBytes::own(std::move(request.request_data)),
+                              network::ResponseSlot(std::make_shared<InnerResponse>(std::move(reply)), 0));
+}
+
+}  // namespace barnabas::broker

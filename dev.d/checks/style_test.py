@@ -1,0 +1,83 @@
+#!/usr/bin/env python3
+"""Checks of the sources: length of lines and files, words that mean "unfinished", locks, missing READMEs.
+
+    style_test.py ROOT
+"""
+import re
+import sys
+from collections import Counter
+from pathlib import Path
+
+MAX_LINES = 600
+MAX_COLUMNS = {".cc": 110, ".h": 110, ".cpp": 110}
+MAX_COLUMNS_ELSEWHERE = 120
+# Split, so that this file does not violate its own rule.
+BANNED_WORDS = ["TO" + "DO", "FIX" + "ME", "XX" + "X", "GTEST" + "_SKIP", "DIS" + "ABLED_"]
+BANNED = re.compile(r"\b(" + "|".join(BANNED_WORDS[:3]) + r")\b|" + "|".join(BANNED_WORDS[3:]))
+# clang does not check these types; those of common/mutex.h wrap them.
+UNCHECKED_LOCK = re.compile(
+    r"\bstd::(\w*mutex|lock_guard|(scoped|unique|shared)_lock|condition_variable\w*)\b")
+MAY_USE_UNCHECKED_LOCKS = {"compat-tests", "tests"}
+SOURCES = {".cc", ".h", ".cpp", ".py", ".sh", ".cmake", ".java", ".txt", ".yml"}
+LOOSE = ["dev", ".ci/run", "Dockerfile"]
+SKIPPED_FOLDERS = {"build", "data", ".git", "__pycache__"}
+# Folders of the program with more files than this need a README that says where to start.
+MAX_FILES_UNTOLD = 15
+TELLING = {".ci", "tests", "corpus"}  # their names are sufficient
+
+
+def check_text(name, text):
+    """Returns the violations in one file."""
+    suffix = Path(name).suffix
+    limit = MAX_COLUMNS.get(suffix, MAX_COLUMNS_ELSEWHERE)
+    lines = text.splitlines()
+    problems = []
+    checks_locks = suffix in MAX_COLUMNS and name != "common/mutex.h" and not (
+        MAY_USE_UNCHECKED_LOCKS & set(Path(name).parts))
+    if len(lines) > MAX_LINES:
+        problems.append(f"{name}: {len(lines)} lines, at most {MAX_LINES}")
+    for number, line in enumerate(lines, 1):
+        if len(line) > limit and "://" not in line:
+            problems.append(f"{name}:{number}: {len(line)} columns, at most {limit}")
+        if BANNED.search(line):
+            problems.append(f"{name}:{number}: finish it, or keep it out: {BANNED.search(line)[0]}")
+        if checks_locks and UNCHECKED_LOCK.search(line):
+            problems.append(f"{name}:{number}: {UNCHECKED_LOCK.search(line)[0]} instead of common/mutex.h")
+        if line != line.rstrip() or "\t" in line:
+            problems.append(f"{name}:{number}: a tab, or a blank at the end")
+    return problems
+
+
+def sources(root):
+    for path in sorted(root.rglob("*")):
+        parts = path.relative_to(root).parts
+        if SKIPPED_FOLDERS & set(parts) or not path.is_file():
+            continue
+        name = "/".join(parts)
+        if path.suffix in SOURCES or name in LOOSE or parts[:2] == ("dev.d", "verbs"):
+            yield name, path
+
+
+def untold_folders(files):
+    """Returns the folders without a required README, for a set of paths below the root."""
+    folders = Counter(path.parent for path in files if not TELLING & set(path.parts))
+    return [f"{folder}: {count} files and no README.md"
+            for folder, count in sorted(folders.items())
+            if folder / "README.md" not in files
+            and count > (MAX_FILES_UNTOLD if len(folder.parts) > 1 else 0)]
+
+
+def main(root):
+    count = 0
+    problems = untold_folders({path.relative_to(root) for path in root.rglob("*")
+                               if path.is_file() and not SKIPPED_FOLDERS & set(path.relative_to(root).parts)})
+    for name, path in sources(root):
+        problems += check_text(name, path.read_text())
+        count += 1
+    print("\n".join(problems))
+    print(f"{count} files read, {len(problems)} breaches")
+    return 1 if problems or not count else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(Path(sys.argv[1])))

@@ -1,0 +1,120 @@
+#include "dispatch/kafka_frames.h"
+
+#include "common/text.h"
+#include "dispatch/faults/injector.h"
+#include "dispatch/login.h"
+
+namespace barnabas::dispatch {
+
+namespace {
+
+constexpr const char* kStarting = "the node has not started yet";
+
+// It follows the API key, the version and the correlation id. Empty if the frame has none.
+std::string_view client_id_in(ByteView frame) {
+  constexpr std::size_t kStart = 10;
+  if (frame.size() < kStart) return {};
+  const auto length = std::max<std::int16_t>(load_be<std::int16_t>(frame.data() + kStart - 2), 0);
+  return as_text(frame).substr(kStart, static_cast<std::size_t>(length));
+}
+
+}  // namespace
+
+void KafkaFrames::serve(const Dispatcher& dispatcher) {
+  const MutexLock lock(mutex_);
+  for (auto& [connection, request] : std::exchange(held_, {})) {
+    connection->post([&dispatcher, client = std::static_pointer_cast<ClientConnection>(connection->session),
+                      late = std::move(request)]() mutable {
+      if (!client->gone) dispatcher.dispatch(client, std::move(late.frame), std::move(late.slot));
+    });
+  }
+  dispatcher_ = &dispatcher;
+}
+
+void KafkaFrames::stop_holding() {
+  ReleasableLock lock(mutex_);
+  holds_ = false;
+  Held held = std::exchange(held_, {});
+  lock.unlock();
+  for (auto& [connection, request] : held) request.slot.close(kStarting);
+}
+
+bool KafkaFrames::hold(network::Connection& connection, SharedBytes& frame, network::ResponseSlot& slot) {
+  ReleasableLock lock(mutex_);
+  if (dispatcher_ != nullptr) return false;
+  if (holds_) {
+    held_.emplace(&connection, network::Request{std::move(frame), std::move(slot)});
+  } else {
+    lock.unlock();
+    slot.close(kStarting);
+  }
+  return true;
+}
+
+void KafkaFrames::require_login(std::string listener, std::shared_ptr<const security::ListenerLogin> rules,
+                                const Clock& clock, Scheduler& scheduler) {
+  logins_.try_emplace(std::move(listener), clock, scheduler).first->second.rules = std::move(rules);
+}
+
+std::shared_ptr<const security::ListenerLogin> KafkaFrames::login_of(const std::string& listener) const {
+  const auto found = logins_.find(listener);
+  return found == logins_.end() ? nullptr : found->second.rules.load();
+}
+
+void KafkaFrames::replace_login(const std::string& listener,
+                                std::shared_ptr<const security::ListenerLogin> rules) {
+  logins_.at(listener).rules = std::move(rules);
+}
+
+void KafkaFrames::on_open(network::Connection& connection) {
+  const network::ConnectionInfo& info = connection.info();
+  std::shared_ptr<ClientConnection> client = std::make_shared<ListedClient>();
+  client->connection_id = concat(info.local_address, ":", info.local_port, "-", info.peer_address, ":",
+                                 info.peer_port, "-", info.id);
+  client->listener = info.listener;
+  client->peer_address = info.peer_address;
+  client->peer_port = info.peer_port;
+  client->local_address = info.local_address;
+  client->local_port = info.local_port;
+  if (const auto found = logins_.find(info.listener); found != logins_.end()) {
+    const LoginRules& login = found->second;
+    client->login = std::make_shared<Login>(login.rules.load(), login.clock, login.scheduler);
+  }
+  connection.session = std::move(client);
+  if (open_ != nullptr) open_->add(connection);
+}
+
+void KafkaFrames::on_frame(network::Connection& connection, SharedBytes frame, network::ResponseSlot slot) {
+  auto client = std::static_pointer_cast<ClientConnection>(connection.session);
+  if (client->login && client->login->take(connection, *client, frame, slot)) return;
+  const std::string_view client_id = client_id_in(frame.view);
+  static_cast<ListedClient&>(*client).has_sent(client_id);
+  const Dispatcher* dispatcher = choose_ ? choose_(*client, client_id) : nullptr;
+  if (dispatcher == nullptr) {
+    if (dispatcher_ == nullptr && hold(connection, frame, slot)) return;
+    dispatcher = dispatcher_;
+    if (injector_ != nullptr &&
+        injector_->take(*dispatcher, std::static_pointer_cast<ListedClient>(client), client_id, frame, slot))
+      return;
+  }
+  dispatcher->dispatch(std::move(client), std::move(frame), std::move(slot), &connection);
+}
+
+void KafkaFrames::on_sent(std::int16_t tag, std::int64_t elapsed_ns) {
+  if (const Dispatcher* dispatcher = dispatcher_)
+    dispatcher->sent(static_cast<protocol::ApiKey>(tag), elapsed_ns);
+}
+
+void KafkaFrames::on_close(network::Connection& connection, std::string_view /*reason*/) {
+  const auto client = std::static_pointer_cast<ClientConnection>(connection.session);
+  if (client) client->gone = true;
+  if (open_ != nullptr) open_->remove(connection);
+  Held::node_type dropped;  // outside the lock
+  if (dispatcher_ == nullptr) {
+    const MutexLock lock(mutex_);
+    dropped = held_.extract(&connection);
+  }
+  if (client && client->on_close) std::exchange(client->on_close, nullptr)();
+}
+
+}  // namespace barnabas::dispatch

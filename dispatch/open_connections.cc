@@ -1,0 +1,73 @@
+#include "dispatch/open_connections.h"
+
+#include <algorithm>
+
+#include "dispatch/login.h"
+
+namespace barnabas::dispatch {
+namespace {
+
+// Each task fills one place. Delivers the list when the last task has run or was dropped.
+struct ConnectionSurvey {
+  std::vector<OpenConnection> places;
+  std::promise<std::vector<OpenConnection>> result;
+
+  ~ConnectionSurvey() {
+    std::erase_if(places, [](const OpenConnection& one) { return one.id == 0; });
+    std::ranges::sort(places, {}, &OpenConnection::id);
+    result.set_value(std::move(places));
+  }
+};
+
+std::shared_ptr<ListedClient> listed_client(const network::Connection& connection) {
+  return std::static_pointer_cast<ListedClient>(
+      std::static_pointer_cast<ClientConnection>(connection.session));
+}
+
+OpenConnection snapshot_of(const network::Connection& connection, const ListedClient& client) {
+  const auto known = [](const std::string& text) {
+    return text == "unknown" ? std::nullopt : std::optional(text);
+  };
+  return {.id = connection.id(),
+          .listener = client.listener,
+          .host = client.peer_address,
+          .port = client.peer_port,
+          .opened_ms = client.opened_ms,
+          .principal = client.login && !client.login->is_done() && client.principal == "User:ANONYMOUS"
+                           ? std::nullopt
+                           : std::optional(client.principal),
+          .client_id = client.client_id,
+          .software_name = known(client.software_name),
+          .software_version = known(client.software_version),
+          .received_bytes = connection.bytes_in(),
+          .sent_bytes = connection.bytes_out()};
+}
+
+}  // namespace
+
+void OpenConnections::add(network::Connection& connection) {
+  listed_client(connection)->opened_ms = clock_.wall_ms();
+  const MutexLock lock(mutex_);
+  open_.insert(&connection);
+}
+
+void OpenConnections::remove(network::Connection& connection) {
+  const MutexLock lock(mutex_);
+  open_.erase(&connection);
+}
+
+std::future<std::vector<OpenConnection>> OpenConnections::list() const {
+  const auto survey = std::make_shared<ConnectionSurvey>();
+  auto result = survey->result.get_future();
+  const MutexLock lock(mutex_);
+  survey->places.resize(open_.size());
+  auto place = survey->places.begin();
+  for (network::Connection* connection : open_) {
+    connection->post([survey, &own = *place++, connection, client = listed_client(*connection)] {
+      if (!client->gone) own = snapshot_of(*connection, *client);
+    });
+  }
+  return result;
+}
+
+}  // namespace barnabas::dispatch

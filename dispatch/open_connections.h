@@ -1,0 +1,49 @@
+// The open connections of a node, for its HTTP endpoint.
+#pragma once
+
+#include <cstdint>
+#include <future>
+#include <memory>
+#include <string_view>
+#include <unordered_set>
+#include <vector>
+
+#include "common/clock.h"
+#include "common/mutex.h"
+#include "common/open_connection.h"
+#include "dispatch/request_context.h"
+#include "network/connection.h"
+
+namespace barnabas::dispatch {
+
+// The state of a connection with what no handler needs. Used by the connection's thread.
+struct ListedClient : ClientConnection {
+  std::int64_t opened_ms = 0;
+  std::optional<std::string> client_id;  // of the last request, at most kClientIdBytes
+  bool is_dropped = false;               // by an injected fault: no request is answered any more
+
+  static constexpr std::size_t kClientIdBytes = 255;
+  void has_sent(std::string_view id) {
+    id = id.substr(0, kClientIdBytes);
+    if (client_id != id) client_id = id;
+  }
+};
+
+// Thread-safe. Outlives the connections.
+class OpenConnections {
+ public:
+  explicit OpenConnections(const Clock& clock) : clock_(clock) {}
+
+  // On the connection's thread. Its session is a ListedClient.
+  void add(network::Connection& connection);
+  void remove(network::Connection& connection);
+  // Sorted by id. Each connection is read on its own thread, so requests need no lock.
+  std::future<std::vector<OpenConnection>> list() const;
+
+ private:
+  const Clock& clock_;
+  mutable Mutex mutex_;
+  std::unordered_set<network::Connection*> open_ GUARDED_BY(mutex_);
+};
+
+}  // namespace barnabas::dispatch

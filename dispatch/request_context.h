@@ -1,0 +1,78 @@
+// What a handler gets besides the decoded message.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "common/bytes.h"
+#include "protocol/api_key.h"
+#include "protocol/api_list.h"
+#include "security/authorizer.h"
+
+namespace barnabas::dispatch {
+
+class Login;
+class Quotas;
+
+// State of a connection, kept between its requests. Only the connection's own thread uses it, except the
+// atomics. Lives until the connection is closed and its last request is destroyed.
+struct ClientConnection {
+  std::string connection_id;  // as in Kafka's logs: local:port-peer:port-number
+  std::string listener;
+  std::string peer_address;  // text form, without port
+  std::uint16_t peer_port = 0;
+  std::string local_address;  // the address the client reached, text form
+  std::uint16_t local_port = 0;
+  std::string software_name = "unknown";     // KIP-511, from ApiVersions 3+
+  std::string software_version = "unknown";  // likewise
+  std::string principal = "User:ANONYMOUS";
+  bool has_token = false;          // has logged in with a delegation token
+  bool is_forwarded = false;       // another broker has sent the client's request in an envelope
+  std::shared_ptr<Login> login;    // null: clients of the listener need no authentication
+  std::atomic<bool> gone = false;  // closed: responses are no longer needed; readable from any thread
+  // Has sent a request that needs this broker, not just any of the cluster; readable from any thread.
+  std::atomic<bool> works = false;
+  // Set by a handler: called once when the connection is gone, on its thread.
+  std::function<void()> on_close;
+};
+
+class RequestsBehind;
+
+// One request. Valid during the handler's call; a handler that answers later copies what it needs (`frame`
+// keeps the bytes of borrowed records alive, `client` the connection's state).
+struct RequestContext {
+  protocol::ApiKey api_key{};
+  std::int16_t api_version = 0;
+  std::int32_t correlation_id = 0;
+  std::optional<std::string> client_id;
+  std::shared_ptr<ClientConnection> client;
+  SharedBytes frame;
+  std::int64_t received_ns = 0;      // Clock::monotonic_ns when the frame had arrived completely
+  RequestsBehind* behind = nullptr;  // null: the handler takes no further requests; do not store
+  // Null: every client may do everything. Outlives the request.
+  const security::Authorizer* authorizer = nullptr;
+  Quotas* quotas = nullptr;  // null: no limits; outlives the request
+
+  // "/10.0.0.7", as group members and logs show a client's host.
+  std::string client_host() const { return "/" + client->peer_address; }
+  security::Subject subject() const {
+    return {client->principal, client->peer_address,
+            protocol::find_api(static_cast<std::int16_t>(api_key))->name};
+  }
+  // Whether the client may perform the operation on the resource.
+  bool allows(security::Operation operation, security::ResourceType type, std::string_view name,
+              security::Audit audit = security::Audit::kAll) const {
+    return authorizer == nullptr || authorizer->allows(subject(), operation, type, name, audit);
+  }
+  const std::string& client_id_or_empty() const {
+    static const std::string empty;
+    return client_id ? *client_id : empty;
+  }
+};
+
+}  // namespace barnabas::dispatch

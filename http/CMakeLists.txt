@@ -1,1 +1,0 @@
-barnabas_folder(NAME http NEEDS network common Boost::url)

@@ -1,0 +1,1 @@
+barnabas_folder(NAME network_http NEEDS network common Boost::url)

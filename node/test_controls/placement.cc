@@ -1,0 +1,132 @@
+#include "node/test_controls/placement.h"
+
+#include <algorithm>
+
+#include "client/admin/first_error.h"
+#include "common/text.h"
+#include "coordinators/internal_topics.h"
+#include "coordinators/runtime/java_text.h"
+#include "protocol/messages/alter_partition_reassignments_request.h"
+#include "protocol/messages/alter_partition_reassignments_response.h"
+#include "protocol/messages/elect_leaders_request.h"
+#include "protocol/messages/elect_leaders_response.h"
+#include "services/admin/cluster/cluster.h"
+#include "services/admin/cluster/errors.h"
+#include "services/admin/cluster/topics.h"
+
+namespace barnabas::node {
+namespace {
+
+using admin::Done;
+using admin::PartitionInfo;
+using admin::cluster::Outcome;
+using admin::cluster::Requester;
+using protocol::ErrorCode;
+
+constexpr std::chrono::seconds kUntilShown{2};
+
+Outcome<PartitionInfo> find_partition(Requester& requester, const TopicPartition& name) {
+  const auto found = admin::cluster::find_topics(requester, {name.topic});
+  if (!found) return unexpected(found.error());
+  if (found->empty() || name.partition >= std::ssize(found->front().partitions))
+    return admin::cluster::not_found(concat("Partition ", name, " does not exist."));
+  return found->front().partitions[static_cast<std::size_t>(name.partition)];
+}
+
+Outcome<Done> reassign(Requester& requester, const TopicPartition& name, std::vector<std::int32_t> replicas) {
+  protocol::AlterPartitionReassignmentsRequest request;
+  auto& topic = request.topics.emplace_back();
+  topic.name = name.topic;
+  auto& partition = topic.partitions.emplace_back();
+  partition.partition_index = name.partition;
+  partition.replicas = std::move(replicas);
+  const auto response =
+      requester.to_controller<protocol::AlterPartitionReassignmentsResponse>(std::move(request)).get();
+  if (!response) return unexpected(response.error());
+  if (const auto fine = client::first_error(*response); !fine)
+    return unexpected(admin::cluster::backend_error_of(fine.error()));
+  return Done{};
+}
+
+// Of one partition, or of all. The callers look at the result in the metadata.
+void elect_preferred(Requester& requester, const TopicPartition* only) {
+  protocol::ElectLeadersRequest request;
+  request.topic_partitions.reset();
+  if (only != nullptr) {
+    auto& topic = request.topic_partitions.emplace().emplace_back();
+    topic.topic = only->topic;
+    topic.partitions = {only->partition};
+  }
+  (void)requester.to_controller<protocol::ElectLeadersResponse>(std::move(request)).get();
+}
+
+template <class Holds>
+Outcome<bool> all_partitions(Requester& requester, Holds holds) {
+  const auto topics =
+      admin::cluster::describe_topics(requester, std::nullopt, admin::cluster::Reassignments::kOmitted);
+  if (!topics) return unexpected(topics.error());
+  return std::ranges::all_of(*topics,
+                             [&](const auto& topic) { return std::ranges::all_of(topic.partitions, holds); });
+}
+
+}  // namespace
+
+Outcome<Done> move_leader(Requester& requester, const TopicPartition& partition, std::int32_t broker) {
+  const auto before = find_partition(requester, partition);
+  if (!before) return unexpected(before.error());
+  std::vector<std::int32_t> replicas = before->replicas;
+  if (std::erase(replicas, broker) == 0) replicas.pop_back();
+  replicas.insert(replicas.begin(), broker);
+  if (auto begun = reassign(requester, partition, replicas); !begun) return begun;
+  const auto has_moved = [&](Requester& at) -> Outcome<bool> {
+    const auto now = find_partition(at, partition);
+    if (!now) return unexpected(now.error());
+    return now->leader == broker && now->replicas == replicas;
+  };
+  while (has_moved(requester) != true) {
+    if (!requester.pause())
+      return admin::cluster::refuse(ErrorCode::kPreferredLeaderNotAvailable,
+                                    concat("Node ", broker, " is not in sync for ", partition, " yet."));
+    elect_preferred(requester, &partition);
+  }
+  admin::cluster::await_change(requester, kUntilShown, has_moved);
+  return Done{};
+}
+
+Outcome<TopicPartition> partition_of(Requester& requester, const client::Coordinator& coordinator) {
+  for (;;) {
+    const auto found = requester
+                           .begin<client::Node>([&](const client::Admin& admin, auto done) {
+                             admin.find(coordinator, std::move(done));
+                           })
+                           .get();
+    if (found) break;
+    if (found.error().kind != admin::BackendError::Kind::kRetriable || !requester.pause())
+      return unexpected(found.error());
+  }
+  const std::string name(coordinator.kind == client::Coordinator::Kind::kGroup ? kGroupMetadataTopic
+                                                                               : kTransactionStateTopic);
+  const auto topic = admin::cluster::topic(requester, name);
+  if (!topic) return unexpected(topic.error());
+  const auto count = static_cast<std::int32_t>(topic->partitions.size());
+  return TopicPartition{name, coordination::coordinator_partition(coordinator.key, count)};
+}
+
+void await_replicas(Requester& requester, const BrokerSet& brokers, bool elects) {
+  const auto is_settled = [&](const PartitionInfo& partition) {
+    return std::ranges::all_of(partition.replicas,
+                               [&](std::int32_t id) {
+                                 return !brokers.contains(id) ||
+                                        std::ranges::count(partition.in_sync_replicas, id) > 0;
+                               }) &&
+           (!elects || partition.leader == partition.replicas.front());
+  };
+  const auto has_settled = [&](Requester& at) { return all_partitions(at, is_settled); };
+  while (has_settled(requester) != true) {
+    if (!requester.pause()) return;
+    if (elects) elect_preferred(requester, nullptr);
+  }
+  admin::cluster::await_change(requester, kUntilShown, has_settled);
+}
+
+}  // namespace barnabas::node

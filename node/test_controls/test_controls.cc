@@ -1,0 +1,255 @@
+#include "node/test_controls/test_controls.h"
+
+#include <algorithm>
+
+#include "common/logging.h"
+#include "common/text.h"
+#include "node/log_directories.h"
+#include "node/test_controls/placement.h"
+
+namespace barnabas::node {
+namespace {
+
+const Logger controls_logger("apps.TestControls");
+
+constexpr std::size_t kSnapshotsMax = 100;
+constexpr std::size_t kSnapshotNameBytes = 100;
+constexpr std::size_t kSnapshotBytes = std::size_t{512} << 20;  // of all together
+constexpr std::chrono::seconds kUntilMoved{20};
+// Clients from before a reset keep their producer ids. A new producer with the same id would have its records
+// taken for duplicates.
+constexpr std::int64_t kProducerIdsOfOneState = 1'000'000'000;
+// Clients ignore a leader with a lower epoch than they know. Stopping the nodes causes up to this many
+// elections.
+constexpr std::int32_t kEpochsOfAStop = 100;
+
+std::unexpected<admin::Response> refused(int status, std::string_view message) {
+  return std::unexpected(admin::error_response(status, message));
+}
+
+std::unexpected<admin::Response> refused(const admin::BackendError& error) {
+  using Kind = admin::BackendError::Kind;
+  return refused(error.kind == Kind::kNotFound     ? 404
+                 : error.kind == Kind::kBadRequest ? 400
+                                                   : 503,
+                 error.message);
+}
+
+std::unexpected<admin::Response> no_snapshot(std::string_view name) {
+  return refused(404, concat("There is no snapshot '", name.substr(0, kSnapshotNameBytes), "'."));
+}
+
+}  // namespace
+
+TestControls::TestControls(LocalCluster& cluster) : cluster_(cluster), routes_(test_routes(*this)) {
+  for (std::size_t place = 1; place <= cluster.size(); ++place)
+    members_.push_back(std::make_unique<Member>(routes_));
+  cluster.equip([this](std::size_t place, Server& server) {
+    KeptEndpoint& endpoint = members_[place - 1]->endpoint;
+    endpoint.use_token(members_.front()->endpoint.token());  // one token for all nodes
+    server.use_test_controls(endpoint, faults_);
+  });
+  controls_logger.warn(
+      "barnabas.test.controls is on: the token of the HTTP endpoint can erase all data, and nothing is "
+      "synced to disk");
+}
+
+TestControls::~TestControls() {
+  is_closing_ = true;
+  if (!is_open_) open();
+  thread_.stop();
+  for (const auto& member : members_) member->pause.reset();
+  cluster_.stop();
+  cluster_.equip({});
+  for (const auto& member : members_) member->endpoint.stop();
+}
+
+void TestControls::run(Task action) {
+  thread_.run([this, own = std::move(action)]() mutable {
+    opening_.wait();
+    if (!is_closing_) own();
+  });
+}
+
+Result<std::size_t, admin::Response> TestControls::place_of(std::int32_t id) const {
+  for (std::size_t place = 1; place <= cluster_.size(); ++place)
+    if (cluster_.node_id(place) == id) return place;
+  return refused(404, concat("There is no node ", id, "."));
+}
+
+TestControls::NodeState TestControls::state_of(std::size_t place) const {
+  if (!cluster_.runs(place)) return NodeState::kStopped;
+  return members_[place - 1]->pause ? NodeState::kPaused : NodeState::kRunning;
+}
+
+std::map<std::int32_t, TestControls::NodeState> TestControls::nodes() const {
+  std::map<std::int32_t, NodeState> states;
+  for (std::size_t place = 1; place <= cluster_.size(); ++place)
+    states[cluster_.node_id(place)] = state_of(place);
+  return states;
+}
+
+Directories TestControls::directories_of(std::size_t place) const {
+  return log_directory_paths(cluster_.texts(place));
+}
+
+void TestControls::resume(std::size_t place) {
+  members_[place - 1]->pause.reset();
+  members_[place - 1]->endpoint.pause(false);
+}
+
+TestControls::Outcome TestControls::require_running(std::size_t place) const {
+  if (state_of(place) == NodeState::kRunning) return {};
+  return refused(409, concat("Node ", cluster_.node_id(place), place == 1 ? ", the controller," : "",
+                             " does not run. Start it first."));
+}
+
+// Call it before the controller stops.
+void TestControls::note_leader_epochs() {
+  if (!cluster_.runs(1)) return;
+  cluster_.node(1).metadata().get()->for_each_topic([this](const auto& topic) {
+    for (const auto& partition : topic->partitions)
+      if (partition) highest_epoch_ = std::max(highest_epoch_, partition->leader_epoch);
+  });
+}
+
+// Refuses before it stops anything, if the files are not all there is or cannot be handled.
+TestControls::Outcome TestControls::stop_all() {
+  if (cluster_.runs(1)) {
+    const auto image = cluster_.node(1).metadata().get();
+    for (const auto& [id, broker] : image->brokers())
+      if (!place_of(id)) return refused(409, concat("Broker ", id, " of this cluster is another process."));
+  }
+  for (std::size_t place = 1; place <= cluster_.size(); ++place)
+    if (const auto fine = check_log_files(directories_of(place)); !fine) return refused(409, fine.error());
+  for (std::size_t place = 1; place <= cluster_.size(); ++place) resume(place);
+  note_leader_epochs();
+  cluster_.stop();
+  return {};
+}
+
+TestControls::Outcome TestControls::start_all(bool fills) {
+  if (const auto started = cluster_.start(fills); !started) {
+    controls_logger.error("The start has failed: ", started.error());
+    return refused(500, concat("The start has failed: ", started.error()));
+  }
+  // Each broker has given away its partitions when it stopped.
+  if (!fills) await_replicas(true);
+  return {};
+}
+
+void TestControls::await_replicas(bool elects) {
+  if (cluster_.size() == 1) return;
+  BrokerSet running;
+  for (const auto& [id, state] : nodes())
+    if (state == NodeState::kRunning) running.insert(id);
+  admin::cluster::Requester requester(*cluster_.node(1).node().own_client(), kUntilMoved);
+  node::await_replicas(requester, running, elects);
+}
+
+// To a snapshot or, without one, to formatted directories.
+TestControls::Outcome TestControls::go_back(const std::vector<LogFiles>* snapshot) {
+  if (auto stopped = stop_all(); !stopped) return stopped;
+  faults_.set({});
+  for (std::size_t place = 1; place <= cluster_.size(); ++place) {
+    const Directories directories = directories_of(place);
+    const auto voters = cluster_.texts(place).find("controller.quorum.voters");
+    const bool has_static_voters = voters != cluster_.texts(place).end() && !trim(voters->second).empty();
+    const auto format = read_format_files(directories, has_static_voters);
+    if (!format) return refused(500, format.error());
+    const auto replaced = replace_log_files(directories, snapshot ? (*snapshot)[place - 1] : *format);
+    if (!replaced) return refused(500, replaced.error());
+  }
+  cluster_.set("barnabas.producer.id.offset", concat(++returns_ * kProducerIdsOfOneState));
+  highest_epoch_ += kEpochsOfAStop;
+  cluster_.set("barnabas.leader.epoch.min", concat(highest_epoch_));
+  return start_all(snapshot == nullptr);
+}
+
+TestControls::Outcome TestControls::reset() {
+  controls_logger.info("Reset: erasing all data");
+  return go_back(nullptr);
+}
+
+TestControls::Outcome TestControls::restore(const std::string& name) {
+  const auto found = snapshots_.find(name);
+  if (found == snapshots_.end()) return no_snapshot(name);
+  controls_logger.info("Restoring a snapshot: replacing all data");
+  return go_back(&found->second);
+}
+
+TestControls::Outcome TestControls::take_snapshot(const std::string& name) {
+  if (name.size() > kSnapshotNameBytes)
+    return refused(400, concat("The name of a snapshot has at most ", kSnapshotNameBytes, " bytes."));
+  if (!snapshots_.contains(name) && snapshots_.size() == kSnapshotsMax)
+    return refused(409, concat("There are ", kSnapshotsMax, " snapshots. Delete one first."));
+  std::size_t bytes_left = kSnapshotBytes;
+  for (const auto& [other, all] : snapshots_)
+    for (const LogFiles& files : all) bytes_left -= other == name ? 0 : bytes_of(files);
+  if (auto stopped = stop_all(); !stopped) return stopped;
+  std::vector<LogFiles> snapshot;
+  for (std::size_t place = 1; place <= cluster_.size(); ++place) {
+    auto files = read_log_files(directories_of(place), bytes_left);
+    if (!files) {
+      if (auto started = start_all(false); !started) return started;
+      return refused(409, concat("No snapshot was taken. ", files.error()));
+    }
+    bytes_left -= bytes_of(*files);
+    snapshot.push_back(std::move(*files));
+  }
+  snapshots_[name] = std::move(snapshot);
+  return start_all(false);
+}
+
+TestControls::Outcome TestControls::delete_snapshot(const std::string& name) {
+  if (snapshots_.erase(name) == 0) return no_snapshot(name);
+  return {};
+}
+
+TestControls::Outcome TestControls::change_node(std::int32_t id, NodeState wanted) {
+  const auto place = place_of(id);
+  if (!place) return unexpected(place.error());
+  const NodeState state = state_of(*place);
+  if (state == wanted) return {};
+  if (wanted == NodeState::kPaused) {
+    if (auto runs = require_running(*place); !runs) return runs;
+    members_[*place - 1]->endpoint.pause(true);
+    members_[*place - 1]->pause =
+        std::make_unique<NodePause>(cluster_.node(*place).node().parts().environment.scheduler);
+    return {};
+  }
+  resume(*place);
+  if (wanted == NodeState::kStopped) {
+    note_leader_epochs();
+    cluster_.stop_node(*place);
+    return {};
+  }
+  if (state == NodeState::kStopped) {
+    if (auto runs = require_running(1); !runs && *place != 1) return runs;
+    if (const auto started = cluster_.start_node(*place); !started)
+      return refused(500, concat("The start has failed: ", started.error()));
+  }
+  if (require_running(1)) await_replicas(false);
+  return {};
+}
+
+TestControls::Outcome TestControls::move_leader(const TopicPartition& partition, std::int32_t id) {
+  const auto place = place_of(id);
+  if (!place) return unexpected(place.error());
+  for (const std::size_t needed : {std::size_t{1}, *place})
+    if (auto runs = require_running(needed); !runs) return runs;
+  admin::cluster::Requester requester(*cluster_.node(1).node().own_client(), kUntilMoved);
+  if (const auto moved = node::move_leader(requester, partition, id); !moved) return refused(moved.error());
+  return {};
+}
+
+TestControls::Outcome TestControls::move_coordinator(const client::Coordinator& coordinator,
+                                                     std::int32_t id) {
+  if (auto runs = require_running(1); !runs) return runs;
+  admin::cluster::Requester requester(*cluster_.node(1).node().own_client(), kUntilMoved);
+  const auto partition = partition_of(requester, coordinator);
+  if (!partition) return refused(partition.error());
+  return move_leader(*partition, id);
+}
+
+}  // namespace barnabas::node

@@ -1,2 +1,0 @@
-barnabas_folder(NAME registry NEEDS admin client_registry schemas)
-barnabas_fuzzers(registry)

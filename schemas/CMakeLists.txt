@@ -1,3 +1,0 @@
-barnabas_folder(NAME schemas NEEDS common ${PROTOBUF_LIBRARY} ZLIB::ZLIB)
-barnabas_fuzzers(schemas)
-set_property(DIRECTORY APPEND PROPERTY COMPILE_DEFINITIONS VALIJSON_USE_EXCEPTIONS=1)

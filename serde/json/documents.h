@@ -1,0 +1,72 @@
+// A JSON Schema with those that it refers to, and the operations on it. Only for the files of this folder.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <unordered_map>
+
+#include "common/java_regex.h"
+#include "common/text_map.h"
+#include "serde/formats.h"
+
+namespace barnabas::serde::json_schema {
+
+using json::member;
+using json::Value;
+
+// The keywords whose values are schemas: one or a list, and by name.
+inline constexpr std::string_view kSchemaKeywords[] = {"items",
+                                                       "prefixItems",
+                                                       "additionalItems",
+                                                       "unevaluatedItems",
+                                                       "contains",
+                                                       "additionalProperties",
+                                                       "unevaluatedProperties",
+                                                       "propertyNames",
+                                                       "allOf",
+                                                       "anyOf",
+                                                       "oneOf",
+                                                       "not",
+                                                       "if",
+                                                       "then",
+                                                       "else"};
+inline constexpr std::string_view kMapKeywords[] = {"properties",       "patternProperties", "dependencies",
+                                                    "dependentSchemas", "definitions",       "$defs"};
+
+struct Link {
+  const Value* target = nullptr;
+  bool has_siblings = false;  // since 2019-09, the keywords beside a $ref count
+  // Of a dynamic reference whose target depends on the path to it. `target` is then the default.
+  std::optional<std::string> anchor = {};
+};
+
+struct Documents {
+  std::deque<Value> all;                           // the schema itself is the first
+  std::unordered_map<const Value*, Link> links;    // by the object that has the reference
+  std::map<std::string_view, JavaRegex> patterns;  // without the invalid ones of a stored schema
+  TextMap<const Value*> resources;                 // by address
+  // By address and name. The name of $recursiveAnchor is empty.
+  std::map<std::pair<std::string_view, std::string>, const Value*> dynamic_anchors;
+  std::unordered_map<const Value*, std::string_view> bases;  // of all schemas, if a link has an anchor
+  bool has_unevaluated = false;                              // properties or items
+
+  const Value& root() const { return all.front(); }
+  // False if the search exceeds the limits of JavaRegex.
+  bool matches(std::string_view pattern, std::string_view text) const;
+};
+
+// Checks the keywords, and finds the target of each reference.
+Result<void, std::string> read_documents(Documents& documents, std::string_view text,
+                                         const std::vector<Referenced>& references, Origin origin);
+
+Problems reading_problems(const Documents& reader, const Documents& writer, Policy policy);
+
+// Checks a JSON text, which is well-formed; any thread. It refers to `documents`.
+using Validator = std::function<Result<void, std::string>(std::string_view text)>;
+Validator validator_of(const Documents& documents);
+
+// Equal values have equal texts: members are sorted, and 1.0 is 1.
+std::string canonical_text(const Value& value);
+
+}  // namespace barnabas::serde::json_schema

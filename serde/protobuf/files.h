@@ -1,0 +1,63 @@
+// The operations on Protobuf files. Only for the files of this folder.
+//
+// A file has two forms. "Written" is a FileDescriptorProto as the parser returns it: type names are as in the
+// text, and options are uninterpreted. "Linked" is a FileDescriptor in a pool.
+#pragma once
+
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/descriptor.pb.h>
+
+#include "common/function_ref.h"
+#include "serde/formats.h"
+
+namespace barnabas::serde::protobuf {
+
+namespace pb = google::protobuf;
+using File = pb::FileDescriptorProto;
+using Option = pb::UninterpretedOption;
+
+// Parses a .proto text. The entry types of its maps come after the other nested types, so that they do not
+// count in the path to a message.
+Result<File, std::string> parse_text(std::string_view text);
+// Nothing unless the text is a FileDescriptorProto in base64.
+std::optional<File> parse_base64(std::string_view text);
+
+struct Linked {
+  const pb::FileDescriptor* file = nullptr;
+  bool has_other_names = false;  // see restore_names()
+  // Why libprotobuf cannot read the file's records, as a sentence. The file can still be compared.
+  std::string fault = {};
+};
+// Adds the file and its imports to the pool. Messages and fields keep their indexes. Only a stored file may
+// have unknown types.
+Result<Linked, std::string> link_file(pb::DescriptorPool& pool, File file,
+                                      const std::vector<Referenced>& references, Origin origin);
+// A file that needs no reference, such as google/protobuf/timestamp.proto.
+std::optional<File> common_file(const std::string& name);
+std::vector<std::string> common_file_names();  // each after its imports
+
+// For files that Confluent's registry accepts and libprotobuf does not. Fields such as `a` and `A` get other
+// names, but keep theirs in JSON.
+void rename_similar_fields(File& file);
+// Leaves each enum one value, with a name of its own.
+void empty_enums(File& file);
+// Undoes both in a copy of the linked file.
+void restore_names(File& file, const File& written);
+
+// Calls `change` for each options message in the file, with its uninterpreted options.
+void change_options(pb::Message& file, FunctionRef<void(pb::Message&, std::vector<Option>&)> change);
+// "deprecated", "(confluent.field_meta).doc"
+std::string option_name(const Option& option);
+
+// The written form of a file that came in base64.
+File as_written(File file, const pb::FileDescriptor& linked);
+// Sorts, completes the type names, and writes all maps as map<K, V>.
+File normalized(File file, const pb::FileDescriptor& linked);
+std::string print_file(const File& file);
+std::string option_value(const Option& option);
+// The value of an option that is a message, without its braces, with sorted members.
+std::string sorted_aggregate(const std::string& text);
+
+Problems file_problems(const pb::FileDescriptor& reader, const pb::FileDescriptor& writer);
+
+}  // namespace barnabas::serde::protobuf

@@ -1,0 +1,244 @@
+// Changes of a Protobuf file before it is printed.
+#include <google/protobuf/dynamic_message.h>
+#include <google/protobuf/text_format.h>
+
+#include <algorithm>
+
+#include "serde/protobuf/files.h"
+
+namespace barnabas::serde::protobuf {
+namespace {
+
+using FieldProto = pb::FieldDescriptorProto;
+
+constexpr int kMostNameParts = 16;  // of an option that is rewritten; each becomes a level
+
+std::vector<const pb::FieldDescriptor*> fields_set_in(const pb::Message& message) {
+  std::vector<const pb::FieldDescriptor*> fields;
+  message.GetReflection()->ListFields(message, &fields);
+  return fields;
+}
+
+// This option is newer than libprotobuf 3.21.
+void add_debug_redact(const pb::Message& options, std::vector<Option>& list) {
+  constexpr int kNumber = 16;
+  if (options.GetDescriptor() != pb::FieldOptions::descriptor()) return;
+  const pb::UnknownFieldSet& unknown = options.GetReflection()->GetUnknownFields(options);
+  for (int at = 0; at < unknown.field_count(); ++at) {
+    const pb::UnknownField& field = unknown.field(at);
+    if (field.number() != kNumber || field.type() != pb::UnknownField::TYPE_VARINT) continue;
+    Option& option = list.emplace_back();
+    option.add_name()->set_name_part("debug_redact");
+    option.set_identifier_value(field.varint() != 0 ? "true" : "false");
+  }
+}
+
+// The set fields of an options message, in the order of their declaration. As in Confluent's registry, its
+// own are the only extensions.
+std::vector<Option> uninterpreted(const pb::Message& options, const pb::DescriptorPool& pool) {
+  pb::DynamicMessageFactory factory;
+  const pb::Descriptor* type = pool.FindMessageTypeByName(options.GetTypeName());
+  const std::unique_ptr<pb::Message> known(type != nullptr ? factory.GetPrototype(type)->New()
+                                                           : options.New());
+  if (!known->ParsePartialFromString(options.SerializePartialAsString())) return {};
+  pb::TextFormat::Printer printer;
+  printer.SetSingleLineMode(true);
+  printer.SetUseUtf8StringEscaping(true);
+  printer.SetHideUnknownFields(true);
+  std::vector<Option> list;
+  std::vector<const pb::FieldDescriptor*> fields = fields_set_in(*known);
+  std::erase_if(fields,
+                [](const auto* one) { return one->is_extension() && one->file()->package() != "confluent"; });
+  std::ranges::sort(fields, {}, [](const auto* one) { return std::pair(one->is_extension(), one->index()); });
+  for (const pb::FieldDescriptor* field : fields) {
+    const int count = field->is_repeated() ? known->GetReflection()->FieldSize(*known, field) : 1;
+    for (int at = 0; at < count; ++at) {
+      Option& option = list.emplace_back();
+      Option::NamePart& name = *option.add_name();
+      name.set_name_part(field->is_extension() ? field->full_name() : field->name());
+      name.set_is_extension(field->is_extension());
+      printer.PrintFieldValueToString(*known, field, field->is_repeated() ? at : -1,
+                                      field->message_type() != nullptr ? option.mutable_aggregate_value()
+                                                                       : option.mutable_identifier_value());
+    }
+  }
+  add_debug_redact(options, list);
+  return list;
+}
+
+// Some compilers set json_name in every field.
+void drop_usual_json_name(FieldProto& field) {
+  std::string usual;
+  for (char before = 0; const char letter : field.name()) {
+    const bool is_raised = before == '_' && letter >= 'a' && letter <= 'z';
+    if (letter != '_') usual += is_raised ? static_cast<char>(letter - 'a' + 'A') : letter;
+    before = letter;
+  }
+  if (field.json_name() == usual) field.clear_json_name();
+}
+
+void drop_usual_json_names(pb::DescriptorProto& message) {
+  std::ranges::for_each(*message.mutable_field(), drop_usual_json_name);
+  std::ranges::for_each(*message.mutable_extension(), drop_usual_json_name);
+  std::ranges::for_each(*message.mutable_nested_type(), drop_usual_json_names);
+}
+
+template <class Item, class Key>
+void sort_by(pb::RepeatedPtrField<Item>& items, Key key) {
+  std::stable_sort(items.pointer_begin(), items.pointer_end(), [key](const Item* left, const Item* right) {
+    return std::invoke(key, *left) < std::invoke(key, *right);
+  });
+}
+
+void normalize(FieldProto& field, const pb::FieldDescriptor& linked) {
+  if (linked.message_type() != nullptr) field.set_type_name("." + linked.message_type()->full_name());
+  if (linked.enum_type() != nullptr) field.set_type_name("." + linked.enum_type()->full_name());
+  if (linked.is_extension()) field.set_extendee("." + linked.containing_type()->full_name());
+  drop_usual_json_name(field);
+}
+
+template <class Scope>
+void sort_reserved(Scope& scope) {
+  sort_by(*scope.mutable_reserved_range(), [](const auto& range) { return range.start(); });
+  std::sort(scope.mutable_reserved_name()->begin(), scope.mutable_reserved_name()->end());
+}
+
+// The enums and extensions of a file or a message.
+template <class Scope, class Linked>
+void normalize_scope(Scope& scope, const Linked& linked) {
+  for (int at = 0; at < scope.extension_size(); ++at)
+    normalize(*scope.mutable_extension(at), *linked.extension(at));
+  sort_by(*scope.mutable_extension(), [](const FieldProto& field) {
+    return std::pair(std::string_view(field.extendee()), field.number());
+  });
+  for (pb::EnumDescriptorProto& type : *scope.mutable_enum_type()) {
+    // The first number is the default, and stays first.
+    const int first = type.value().empty() ? 0 : type.value(0).number();
+    sort_by(*type.mutable_value(), [first](const pb::EnumValueDescriptorProto& value) {
+      return std::tuple(value.number() != first, value.number(), std::string_view(value.name()));
+    });
+    sort_reserved(type);
+  }
+}
+
+void normalize(pb::DescriptorProto& message, const pb::Descriptor& linked) {
+  if (linked.options().map_entry()) message.mutable_options()->set_map_entry(true);
+  for (int at = 0; at < message.field_size(); ++at) normalize(*message.mutable_field(at), *linked.field(at));
+  sort_by(*message.mutable_field(), &FieldProto::number);
+  sort_reserved(message);
+  normalize_scope(message, linked);
+  for (int at = 0; at < message.nested_type_size(); ++at)
+    normalize(*message.mutable_nested_type(at), *linked.nested_type(at));
+}
+
+std::string extension_named(const std::string& name, const pb::FileDescriptor& linked) {
+  if (name.starts_with('.')) return name.substr(1);
+  for (std::string scope = linked.package(); !scope.empty();
+       scope.erase(scope.contains('.') ? scope.rfind('.') : 0))
+    if (linked.pool()->FindExtensionByName(concat(scope, ".", name)) != nullptr)
+      return concat(scope, ".", name);
+  return name;
+}
+
+// `(a).b = 1, (a).c = 2` becomes `(full.a) = {b: 1, c: 2}`.
+void normalize(std::vector<Option>& options, const pb::FileDescriptor& linked) {
+  for (Option& option : options)
+    if (option.name(0).is_extension())
+      option.mutable_name(0)->set_name_part(extension_named(option.name(0).name_part(), linked));
+  std::ranges::stable_sort(options, {},
+                           [](const Option& option) { return std::string_view(option.name(0).name_part()); });
+  std::vector<Option> merged;
+  for (const Option& option : options) {
+    if (option.name_size() == 1 || option.name_size() > kMostNameParts) {
+      merged.push_back(option);
+      continue;
+    }
+    if (merged.empty() || !merged.back().has_aggregate_value() ||
+        merged.back().name(0).name_part() != option.name(0).name_part())
+      *merged.emplace_back().add_name() = option.name(0);
+    std::string& text = *merged.back().mutable_aggregate_value();
+    for (int at = 1; at < option.name_size(); ++at) {
+      const Option::NamePart& part = option.name(at);
+      text += concat(at > 1 ? " { " : " ",
+                     part.is_extension() ? "[" + part.name_part() + "]" : part.name_part(), ": ");
+    }
+    text += option_value(option) + std::string(static_cast<std::size_t>(option.name_size() - 2), '}');
+  }
+  for (Option& option : merged)
+    if (option.has_aggregate_value()) option.set_aggregate_value(sorted_aggregate(option.aggregate_value()));
+  options = std::move(merged);
+}
+
+void sort_imports(File& file) {
+  std::vector<std::pair<bool, std::string>> imports;  // true: public
+  for (const std::string& name : file.dependency()) imports.emplace_back(false, name);
+  for (const int at : file.public_dependency()) imports[static_cast<std::size_t>(at)].first = true;
+  std::ranges::sort(imports);
+  file.clear_dependency();
+  file.clear_public_dependency();
+  for (const auto& [is_public, name] : imports) {
+    if (is_public) file.add_public_dependency(file.dependency_size());
+    file.add_dependency(name);
+  }
+}
+
+}  // namespace
+
+void change_options(pb::Message& file, FunctionRef<void(pb::Message&, std::vector<Option>&)> change) {
+  const pb::Reflection& reflection = *file.GetReflection();
+  if (const auto* list = file.GetDescriptor()->FindFieldByName("uninterpreted_option")) {
+    std::vector<Option> options;
+    for (int at = 0; at < reflection.FieldSize(file, list); ++at)
+      options.emplace_back().CopyFrom(reflection.GetRepeatedMessage(file, list, at));
+    reflection.ClearField(&file, list);
+    change(file, options);
+    for (const Option& option : options) reflection.AddMessage(&file, list)->CopyFrom(option);
+    return;
+  }
+  for (const pb::FieldDescriptor* field : fields_set_in(file)) {
+    if (field->message_type() == nullptr) continue;
+    if (!field->is_repeated()) change_options(*reflection.MutableMessage(&file, field), change);
+    for (int at = 0; field->is_repeated() && at < reflection.FieldSize(file, field); ++at)
+      change_options(*reflection.MutableRepeatedMessage(&file, field, at), change);
+  }
+}
+
+std::string option_name(const Option& option) {
+  std::string name;
+  for (const Option::NamePart& part : option.name()) {
+    name += concat(name.empty() ? "" : ".",
+                   part.is_extension() ? "(" + part.name_part() + ")" : part.name_part());
+  }
+  return name;
+}
+
+File as_written(File file, const pb::FileDescriptor& linked) {
+  if (file.syntax() == "proto2") file.clear_syntax();
+  std::ranges::for_each(*file.mutable_message_type(), drop_usual_json_names);
+  std::ranges::for_each(*file.mutable_extension(), drop_usual_json_name);
+  // The entry types of maps stay messages, since the client counts them in the path to a message.
+  change_options(file, [&linked](pb::Message& message, std::vector<Option>& options) {
+    options = uninterpreted(message, *linked.pool());
+    message.Clear();
+  });
+  return file;
+}
+
+File normalized(File file, const pb::FileDescriptor& linked) {
+  if (file.syntax() == "proto2") file.clear_syntax();
+  sort_imports(file);
+  normalize_scope(file, linked);
+  for (int at = 0; at < file.message_type_size(); ++at)
+    normalize(*file.mutable_message_type(at), *linked.message_type(at));
+  for (int service = 0; service < file.service_size(); ++service) {
+    for (int at = 0; at < file.service(service).method_size(); ++at) {
+      pb::MethodDescriptorProto& method = *file.mutable_service(service)->mutable_method(at);
+      method.set_input_type("." + linked.service(service)->method(at)->input_type()->full_name());
+      method.set_output_type("." + linked.service(service)->method(at)->output_type()->full_name());
+    }
+  }
+  change_options(file, [&linked](pb::Message&, std::vector<Option>& options) { normalize(options, linked); });
+  return file;
+}
+
+}  // namespace barnabas::serde::protobuf

@@ -1,0 +1,59 @@
+#include "serde/schema.h"
+
+#include <algorithm>
+
+#include "common/text_encoding.h"
+#include "serde/formats.h"
+
+namespace barnabas::serde {
+
+std::string_view name_of(Format format) {
+  constexpr std::string_view kNames[] = {"AVRO", "PROTOBUF", "JSON"};
+  return kNames[static_cast<std::size_t>(format)];
+}
+
+std::optional<Format> format_named(std::string_view name) {
+  for (const Format format : {Format::kAvro, Format::kProtobuf, Format::kJson}) {
+    if (name == name_of(format)) return format;
+  }
+  return std::nullopt;
+}
+
+std::vector<std::string> Schema::problems_reading(const Schema& writer, Policy policy) const {
+  if (writer.format() == format()) return compare(writer, policy);
+  return {concat("The writer's format is ", name_of(writer.format()), ", the reader's is ", name_of(format()),
+                 ".")};
+}
+
+Parsed parse_schema(Format format, std::string_view text, const std::vector<Referenced>& references,
+                    Origin origin) {
+  if (trim(text).empty()) return unexpected("The schema is empty.");
+  if (text.size() > kMostSchemaBytes)
+    return unexpected(concat("The schema has more than ", kMostSchemaBytes, " bytes."));
+  std::size_t referenced_bytes = 0;
+  for (const Referenced& one : references) referenced_bytes += one.text.size();
+  if (references.size() > kMostReferences || referenced_bytes > kMostReferencedBytes)
+    return unexpected(concat("A schema may refer to ", kMostReferences, " others with ", kMostReferencedBytes,
+                             " bytes in all."));
+  if (format == Format::kAvro) return parse_avro(text, references, origin);
+  if (format == Format::kProtobuf) return parse_protobuf(text, references, origin);
+  return parse_json_schema(text, references, origin);
+}
+
+std::string shown(std::string_view name) {
+  const std::string_view start = name.substr(0, utf8_prefix(name.substr(0, 200)));
+  return concat("'", start, start.size() < name.size() ? "...'" : "'");
+}
+
+void add_problems(Problems& to, const Problems& more) {
+  for (const std::string& problem : more) {
+    if (to.size() < kMostProblems && std::ranges::count(to, problem) == 0) to.push_back(problem);
+  }
+}
+
+Problems too_complex() {
+  return {concat("The schemas are too complex to compare: the limits are ", kMostDepth, " levels and ",
+                 kMostSteps, " steps.")};
+}
+
+}  // namespace barnabas::serde

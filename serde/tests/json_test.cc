@@ -1,0 +1,148 @@
+#include "serde/tests/support.h"
+
+namespace barnabas::serde {
+namespace {
+
+class JsonSchemas : public FormatTest<Format::kJson> {
+ protected:
+  static std::string verdict(std::string_view schema, std::string_view record) {
+    return error_of(parsed(schema)->validate(as_bytes(record)));
+  }
+};
+
+TEST_F(JsonSchemas, KeepsTheOrderUnlessNormalized) {
+  const SchemaPtr schema = parsed(R"({ "type": "number", "maximum": 1.50 })");
+  EXPECT_EQ(schema->text(), R"({"type":"number","maximum":1.50})");
+  EXPECT_EQ(schema->text(Style::kNormalized), R"({"maximum":1.50,"type":"number"})");
+  EXPECT_EQ(parsed(R"({"enum":[1e3,1e-07,15e-1,-0.0,-0.050]})")->text(),
+            R"({"enum":[1E+3,1E-7,1.5,0.0,-0.050]})");
+}
+
+TEST_F(JsonSchemas, RefusalsNameTheFault) {
+  EXPECT_THAT(refusal(R"({"type":"text"})"), HasSubstr("'type' must be"));
+  EXPECT_THAT(refusal(R"({"properties":{"a":5}})"), HasSubstr("must be an object"));
+  EXPECT_THAT(refusal(R"({"pattern":"("})"), HasSubstr("pattern '('"));
+  EXPECT_THAT(refusal(R"({"$ref":"other.json"})"), HasSubstr("'other.json' is neither"));
+}
+
+TEST_F(JsonSchemas, FindsReferencesByNameIdAndPointer) {
+  const SchemaPtr schema = parsed(
+      R"({"$id":"urn/a/main.json","items":[{"$ref":"../b.json#/$defs/a~1b"},{"$ref":"c"}]})",
+      {{"b", R"({"$id":"urn/b.json","$defs":{"a/b":{"type":"integer"}}})"}, {"c", R"({"type":"null"})"}});
+  EXPECT_EQ(error_of(schema->encode("[1,null]")), "");
+  EXPECT_THAT(error_of(schema->encode("[1,2]")), HasSubstr("at '[1]'"));
+}
+
+TEST_F(JsonSchemas, LooseningIsCompatibleAndTighteningIsNot) {
+  const std::pair<const char*, const char*> looser[] = {
+      {R"({"type":"integer"})", R"({"type":"number"})"},
+      {R"({"type":"string"})", "{}"},
+      {R"({"type":"string"})", R"({"type":["null","string"]})"},
+      {R"({"type":"string","enum":["a"]})",
+       R"({"oneOf":[{"type":"null"},{"type":"string","enum":["a","b"]}]})"},
+      {R"({"type":"string","pattern":"a"})", R"({"type":"string"})"},
+      {R"({"type":"number","maximum":1})", R"({"type":"number","maximum":2})"},
+      {R"({"type":"number","multipleOf":4})", R"({"type":"number","multipleOf":2})"},
+      {R"({"type":"array","uniqueItems":true})", R"({"type":"array"})"},
+      {R"({"items":[true],"additionalItems":false})", R"({"items":[true,true],"additionalItems":false})"},
+      {R"({"not":{"type":"number"}})", R"({"not":{"type":"integer"}})"},
+      {R"({"oneOf":[{"type":"null"},{"const":1}]})", R"({"anyOf":[{"const":1},{"type":"null"}]})"},
+      {R"({"anyOf":[{"const":1},{"const":2}]})", R"({"anyOf":[{"enum":[1,2]},{"enum":[1,3]}]})"},
+      {R"({"allOf":[{"minimum":1},{"maximum":2}]})", R"({"allOf":[{"maximum":2}]})"},
+      {R"({"dependencies":{"a":["b","c"]}})", R"({"dependencies":{"a":["b"]}})"},
+      {R"({"type":"object","required":["a"]})", R"({"type":"object"})"},
+      {R"({"additionalProperties":false})", R"({"type":"object"})"},
+      {R"({"properties":{"a":{"type":"null"}}})", R"({"type":"object"})"},
+      {R"({"additionalProperties":false})",
+       R"({"properties":{"a":{"type":"null"}},"additionalProperties":false})"},
+      {R"({"unevaluatedProperties":false})", R"({"type":"object"})"},
+      {R"({"unevaluatedProperties":false})",
+       R"({"properties":{"a":{"type":"null"}},"unevaluatedProperties":false})"},
+      {R"({"allOf":[{"properties":{"a":{}}}],"unevaluatedProperties":false})",
+       R"({"allOf":[{"properties":{"a":{},"b":{}}}],"unevaluatedProperties":false})"},
+      {R"({"allOf":[{"required":["a"]}],"unevaluatedProperties":false})",
+       R"({"allOf":[{"required":["a"]}]})"},
+      {R"({"allOf":[{"prefixItems":[{}]}],"unevaluatedItems":false})",
+       R"({"allOf":[{"prefixItems":[{},{}]}],"unevaluatedItems":false})"},
+      {R"({"additionalProperties":false})", R"({"patternProperties":{"a":{}},"additionalProperties":false})"},
+      {R"({"unevaluatedItems":false})",
+       R"({"contains":{"const":1},"minContains":0,"unevaluatedItems":false})"},
+      {R"({"propertyNames":{"maxLength":3}})", R"({"type":"object"})"},
+      {R"({"contains":{"type":"integer"}})", R"({"contains":{"type":"number"}})"},
+      {R"({"contains":{"const":1}})", R"({"type":"array"})"},
+      {R"({"contains":{},"minContains":2})", R"({"contains":{}})"},
+      {R"({"contains":{},"maxContains":2})", R"({"contains":{},"maxContains":3})"},
+      {R"({"items":{"$dynamicRef":"#a"},"$defs":{"a":{"$dynamicAnchor":"a","type":"integer"}}})",
+       R"({"items":{"$dynamicRef":"#a"},"$defs":{"a":{"$dynamicAnchor":"a","type":"number"}}})"},
+      {R"({"properties":{"r":{"$ref":"#"}},"minProperties":1})", R"({"properties":{"r":{"$ref":"#"}}})"}};
+  for (const auto& [before, after] : looser) {
+    EXPECT_EQ(change(before, after), "") << before << " to " << after;
+    EXPECT_NE(change(after, before), "") << after << " to " << before;
+  }
+}
+
+TEST_F(JsonSchemas, OpenObjectGainsAPropertyOnlyIfLenient) {
+  const char *before = R"({"type":"object"})", *after = R"({"properties":{"a":{"type":"string"}}})";
+  EXPECT_THAT(change(before, after), HasSubstr("At '#/properties/a': only the reader has this property"));
+  EXPECT_EQ(change(before, after, Policy::kLenient), "");
+  EXPECT_NE(change(R"({"additionalProperties":{"type":"null"}})", after, Policy::kLenient), "");
+  EXPECT_EQ(change(R"({"patternProperties":{"^a":{"type":"string"}}})", after), "");
+  EXPECT_EQ(change(after, R"({"properties":{"a":{"type":"string","default":""}},"required":["a"]})"), "");
+}
+
+TEST_F(JsonSchemas, ValidatesTheKeywordsOfAllDrafts) {
+  const char* const cases[][3] = {
+      {R"({"pattern":"^a+$"})", R"("aa")", R"("ab")"},
+      {R"({"propertyNames":{"pattern":"^a"}})", R"({"a":1})", R"({"b":1})"},
+      {R"({"uniqueItems":true})", R"([1,"1",[1]])", R"([{"a":1},{"a":1.0}])"},
+      {R"({"patternProperties":{"^x":{"type":"null"}},"properties":{"a":{}},"additionalProperties":false})",
+       R"({"x1":null,"a":1})", R"({"b":null})"},
+      {R"({"minimum":1,"exclusiveMinimum":true})", "2", "1"},
+      {R"({"prefixItems":[{"type":"null"}],"items":false})", "[null]", "[null,1]"},
+      {R"({"dependentRequired":{"a":["b"]}})", R"({"a":1,"b":1})", R"({"a":1})"},
+      {R"({"multipleOf":0.01})", "1234567.89", "19.999"},
+      {R"({"multipleOf":2})", "9007199254740994", "9007199254740993"},
+      {R"({"type":"integer"})", "1.0", "1.5"},
+      {R"({"$schema":"/draft-04/schema#","items":{"$ref":"#a"},)"
+       R"("definitions":{"b":{"id":"#a","type":"null"}}})",
+       "[null]", "[1]"},
+      {R"({"contains":{"const":1},"minContains":2})", "[1,2,1]", "[1,2]"},
+      {R"({"contains":{"const":1},"minContains":0,"maxContains":1})", "[]", "[1,1]"},
+      {R"({"allOf":[{"properties":{"a":{}}}],"unevaluatedProperties":false})", R"({"a":1})",
+       R"({"a":1,"b":1})"},
+      {R"({"anyOf":[{"properties":{"a":{"const":1}}},{}],"unevaluatedProperties":false})", R"({"a":1})",
+       R"({"a":2})"},
+      {R"({"if":{"required":["a"]},"else":{"patternProperties":{"b":{}}},)"
+       R"("unevaluatedProperties":{"const":1}})",
+       R"({"b":2})", R"({"a":1,"b":2})"},
+      {R"({"prefixItems":[{}],"contains":{"const":1},"unevaluatedItems":false})", "[0,1]", "[0,1,2]"},
+      {R"({"$recursiveAnchor":true,"type":"array","items":{"$recursiveRef":"#"}})", "[[]]", "[[1]]"},
+      {R"({"items":{"$ref":"#"},"type":"array"})", "[[[]]]", "[[[1]]]"}};
+  for (const auto& [schema, good, bad] : cases) {
+    EXPECT_EQ(verdict(schema, good), "") << schema;
+    EXPECT_THAT(verdict(schema, bad), HasSubstr("does not fit")) << schema;
+  }
+}
+
+TEST_F(JsonSchemas, PathDecidesOnTheTargetOfADynamicReference) {
+  const auto lists_of = [](std::string_view type) {
+    return concat(
+        R"({"properties":{"any":{"$ref":"list"},"typed":{"$id":"typed","$ref":"list",)",
+        R"("$defs":{"item":{"$dynamicAnchor":"item","type":")", type, R"("}}}},)",
+        R"("$schema":"https://json-schema.org/draft/2020-12/schema","$defs":{"list":{"$id":"list",)",
+        R"("items":{"$dynamicRef":"#item"},"$defs":{"item":{"$dynamicAnchor":"item"}}}}})");
+  };
+  EXPECT_EQ(verdict(lists_of("integer"), R"({"any":["a"],"typed":[1]})"), "");
+  EXPECT_THAT(verdict(lists_of("integer"), R"({"typed":["a"]})"), HasSubstr("at '[typed][0]'"));
+  EXPECT_EQ(change(lists_of("integer"), lists_of("number")), "");
+  EXPECT_THAT(change(lists_of("number"), lists_of("integer")), HasSubstr("At 'typed#item'"));
+}
+
+TEST_F(JsonSchemas, CirclesAndLongTextsDoNotOverflowTheStack) {
+  EXPECT_THAT(verdict(R"({"allOf":[{"$ref":"#"},{"$ref":"#"}]})", "1"), HasSubstr("too deep"));
+  EXPECT_EQ(verdict(R"({"pattern":"^[a-z]*$"})", concat('"', repeated("a", 200'000), '"')), "");
+  EXPECT_THAT(verdict("{}", repeated("[", 10'000)), HasSubstr("deeper than 200"));
+}
+
+}  // namespace
+}  // namespace barnabas::serde

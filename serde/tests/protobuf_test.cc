@@ -1,0 +1,165 @@
+#include "serde/tests/support.h"
+
+namespace barnabas::serde {
+namespace {
+
+using Protobuf = FormatTest<Format::kProtobuf>;
+
+std::string message_with(std::string_view fields) {
+  return concat(R"(syntax = "proto3"; message M { )", fields, " }");
+}
+
+constexpr std::string_view kLaidOut = R"(syntax = "proto3";
+package p;
+
+import "confluent/meta.proto";
+import "google/type/date.proto";
+
+option java_package = "a.b";
+
+message M {
+  reserved 7 to 9;
+  reserved "old";
+
+  option deprecated = true;
+
+  map<string, E> m = 2;
+  optional google.type.Date d = 1 [(confluent.field_meta) = {
+    doc: "é",
+    tags: [
+      "a",
+      "b"
+    ]
+  }];
+
+  oneof o {
+    N n = 3;
+  }
+
+  message N {}
+}
+enum E {
+  A = 0;
+}
+
+service S {
+  rpc R (M) returns (stream M);
+}
+)";
+
+TEST_F(Protobuf, PrintsInTheRegistrysLayoutWithoutComments) {
+  EXPECT_EQ(parsed(kLaidOut)->text(), kLaidOut);
+  EXPECT_EQ(parsed("enum E{A=0;} /* é */ message M{optional group G=1{required E e=1[default=A];}}")->text(),
+            "\nmessage M {\n  optional group G = 1 {\n    required E e = 1 [default = A];\n  }\n}\n"
+            "enum E {\n  A = 0;\n}\n");
+}
+
+TEST_F(Protobuf, TextAndDescriptorMeetWhenNormalized) {
+  const SchemaPtr text = parsed(kLaidOut), binary = parsed(text->text(Style::kSerialized));
+  EXPECT_THAT(binary->text(), HasSubstr("repeated .p.M.MEntry m = 2;"));
+  EXPECT_EQ(binary->text(Style::kNormalized), text->text(Style::kNormalized));
+  EXPECT_THAT(text->text(Style::kNormalized), HasSubstr("}];\n  map<string, .p.E> m = 2;"));
+  EXPECT_THAT(binary->problems_reading(*text), testing::IsEmpty());
+}
+
+TEST_F(Protobuf, NormalizationGivesOptionsOneForm) {
+  const SchemaPtr text = parsed(R"(syntax = "proto3"; import "confluent/meta.proto"; message M { int32 a = 1
+      [(.confluent.field_meta).tags = "x", deprecated = true, (confluent.field_meta).doc = "d"]; })");
+  EXPECT_THAT(
+      text->text(Style::kNormalized),
+      HasSubstr("(confluent.field_meta) = {\n      doc: \"d\",\n      tags: \"x\"\n    },\n    deprecated"));
+  EXPECT_EQ(parsed(text->text(Style::kSerialized))->text(Style::kNormalized), text->text(Style::kNormalized));
+}
+
+TEST_F(Protobuf, ImportsMayBeMissingAndFieldNamesSimilar) {
+  const SchemaPtr schema = parsed(R"(syntax = "proto3"; import "validate/validate.proto"; import "b";
+      message M { int32 a = 1 [(validate.rules).int32.gt = 0]; int32 A = 2;
+        google.protobuf.Timestamp t = 3; C c = 4; })",
+                                  {{"c", "message C {}"}, {"b", "import 'c';"}});
+  const std::string record = R"({"a":1,"A":2,"t":"2020-01-01T00:00:00Z"})";
+  EXPECT_EQ(schema->decode(schema->encode(record).value()), record);
+  const std::string again =
+      parse_schema(Format::kProtobuf, schema->text(Style::kSerialized), {}, Origin::kStored).value()->text();
+  EXPECT_THAT(again, HasSubstr("int32 a = 1;\n  int32 A = 2;"));
+}
+
+TEST_F(Protobuf, SchemaThatLibprotobufCannotUseIsStillCompared) {
+  const std::string clash = message_with("enum E { U = 0; } enum F { U = 0; } E e = 1;");
+  EXPECT_EQ(change(clash, message_with("int32 e = 1;")), "");
+  EXPECT_THAT(change(clash, message_with("string e = 1;")), HasSubstr("'M.e'"));
+  EXPECT_THAT(error_of(parsed(clash)->decode(Buffer{0})), HasSubstr("\"U\" is already defined"));
+  const SchemaPtr stored =
+      parse_schema(Format::kProtobuf, message_with("Unknown u = 1;"), {}, Origin::kStored).value();
+  EXPECT_THAT(parsed(message_with(""))->problems_reading(*stored), testing::IsEmpty());
+  EXPECT_THAT(error_of(stored->encode("{}")), HasSubstr("\"Unknown\" is not defined"));
+}
+
+TEST_F(Protobuf, KnowsTheCommonFiles) {
+  for (const char* name : {"any", "api", "descriptor", "duration", "empty", "field_mask", "source_context",
+                           "struct", "timestamp", "type", "wrappers"})
+    EXPECT_EQ(refusal(concat("import 'google/protobuf/", name, ".proto';")), "accepted");
+  for (const char* name : {"calendar_period", "color", "date", "datetime", "dayofweek", "decimal", "expr",
+                           "fraction", "interval", "latlng", "localized_text", "money", "month",
+                           "phone_number", "postal_address", "quaternion", "timeofday"})
+    EXPECT_EQ(refusal(concat("import 'google/type/", name, ".proto';")), "accepted");
+  EXPECT_EQ(refusal("import 'confluent/type/decimal.proto'; import 'confluent/type/variant.proto';"),
+            "accepted");
+}
+
+TEST_F(Protobuf, RefusalsNameTheFault) {
+  EXPECT_THAT(refusal(message_with("Nope a = 1;")), HasSubstr("'M.a': \"Nope\" is not defined"));
+  EXPECT_THAT(refusal("message {"), HasSubstr("Line 1, column 9"));
+  EXPECT_THAT(refusal("import 'a'; message M { optional A a = 1; }"),
+              HasSubstr("'a' is not among the references"));
+  EXPECT_THAT(refusal("import 'a';", {{"a", "import 'a';"}}), HasSubstr("imports itself"));
+  EXPECT_THAT(refusal(repeated("message M {", 10'000)), HasSubstr("deeper than 64"));
+  EXPECT_EQ(refusal(message_with("int32 a = 1 [(unknown) = 1];")), "accepted");
+}
+
+TEST_F(Protobuf, FieldsMayChangeWithinTheirGroup) {
+  EXPECT_EQ(
+      change(message_with("int32 a = 1; string b = 2;"), message_with("bool x = 1; repeated bytes b = 2;")),
+      "");
+  EXPECT_THAT(change(message_with("int32 a = 1;"), message_with("sint32 a = 1;")),
+              HasSubstr("'M.a' (number 1): the writer's type is int32, the reader's is sint32"));
+  EXPECT_THAT(change(message_with("optional int32 a = 1;"), message_with("repeated int32 a = 1;")),
+              HasSubstr("label"));
+  EXPECT_THAT(change(message_with("map<string, int32> a = 1;"), message_with("map<string, float> b = 1;")),
+              HasSubstr("float"));
+  EXPECT_EQ(change(message_with("map<string, int32> a = 1;"), message_with("")), "");
+}
+
+TEST_F(Protobuf, MessagesPackagesAndRequiredFieldsMustStay) {
+  EXPECT_THAT(change(message_with("message N {}"), message_with("")), HasSubstr("Message 'M.N'"));
+  EXPECT_THAT(change("package a;", "package b;"), HasSubstr("package"));
+  EXPECT_THAT(change("message M {}", "message M { required int32 a = 1; }"), HasSubstr("required"));
+  const std::string user = "import 'a'; message M { optional A a = 1; }";
+  EXPECT_EQ(parsed(user, {{"a", "message A { optional int32 x = 1; }"}})
+                ->problems_reading(*parsed(user, {{"a", "message A { optional string x = 1; }"}}))
+                .size(),
+            1u);
+}
+
+TEST_F(Protobuf, OnlyOneOldFieldMayMoveIntoAOneof) {
+  const std::string before = message_with("int32 a = 1; int32 b = 2;");
+  const std::string one = message_with("oneof o { int32 a = 1; } int32 b = 2;");
+  const std::string both = message_with("oneof o { int32 a = 1; int32 b = 2; }");
+  EXPECT_EQ(change(before, one), "");
+  EXPECT_THAT(change(before, both), HasSubstr("oneof 'o'"));
+  EXPECT_THAT(change(one, both), HasSubstr("'M.b'"));
+  EXPECT_THAT(change(both, one), HasSubstr("oneof 'o' lacks it"));
+}
+
+TEST_F(Protobuf, PayloadBeginsWithThePathToItsMessage) {
+  const SchemaPtr schema =
+      parsed(message_with("map<int32, int32> m = 2; int32 a = 1; message N { string s = 1; }"));
+  EXPECT_EQ(schema->encode(R"({"a":5})"), (Buffer{0, 8, 5}));
+  EXPECT_EQ(schema->encode(R"({"s":"x"})", "M.N"), (Buffer{4, 0, 0, 10, 1, 'x'}));
+  EXPECT_EQ(schema->decode(Buffer{4, 0, 0, 10, 1, 'x'}), R"({"s":"x"})");
+  EXPECT_THAT(error_of(schema->encode(R"({"nope":5})")), HasSubstr("nope"));
+  EXPECT_THAT(error_of(schema->decode(Buffer{2, 8})), HasSubstr("path"));
+  EXPECT_THAT(error_of(schema->validate(Buffer{0, 18, 100})), HasSubstr("no valid message 'M'"));
+}
+
+}  // namespace
+}  // namespace barnabas::serde

@@ -1,0 +1,76 @@
+#include "services/admin/cluster/coordinators.h"
+
+#include <utility>
+
+#include "client/admin/groups.h"
+#include "common/letter_case.h"
+#include "common/text.h"
+#include "services/admin/cluster/cluster.h"
+#include "services/admin/cluster/errors.h"
+#include "services/admin/cluster/topics.h"
+
+namespace barnabas::admin::cluster {
+namespace {
+
+using protocol::ErrorCode;
+
+// Brokers before Kafka 3.8 have only classic groups and no types.
+std::string type_of(std::string_view type) {
+  return type.empty() ? "classic" : lower_case(type);
+}
+
+auto find_storage(const Requester& requester) {
+  Requester unfiltered = requester.unfiltered();
+  return find_topics(unfiltered, {std::string(kGroupsTopic)});
+}
+
+}  // namespace
+
+Outcome<GroupsByType> list_groups(Requester& requester) {
+  // No broker lists the groups of a partition without a leader. A proxy's user may not see the topic.
+  const auto storage = find_storage(requester);
+  if (!storage && storage.error().kind != BackendError::Kind::kUnauthorized)
+    return unexpected(storage.error());
+  if (const auto offline = storage ? first_offline(*storage) : std::nullopt)
+    return refuse(ErrorCode::kLeaderNotAvailable,
+                  concat("Not all groups are known: partition ", *offline, " has no leader."));
+  const auto brokers = ask_for_brokers(requester).get();
+  if (!brokers) return unexpected(brokers.error());
+  const auto listed =
+      requester
+          .begin<std::vector<client::GroupListing>>([&](const auto& admin, auto done) {
+            client::list_groups(admin, client::nodes_in(*brokers).nodes, {}, {}, std::move(done));
+          })
+          .get();
+  if (!listed) return unexpected(listed.error());
+  GroupsByType groups;
+  for (const client::GroupListing& group : *listed)
+    groups[type_of(group.type)][group.coordinator].push_back(group.id);
+  return groups;
+}
+
+Outcome<std::int32_t> coordinator_of(Requester& requester, const std::string& group_id) {
+  const auto storage = find_storage(requester);
+  if (storage && storage->empty()) return no_such_group(group_id);
+  return find_coordinator(requester, group_id);
+}
+
+Outcome<std::int32_t> find_coordinator(Requester& requester, const std::string& group_id) {
+  const auto found =
+      requester
+          .begin<client::Node>([&](const auto& admin, auto done) { admin.find({group_id}, std::move(done)); })
+          .get();
+  if (!found) return unexpected(found.error());
+  return found->id;
+}
+
+bool is_left_out(std::int16_t code) {
+  const BackendError::Kind kind = backend_error(protocol::error_from_wire(code)).kind;
+  return kind == BackendError::Kind::kNotFound || kind == BackendError::Kind::kUnauthorized;
+}
+
+std::unexpected<BackendError> no_such_group(std::string_view group_id) {
+  return not_found(concat("Group ", group_id, " not found."));
+}
+
+}  // namespace barnabas::admin::cluster

@@ -1,0 +1,39 @@
+// Offsets of partitions, from their leaders.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "client/admin/topics.h"
+#include "services/admin/cluster/requester.h"
+
+namespace barnabas::admin::cluster {
+
+using client::Leaders;
+using Offsets = std::map<TopicPartition, std::int64_t>;
+
+// The partitions of these topics that have a leader.
+Leaders leaders_of(const std::vector<TopicInfo>& topics);
+
+enum class Isolation : std::int8_t { kUncommitted = 0, kCommitted = 1 };
+
+// Searches an offset in several partitions at once.
+class OffsetSearch {
+ public:
+  // For `timestamp_ms`: the first offset, and the offset behind the last record.
+  static constexpr std::int64_t kEarliest = client::kEarliest, kLatest = client::kLatest;
+
+  // Sends the requests.
+  OffsetSearch(Requester& requester, const Leaders& partitions, std::int64_t timestamp_ms,
+               Isolation isolation);
+  // Waits. Partitions without a record of that time are missing.
+  Outcome<Offsets> get();
+
+ private:
+  Pending<client::FoundOffsets> pending_;
+};
+
+Outcome<OffsetRange> offset_range(Requester& requester, const TopicPartition& partition);
+
+}  // namespace barnabas::admin::cluster

@@ -1,0 +1,215 @@
+#include "services/admin/cluster/paging/record_reader.h"
+
+#include <algorithm>
+#include <map>
+
+#include "common/text.h"
+#include "services/admin/cluster/errors.h"
+#include "services/admin/cluster/paging/record_tail.h"
+
+namespace barnabas::admin::cluster {
+namespace {
+
+using protocol::ErrorCode;
+using PageResult = Result<RecordPage, BackendError>;
+using Failure = std::optional<BackendError>;
+
+constexpr std::int64_t kScanBytesMax = 64 << 20;  // for one page
+// Each partition is read at least once for a page, and its offset is part of the link to the next page.
+constexpr std::size_t kMergedPartitionsMax = 1000;
+// A search counts at least this much for a partition that it reads, which bounds the number of its requests.
+constexpr std::int64_t kSearchedPartitionBytes = 64 << 10;
+
+std::optional<Buffer> copy(const std::optional<ByteView>& bytes) {
+  if (!bytes) return std::nullopt;
+  return Buffer(bytes->begin(), bytes->end());
+}
+
+Record copy(const CommittedRecord& from, const RecordQuery& query) {
+  Record record;
+  record.offset = from.offset;
+  record.timestamp_ms = from.timestamp_ms;
+  record.log_append_time = from.log_append_time;
+  record.is_aborted = from.is_aborted;
+  record.key = copy(from.content.key);
+  record.value = copy(from.content.value);
+  from.content.headers.for_each([&](const records::HeaderView& header) {
+    record.headers.emplace_back(std::string(header.key), copy(header.value));
+  });
+  if (query.decode) query.decode(record);
+  return record;
+}
+
+std::int64_t content_bytes(const Record& record) {
+  const auto size = [](const std::optional<Buffer>& bytes) { return bytes ? bytes->size() : 0; };
+  std::size_t bytes = size(record.key) + size(record.value);
+  for (const auto& [name, value] : record.headers) bytes += name.size() + size(value);
+  return static_cast<std::int64_t>(bytes);
+}
+
+// Fills one page. Reads the partitions one after the other and keeps only the first records of all of them
+// that fit, so that a thousand partitions need no more memory than one. Used by one thread, for one request.
+class PageReader {
+ public:
+  PageReader(std::span<const ReadablePartition> logs, const RecordQuery& query) : query_(query) {
+    ranges_.reserve(logs.size());
+    for (const auto& [partition, log] : logs)
+      ranges_.push_back({log.get(), {partition, log->start_offset(), log->last_stable_offset()}});
+  }
+
+  PageResult read() {
+    if (auto failure = std::visit([this](const auto& from) { return find(from); }, query_.start))
+      return unexpected(std::move(*failure));
+    for (std::size_t number = 0; number < ranges_.size() && !is_stuck(); ++number)
+      if (auto failure = add(number)) return unexpected(std::move(*failure));
+    RecordPage page;
+    page.records.reserve(kept_.size());
+    for (auto& [place, record] : kept_) page.records.push_back(std::move(record));
+    for (const PartitionRange& range : ranges_) page.partitions.push_back(range.offsets);
+    return page;
+  }
+
+ private:
+  Failure find(const FromOffsets& from) {
+    if (from.offsets.size() > ranges_.size())
+      return backend_error(
+          ErrorCode::kInvalidRequest,
+          concat("There are ", from.offsets.size(), " offsets for ", ranges_.size(), " partitions."));
+    for (std::size_t number = 0; number < ranges_.size(); ++number) {
+      auto& [partition, earliest, latest, next] = ranges_[number].offsets;
+      const std::int64_t wanted = number < from.offsets.size() ? from.offsets[number] : 0;
+      if (wanted > latest) return backend_error(ErrorCode::kOffsetOutOfRange);
+      next = std::max(wanted, earliest);
+    }
+    return std::nullopt;
+  }
+  Failure find(const FromTime& from) {
+    for (PartitionRange& range : ranges_) {
+      const auto found = range.log->offset_at(from.timestamp_ms);
+      if (!found) return found.error();
+      const std::int64_t latest = range.offsets.latest_offset;
+      range.offsets.next_offset = *found ? std::min(**found, latest) : latest;
+    }
+    return std::nullopt;
+  }
+  Failure find(const FromTail& from) {
+    if (from.count <= kTailMax) {
+      if (auto failure = find_tail(ranges_, from.count, bytes_left_)) return failure;
+    } else if (ranges_.size() > 1) {
+      return backend_error(ErrorCode::kInvalidRequest,
+                           concat("'tail' can be at most ", kTailMax,
+                                  " for several partitions. Select one with 'partition'."));
+    }
+    if (ranges_.size() != 1) return std::nullopt;
+    // A tail of N records spans at least N offsets. This also sets the start if N was too large for a search.
+    auto& [partition, earliest, latest, next] = ranges_.front().offsets;
+    const std::int64_t held = std::max<std::int64_t>(latest - earliest, 0);
+    const std::int64_t start = latest - std::min(from.count, held);
+    next = from.count <= kTailMax ? std::min(next, start) : start;
+    return std::nullopt;
+  }
+
+  Failure add(std::size_t number) {
+    PartitionOffsets& offsets = ranges_[number].offsets;
+    RecordPlace place{.range = number};
+    WalkOn on = WalkOn::kNext;
+    const auto reached = walk_committed(*ranges_[number].log, offsets.next_offset, offsets.latest_offset,
+                                        bytes_left_, [&](const CommittedRecord& record) {
+                                          place.advance(record);
+                                          return on = keep(place, record);
+                                        });
+    if (!reached) return reached.error();
+    offsets.next_offset = *reached;
+    // The read ended because `bytes_left_` is used up. The page must end here: the partition's unread records
+    // come before newer ones of other partitions.
+    if (on == WalkOn::kNext && *reached < offsets.latest_offset) {
+      ++place.offset;
+      end_at(place);
+    }
+    return std::nullopt;
+  }
+
+  WalkOn keep(const RecordPlace& place, const CommittedRecord& record) {
+    if (end_ && place >= *end_) return WalkOn::kEndBefore;
+    const bool is_last = kept_.empty() || kept_.rbegin()->first < place;
+    if (is_last && is_full()) return WalkOn::kEndBefore;
+    Record kept = copy(record, query_);
+    kept.partition = ranges_[place.range].offsets.partition;
+    bytes_ += content_bytes(kept);
+    kept_.emplace(place, std::move(kept));
+    while (static_cast<std::int64_t>(kept_.size()) > query_.limit ||
+           (bytes_ > query_.max_bytes && kept_.size() > 1))
+      end_at(RecordPlace(kept_.rbegin()->first));
+    if (end_ && place >= *end_) return WalkOn::kEndBefore;
+    return is_last && is_full() ? WalkOn::kEndHere : WalkOn::kNext;
+  }
+
+  bool is_full() const { return static_cast<std::int64_t>(kept_.size()) >= query_.limit; }
+  // True if a partition must be read further before any record can be returned.
+  bool is_stuck() const { return end_ && end_->time_ms == INT64_MIN; }
+
+  // Ends the page before `place` and leaves later records to the next page.
+  void end_at(const RecordPlace& place) {
+    if (!end_ || place < *end_) end_ = place;
+    while (!kept_.empty() && kept_.rbegin()->first >= place) {
+      const auto last = std::prev(kept_.end());
+      ranges_[last->first.range].offsets.next_offset = last->first.offset;
+      bytes_ -= content_bytes(last->second);
+      kept_.erase(last);
+    }
+  }
+
+  const RecordQuery& query_;
+  std::vector<PartitionRange> ranges_;
+  std::map<RecordPlace, Record> kept_;
+  std::optional<RecordPlace> end_;
+  std::int64_t bytes_ = 0;  // of the records in kept_
+  std::int64_t bytes_left_ = kScanBytesMax;
+};
+
+}  // namespace
+
+Result<RecordPage, BackendError> search_page(std::span<const ReadablePartition> logs,
+                                             const RecordQuery& query) {
+  const RecordSearch& search = *query.search;
+  RecordPage page;
+  std::int64_t bytes_left = search.scan_bytes, room = query.max_bytes;
+  const auto is_full = [&] { return room <= 0 || std::ssize(page.records) >= query.limit; };
+  for (const ReadablePartition& one : logs) {
+    const std::int64_t end = one.log->last_stable_offset(), begin = std::min(one.log->start_offset(), end);
+    std::int64_t next = one.partition < search.partition ? end : begin;
+    if (one.partition == search.partition) next = std::clamp(search.offset, begin, end);
+    if (next < end && bytes_left > 0 && !is_full()) {
+      std::int64_t unread = bytes_left, undecoded = bytes_left;
+      const auto reached = walk_committed(*one.log, next, end, unread, [&](const CommittedRecord& seen) {
+        Record record = copy(seen, query);
+        undecoded -= std::max<std::int64_t>(seen.content.size_in_bytes, content_bytes(record));
+        if (search.filter.matches(record)) {
+          record.partition = one.partition;
+          room -= content_bytes(record);
+          page.records.push_back(std::move(record));
+        }
+        return undecoded <= 0 || is_full() ? WalkOn::kEndHere : WalkOn::kNext;
+      });
+      if (!reached) return unexpected(reached.error());
+      next = *reached;
+      bytes_left = std::min({unread, undecoded, bytes_left - kSearchedPartitionBytes});
+    }
+    page.partitions.push_back({one.partition, begin, end, next});
+  }
+  return page;
+}
+
+Result<std::int32_t, BackendError> last_merged_partition(std::size_t partitions) {
+  if (partitions <= kMergedPartitionsMax) return static_cast<std::int32_t>(partitions) - 1;
+  return refuse(ErrorCode::kInvalidRequest,
+                concat("The topic has ", partitions, " partitions, but at most ", kMergedPartitionsMax,
+                       " can be read together. Select one with 'partition'."));
+}
+
+Result<RecordPage, BackendError> read_page(std::span<const ReadablePartition> logs,
+                                           const RecordQuery& query) {
+  return PageReader(logs, query).read();
+}
+
+}  // namespace barnabas::admin::cluster

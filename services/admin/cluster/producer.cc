@@ -1,0 +1,42 @@
+#include "services/admin/cluster/producer.h"
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "services/admin/cluster/requester.h"
+
+namespace barnabas::admin::cluster {
+
+std::shared_ptr<client::Producer> make_producer(client::Sender& sender, std::chrono::milliseconds timeout) {
+  constexpr std::int64_t kRetries = 30;  // 100 ms apart
+  return std::make_shared<client::Producer>(sender, client::ProducerOptions{.delivery_timeout = timeout,
+                                                                            .request_timeout = timeout,
+                                                                            .metadata_max_age = {},
+                                                                            .batch_bytes = 256 << 10,
+                                                                            .retries = kRetries,
+                                                                            .idempotent = false,
+                                                                            .round_robin = true,
+                                                                            .relays = true});
+}
+
+client::OutgoingRecord outgoing(const NewRecord& record) {
+  const auto text = [](const std::optional<Buffer>& bytes) -> std::optional<std::string> {
+    if (!bytes) return std::nullopt;
+    return std::string(as_text(*bytes));
+  };
+  client::OutgoingRecord made{
+      text(record.key), text(record.value), {}, record.timestamp_ms, record.partition};
+  for (const auto& [name, value] : record.headers) made.headers.emplace_back(name, text(value));
+  return made;
+}
+
+void produce(client::Producer& producer, const NewRecord& record, Answer<ProducedRecord> answer) {
+  producer.send(record.topic, outgoing(record),
+                [answer = std::move(answer)](const Result<client::Written, client::Error>& written) mutable {
+                  if (!written) return answer(unexpected(backend_error_of(written.error())));
+                  answer(ProducedRecord{written->partition, written->offset, written->timestamp_ms});
+                });
+}
+
+}  // namespace barnabas::admin::cluster

@@ -1,0 +1,58 @@
+#include "services/admin/cluster/record_schemas.h"
+
+#include <algorithm>
+
+#include "client/registry/record_frame.h"
+
+namespace barnabas::admin::cluster {
+
+client::FromRegistry<bool> is_visible(client::RegistryClient& registry, const serde::Frame& frame,
+                                      std::string_view subject,
+                                      const std::function<bool(std::string_view)>& sees_topic) {
+  if (!sees_topic) return true;
+  const auto subjects = registry.subjects_of(frame, subject);
+  if (!subjects) return unexpected(subjects.error());
+  return std::ranges::any_of(*subjects,
+                             [&](const std::string& one) { return sees_topic(client::topic_of(one)); });
+}
+
+void RecordDecoder::decode(Record& record) {
+  if (query_.decodes_key && record.key) decode(record, true);
+  if (query_.decodes_value && record.value) decode(record, false);
+}
+
+void RecordDecoder::decode(Record& record, bool is_key) {
+  Buffer& bytes = is_key ? *record.key : *record.value;
+  std::optional<ByteView> header;
+  for (const auto& [name, value] : record.headers) {
+    if (name == (is_key ? serde::kKeySchemaHeader : serde::kValueSchemaHeader) && value) header = *value;
+  }
+  const auto frame = serde::read_frame(bytes, header);
+  if (!frame || (frame->guid.empty() && frame->id <= 0)) return;
+  UsedSchema& used =
+      (is_key ? record.key_schema : record.value_schema).emplace(UsedSchema{frame->id, frame->guid});
+  const auto schema = schema_of(*frame, client::subject_of(query_.topic, is_key));
+  if (schema) used.type = name_of((*schema)->format());
+  auto text = schema ? (*schema)->decode(frame->payload.view) : unexpected(schema.error());
+  if (text)
+    bytes.assign(text->begin(), text->end());
+  else
+    used.error = std::move(text.error());
+}
+
+Result<serde::SchemaPtr, std::string> RecordDecoder::schema_of(const serde::Frame& frame,
+                                                               const std::string& subject) {
+  if (const auto found = known_.find({frame.id, frame.guid}); found != known_.end()) return found->second;
+  if (!outage_.empty()) return unexpected(outage_);
+  if (known_.size() == kSchemasMax)
+    return unexpected(concat("The records name more than ", kSchemasMax, " schemas."));
+  auto& schema = known_[{frame.id, frame.guid}];
+  const auto visible = is_visible(registry_, frame, subject, query_.sees_topic);
+  if (visible && !*visible) return schema = unexpected("The schema has no subject that this user may see.");
+  const auto found = visible ? registry_.by_frame(frame, subject) : unexpected(visible.error());
+  if (found) return schema = found->schema;
+  if (found.error().may_pass()) outage_ = found.error().message;
+  return schema = unexpected(found.error().message);
+}
+
+}  // namespace barnabas::admin::cluster

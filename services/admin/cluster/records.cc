@@ -1,0 +1,158 @@
+#include "services/admin/cluster/records.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "protocol/messages/fetch_request.h"
+#include "protocol/messages/fetch_response.h"
+#include "services/admin/cluster/errors.h"
+#include "services/admin/cluster/offsets.h"
+#include "services/admin/cluster/paging/committed_records.h"
+#include "services/admin/cluster/paging/record_reader.h"
+#include "services/admin/cluster/topics.h"
+
+namespace barnabas::admin::cluster {
+namespace {
+
+using protocol::ErrorCode;
+
+// A partition that is read from its leader.
+class FetchedLog final : public ReadableLog {
+ public:
+  FetchedLog(Requester& requester, TopicPartition partition, std::int32_t leader, OffsetRange range,
+             bool shows_aborted)
+      : requester_(requester),
+        partition_(std::move(partition)),
+        leader_(leader),
+        range_(range),
+        shows_aborted_(shows_aborted) {}
+
+  std::int64_t start_offset() const override { return range_.earliest_offset; }
+  std::int64_t last_stable_offset() const override { return range_.latest_offset; }
+  bool shows_aborted() const override { return shows_aborted_; }
+  Outcome<Part> read(std::int64_t offset, std::int64_t bytes) const override;
+  Outcome<std::optional<std::int64_t>> offset_at(std::int64_t timestamp_ms) const override;
+
+ private:
+  Requester& requester_;
+  const TopicPartition partition_;
+  const std::int32_t leader_;
+  const OffsetRange range_;
+  const bool shows_aborted_;
+};
+
+Outcome<ReadableLog::Part> FetchedLog::read(std::int64_t offset, std::int64_t bytes) const {
+  protocol::FetchRequest request;
+  request.isolation_level = static_cast<std::int8_t>(Isolation::kCommitted);
+  request.max_bytes = static_cast<std::int32_t>(bytes);
+  auto& topic = request.topics.emplace_back();
+  topic.topic = partition_.topic;
+  auto& wanted = topic.partitions.emplace_back();
+  wanted.partition = partition_.partition;
+  wanted.fetch_offset = offset;
+  wanted.partition_max_bytes = request.max_bytes;
+  constexpr std::int16_t kLastWithNames = 12;
+  auto response =
+      requester_.to_node<protocol::FetchResponse>(leader_, std::move(request), kLastWithNames).get();
+  if (!response) return unexpected(std::move(response.error()));
+  if (response->error_code != 0) return refuse(response->error_code);
+  if (response->responses.empty() || response->responses.front().partitions.empty())
+    return refuse(ErrorCode::kUnknownServerError);
+  auto& partition = response->responses.front().partitions.front();
+  if (partition.error_code != 0) return refuse(partition.error_code);
+  // A new leader may not know yet that the records are committed. Its empty response is no gap in the log.
+  if (partition.last_stable_offset >= 0 && partition.last_stable_offset <= offset)
+    return refuse(ErrorCode::kOffsetNotAvailable);
+  Part part;
+  if (partition.records) part.records = partition.records->to_buffer();
+  if (partition.aborted_transactions) part.aborted = std::move(*partition.aborted_transactions);
+  return part;
+}
+
+Outcome<std::optional<std::int64_t>> FetchedLog::offset_at(std::int64_t timestamp_ms) const {
+  const auto found =
+      OffsetSearch(requester_, {{partition_, leader_}}, timestamp_ms, Isolation::kCommitted).get();
+  if (!found) return unexpected(found.error());
+  return found->empty() ? std::nullopt : std::optional(found->begin()->second);
+}
+
+// The partitions that the query reads, by number.
+Outcome<Leaders> wanted_partitions(Requester& requester, const RecordQuery& query) {
+  const auto topics = find_topics(requester, {query.topic});
+  if (!topics) return unexpected(topics.error());
+  if (topics->empty()) return refuse(ErrorCode::kUnknownTopicOrPartition);
+  const std::size_t count = topics->front().partitions.size();
+  const std::int32_t first = query.partition.value_or(0);
+  std::int32_t last = first;
+  if (!query.partition && query.search) {
+    last = static_cast<std::int32_t>(count) - 1;
+  } else if (!query.partition) {
+    const auto merged = last_merged_partition(count);
+    if (!merged) return unexpected(merged.error());
+    last = *merged;
+  } else if (static_cast<std::size_t>(first) >= count) {
+    return refuse(ErrorCode::kUnknownTopicOrPartition);
+  }
+  const Leaders leaders = leaders_of(*topics);
+  Leaders wanted;
+  for (std::int32_t number = first; number <= last; ++number) {
+    const auto leader = leaders.find({query.topic, number});
+    if (leader == leaders.end()) return refuse(ErrorCode::kLeaderNotAvailable);
+    wanted.insert(*leader);
+  }
+  return wanted;
+}
+
+// The first offsets whose records are not older; those of `latest` where there is none.
+Outcome<Offsets> offsets_at(Requester& requester, const Leaders& partitions, std::int64_t timestamp_ms,
+                            Offsets latest) {
+  const auto found =
+      OffsetSearch(requester, partitions, std::max<std::int64_t>(timestamp_ms, 0), Isolation::kCommitted)
+          .get();
+  if (!found) return unexpected(found.error());
+  for (const auto& [partition, offset] : *found) latest[partition] = std::min(latest[partition], offset);
+  return latest;
+}
+
+}  // namespace
+
+Outcome<RecordPage> read_records(Requester& requester, const RecordQuery& query) {
+  const auto partitions = wanted_partitions(requester, query);
+  if (!partitions) return unexpected(partitions.error());
+  OffsetSearch first(requester, *partitions, OffsetSearch::kEarliest, Isolation::kCommitted);
+  OffsetSearch last(requester, *partitions, OffsetSearch::kLatest, Isolation::kCommitted);
+  auto earliest = first.get(), latest = last.get();
+  if (!earliest || !latest) return unexpected(earliest ? latest.error() : earliest.error());
+  if (query.search) {
+    if (const auto* from = std::get_if<FromTime>(&query.start))
+      earliest = offsets_at(requester, *partitions, from->timestamp_ms, *latest);
+    if (query.search->end_time_ms)
+      latest = offsets_at(requester, *partitions, *query.search->end_time_ms, *latest);
+    if (!earliest || !latest) return unexpected(earliest ? latest.error() : earliest.error());
+  }
+  if (query.end_offsets.size() > partitions->size())
+    return refuse(ErrorCode::kInvalidRequest, "There are more 'end_offsets' than partitions.");
+  std::vector<ReadablePartition> logs;
+  for (const auto& [partition, leader] : *partitions) {
+    OffsetRange range{(*earliest)[partition], (*latest)[partition]};
+    if (logs.size() < query.end_offsets.size())
+      range.latest_offset =
+          std::min(range.latest_offset, std::max(query.end_offsets[logs.size()], range.earliest_offset));
+    logs.push_back({partition.partition,
+                    std::make_unique<FetchedLog>(requester, partition, leader, range, query.with_aborted)});
+  }
+  return query.search ? search_page(logs, query) : read_page(logs, query);
+}
+
+Outcome<bool> has_records(Requester& requester, const TopicPartition& partition, std::int32_t leader,
+                          OffsetRange range) {
+  std::int64_t bytes_left = 1 << 20;
+  const auto reached = walk_committed(FetchedLog(requester, partition, leader, range, false),
+                                      range.earliest_offset, range.latest_offset, bytes_left,
+                                      [](const CommittedRecord&) { return WalkOn::kEndBefore; });
+  if (!reached) return unexpected(reached.error());
+  return *reached < range.latest_offset;
+}
+
+}  // namespace barnabas::admin::cluster

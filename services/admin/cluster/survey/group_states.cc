@@ -1,0 +1,210 @@
+#include "services/admin/cluster/survey/group_states.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "client/admin/groups.h"
+#include "services/admin/cluster/coordinators.h"
+#include "services/admin/cluster/groups.h"
+#include "services/admin/cluster/offsets.h"
+#include "services/admin/cluster/records.h"
+#include "services/admin/cluster/share_groups.h"
+#include "services/admin/cluster/streams_groups.h"
+#include "services/admin/cluster/topics.h"
+
+namespace barnabas::admin::cluster {
+namespace {
+
+constexpr std::size_t kProbesMax = 200;
+constexpr std::int64_t kProbedLagMax = 1000;
+
+GroupInfo common_form(GroupInfo group) {
+  return group;
+}
+
+GroupInfo common_form(ShareGroupInfo group) {
+  return {.group_id = std::move(group.group_id),
+          .state = std::move(group.state),
+          .type = "share",
+          .coordinator = group.coordinator,
+          .members = std::move(group.members)};
+}
+
+// A member reads the source topics of its active tasks.
+GroupInfo common_form(StreamsGroupInfo group) {
+  GroupInfo info{.group_id = std::move(group.group_id),
+                 .state = std::move(group.state),
+                 .type = "streams",
+                 .coordinator = group.coordinator};
+  for (StreamsMember& member : group.members) {
+    GroupMember shown{member.member_id, member.instance_id, member.client_id, member.client_host};
+    for (const StreamsSubtopology& part : group.subtopologies)
+      for (const std::int32_t number : member.assignment.active[part.subtopology_id])
+        for (const std::string& topic : part.source_topics) shown.assignment.push_back({topic, number});
+    std::ranges::sort(shown.assignment);
+    info.members.push_back(std::move(shown));
+  }
+  return info;
+}
+
+bool has_group(const GroupsByType& listed, std::string_view type, const std::optional<std::string>& only) {
+  const auto found = listed.find(type);
+  return found != listed.end() && std::ranges::any_of(found->second, [&](const auto& of_broker) {
+           return !only || std::ranges::find(of_broker.second, *only) != of_broker.second.end();
+         });
+}
+
+template <class Info>
+std::optional<BackendError> add_described(GroupStates& states, Requester& requester,
+                                          const std::optional<std::string>& only,
+                                          Outcome<std::vector<Info>> (*all)(Requester&),
+                                          Outcome<Info> (*one)(Requester&, const std::string&)) {
+  if (only) {
+    auto found = one(requester, *only);
+    if (!found) return found.error();
+    states.push_back({common_form(std::move(*found))});
+    return std::nullopt;
+  }
+  auto found = all(requester);
+  if (!found) return found.error();
+  for (Info& info : *found) states.push_back({common_form(std::move(info))});
+  return std::nullopt;
+}
+
+// The group was deleted meanwhile, or the proxy's user may not read it.
+bool is_hidden(const BackendError& error) {
+  return error.kind == BackendError::Kind::kNotFound || error.kind == BackendError::Kind::kUnauthorized;
+}
+
+// Without transactions there are no markers. A proxy's user may not see the topic.
+bool may_have_markers(const Requester& requester) {
+  Requester unfiltered = requester.unfiltered();
+  const auto storage = find_topics(unfiltered, {"__transaction_state"});
+  return !storage || !storage->empty();
+}
+
+void discount_markers(Requester& requester, GroupStates& groups, const Leaders& leaders,
+                      const GroupStates* earlier) {
+  std::vector<GroupPosition*> probed;
+  for (GroupState& group : groups) {
+    const GroupState* before = earlier != nullptr ? find_group_state(*earlier, group.info.group_id) : nullptr;
+    for (GroupPosition& now : group.positions) {
+      if (group.info.type == "share" || now.lag.value_or(0) == 0 || *now.lag > kProbedLagMax) continue;
+      const GroupPosition* was = before != nullptr ? before->find(now.partition) : nullptr;
+      const bool rests = was != nullptr && was->offset == now.offset && was->end == now.end;
+      if (rests && was->is_probed) {
+        now.lag = std::min(now.lag, was->lag);
+        now.is_probed = true;
+      } else if ((rests || earlier == nullptr) && probed.size() < kProbesMax) {
+        probed.push_back(&now);
+      }
+    }
+  }
+  if (probed.empty() || !may_have_markers(requester)) return;
+  for (GroupPosition* position : probed) {
+    const OffsetRange left{*position->end - *position->lag, *position->end};
+    const auto found = has_records(requester, position->partition, leaders.at(position->partition), left);
+    position->is_probed = found.has_value();
+    if (found && !*found) position->lag = 0;
+  }
+}
+
+}  // namespace
+
+std::optional<std::int64_t> GroupState::lag() const {
+  std::optional<std::int64_t> sum;
+  for (const GroupPosition& position : positions) {
+    if (!position.offset) continue;
+    if (!position.lag) return std::nullopt;
+    sum = sum.value_or(0) + *position.lag;
+  }
+  return sum;
+}
+
+const GroupPosition* GroupState::find(const TopicPartition& partition) const {
+  const auto found = std::ranges::lower_bound(positions, partition, {}, &GroupPosition::partition);
+  return found != positions.end() && found->partition == partition ? &*found : nullptr;
+}
+
+const GroupState* find_group_state(const GroupStates& groups, const std::string& id) {
+  const auto found = std::ranges::lower_bound(
+      groups, id, {}, [](const GroupState& group) -> const auto& { return group.info.group_id; });
+  return found != groups.end() && found->info.group_id == id ? &*found : nullptr;
+}
+
+Outcome<GroupStates> describe_groups(Requester& requester, const std::optional<std::string>& only) {
+  const auto listed = list_groups(requester);
+  if (!listed) return unexpected(listed.error());
+  GroupStates states;
+  std::optional<BackendError> error;
+  if (has_group(*listed, "classic", only) || has_group(*listed, "consumer", only))
+    error = add_described(states, requester, only, groups, group);
+  if (!error && has_group(*listed, "share", only))
+    error = add_described(states, requester, only, share_groups, share_group);
+  if (!error && has_group(*listed, "streams", only))
+    error = add_described(states, requester, only, streams_groups, streams_group);
+  if (error) return unexpected(std::move(*error));
+  if (only && states.empty()) return no_such_group(*only);
+  std::ranges::sort(states, {}, [](const GroupState& one) -> const auto& { return one.info.group_id; });
+  return states;
+}
+
+Outcome<GroupStates> with_offsets(Requester& requester, GroupStates groups) {
+  std::map<const GroupState*, Pending<client::CommittedOffsets>> asked;
+  for (const GroupState& group : groups) {
+    if (group.info.type == "share") continue;
+    const auto coordinator = client::Coordinator::at(group.info.coordinator, group.info.group_id);
+    asked.emplace(&group, requester.begin<client::CommittedOffsets>([&](const auto& admin, auto done) {
+      client::fetch_offsets(admin, coordinator, std::move(done));
+    }));
+  }
+  for (GroupState& group : groups) {
+    std::map<TopicPartition, GroupPosition> positions;
+    for (const GroupMember& member : group.info.members)
+      for (const TopicPartition& partition : member.assignment) positions[partition] = {partition};
+    if (group.info.type == "share") {
+      const auto offsets = share_offsets(requester, group.info.group_id);
+      if (!offsets && !is_hidden(offsets.error())) return unexpected(offsets.error());
+      for (const ShareOffset& one : offsets.value_or(std::vector<ShareOffset>()))
+        positions[one.partition] = {.partition = one.partition, .offset = one.start_offset, .lag = one.lag};
+    } else {
+      const auto offsets = asked.at(&group).get();
+      if (!offsets && !is_hidden(offsets.error())) return unexpected(offsets.error());
+      for (const auto& [partition, stored] : offsets.value_or(client::CommittedOffsets()))
+        if (stored.offset >= 0) positions[partition] = {partition, stored.offset};
+    }
+    for (auto& [partition, position] : positions) group.positions.push_back(std::move(position));
+  }
+  return groups;
+}
+
+// The ends are read after the offsets, so that a lag is never negative.
+Outcome<GroupStates> with_lags(Requester& requester, GroupStates groups, const GroupStates* earlier) {
+  std::set<std::string> names;
+  for (const GroupState& group : groups)
+    for (const GroupPosition& position : group.positions) names.insert(position.partition.topic);
+  if (names.empty()) return groups;
+  const auto topics = find_topics(requester, {names.begin(), names.end()});
+  if (!topics) return unexpected(topics.error());
+  const Leaders leaders = leaders_of(*topics);
+  OffsetSearch first(requester, leaders, OffsetSearch::kEarliest, Isolation::kUncommitted);
+  OffsetSearch last(requester, leaders, OffsetSearch::kLatest, Isolation::kUncommitted);
+  auto starts = first.get(), ends = last.get();
+  if (!starts || !ends) return unexpected(starts ? ends.error() : starts.error());
+  for (GroupState& group : groups) {
+    for (GroupPosition& position : group.positions) {
+      const auto end = ends->find(position.partition);
+      if (end == ends->end()) continue;
+      position.end = end->second;
+      if (!position.offset || group.info.type == "share") continue;
+      const std::int64_t next = std::max(*position.offset, (*starts)[position.partition]);
+      position.lag = std::max<std::int64_t>(end->second - next, 0);
+    }
+  }
+  discount_markers(requester, groups, leaders, earlier);
+  return groups;
+}
+
+}  // namespace barnabas::admin::cluster

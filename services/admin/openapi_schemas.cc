@@ -1,0 +1,279 @@
+#include <algorithm>
+
+#include "common/assert.h"
+#include "services/admin/openapi.h"
+
+namespace barnabas::admin {
+namespace {
+
+constexpr std::string_view kConfigFields =
+    "name:string! value:string!? is_default:boolean! is_read_only:boolean! is_sensitive:boolean! "
+    "source:string! "
+    "synonyms:ConfigSynonymData[]!";
+
+constexpr std::string_view kAclFields =
+    "resource_type:string! resource_name:string! pattern_type:string! principal:string! host:string! "
+    "operation:string! permission:string!";
+
+constexpr SchemaRow kSchemas[] = {
+    {"Error", "Why a request was refused.", "error_code:integer! message:string!"},
+    {"Relationship", "A link to a related resource.", "related:string!"},
+    {"ResourceMetadata", "The URL and name of an item.", "self:string! resource_name:string?"},
+    {"CollectionMetadata", "The URL of a list and of its next page.", "self:string! next:string?"},
+    {"ClusterData", "A cluster.",
+     "controller:Relationship acls:Relationship! brokers:Relationship! broker_configs:Relationship! "
+     "consumer_groups:Relationship! topics:Relationship! partition_reassignments:Relationship!",
+     true},
+    {"ClusterDataList", "Clusters.", "kind:string! metadata:CollectionMetadata! data:ClusterData[]!"},
+    {"BrokerData", "A broker.",
+     "broker_id:integer! host:string port:integer rack:string? configs:Relationship! "
+     "partition_replicas:Relationship!",
+     true},
+    {"BrokerDataList", "Brokers.", "kind:string! metadata:CollectionMetadata! data:BrokerData[]!"},
+    {"TopicData", "A topic.",
+     "topic_name:string! is_internal:boolean! replication_factor:integer! partitions_count:integer! "
+     "partitions:Relationship! configs:Relationship! partition_reassignments:Relationship! "
+     "authorized_operations:string[]",
+     true},
+    {"TopicDataList", "Topics.", "kind:string! metadata:CollectionMetadata! data:TopicData[]!"},
+    {"TopicConfigEntry", "A config of a new topic; null leaves the default.", "name:string! value:scalar!?"},
+    {"CreateTopicRequestData", "A topic to create.",
+     "topic_name:string! partitions_count:integer replication_factor:integer replicas_assignments:map "
+     "configs:TopicConfigEntry[] validate_only:boolean"},
+    {"UpdatePartitionCountRequestData", "The new number of partitions.", "partitions_count:integer!"},
+    {"PartitionData", "A partition.",
+     "topic_name:string! partition_id:integer! leader:Relationship replicas:Relationship! "
+     "reassignment:Relationship!",
+     true},
+    {"PartitionDataList", "Partitions.", "kind:string! metadata:CollectionMetadata! data:PartitionData[]!"},
+    {"PartitionWithOffsetsData", "A partition with its earliest and latest offset.",
+     "topic_name:string! partition_id:integer! earliest_offset:int64! latest_offset:int64!", true},
+    {"ReplicaData", "A replica.",
+     "topic_name:string! partition_id:integer! broker_id:integer! is_leader:boolean! is_in_sync:boolean! "
+     "broker:Relationship!",
+     true},
+    {"ReplicaDataList", "Replicas.", "kind:string! metadata:CollectionMetadata! data:ReplicaData[]!"},
+    {"ReassignmentData", "A partition that is being moved to other brokers.",
+     "topic_name:string! partition_id:integer! adding_replicas:integer[]! removing_replicas:integer[]! "
+     "replicas:Relationship!",
+     true},
+    {"ReassignmentDataList", "Reassignments.",
+     "kind:string! metadata:CollectionMetadata! data:ReassignmentData[]!"},
+    {"ConfigSynonymData", "A setting that the value may come from; the effective one is first.",
+     "name:string! value:string!? source:string!"},
+    {"TopicConfigDataList", "Configs of topics.",
+     "kind:string! metadata:CollectionMetadata! data:TopicConfigData[]!"},
+    {"BrokerConfigDataList", "Configs of brokers.",
+     "kind:string! metadata:CollectionMetadata! data:BrokerConfigData[]!"},
+    {"ClusterConfigDataList", "Configs of all brokers.",
+     "kind:string! metadata:CollectionMetadata! data:ClusterConfigData[]!"},
+    {"TopicConfigData", "A config of a topic.", kConfigFields, true, "topic_name:string!"},
+    {"BrokerConfigData", "A config of a broker.", kConfigFields, true, "broker_id:integer!"},
+    {"ClusterConfigData", "A config of all brokers.", kConfigFields, true, "config_type:string!"},
+    {"UpdateConfigRequestData", "The new value; null restores the default.", "value:scalar?"},
+    {"AlterConfigEntry", "One change: SET (the default) or DELETE.",
+     "name:string! value:scalar? operation:string?"},
+    {"AlterConfigBatchRequestData", "Changes that are applied together.",
+     "data:AlterConfigEntry[]! validate_only:boolean"},
+    {"AclData", "An access control entry.", kAclFields, true},
+    {"AclDataList", "Access control entries.", "kind:string! metadata:CollectionMetadata! data:AclData[]!"},
+    {"DeletedAclDataList", "The entries that were deleted.", "data:AclData[]!"},
+    {"CreateAclRequestData",
+     "An access control entry to create. An entry that was read from this cluster may keep kind, metadata "
+     "and "
+     "cluster_id.",
+     kAclFields, false, "kind:string metadata:map cluster_id:string"},
+    {"CreateAclRequestDataList", "Access control entries to create, all or none.",
+     "data:CreateAclRequestData[]!"},
+    {"ConsumerGroupData", "A consumer group.",
+     "consumer_group_id:string! is_simple:boolean! partition_assignor:string! state:string! type:string! "
+     "is_mixed_consumer_group:boolean! coordinator:Relationship! consumers:Relationship! "
+     "lag_summary:Relationship!",
+     true},
+    {"ConsumerGroupDataList", "Consumer groups.",
+     "kind:string! metadata:CollectionMetadata! data:ConsumerGroupData[]!"},
+    {"ConsumerData", "A member of a group.",
+     "consumer_group_id:string! consumer_id:string! instance_id:string? client_id:string! "
+     "assignments:Relationship!",
+     true},
+    {"ConsumerDataList", "Members.", "kind:string! metadata:CollectionMetadata! data:ConsumerData[]!"},
+    {"ConsumerAssignmentData", "A partition that a member reads.",
+     "consumer_group_id:string! consumer_id:string! topic_name:string! partition_id:integer! "
+     "partition:Relationship! "
+     "lag:Relationship!",
+     true},
+    {"ConsumerAssignmentDataList", "Partitions of a member.",
+     "kind:string! metadata:CollectionMetadata! data:ConsumerAssignmentData[]!"},
+    {"ConsumerLagData", "The lag of a group in a partition; null while that has no leader.",
+     "consumer_group_id:string! topic_name:string! partition_id:integer! current_offset:int64! "
+     "log_end_offset:int64!? "
+     "lag:int64!? consumer_id:string! instance_id:string? client_id:string!",
+     true},
+    {"ConsumerLagDataList", "Lags.", "kind:string! metadata:CollectionMetadata! data:ConsumerLagData[]!"},
+    {"ConsumerGroupLagSummaryData", "The largest lag of a partition and the sum of all lags.",
+     "consumer_group_id:string! max_lag_consumer_id:string! max_lag_instance_id:string? "
+     "max_lag_client_id:string! "
+     "max_lag_topic_name:string! max_lag_partition_id:integer! max_lag:int64! total_lag:int64! "
+     "max_lag_consumer:Relationship! max_lag_partition:Relationship!",
+     true},
+    {"ShareGroupTopicPartitionData", "A partition for which a share group has a state.",
+     "topic_name:string! partition_id:integer! partition:Relationship!", true},
+    {"ShareGroupData", "A share group.",
+     "share_group_id:string! state:string! coordinator:Relationship! consumers:Relationship! "
+     "consumer_count:integer! partition_count:integer! "
+     "assigned_topic_partitions:ShareGroupTopicPartitionData[]",
+     true},
+    {"ShareGroupDataList", "Share groups.",
+     "kind:string! metadata:CollectionMetadata! data:ShareGroupData[]!"},
+    {"ShareGroupConsumerData", "A member of a share group.",
+     "group_id:string! consumer_id:string! client_id:string! assignments:Relationship!", true},
+    {"ShareGroupConsumerDataList", "Members of a share group.",
+     "kind:string! metadata:CollectionMetadata! data:ShareGroupConsumerData[]!"},
+    {"ShareGroupConsumerAssignmentData", "A partition that a member of a share group reads.",
+     "group_id:string! consumer_id:string! topic_name:string! partition_id:integer! partition:Relationship!",
+     true},
+    {"ShareGroupConsumerAssignmentDataList", "Partitions of a member of a share group.",
+     "kind:string! metadata:CollectionMetadata! data:ShareGroupConsumerAssignmentData[]!"},
+    {"ShareGroupOffsetData", "The start offset and lag of a share group in a partition; null if not known.",
+     "group_id:string! topic_name:string! partition_id:integer! partition:Relationship! "
+     "start_offset:int64!? lag:int64!?",
+     true},
+    {"ShareGroupOffsetDataList", "Offsets of a share group.",
+     "kind:string! metadata:CollectionMetadata! data:ShareGroupOffsetData[]!"},
+    {"StreamsGroupData", "A streams group.",
+     "group_id:string! state:string! coordinator:Relationship! group_epoch:integer! "
+     "target_assignment_epoch:integer! topology_epoch:integer! member_count:integer! "
+     "subtopology_count:integer! members:Relationship! subtopologies:Relationship!",
+     true},
+    {"StreamsGroupDataList", "Streams groups.",
+     "kind:string! metadata:CollectionMetadata! data:StreamsGroupData[]!"},
+    {"StreamsGroupSubtopologyData", "A subtopology of a Kafka Streams application.",
+     "group_id:string! subtopology_id:string! source_topics:string[]!", true},
+    {"StreamsGroupSubtopologyDataList", "Subtopologies of an application.",
+     "kind:string! metadata:CollectionMetadata! data:StreamsGroupSubtopologyData[]!"},
+    {"StreamsGroupMemberData", "A member of a streams group.",
+     "group_id:string! member_id:string! process_id:string! client_id:string! instance_id:string? "
+     "member_epoch:integer! topology_epoch:integer! is_classic:boolean! assignments:Relationship! "
+     "target_assignment:Relationship!",
+     true},
+    {"StreamsGroupMemberDataList", "Members of a streams group.",
+     "kind:string! metadata:CollectionMetadata! data:StreamsGroupMemberData[]!"},
+    {"StreamsGroupMemberAssignmentData", "Links to the tasks of a member, by type.",
+     "group_id:string! member_id:string! active_tasks:Relationship! standby_tasks:Relationship! "
+     "warmup_tasks:Relationship!",
+     true},
+    {"StreamsTaskData", "The partitions of one subtopology that a member works on.",
+     "subtopology_id:string! partition_ids:integer[]!", true},
+    {"StreamsTaskDataList", "Tasks of a member.",
+     "kind:string! metadata:CollectionMetadata! data:StreamsTaskData[]!"},
+    {"StreamsGroupLagData", "The lag of a streams group in a partition; null while that has no leader.",
+     "group_id:string! topic_name:string! partition_id:integer! current_offset:int64! "
+     "log_end_offset:int64!? lag:int64!?",
+     true},
+    {"StreamsGroupLagDataList", "Lags of a streams group.",
+     "kind:string! metadata:CollectionMetadata! data:StreamsGroupLagData[]!"},
+    {"ProduceRequestData",
+     "A key or value: BINARY (base64), STRING or JSON (the default); with a schema also AVRO, PROTOBUF or "
+     "JSONSCHEMA.",
+     "type:string? data:any subject:string? subject_name_strategy:string? schema_id:integer? "
+     "schema_version:integer? schema:string?"},
+    {"ProduceRequestHeader", "A header; its value in base64.", "name:string! value:bytes?"},
+    {"ProduceRequest", "A record to append.",
+     "partition_id:integer headers:ProduceRequestHeader[] key:ProduceRequestData value:ProduceRequestData "
+     "timestamp:datetime"},
+    {"ProduceResponseData", "The size and type of a key or value.", "size:int64! type:string!"},
+    {"ProduceResponse", "The position of an appended record (error_code 200), or the error.",
+     "error_code:integer! message:string cluster_id:string topic_name:string partition_id:integer "
+     "offset:int64 "
+     "timestamp:datetime key:ProduceResponseData value:ProduceResponseData"},
+    {"ProduceBatchRequestEntry", "A record of a batch.",
+     "id:string! partition_id:integer headers:ProduceRequestHeader[] key:ProduceRequestData "
+     "value:ProduceRequestData "
+     "timestamp:datetime"},
+    {"ProduceBatchRequest", "Records to append.", "entries:ProduceBatchRequestEntry[]!"},
+    {"ProduceBatchSuccess", "The position of an appended record of a batch.",
+     "id:string! cluster_id:string topic_name:string partition_id:integer offset:int64 timestamp:datetime "
+     "key:ProduceResponseData value:ProduceResponseData"},
+    {"ProduceBatchFailure", "The error of a record of a batch.",
+     "id:string! error_code:integer! message:string"},
+    {"ProduceBatchResponse", "The results of the records of a batch.",
+     "successes:ProduceBatchSuccess[]! failures:ProduceBatchFailure[]!"},
+    {"RecordHeaderData", "A header; its value as text, or in base64 if it is not text.",
+     "name:string! value:string!? value_format:string!?"},
+    {"UsedSchema", "The schema that a key or value names. With an error, the bytes are not decoded.",
+     "schema_id:integer guid:string type:string error:string"},
+    {"RecordData", "A record; the formats say how key and value are shown: text, json or base64.",
+     "partition_id:integer! offset:int64! timestamp:datetime! timestamp_type:string! is_aborted:boolean "
+     "key:any! key_format:string!? "
+     "value:any! value_format:string!? key_schema:UsedSchema value_schema:UsedSchema "
+     "headers:RecordHeaderData[]!"},
+    {"RecordPartitionData", "The offsets of a partition that was read; next_offset is where to continue.",
+     "partition_id:integer! earliest_offset:int64! latest_offset:int64! next_offset:int64!"},
+    {"RecordDataList",
+     "Records by time, then partition; each partition keeps its offset order. partition_id and the offsets "
+     "are "
+     "null if several partitions were read.",
+     "kind:string! metadata:CollectionMetadata! topic_name:string! partition_id:integer!? "
+     "earliest_offset:int64!? latest_offset:int64!? next_offset:int64!? partitions:RecordPartitionData[]! "
+     "data:RecordData[]!"},
+    {"RecordSearchData", "Matches by partition, then offset. The cursor is null when all was searched.",
+     "kind:string! metadata:CollectionMetadata! topic_name:string! cursor:string!? searched_offsets:int64! "
+     "total_offsets:int64! data:RecordData[]!"},
+    {"RecordEventData",
+     "The data of a 'records' event. lag: offsets that are still to come; deleted_offsets: those that were "
+     "deleted before the tail could read them.",
+     "lag:int64! deleted_offsets:int64! data:RecordData[]!"},
+    {"EntryPoint", "Links to the parts of the API.",
+     "kind:string! metadata:ResourceMetadata! openapi:Relationship! metrics:Relationship! "
+     "readiness:Relationship! clusters:Relationship! console:Relationship!"},
+    {"Status", "Whether clients can be served: ready or booting.", "status:string!"},
+    {"Wait", "A condition that holds.", "waited_ms:int64!"},
+    {"Liveness", "The process responds.", "alive:boolean!"},
+    {"Readiness", "Whether clients can be served.", "ready:boolean! reason:string!"},
+};
+
+// "name:type[]!?"
+SchemaField field_of(std::string_view token) {
+  const auto colon = token.find(':');
+  ASSERT(colon != std::string_view::npos);
+  SchemaField field{.name = token.substr(0, colon), .type = token.substr(colon + 1)};
+  const auto drop = [&field](std::string_view mark) {
+    if (!field.type.ends_with(mark)) return false;
+    field.type.remove_suffix(mark.size());
+    return true;
+  };
+  field.nullable = drop("?");
+  field.required = drop("!");
+  field.list = drop("[]");
+  return field;
+}
+
+}  // namespace
+
+std::span<const SchemaRow> openapi_schemas() {
+  static const std::vector<SchemaRow> kAll = [] {
+    std::vector<SchemaRow> all(std::begin(kSchemas), std::end(kSchemas));
+    std::ranges::copy(operation_schemas(), std::back_inserter(all));
+    return all;
+  }();
+  return kAll;
+}
+
+const SchemaRow* find_schema(std::string_view name) {
+  const auto all = openapi_schemas();
+  const auto found = std::ranges::find(all, name, &SchemaRow::name);
+  return found == all.end() ? nullptr : &*found;
+}
+
+void for_each_field(const SchemaRow& row, FunctionRef<void(const SchemaField&)> visit) {
+  constexpr std::string_view kOfResources = "kind:string! metadata:ResourceMetadata! cluster_id:string!";
+  for (std::string_view fields : {row.resource ? kOfResources : "", row.fields, row.more_fields}) {
+    while (!fields.empty()) {
+      const auto end = std::min(fields.find(' '), fields.size());
+      if (end > 0) visit(field_of(fields.substr(0, end)));
+      fields.remove_prefix(std::min(end + 1, fields.size()));
+    }
+  }
+}
+
+}  // namespace barnabas::admin

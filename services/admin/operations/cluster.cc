@@ -1,0 +1,270 @@
+// The quorum, the brokers with their log directories, features, and the connections and damaged replicas of a
+// node.
+#include <algorithm>
+
+#include "client/versions.h"
+#include "common/text.h"
+#include "protocol/messages/api_versions_request.h"
+#include "protocol/messages/api_versions_response.h"
+#include "protocol/messages/describe_cluster_request.h"
+#include "protocol/messages/describe_cluster_response.h"
+#include "protocol/messages/describe_log_dirs_request.h"
+#include "protocol/messages/describe_log_dirs_response.h"
+#include "protocol/messages/update_features_request.h"
+#include "protocol/messages/update_features_response.h"
+#include "services/admin/cluster/cluster.h"
+#include "services/admin/operations/operation.h"
+#include "services/admin/operations/selection.h"
+#include "services/admin/time_text.h"
+
+namespace barnabas::admin::operations {
+namespace {
+
+Json quorum_members(std::vector<protocol::DescribeQuorumResponse::ReplicaState> members,
+                    std::int64_t leader_end) {
+  std::ranges::sort(members, {}, &protocol::DescribeQuorumResponse::ReplicaState::replica_id);
+  Json list = Json::array();
+  for (const auto& member : members) {
+    const std::int64_t end = member.log_end_offset;
+    const Uuid& directory = member.replica_directory_id;
+    list.push_back({{"node_id", member.replica_id},
+                    {"directory_id", directory == Uuid() ? Json() : Json(directory.to_string())},
+                    {"log_end_offset", known_number(end)},
+                    {"lag", end < 0 ? Json() : known_number(leader_end - end)},
+                    {"last_fetch_at", known_time(member.last_fetch_timestamp)},
+                    {"last_caught_up_at", known_time(member.last_caught_up_timestamp)}});
+  }
+  return list;
+}
+
+Json get_quorum(Job& job) {
+  const auto quorum = job.take(cluster::quorum_of(cluster::ask_for_quorum(job.requester).get()));
+  std::int64_t leader_end = -1;
+  for (const auto& voter : quorum.current_voters)
+    if (voter.replica_id == quorum.leader_id) leader_end = voter.log_end_offset;
+  return {{"leader_id", quorum.leader_id},
+          {"leader_epoch", quorum.leader_epoch},
+          {"high_watermark", known_number(quorum.high_watermark)},
+          {"voters", quorum_members(quorum.current_voters, leader_end)},
+          {"observers", quorum_members(quorum.observers, leader_end)}};
+}
+
+// Sorted by id. Brokers before Kafka 4.0 fail with kUnsupported (KIP-1073).
+Outcome<std::vector<protocol::DescribeClusterResponse::DescribeClusterBroker>> registered_brokers(
+    Requester& requester) {
+  protocol::DescribeClusterRequest request;
+  request.include_fenced_brokers = true;
+  auto response = requester.to_any<protocol::DescribeClusterResponse>(request).get();
+  if (!response) return unexpected(std::move(response.error()));
+  if (response->error_code != 0) return cluster::refuse(response->error_code, response->error_message);
+  std::ranges::sort(response->brokers, {}, [](const auto& broker) { return broker.broker_id; });
+  return std::move(response->brokers);
+}
+
+Json list_registered_brokers(Job& job) {
+  Json list = Json::array();
+  for (const auto& broker : job.call(registered_brokers)) {
+    const auto address =
+        job.access.address_of(broker.broker_id, {broker.host, static_cast<std::uint16_t>(broker.port)});
+    list.push_back({{"broker_id", broker.broker_id},
+                    {"host", address ? Json(address->host) : Json()},
+                    {"port", address ? Json(address->port) : Json()},
+                    {"rack", text_or_null(broker.rack)},
+                    {"is_fenced", broker.is_fenced}});
+  }
+  return list;
+}
+
+Json directory_json(protocol::DescribeLogDirsResponse::DescribeLogDirsResult& directory) {
+  Json replicas = Json::array();
+  std::int64_t size = 0;
+  std::ranges::sort(directory.topics, {}, &protocol::DescribeLogDirsResponse::DescribeLogDirsTopic::name);
+  for (auto& topic : directory.topics) {
+    std::ranges::sort(topic.partitions, {}, [](const auto& one) { return one.partition_index; });
+    for (const auto& replica : topic.partitions) {
+      Json& json = replicas.emplace_back(partition_fields({topic.name, replica.partition_index}));
+      json["size_bytes"] = replica.partition_size;
+      json["is_future"] = replica.is_future_key;
+      size += replica.partition_size;
+    }
+  }
+  const bool is_online = directory.error_code == 0;
+  return {{"path", directory.log_dir},
+          {"is_online", is_online},
+          {"is_cordoned", directory.is_cordoned},
+          {"total_bytes", is_online ? known_number(directory.total_bytes) : Json()},
+          {"usable_bytes", is_online ? known_number(directory.usable_bytes) : Json()},
+          {"size_bytes", is_online ? Json(size) : Json()},
+          {"replicas", is_online ? std::move(replicas) : Json()}};
+}
+
+Json list_log_dirs(Job& job) {
+  protocol::DescribeLogDirsRequest request;
+  request.topics.reset();
+  auto responses =
+      job.ask_each<protocol::DescribeLogDirsResponse>(for_all_brokers(job, request), std::chrono::seconds(5));
+  auto registered = registered_brokers(job.requester);
+  if (registered || registered.error().kind != BackendError::Kind::kUnsupported)
+    for (const auto& broker : job.take(std::move(registered)))
+      responses.try_emplace(broker.broker_id, unexpected(BackendError{.message = "The broker is fenced."}));
+  Json list = Json::array();
+  for (auto& [broker, response] : responses) {
+    Json directories = response ? Json::array() : Json();
+    if (response && job.check(response->error_code)) {
+      std::ranges::sort(response->results, {}, [](const auto& one) { return one.log_dir; });
+      for (auto& directory : response->results) directories.push_back(directory_json(directory));
+    }
+    list.push_back({{"broker_id", broker},
+                    {"error", response ? Json() : Json(response.error().message)},
+                    {"log_dirs", std::move(directories)}});
+  }
+  return list;
+}
+
+std::int16_t level_in(const protocol::ApiVersionsResponse& response, std::string_view feature) {
+  for (const auto& finalized : response.finalized_features)
+    if (finalized.name == feature) return finalized.max_version_level;
+  return 0;  // such features are not listed
+}
+
+// The levels are those of the broker with the newest metadata, the ranges those that all brokers support.
+Json list_features(Job& job) {
+  std::vector<protocol::ApiVersionsResponse> brokers;
+  for (auto& [broker, response] :
+       job.ask_each<protocol::ApiVersionsResponse>(for_all_brokers(job, client::versions_request())))
+    job.check(brokers.emplace_back(job.take(std::move(response))).error_code);
+  struct Range {
+    std::int16_t min = 0, max = INT16_MAX;
+    std::size_t brokers = 0;
+  };
+  std::map<std::string, Range> ranges;
+  for (const auto& broker : brokers) {
+    for (const auto& feature : broker.supported_features) {
+      Range& range = ranges[feature.name];
+      range = {std::max(range.min, feature.min_version), std::min(range.max, feature.max_version),
+               range.brokers + 1};
+    }
+  }
+  const auto newest =
+      std::ranges::max_element(brokers, {}, &protocol::ApiVersionsResponse::finalized_features_epoch);
+  Json list = Json::array();
+  for (const auto& [name, range] : ranges)
+    list.push_back({{"name", name},
+                    {"level", newest->finalized_features_epoch < 0 ? Json() : Json(level_in(*newest, name))},
+                    {"min_level", range.min},
+                    {"max_level", range.brokers == brokers.size() ? range.max : 0}});
+  return list;
+}
+
+Json update_feature(Job& job) {
+  constexpr std::int8_t kUpgrade = 1, kSafeDowngrade = 2;
+  const std::string& name = job.request.parameter("feature_name");
+  const auto level = static_cast<std::int16_t>(job.required_integer("level", 0, INT16_MAX));
+  protocol::UpdateFeaturesRequest request;
+  request.timeout_ms = job.timeout_ms();
+  request.validate_only = job.is_dry_run();
+  auto& update = request.feature_updates.emplace_back();
+  update.feature = name;
+  update.max_version_level = level;
+  update.upgrade_type = job.body.boolean("downgrade").value_or(false) ? kSafeDowngrade : kUpgrade;
+  job.begin_change();
+  const auto response = job.ask<protocol::UpdateFeaturesResponse>(Job::kController, request);
+  job.check(response.error_code, response.error_message);
+  for (const auto& result : response.results) job.check(result.error_code, result.error_message);
+  if (!request.validate_only)
+    job.await([&](Job& at) {
+      return level_in(at.ask<protocol::ApiVersionsResponse>(Job::kAny, client::versions_request()), name) ==
+             level;
+    });
+  return list_features(job);
+}
+
+Json list_connections(Job& job) {
+  if (job.access.node == nullptr) {
+    job.fail({BackendError::Kind::kUnsupported,
+              "Only a broker knows its connections. Those of the proxy are at "
+              "/barnabas/v1/proxy/connections."});
+    return {};
+  }
+  auto open = job.access.node->connections();
+  if (open.wait_for(job.requester.time_left()) != std::future_status::ready) {
+    job.fail({BackendError::Kind::kRetriable, "A network thread of the node does not respond."});
+    return {};
+  }
+  Json list = Json::array();
+  for (const OpenConnection& one : open.get())
+    list.push_back({{"id", one.id},
+                    {"listener", one.listener},
+                    {"host", one.host},
+                    {"port", one.port},
+                    {"opened_at", format_time(one.opened_ms)},
+                    {"principal", text_or_null(one.principal)},
+                    {"client_id", text_or_null(one.client_id)},
+                    {"software_name", text_or_null(one.software_name)},
+                    {"software_version", text_or_null(one.software_version)},
+                    {"received_bytes", one.received_bytes},
+                    {"sent_bytes", one.sent_bytes}});
+  return {{"node_id", job.access.node->id()}, {"data", std::move(list)}};
+}
+
+std::string_view repair_state_name(cluster::DamagedReplica::State state) {
+  using enum cluster::DamagedReplica::State;
+  switch (state) {
+    case kWaiting:
+      return "WAITING";
+    case kCopying:
+      return "COPYING";
+    case kRepaired:
+      return "REPAIRED";
+    case kLost:
+      return "LOST";
+  }
+  return "";
+}
+
+Json list_damaged_replicas(Job& job) {
+  if (job.access.node == nullptr) {
+    job.fail({BackendError::Kind::kUnsupported, "Only a broker knows its damaged replicas."});
+    return {};
+  }
+  Json list = Json::array();
+  for (const cluster::DamagedReplica& one : job.access.node->damaged_replicas()) {
+    if (!job.sees(ResourceType::kTopic, one.partition.topic)) continue;
+    list.push_back({{"topic_name", one.partition.topic},
+                    {"partition_id", one.partition.partition},
+                    {"state", repair_state_name(one.state)},
+                    {"first_offset", known_number(one.first_offset.value_or(-1))},
+                    {"last_offset", known_number(one.last_offset.value_or(-1))},
+                    {"cause", one.cause}});
+  }
+  return {{"node_id", job.access.node->id()}, {"data", std::move(list)}};
+}
+
+}  // namespace
+
+Rows cluster_rows() {
+  return {
+      {"GET", "/barnabas/v1/clusters/{cluster_id}/quorum", "getQuorum",
+       "The leader, the voters and the observers of the metadata log.", Right{Operation::kDescribe},
+       get_quorum, "Quorum"},
+      {"GET", "/barnabas/v1/clusters/{cluster_id}/brokers", "listRegisteredBrokers",
+       "All registered brokers, also the fenced ones.", std::nullopt, list_registered_brokers,
+       "RegisteredBrokerList"},
+      {"GET", "/barnabas/v1/clusters/{cluster_id}/log-dirs", "listLogDirs",
+       "The log directories of all brokers, with the sizes of their replicas.", Right{Operation::kDescribe},
+       list_log_dirs, "BrokerLogDirsList"},
+      {"GET", "/barnabas/v1/clusters/{cluster_id}/features", "listFeatures",
+       "The levels of the cluster's features.", std::nullopt, list_features, "FeatureList"},
+      {"PUT", "/barnabas/v1/clusters/{cluster_id}/features/{feature_name}", "updateFeature",
+       "Changes the level of a feature. Returns all features.", Right{Operation::kAlter}, update_feature,
+       "FeatureList", "UpdateFeatureRequest"},
+      {"GET", "/barnabas/v1/clusters/{cluster_id}/connections", "listConnections",
+       "The open connections of the node that responds.", Right{Operation::kDescribe}, list_connections,
+       "ConnectionList"},
+      {"GET", "/barnabas/v1/damaged-replicas", "listDamagedReplicas",
+       "The replicas that the responding node has found damaged since its start.",
+       Right{Operation::kDescribe}, list_damaged_replicas, "DamagedReplicaList"},
+  };
+}
+
+}  // namespace barnabas::admin::operations

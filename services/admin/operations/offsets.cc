@@ -1,0 +1,258 @@
+// Resets and deletes the offsets of groups of all types, and deletes groups.
+#include <algorithm>
+
+#include "client/admin/groups.h"
+#include "common/letter_case.h"
+#include "common/text.h"
+#include "protocol/messages/alter_share_group_offsets_request.h"
+#include "protocol/messages/alter_share_group_offsets_response.h"
+#include "protocol/messages/delete_share_group_offsets_request.h"
+#include "protocol/messages/delete_share_group_offsets_response.h"
+#include "protocol/messages/list_groups_request.h"
+#include "protocol/messages/list_groups_response.h"
+#include "protocol/messages/offset_delete_request.h"
+#include "protocol/messages/offset_delete_response.h"
+#include "services/admin/cluster/coordinators.h"
+#include "services/admin/cluster/groups.h"
+#include "services/admin/cluster/share_groups.h"
+#include "services/admin/operations/operation.h"
+#include "services/admin/operations/selection.h"
+#include "services/admin/time_text.h"
+
+namespace barnabas::admin::operations {
+namespace {
+
+using cluster::Offsets;
+using cluster::OffsetSearch;
+
+struct FoundGroup {
+  std::string id;
+  std::int32_t coordinator = -1;
+  std::string type = {};  // in lower case
+  bool exists = false;
+  bool has_members = false;
+  Offsets offsets = {};  // of a share group: its start offsets, -1 before the first read
+
+  bool is_share() const { return type == "share"; }
+};
+
+FoundGroup find_group(Job& job) {
+  FoundGroup group{job.request.parameter("group_id")};
+  group.coordinator = job.call(cluster::find_coordinator, group.id);
+  const auto listed = job.ask<protocol::ListGroupsResponse>(group.coordinator, protocol::ListGroupsRequest());
+  job.check(listed.error_code);
+  for (const auto& one : listed.groups) {
+    if (one.group_id != group.id) continue;
+    const std::string state = lower_case(one.group_state);  // empty before Kafka 2.6
+    group.exists = true;
+    group.type = lower_case(one.group_type);
+    group.has_members = !state.empty() && state != "empty" && state != "dead";
+  }
+  if (group.is_share()) {
+    for (const ShareOffset& one : job.call(cluster::share_offsets, group.id))
+      group.offsets[one.partition] = one.start_offset.value_or(-1);
+  } else if (group.exists) {
+    for (const GroupOffset& one : job.call(cluster::committed, group.id))
+      group.offsets[one.partition] = one.committed_offset;
+  }
+  return group;
+}
+
+void require_no_members(Job& job, const FoundGroup& group) {
+  if (group.has_members) job.refuse(concat("Group ", group.id, " has members. Stop them first."));
+}
+
+// The partitions of the body or, without any, those for which the group has offsets.
+Partitions chosen_partitions(Job& job, const FoundGroup& group, Selection selection) {
+  if (selection.empty()) {
+    if (!group.exists) job.fail(cluster::no_such_group(group.id).error());
+    for (const auto& [name, offset] : group.offsets) selection[name.topic].insert(name.partition);
+  }
+  for (const auto& [topic, numbers] : selection) job.require(Operation::kRead, ResourceType::kTopic, topic);
+  return selection.empty() ? Partitions() : find_partitions(job, selection);
+}
+
+Json offset_changes(const FoundGroup& group, const Offsets& changes, bool is_dry_run) {
+  Json list = Json::array();
+  for (const auto& [name, offset] : changes) {
+    const auto previous = group.offsets.find(name);
+    Json& json = list.emplace_back(partition_fields(name));
+    json["previous_offset"] = known_number(previous == group.offsets.end() ? -1 : previous->second);
+    json["offset"] = known_number(offset);
+  }
+  return {{"group_id", group.id}, {"dry_run", is_dry_run}, {"data", std::move(list)}};
+}
+
+// Exactly one member is set.
+struct ResetTarget {
+  std::optional<std::int64_t> offset, time_ms, shift;
+};
+
+ResetTarget reset_target(Job& job) {
+  constexpr std::int64_t kLongestShift = INT64_MAX / 2;
+  ResetTarget target{job.body.integer("to_offset", 0, INT64_MAX), std::nullopt,
+                     job.body.integer("shift_by", -kLongestShift, kLongestShift)};
+  const auto end = job.body.text("to"), time = job.body.scalar("to_time");
+  if (target.offset.has_value() + target.shift.has_value() + end.has_value() + time.has_value() != 1)
+    job.refuse("Exactly one of 'to', 'to_offset', 'to_time' and 'shift_by' is needed.");
+  if (end) {
+    const std::string name = lower_case(*end);
+    if (name != "earliest" && name != "latest") job.refuse("'to' must be EARLIEST or LATEST.");
+    target.offset = name == "earliest" ? 0 : INT64_MAX;
+  }
+  if (time) {
+    target.time_ms = parse_time(*time).value_or(-1);
+    if (*target.time_ms < 0)
+      job.refuse("'to_time' must be a time such as 2026-01-31T12:00:00Z, or milliseconds since 1970.");
+  }
+  return target;
+}
+
+// Each offset is between the start and the end of its log.
+Offsets new_offsets(Job& job, const FoundGroup& group, const cluster::Leaders& leaders,
+                    const ResetTarget& target) {
+  const auto search = [&](std::int64_t time_ms) {
+    if (job.failed()) return Offsets();
+    return job.take(OffsetSearch(job.requester, leaders, time_ms, cluster::Isolation::kUncommitted).get());
+  };
+  const Offsets starts = search(OffsetSearch::kEarliest), ends = search(OffsetSearch::kLatest);
+  const Offsets of_time = target.time_ms ? search(*target.time_ms) : Offsets();
+  Offsets offsets;
+  for (const auto& [name, leader] : leaders) {
+    if (!starts.contains(name) || !ends.contains(name)) {
+      job.check(name, protocol::wire(ErrorCode::kOffsetNotAvailable));
+      break;
+    }
+    std::int64_t wanted = of_time.contains(name) ? of_time.at(name) : target.offset.value_or(INT64_MAX);
+    if (target.shift) {
+      const std::int64_t current = group.offsets.contains(name) ? group.offsets.at(name) : -1;
+      if (current < 0) job.refuse(concat("The group has no offset in partition ", name, " to shift."));
+      wanted = std::min(current, INT64_MAX / 2) + *target.shift;
+    }
+    offsets[name] = std::max(starts.at(name), std::min(wanted, ends.at(name)));
+  }
+  return offsets;
+}
+
+void set_committed(Job& job, const FoundGroup& group, const Offsets& offsets) {
+  if (job.failed()) return;
+  client::CommittedOffsets committed;
+  for (const auto& [name, offset] : offsets) committed[name].offset = offset;
+  const auto start = [&](const client::Admin& admin, client::Callback<void> done) {
+    client::commit_offsets(admin, client::Coordinator::at(group.coordinator, group.id), committed, {},
+                           std::move(done));
+  };
+  if (const auto done = job.requester.begin<void>(start).get(); !done) job.fail(done.error());
+}
+
+void set_start_offsets(Job& job, const FoundGroup& group, const Offsets& offsets) {
+  using Topic = protocol::AlterShareGroupOffsetsRequest::AlterShareGroupOffsetsRequestTopic;
+  protocol::AlterShareGroupOffsetsRequest request;
+  request.group_id = group.id;
+  for (const auto& [name, offset] : offsets) {
+    auto& wanted = topic_entry(request.topics, &Topic::topic_name, name).partitions.emplace_back();
+    wanted.partition_index = name.partition;
+    wanted.start_offset = offset;
+  }
+  const auto response =
+      job.ask<protocol::AlterShareGroupOffsetsResponse>(group.coordinator, std::move(request));
+  job.check(response.error_code, response.error_message);
+  for (const auto& topic : response.responses)
+    for (const auto& one : topic.partitions)
+      job.check({topic.topic_name, one.partition_index}, one.error_code, one.error_message);
+}
+
+Json reset_offsets(Job& job) {
+  const bool is_dry_run = job.is_dry_run();
+  const ResetTarget target = reset_target(job);
+  const Selection selection = selection_in_body(job);
+  const FoundGroup group = find_group(job);
+  const Partitions partitions = chosen_partitions(job, group, selection);
+  require_no_members(job, group);
+  const Offsets offsets = new_offsets(job, group, find_leaders(job, partitions), target);
+  if (!is_dry_run && !offsets.empty()) {
+    job.begin_change();
+    (group.is_share() ? set_start_offsets : set_committed)(job, group, offsets);
+  }
+  return offset_changes(group, offsets, is_dry_run);
+}
+
+void delete_committed(Job& job, const FoundGroup& group, const Offsets& offsets) {
+  protocol::OffsetDeleteRequest request;
+  request.group_id = group.id;
+  for (const auto& [name, offset] : offsets)
+    topic_entry(request.topics, name).partitions.emplace_back().partition_index = name.partition;
+  const auto response = job.ask<protocol::OffsetDeleteResponse>(group.coordinator, std::move(request));
+  job.check(response.error_code);
+  for (const auto& topic : response.topics)
+    for (const auto& one : topic.partitions) job.check({topic.name, one.partition_index}, one.error_code);
+}
+
+void delete_start_offsets(Job& job, const FoundGroup& group, const Offsets& offsets) {
+  using Topic = protocol::DeleteShareGroupOffsetsRequest::DeleteShareGroupOffsetsRequestTopic;
+  protocol::DeleteShareGroupOffsetsRequest request;
+  request.group_id = group.id;
+  for (const auto& [name, offset] : offsets) topic_entry(request.topics, &Topic::topic_name, name);
+  const auto response =
+      job.ask<protocol::DeleteShareGroupOffsetsResponse>(group.coordinator, std::move(request));
+  job.check(response.error_code, response.error_message);
+  for (const auto& topic : response.responses) job.check(topic.error_code, topic.error_message);
+}
+
+// The coordinator checks this, too, but not in a dry run, and it deletes the offsets of the other topics.
+void require_unread(Job& job, const FoundGroup& group, const Offsets& offsets) {
+  if (!group.has_members) return;
+  if (group.is_share() || group.type == "streams") return require_no_members(job, group);
+  for (const GroupMember& member : job.call(cluster::group, group.id).members) {
+    for (const TopicPartition& assigned : member.assignment) {
+      const auto first = offsets.lower_bound({assigned.topic, 0});
+      if (first != offsets.end() && first->first.topic == assigned.topic)
+        job.refuse(
+            concat("Members of group ", group.id, " read topic ", assigned.topic, ". Stop them first."));
+    }
+  }
+}
+
+Json delete_offsets(Job& job) {
+  const bool is_dry_run = job.is_dry_run();
+  const Selection selection = selection_in_body(job);
+  const FoundGroup group = find_group(job);
+  if (!group.exists) job.fail(cluster::no_such_group(group.id).error());
+  for (const auto& [topic, numbers] : selection)
+    if (group.is_share() && !numbers.empty())
+      job.refuse("The offsets of a share group can be deleted only for whole topics.");
+  Offsets deleted;
+  for (const auto& [name, partition] : chosen_partitions(job, group, selection))
+    if (group.offsets.contains(name)) deleted[name] = -1;
+  require_unread(job, group, deleted);
+  if (!is_dry_run && !deleted.empty()) {
+    job.begin_change();
+    (group.is_share() ? delete_start_offsets : delete_committed)(job, group, deleted);
+  }
+  return offset_changes(group, deleted, is_dry_run);
+}
+
+Json delete_any_group(Job& job) {
+  job.call(cluster::delete_group, job.request.parameter("group_id"));
+  return {};
+}
+
+}  // namespace
+
+Rows offset_rows() {
+  return {
+      {"POST", "/barnabas/v1/clusters/{cluster_id}/groups/{group_id}/offsets:reset", "resetOffsets",
+       "Sets the offsets of a consumer, share or streams group without members.",
+       Right{Operation::kRead, ResourceType::kGroup}, reset_offsets, "OffsetChangeList",
+       "ResetOffsetsRequest"},
+      {"POST", "/barnabas/v1/clusters/{cluster_id}/groups/{group_id}/offsets:delete", "deleteOffsets",
+       "Deletes offsets of a consumer, share or streams group.",
+       Right{Operation::kDelete, ResourceType::kGroup}, delete_offsets, "OffsetChangeList",
+       "DeleteOffsetsRequest"},
+      {"DELETE", "/barnabas/v1/clusters/{cluster_id}/groups/{group_id}", "deleteGroup",
+       "Deletes a group of any type that has no members.", Right{Operation::kDelete, ResourceType::kGroup},
+       delete_any_group, ""},
+  };
+}
+
+}  // namespace barnabas::admin::operations

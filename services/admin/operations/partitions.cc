@@ -1,0 +1,277 @@
+// The lag of replicas, elections, reassignments and the deletion of records.
+#include <algorithm>
+
+#include "common/letter_case.h"
+#include "common/text.h"
+#include "protocol/messages/alter_partition_reassignments_request.h"
+#include "protocol/messages/alter_partition_reassignments_response.h"
+#include "protocol/messages/delete_records_request.h"
+#include "protocol/messages/delete_records_response.h"
+#include "protocol/messages/elect_leaders_request.h"
+#include "protocol/messages/elect_leaders_response.h"
+#include "protocol/messages/list_offsets_request.h"
+#include "protocol/messages/list_offsets_response.h"
+#include "services/admin/operations/operation.h"
+#include "services/admin/operations/selection.h"
+
+namespace barnabas::admin::operations {
+namespace {
+
+using cluster::Reassignments;
+using BrokerIds = std::vector<std::int32_t>;
+
+// By partition and broker. Replicas that do not respond are missing.
+using LogEnds = std::map<TopicPartition, std::map<std::int32_t, std::int64_t>>;
+
+// DescribeLogDirs has a lag, too, but from the replica's own high watermark, so it is 0 for a slow follower.
+LogEnds log_ends(Job& job, const Partitions& partitions) {
+  constexpr std::int32_t kDebuggingReplica = -2;  // followers respond, too, and with the end of their logs
+  const std::set<std::int32_t> active = active_brokers(job);
+  std::map<std::int32_t, protocol::ListOffsetsRequest> requests;
+  for (const auto& [name, partition] : partitions) {
+    for (const std::int32_t broker : partition.replicas) {
+      if (!active.contains(broker)) continue;
+      requests[broker].replica_id = kDebuggingReplica;
+      auto& wanted = topic_entry(requests[broker].topics, name).partitions.emplace_back();
+      wanted.partition_index = name.partition;
+      wanted.timestamp = cluster::OffsetSearch::kLatest;
+    }
+  }
+  LogEnds ends;
+  for (const auto& [broker, response] :
+       job.ask_each<protocol::ListOffsetsResponse>(std::move(requests), std::chrono::seconds(3))) {
+    if (!response) continue;
+    for (const auto& topic : response->topics) {
+      for (const auto& one : topic.partitions) {
+        if (one.error_code == protocol::wire(ErrorCode::kTopicAuthorizationFailed)) job.check(one.error_code);
+        if (one.error_code == 0 && one.offset >= 0)
+          ends[{topic.name, one.partition_index}][broker] = one.offset;
+      }
+    }
+  }
+  return ends;
+}
+
+Json list_replica_lags(Job& job) {
+  Selection selection;
+  for (const std::string& topic : job.request.query_values("topic")) {
+    job.require(Operation::kDescribe, ResourceType::kTopic, topic);
+    selection[topic] = {};
+  }
+  Partitions partitions = find_partitions(job, selection);
+  std::erase_if(partitions,
+                [&](const auto& one) { return !job.sees(ResourceType::kTopic, one.first.topic); });
+  LogEnds ends = log_ends(job, partitions);
+  Json list = Json::array();
+  for (const auto& [name, partition] : partitions) {
+    const auto& of_brokers = ends[name];
+    const auto leader = of_brokers.find(partition.leader);
+    for (const std::int32_t broker : partition.replicas) {
+      const auto own = of_brokers.find(broker);
+      Json& json = list.emplace_back(partition_fields(name));
+      json["broker_id"] = broker;
+      json["is_leader"] = broker == partition.leader;
+      json["is_in_sync"] = std::ranges::count(partition.in_sync_replicas, broker) > 0;
+      json["log_end_offset"] = own == of_brokers.end() ? Json() : Json(own->second);
+      // A follower that responds later than its leader can be ahead of the leader's response.
+      json["lag"] = own == of_brokers.end() || leader == of_brokers.end()
+                        ? Json()
+                        : Json(std::max<std::int64_t>(leader->second - own->second, 0));
+    }
+  }
+  return list;
+}
+
+Json empty_topic(Job& job) {
+  std::int64_t before = -1;  // the high watermark
+  if (const auto text = job.request.query_value("before")) {
+    before = parse_number<std::int64_t>(*text).value_or(-1);
+    if (before < 0) job.refuse("'before' must be an offset.");
+  }
+  std::map<std::int32_t, protocol::DeleteRecordsRequest> requests;
+  for (const auto& [name, leader] : find_leaders(job, find_partitions(job, selection_in_path(job)))) {
+    requests[leader].timeout_ms = job.timeout_ms();
+    auto& wanted = topic_entry(requests[leader].topics, name).partitions.emplace_back();
+    wanted.partition_index = name.partition;
+    wanted.offset = before;
+  }
+  job.begin_change();
+  cluster::Offsets starts;
+  for (auto& [broker, response] : job.ask_each<protocol::DeleteRecordsResponse>(std::move(requests))) {
+    for (const auto& topic : job.take(std::move(response)).topics) {
+      for (const auto& one : topic.partitions) {
+        const TopicPartition name{topic.name, one.partition_index};
+        if (one.error_code == protocol::wire(ErrorCode::kPolicyViolation))
+          job.refuse("Records can be deleted only from topics whose cleanup.policy contains 'delete'.");
+        if (job.check(name, one.error_code)) starts[name] = one.low_watermark;
+      }
+    }
+  }
+  Json list = Json::array();
+  for (const auto& [name, start] : starts)
+    list.emplace_back(partition_fields(name))["earliest_offset"] = start;
+  return list;
+}
+
+Json placement_list(const Partitions& partitions) {
+  Json list = Json::array();
+  for (const auto& [name, partition] : partitions) {
+    Json& json = list.emplace_back(partition_fields(name));
+    json["leader_id"] = known_number(partition.leader);
+    json["replicas"] = partition.replicas;
+    json["in_sync_replicas"] = partition.in_sync_replicas;
+    json["adding_replicas"] = partition.adding_replicas;
+    json["removing_replicas"] = partition.removing_replicas;
+  }
+  return list;
+}
+
+// Waits until `shows` is true for each of the changed partitions, and returns them.
+Json changed_placements(Job& job, const Selection& changed,
+                        const std::function<bool(const TopicPartition&, const PartitionInfo&)>& shows) {
+  if (changed.empty()) return Json::array();
+  job.await([&](Job& at) {
+    return std::ranges::all_of(find_partitions(at, changed, Reassignments::kIncluded),
+                               [&](const auto& one) { return shows(one.first, one.second); });
+  });
+  return placement_list(find_partitions(job, changed, Reassignments::kIncluded));
+}
+
+Json elect_leaders(Job& job) {
+  const std::string type = lower_case(job.body.text("type").value_or("preferred"));
+  const bool is_unclean = type == "unclean";
+  if (!is_unclean && type != "preferred") job.refuse("'type' must be PREFERRED or UNCLEAN.");
+  protocol::ElectLeadersRequest request;
+  request.election_type = is_unclean ? 1 : 0;
+  request.timeout_ms = job.timeout_ms();
+  const Selection selection = selection_in_body(job);
+  if (selection.empty()) {
+    request.topic_partitions.reset();
+  } else {
+    using Topic = protocol::ElectLeadersRequest::TopicPartitions;
+    auto& topics = request.topic_partitions.emplace();
+    for (const auto& [name, partition] : find_partitions(job, selection))
+      topic_entry(topics, &Topic::topic, name).partitions.push_back(name.partition);
+  }
+  job.begin_change();
+  const auto response = job.ask<protocol::ElectLeadersResponse>(Job::kController, std::move(request));
+  job.check(response.error_code);
+  Selection elected;
+  for (const auto& topic : response.replica_election_results)
+    for (const auto& one : topic.partition_result)
+      if (one.error_code != protocol::wire(ErrorCode::kElectionNotNeeded) &&
+          job.check({topic.topic, one.partition_id}, one.error_code, one.error_message))
+        elected[topic.topic].insert(one.partition_id);
+  return changed_placements(job, elected, [&](const TopicPartition&, const PartitionInfo& partition) {
+    return partition.leader >= 0 && (is_unclean || partition.leader == partition.replicas.front());
+  });
+}
+
+Partitions moving_partitions(Job& job, const Selection& selection) {
+  Partitions partitions = find_partitions(job, selection, Reassignments::kIncluded);
+  std::erase_if(partitions, [](const auto& one) {
+    return one.second.adding_replicas.empty() && one.second.removing_replicas.empty();
+  });
+  return partitions;
+}
+
+Json list_moves(Job& job) {
+  return placement_list(moving_partitions(job, {}));
+}
+
+BrokerIds without(BrokerIds brokers, const BrokerIds& others) {
+  std::erase_if(brokers, [&](std::int32_t id) { return std::ranges::count(others, id) > 0; });
+  return brokers;
+}
+
+// `targets`: the replicas that the partitions will have. A cancellation does not send them.
+Json alter_reassignments(Job& job, const std::map<TopicPartition, BrokerIds>& targets, bool cancels) {
+  if (targets.empty()) return Json::array();
+  protocol::AlterPartitionReassignmentsRequest request;
+  request.timeout_ms = job.timeout_ms();
+  Selection changed;
+  for (const auto& [name, replicas] : targets) {
+    auto& wanted = topic_entry(request.topics, name).partitions.emplace_back();
+    wanted.partition_index = name.partition;
+    if (!cancels) wanted.replicas = replicas;
+    changed[name.topic].insert(name.partition);
+  }
+  find_partitions(job, changed);  // a misspelled name changes nothing
+  job.begin_change();
+  const auto response =
+      job.ask<protocol::AlterPartitionReassignmentsResponse>(Job::kController, std::move(request));
+  job.check(response.error_code, response.error_message);
+  for (const auto& topic : response.responses)
+    for (const auto& one : topic.partitions)
+      job.check({topic.name, one.partition_index}, one.error_code, one.error_message);
+  return changed_placements(job, changed, [&](const TopicPartition& name, const PartitionInfo& partition) {
+    return without(partition.replicas, partition.removing_replicas) == targets.at(name);
+  });
+}
+
+Json start_moves(Job& job) {
+  std::map<TopicPartition, BrokerIds> targets;
+  const Json* partitions = job.body.array("partitions");
+  if (partitions == nullptr || partitions->empty()) {
+    job.refuse("'partitions' is missing or empty.");
+    return {};
+  }
+  for (const Json& partition : *partitions) {
+    JsonFields fields(partition);
+    const std::string topic = fields.required_text("topic_name");
+    const auto number = fields.integer("partition_id", 0, INT32_MAX);
+    const BrokerIds replicas = ids_in(fields, "replicas");
+    if (!number || replicas.empty()) fields.fail("Each partition needs 'partition_id' and 'replicas'.");
+    if (!fields.error().empty()) job.refuse(fields.error());
+    const TopicPartition name{topic, static_cast<std::int32_t>(number.value_or(0))};
+    if (!targets.emplace(name, replicas).second)
+      job.refuse(concat("Partition ", name, " is given more than once."));
+  }
+  return alter_reassignments(job, targets, false);
+}
+
+Json cancel_moves(Job& job) {
+  std::map<TopicPartition, BrokerIds> targets;
+  for (const auto& [name, partition] : moving_partitions(job, selection_in_body(job)))
+    targets[name] = without(partition.replicas, partition.adding_replicas);
+  return alter_reassignments(job, targets, true);
+}
+
+}  // namespace
+
+Rows partition_rows() {
+  return {
+      {"GET",
+       "/barnabas/v1/clusters/{cluster_id}/replicas",
+       "listReplicaLags",
+       "The end of each replica's log, and how far it is behind its leader.",
+       std::nullopt,
+       list_replica_lags,
+       "ReplicaLagList",
+       "",
+       {{"topic", "string", "Only the replicas of this topic.", false, true}}},
+      {"DELETE",
+       "/barnabas/v1/clusters/{cluster_id}/topics/{topic_name}/records",
+       "deleteRecords",
+       "Deletes the records of a topic.",
+       Right{Operation::kDelete, ResourceType::kTopic},
+       empty_topic,
+       "PartitionStartList",
+       "",
+       {{"partition", "integer", "Only in this partition.", false, true},
+        {"before", "integer", "Only the records before this offset."}}},
+      {"POST", "/barnabas/v1/clusters/{cluster_id}/leaders:elect", "electLeaders",
+       "Elects leaders. Returns the partitions that have a new one.", Right{Operation::kAlter}, elect_leaders,
+       "PlacementList", "ElectLeadersRequest"},
+      {"GET", "/barnabas/v1/clusters/{cluster_id}/reassignments", "listMovingPartitions",
+       "The partitions that are being reassigned.", Right{Operation::kDescribe}, list_moves, "PlacementList"},
+      {"POST", "/barnabas/v1/clusters/{cluster_id}/reassignments", "reassignPartitions",
+       "Begins to move partitions to other brokers.", Right{Operation::kAlter}, start_moves, "PlacementList",
+       "ReassignRequest"},
+      {"POST", "/barnabas/v1/clusters/{cluster_id}/reassignments:cancel", "cancelReassignments",
+       "Cancels reassignments. Returns the partitions that had one.", Right{Operation::kAlter}, cancel_moves,
+       "PlacementList", "CancelReassignmentsRequest"},
+  };
+}
+
+}  // namespace barnabas::admin::operations

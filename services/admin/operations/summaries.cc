@@ -1,0 +1,310 @@
+// Topics and groups with all that a page shows of them, in one response; and their history.
+#include "services/admin/operations/summaries.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "common/text.h"
+#include "protocol/messages/describe_log_dirs_request.h"
+#include "protocol/messages/describe_log_dirs_response.h"
+#include "services/admin/cluster/survey/watch.h"
+#include "services/admin/operations/operation.h"
+#include "services/admin/operations/selection.h"
+#include "services/admin/routes/list.h"
+#include "services/admin/time_text.h"
+
+namespace barnabas::admin::operations {
+namespace {
+
+using cluster::GroupPosition;
+using cluster::GroupState;
+using cluster::GroupStates;
+using Count = std::optional<std::int64_t>;
+
+// A summary shows what is known in time, so that a broker that hangs does not hide the names.
+constexpr std::chrono::seconds kDetailTimeout(3);
+constexpr std::size_t kRebalancesShown = 50;
+
+Count count_in(const cluster::Offsets& counts, const TopicPartition& partition) {
+  const auto found = counts.find(partition);
+  return found == counts.end() ? std::nullopt : Count(found->second);
+}
+
+Count sum_of(Count left, Count right) {
+  return left && right ? Count(*left + *right) : std::nullopt;
+}
+
+// What the leaders know of their partitions. Those of a leader that fails are missing.
+struct PartitionDetails {
+  cluster::Offsets starts, stable_ends, ends, bytes;
+};
+
+PartitionDetails partition_details(Job& job, const std::vector<TopicInfo>& topics) {
+  using cluster::Isolation;
+  using Search = cluster::OffsetSearch;
+  PartitionDetails details;
+  if (job.failed()) return details;
+  std::map<std::int32_t, cluster::Leaders> led;
+  std::map<std::int32_t, protocol::DescribeLogDirsRequest> requests;
+  for (const auto& [name, leader] : cluster::leaders_of(topics)) {
+    led[leader].emplace(name, leader);
+    auto& wanted = requests[leader].topics;
+    if (!wanted) wanted.emplace();
+    using Topic = protocol::DescribeLogDirsRequest::DescribableLogDirTopic;
+    topic_entry(*wanted, &Topic::topic, name).partitions.push_back(name.partition);
+  }
+  Requester brief = job.requester.within(kDetailTimeout);
+  std::vector<std::pair<cluster::Offsets*, Search>> searches;
+  for (const auto& [leader, own] : led) {
+    searches.emplace_back(&details.starts, Search(brief, own, Search::kEarliest, Isolation::kUncommitted));
+    searches.emplace_back(&details.stable_ends, Search(brief, own, Search::kLatest, Isolation::kCommitted));
+    searches.emplace_back(&details.ends, Search(brief, own, Search::kLatest, Isolation::kUncommitted));
+  }
+  for (const auto& [leader, response] :
+       job.ask_each<protocol::DescribeLogDirsResponse>(std::move(requests), kDetailTimeout)) {
+    if (!response) continue;
+    for (const auto& directory : response->results)
+      for (const auto& topic : directory.topics)
+        for (const auto& one : topic.partitions)
+          if (!one.is_future_key) details.bytes[{topic.name, one.partition_index}] = one.partition_size;
+  }
+  for (auto& [offsets, search] : searches)
+    if (auto found = search.get()) offsets->merge(*found);
+  return details;
+}
+
+// Drops the positions in other topics, and adds the lags of the rest.
+GroupStates with_lags_in(Job& job, GroupStates groups,
+                         const std::function<bool(const std::string&)>& is_shown) {
+  groups = job.call(cluster::with_offsets, std::move(groups));
+  for (GroupState& group : groups)
+    std::erase_if(group.positions, [&](const GroupPosition& one) { return !is_shown(one.partition.topic); });
+  return job.call(cluster::with_lags, std::move(groups), nullptr);
+}
+
+// The groups that read each topic, with their lag in it. Null if the groups are not known.
+std::optional<std::map<std::string, Json>> readers_of(const Job& job, const std::vector<TopicInfo>& topics) {
+  Requester brief = job.requester.within(kDetailTimeout);
+  Job look(job.request, {brief, job.access.node, job.access.address_of});
+  std::map<std::string, Json> readers;
+  for (const TopicInfo& topic : topics) readers[topic.name] = Json::array();
+  for (const GroupState& group : with_lags_in(
+           look, visible_groups(look), [&](const std::string& name) { return readers.contains(name); })) {
+    std::map<std::string, GroupState> by_topic;
+    for (const GroupPosition& one : group.positions) by_topic[one.partition.topic].positions.push_back(one);
+    for (const auto& [name, part] : by_topic)
+      readers[name].push_back({{"group_id", group.info.group_id},
+                               {"type", upper_snake(group.info.type)},
+                               {"state", upper_snake(group.info.state)},
+                               {"members_count", group.info.members.size()},
+                               {"lag", integer_or_null(part.lag())}});
+  }
+  if (look.failed()) return std::nullopt;
+  return readers;
+}
+
+Json topic_summary(const TopicInfo& topic, const PartitionDetails& details,
+                   const std::optional<std::map<std::string, Json>>& readers) {
+  Count offsets = 0, bytes = 0;
+  std::size_t replicas = 0, offline = 0, under_replicated = 0;
+  for (const PartitionInfo& partition : topic.partitions) {
+    const TopicPartition name{topic.name, partition.partition};
+    const Count start = count_in(details.starts, name), end = count_in(details.ends, name);
+    offsets = sum_of(offsets, start && end ? Count(*end - *start) : std::nullopt);
+    bytes = sum_of(bytes, count_in(details.bytes, name));
+    replicas = std::max(replicas, partition.replicas.size());
+    offline += partition.leader < 0 ? 1 : 0;
+    under_replicated += partition.in_sync_replicas.size() < partition.replicas.size() ? 1 : 0;
+  }
+  return {{"topic_name", topic.name},
+          {"is_internal", topic.internal},
+          {"partitions_count", topic.partitions.size()},
+          {"replication_factor", replicas},
+          {"offline_count", offline},
+          {"under_replicated_count", under_replicated},
+          {"offsets_count", integer_or_null(offsets)},
+          {"size_bytes", integer_or_null(bytes)},
+          {"groups", readers ? readers->at(topic.name) : Json()}};
+}
+
+Json list_topic_summaries(Job& job) {
+  const bool has_internal = parse_flag(job.request.query_value("internal").value_or("")).value_or(true);
+  auto topics = job.call(cluster::describe_topics, std::nullopt, cluster::Reassignments::kOmitted);
+  std::erase_if(topics, [&](const TopicInfo& topic) {
+    return (topic.internal && !has_internal) || !job.sees(ResourceType::kTopic, topic.name);
+  });
+  const std::size_t total = keep_page(job.request, topics, &TopicInfo::name);
+  const PartitionDetails details = partition_details(job, topics);
+  const auto readers = readers_of(job, topics);
+  Json list = Json::array();
+  for (const TopicInfo& topic : topics) list.push_back(topic_summary(topic, details, readers));
+  return {{"total_count", total}, {"data", std::move(list)}};
+}
+
+Json get_topic_summary(Job& job) {
+  const auto topics = job.call(cluster::find_topics, std::vector{job.request.parameter("topic_name")});
+  if (topics.empty()) {
+    job.fail({BackendError::Kind::kUnknownTopicOrPartition});
+    return {};
+  }
+  const PartitionDetails details = partition_details(job, topics);
+  Json json = topic_summary(topics.front(), details, readers_of(job, topics));
+  Json& partitions = json["partitions"] = Json::array();
+  for (const PartitionInfo& partition : topics.front().partitions) {
+    const TopicPartition name{topics.front().name, partition.partition};
+    partitions.push_back({{"partition_id", partition.partition},
+                          {"leader_id", known_number(partition.leader)},
+                          {"replicas", partition.replicas},
+                          {"in_sync_replicas", partition.in_sync_replicas},
+                          {"earliest_offset", integer_or_null(count_in(details.starts, name))},
+                          {"last_stable_offset", integer_or_null(count_in(details.stable_ends, name))},
+                          {"latest_offset", integer_or_null(count_in(details.ends, name))},
+                          {"size_bytes", integer_or_null(count_in(details.bytes, name))}});
+  }
+  return json;
+}
+
+GroupStates with_visible_lags(Job& job, GroupStates groups) {
+  return with_lags_in(job, std::move(groups),
+                      [&job](const std::string& topic) { return job.sees(ResourceType::kTopic, topic); });
+}
+
+Json group_summary(const GroupState& group) {
+  std::set<std::string> topics;
+  for (const GroupPosition& position : group.positions) topics.insert(position.partition.topic);
+  return {{"group_id", group.info.group_id},
+          {"type", upper_snake(group.info.type)},
+          {"state", upper_snake(group.info.state)},
+          {"members_count", group.info.members.size()},
+          {"lag", integer_or_null(group.lag())},
+          {"coordinator_id", group.info.coordinator},
+          {"topics", topics}};
+}
+
+Json list_group_summaries(Job& job) {
+  GroupStates groups = visible_groups(job);
+  const std::size_t total =
+      keep_page(job.request, groups, [](const GroupState& group) { return group.info.group_id; });
+  Json list = Json::array();
+  for (const GroupState& group : with_visible_lags(job, std::move(groups)))
+    list.push_back(group_summary(group));
+  return {{"total_count", total}, {"data", std::move(list)}};
+}
+
+Json member_summary(const Job& job, const GroupMember& member) {
+  Json assignment = Json::array();
+  for (const TopicPartition& partition : member.assignment)
+    if (job.sees(ResourceType::kTopic, partition.topic)) assignment.push_back(partition_fields(partition));
+  return {{"member_id", member.member_id},
+          {"instance_id", text_or_null(member.instance_id)},
+          {"client_id", member.client_id},
+          {"host", member.client_host.substr(member.client_host.starts_with('/') ? 1 : 0)},
+          {"assignment", std::move(assignment)}};
+}
+
+Json get_group_summary(Job& job) {
+  const GroupStates groups = with_visible_lags(job, visible_groups(job, job.request.parameter("group_id")));
+  if (groups.empty()) return {};
+  const GroupState& group = groups.front();
+  Json members = Json::array(), offsets = Json::array(), causes = Json::array();
+  for (const GroupMember& member : group.info.members) members.push_back(member_summary(job, member));
+  for (const GroupPosition& position : group.positions) {
+    Json& json = offsets.emplace_back(partition_fields(position.partition));
+    json["offset"] = integer_or_null(position.offset);
+    json["latest_offset"] = integer_or_null(position.end);
+    json["lag"] = integer_or_null(position.lag);
+  }
+  const Rebalances rebalances(job, job.access.watch->trends());
+  const std::vector<ClientEvent> events = rebalances.of(group.info);
+  for (auto event = events.rbegin(); event != events.rend() && causes.size() < kRebalancesShown; ++event)
+    causes.push_back({{"time", format_time(event->time_ms)},
+                      {"client_id", event->host.empty() ? Json() : Json(event->client_id)},
+                      {"host", event->host.empty() ? Json() : Json(event->host)},
+                      {"reason", event->detail}});
+  Json json = group_summary(group);
+  json["assignor"] = group.info.assignor.empty() ? Json() : Json(group.info.assignor);
+  json["members"] = std::move(members);
+  json["offsets"] = std::move(offsets);
+  json["rebalances_from"] = rebalances.knows_reasons(group.info) ? "COORDINATOR" : "SAMPLES";
+  json["rebalances"] = std::move(causes);
+  return json;
+}
+
+Json get_history(Job& job) {
+  const auto topic = job.request.query_value("topic"), group = job.request.query_value("group");
+  if (topic && group) job.refuse("Only one of 'topic' and 'group' may be given.");
+  const auto type = topic ? ResourceType::kTopic : group ? ResourceType::kGroup : ResourceType::kCluster;
+  job.require(Operation::kDescribe, type, topic.value_or(group.value_or("kafka-cluster")));
+  if (job.failed()) return {};
+  const auto rate = [](std::optional<double> value) {
+    return value ? Json(std::round(*value * 100) / 100) : Json();
+  };
+  Json list = Json::array();
+  for (const cluster::HistoryPoint& point : job.access.watch->points(topic, group))
+    list.push_back({{"time", format_time(point.time_ms)},
+                    {"written_per_second", rate(point.written_per_second)},
+                    {"read_per_second", rate(point.read_per_second)},
+                    {"lag", integer_or_null(point.lag)}});
+  return {{"interval_ms", job.access.watch->interval().count()}, {"data", std::move(list)}};
+}
+
+}  // namespace
+
+GroupStates visible_groups(Job& job, const std::optional<std::string>& only) {
+  if (job.access.authorizer() != nullptr) job.call(cluster::check_rights);
+  GroupStates groups = job.call(cluster::describe_groups, only);
+  std::erase_if(groups,
+                [&](const GroupState& one) { return !job.sees(ResourceType::kGroup, one.info.group_id); });
+  return groups;
+}
+
+Rebalances::Rebalances(const Job& job, const cluster::Trends& trends) {
+  for (const ClientEvent& event : trends.members) sampled_[event.subject].push_back(event);
+  if (job.access.node == nullptr) return;
+  node_id_ = job.access.node->id();
+  for (ClientEvent& event : job.access.node->client_events())
+    if (event.is_of_group()) noted_[event.subject].push_back(std::move(event));
+}
+
+std::vector<ClientEvent> Rebalances::of(const GroupInfo& group) const {
+  const ByGroup& all = knows_reasons(group) ? noted_ : sampled_;
+  const auto found = all.find(group.group_id);
+  if (found == all.end()) return {};
+  std::vector<ClientEvent> events = found->second;
+  std::ranges::stable_sort(events, {}, &ClientEvent::time_ms);  // a group may have changed its protocol
+  return events;
+}
+
+Rows summary_rows() {
+  return {
+      {"GET",
+       "/barnabas/v1/clusters/{cluster_id}/topics",
+       "listTopicSummaries",
+       "Topics with their sizes and the groups that read them.",
+       std::nullopt,
+       list_topic_summaries,
+       "TopicSummaryList",
+       {},
+       {{"internal", "boolean", "Whether internal topics are listed; true by default."}}},
+      {"GET", "/barnabas/v1/clusters/{cluster_id}/topics/{topic_name}", "getTopicSummary",
+       "A topic with its partitions and the groups that read it.",
+       Right{Operation::kDescribe, ResourceType::kTopic}, get_topic_summary, "TopicDetails"},
+      {"GET", "/barnabas/v1/clusters/{cluster_id}/groups", "listGroupSummaries",
+       "Groups of all types, with their lags.", std::nullopt, list_group_summaries, "GroupSummaryList"},
+      {"GET", "/barnabas/v1/clusters/{cluster_id}/groups/{group_id}", "getGroupSummary",
+       "A group of any type, with its members, its offsets and the causes of its last rebalances.",
+       Right{Operation::kDescribe, ResourceType::kGroup}, get_group_summary, "GroupDetails"},
+      {"GET",
+       "/barnabas/v1/clusters/{cluster_id}/history",
+       "getHistory",
+       "Throughput and lag of the cluster, of a topic or of a group, in the last 360 samples.",
+       std::nullopt,
+       get_history,
+       "History",
+       {},
+       {{"topic", "string", "Only what is written to this topic."},
+        {"group", "string", "Only what this group reads, and its lag."}}},
+  };
+}
+
+}  // namespace barnabas::admin::operations

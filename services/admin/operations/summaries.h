@@ -1,0 +1,31 @@
+// What the summaries of topics and groups share with the doctor.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "services/admin/cluster/survey/group_states.h"
+#include "services/admin/cluster/survey/history.h"
+#include "services/admin/operations/job.h"
+
+namespace barnabas::admin::operations {
+
+// The groups that the user may describe, or `only` one. Without positions.
+cluster::GroupStates visible_groups(Job& job, const std::optional<std::string>& only = {});
+
+// The causes of rebalances, for the groups that this node coordinates; for the others, what the samples show.
+// Owned by one job.
+class Rebalances {
+ public:
+  Rebalances(const Job& job, const cluster::Trends& trends);
+  bool knows_reasons(const GroupInfo& group) const { return node_id_ == group.coordinator; }
+  // The oldest first.
+  std::vector<ClientEvent> of(const GroupInfo& group) const;
+
+ private:
+  using ByGroup = std::map<std::string, std::vector<ClientEvent>>;
+  std::optional<std::int32_t> node_id_;
+  ByGroup noted_, sampled_;
+};
+
+}  // namespace barnabas::admin::operations

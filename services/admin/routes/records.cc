@@ -1,0 +1,159 @@
+#include "common/text.h"
+#include "services/admin/routes/record_question.h"
+#include "services/admin/routes/routes.h"
+
+namespace barnabas::admin {
+namespace {
+
+// The same query, starting where the page ends.
+std::string next_url(const Request& request, const RecordQuery& query, const RecordPage& page) {
+  std::string url = concat(request.base_url, request.path, query.partition ? "?offset=" : "?offsets=");
+  for (const PartitionOffsets& partition : page.partitions)
+    url += concat(&partition == &page.partitions.front() ? "" : ",", partition.next_offset);
+  // Names the partition, because a topic of one partition may have more by then.
+  if (query.partition && !request.query_value("partition")) url += concat("&partition=", *query.partition);
+  return url + request.query_without({"offset", "offsets", "time", "tail"});
+}
+
+Json page_json(const Request& request, const RecordQuestion& question, const RecordPage& page) {
+  Json partitions = Json::array();
+  bool more = false;
+  for (const PartitionOffsets& partition : page.partitions) {
+    more |= partition.next_offset < partition.latest_offset;
+    partitions.push_back({{"partition_id", partition.partition},
+                          {"earliest_offset", partition.earliest_offset},
+                          {"latest_offset", partition.latest_offset},
+                          {"next_offset", partition.next_offset}});
+  }
+  Json json{{"kind", "BarnabasRecordList"},
+            {"metadata",
+             {{"self", request.base_url + request.path},
+              {"next", more ? Json(next_url(request, question.query, page)) : Json()}}},
+            {"topic_name", question.query.topic}};
+  // The offsets of a single partition are repeated at the top level; for several partitions there is no
+  // meaningful sum.
+  for (const char* name : {"partition_id", "earliest_offset", "latest_offset", "next_offset"})
+    json[name] = partitions.size() == 1 ? partitions[0][name] : Json();
+  json["partitions"] = std::move(partitions);
+  json["data"] = records_json(question, page.records);
+  return json;
+}
+
+void read_page(Call call, RecordQuestion question) {
+  Backend& backend = call.backend;
+  RecordQuery query = question.query;
+  backend.read_records(
+      std::move(query),
+      then<RecordPage>(std::move(call), [question = std::move(question)](Call asked, const RecordPage& page) {
+        asked.send(200, page_json(*asked.request, question, page));
+      }));
+}
+
+void read_records(Call call) {
+  RecordQuestion question = read_record_question(*call.request);
+  Backend& backend = call.backend;
+  if (!question.error.empty()) return call.bad_request(question.error);
+  if (question.query.partition || !call.request->query_value("offset"))
+    return read_page(std::move(call), std::move(question));
+  // An offset refers to one partition, which need not be named if it is the only one.
+  const std::string topic = question.query.topic;
+  backend.topic(topic, then<TopicInfo>(std::move(call), [question = std::move(question)](
+                                                            Call asked, const TopicInfo& info) mutable {
+                  if (info.partitions.size() > 1)
+                    return asked.bad_request(concat("The topic has ", info.partitions.size(),
+                                                    " partitions: 'offset' also needs 'partition'."));
+                  question.query.partition = 0;
+                  read_page(std::move(asked), std::move(question));
+                }));
+}
+
+// Progress counts offsets, which include transaction markers and records that compaction has removed.
+Json search_json(const Request& request, const RecordQuestion& question, const RecordPage& page) {
+  const std::string self = request.base_url + request.path;
+  std::int64_t searched = 0, total = 0;
+  Json cursor, next;
+  for (const PartitionOffsets& partition : page.partitions) {
+    searched += partition.next_offset - partition.earliest_offset;
+    total += partition.latest_offset - partition.earliest_offset;
+    if (!cursor.is_null() || partition.next_offset >= partition.latest_offset) continue;
+    const std::string place = concat(partition.partition, "-", partition.next_offset);
+    cursor = place;
+    next = concat(self, "?cursor=", place, request.query_without({"cursor"}));
+  }
+  return {{"kind", "BarnabasRecordSearch"},
+          {"metadata", {{"self", self}, {"next", std::move(next)}}},
+          {"topic_name", question.query.topic},
+          {"cursor", std::move(cursor)},
+          {"searched_offsets", searched},
+          {"total_offsets", total},
+          {"data", records_json(question, page.records)}};
+}
+
+void search_records(Call call) {
+  RecordQuestion question = read_record_question(*call.request);
+  if (!question.error.empty()) return call.bad_request(question.error);
+  RecordQuery query = question.query;
+  query.search = question.search;
+  Backend& backend = call.backend;
+  backend.read_records(
+      std::move(query),
+      then<RecordPage>(std::move(call), [question = std::move(question)](Call asked, const RecordPage& page) {
+        asked.send(200, search_json(*asked.request, question, page));
+      }));
+}
+
+}  // namespace
+
+void add_record_routes(Router& router, Backend& backend) {
+  router.add(
+      {.method = "GET",
+       .path = "/barnabas/v1/topics/{topic_name}/records",
+       .operation_id = "readRecords",
+       .summary =
+           "Records of one partition, or of all merged by time. Starts at the first record, at an offset, at "
+           "a time, or with the newest records.",
+       .handler =
+           [&backend](RequestPtr request, Responder responder) {
+             read_records(begin_call(backend, std::move(request), std::move(responder)));
+           },
+       .query = {{"partition", "integer", "The partition; all by default, merged by time."},
+                 {"offset", "integer", "Start at this offset. Needs 'partition' if the topic has several."},
+                 {"offsets", "string",
+                  "Start at these offsets of partitions 0, 1, ..., separated by commas; used by the 'next' "
+                  "link."},
+                 {"time", "string",
+                  "Start each partition at the first record that is not older; ISO 8601 or milliseconds."},
+                 {"tail", "integer",
+                  "Start this many records before the end; at most 10000 for several partitions."},
+                 {"end_offsets", "string",
+                  "End before these offsets, one for each partition read. With 'tail', pages backwards."},
+                 {"limit", "integer", "The maximum number of records: 100 by default, at most 10000."},
+                 kWithAborted,
+                 kKeyFormat,
+                 kValueFormat},
+       .response_schema = "RecordDataList"});
+  router.add(
+      {.method = "GET",
+       .path = "/barnabas/v1/topics/{topic_name}/records/search",
+       .operation_id = "searchRecords",
+       .summary = "Searches a part of a topic for records that contain a text. The 'next' link continues.",
+       .handler =
+           [&backend](RequestPtr request, Responder responder) {
+             search_records(begin_call(backend, std::move(request), std::move(responder)));
+           },
+       .query = {kFilterText,
+                 kFilterParts,
+                 kFilterIgnoresCase,
+                 {"partition", "integer", "The partition; by default all, one after the other."},
+                 {"time", "string", "Start each partition at the first record that is not older."},
+                 {"end_time", "string", "End each partition before the first record that is not older."},
+                 {"cursor", "string", "Continue here; from the previous response."},
+                 {"scan_bytes", "integer", "Answer after so many bytes: 16 MiB by default, at most 256 MiB."},
+                 {"limit", "integer", "Answer after so many matches: 100 by default, at most 10000."},
+                 kWithAborted,
+                 kKeyFormat,
+                 kValueFormat},
+       .response_schema = "RecordSearchData"});
+}
+
+}  // namespace barnabas::admin

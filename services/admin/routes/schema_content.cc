@@ -1,0 +1,102 @@
+#include "services/admin/routes/schema_content.h"
+
+#include <algorithm>
+
+#include "client/registry/record_frame.h"
+#include "services/admin/cluster/record_schemas.h"
+#include "services/admin/cluster/rights.h"
+
+namespace barnabas::admin {
+namespace {
+
+// In the order of serde::Format.
+constexpr std::string_view kSchemaTypes[] = {"AVRO", "PROTOBUF", "JSONSCHEMA"};
+
+std::optional<serde::Format> format_of_type(std::string_view type) {
+  const auto* const found = std::ranges::find(kSchemaTypes, type);
+  return found != std::end(kSchemaTypes) ? std::optional(static_cast<serde::Format>(found - kSchemaTypes))
+                                         : std::nullopt;
+}
+
+unexpected<EncodingError> registry_refusal(const client::RegistryError& error) {
+  return unexpected(EncodingError{error.may_pass() ? 50003 : 400, error.message});
+}
+
+unexpected<EncodingError> no_right(std::string_view what) {
+  return unexpected(EncodingError{40301, concat("The ACLs do not allow this for ", what, ".")});
+}
+
+Result<client::KnownSchema, EncodingError> chosen_schema(client::RegistryClient& registry,
+                                                         const std::optional<cluster::Rights>& rights,
+                                                         const std::string& topic, JsonFields& fields,
+                                                         bool is_key) {
+  const auto format = format_of_type(fields.text("type").value_or(""));
+  const auto text = fields.text("schema");
+  const auto id = fields.integer("schema_id", 1, INT32_MAX),
+             version = fields.integer("schema_version", 1, INT32_MAX);
+  const std::string strategy = fields.text("subject_name_strategy").value_or("TOPIC_NAME");
+  std::string subject = fields.text("subject").value_or(client::subject_of(topic, is_key));
+  if (text.has_value() + id.has_value() + version.has_value() > 1)
+    fields.fail("Only one of 'schema', 'schema_id' and 'schema_version' may be given.");
+  if (text && !format) fields.fail("'schema' needs the type AVRO, PROTOBUF or JSONSCHEMA.");
+  if (strategy != "TOPIC_NAME" &&
+      !((text || id) && (strategy == "RECORD_NAME" || strategy == "TOPIC_RECORD_NAME")))
+    fields.fail(
+        "The strategy must be TOPIC_NAME, or with a schema or its id also RECORD_NAME or TOPIC_RECORD_NAME.");
+  if (!fields.error().empty()) return unexpected(EncodingError{.message = fields.error()});
+  const serde::Source source{format.value_or(serde::Format::kAvro), text.value_or("")};
+  if (text && strategy != "TOPIC_NAME" && fields.any("subject") == nullptr) {
+    const auto parsed = registry.parse(source, ".");
+    if (!parsed) return registry_refusal(parsed.error());
+    subject = concat(strategy == "RECORD_NAME" ? "" : topic + "-", (*parsed)->name());
+  }
+  if (rights && id) {
+    const auto visible =
+        cluster::is_visible(registry, {static_cast<std::int32_t>(*id)}, subject,
+                            [&rights](std::string_view one) { return rights->sees_topic(one); });
+    if (!visible) return registry_refusal(visible.error());
+    if (!*visible) return no_right(concat("the schema ", *id));
+  } else if (rights && !rights->topic(text ? security::Operation::kWrite : security::Operation::kDescribe,
+                                      client::topic_of(subject))) {
+    return no_right("the subject " + subject);
+  }
+  auto known = id     ? registry.by_id(static_cast<std::int32_t>(*id), subject)
+               : text ? registry.add(subject, source)
+                      : registry.by_version(
+                            subject, static_cast<std::int32_t>(version.value_or(serde::kLatestVersion)));
+  if (!known) return registry_refusal(known.error());
+  return std::move(*known);
+}
+
+}  // namespace
+
+bool names_schema(const Json& content) {
+  JsonFields fields(content);
+  return format_of_type(fields.text("type").value_or("")) ||
+         std::ranges::any_of(
+             std::array{"subject", "subject_name_strategy", "schema_id", "schema_version", "schema"},
+             [&fields](const char* name) { return fields.any(name) != nullptr; });
+}
+
+Result<Encoded, EncodingError> encode_content(const cluster::Access& access, const Request& request,
+                                              const std::string& topic, const Json& content, bool is_key) {
+  if (access.schemas == nullptr)
+    return unexpected(EncodingError{.message = std::string(cluster::kNoRegistry)});
+  std::optional<cluster::Rights> rights;
+  if (!request.user.empty() && access.authorizer() != nullptr)
+    rights.emplace(*access.authorizer(), User{request.user, request.address});
+  if (rights && !rights->topic(security::Operation::kWrite, topic)) return no_right("the topic " + topic);
+  JsonFields fields(content);
+  const std::string type = fields.text("type").value_or("JSON");
+  if (type != "JSON" && type != "STRING" && !format_of_type(type))
+    fields.fail(concat("The type ", type, " cannot have a schema."));
+  const std::string data = type == "STRING" ? fields.required_text("data") : to_text(content.at("data"));
+  const auto known = chosen_schema(*access.schemas, rights, topic, fields, is_key);
+  if (!known) return unexpected(known.error());
+  const auto payload = known->schema->encode(data);
+  if (!payload) return unexpected(EncodingError{.message = payload.error()});
+  return Encoded{serde::framed(known->id, *payload),
+                 std::string(kSchemaTypes[static_cast<std::size_t>(known->schema->format())])};
+}
+
+}  // namespace barnabas::admin

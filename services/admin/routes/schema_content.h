@@ -1,0 +1,25 @@
+// Keys and values that a request to produce wants encoded with a schema. Include only in .cc files.
+#pragma once
+
+#include "services/admin/cluster/access.h"
+#include "services/admin/json.h"
+
+namespace barnabas::admin {
+
+// Whether a key or a value of the request names a schema, or the type of one.
+bool names_schema(const Json& content);
+
+struct EncodingError {
+  int code = 400;
+  std::string message = {};
+};
+struct Encoded {
+  Buffer bytes;
+  std::string type;  // "AVRO", "PROTOBUF" or "JSONSCHEMA"
+};
+
+// Blocks. Checks the rights of the request's user to the subject.
+Result<Encoded, EncodingError> encode_content(const cluster::Access& access, const Request& request,
+                                              const std::string& topic, const Json& content, bool is_key);
+
+}  // namespace barnabas::admin

@@ -1,0 +1,159 @@
+// The live tail of a topic, as server-sent events.
+#include <algorithm>
+#include <chrono>
+
+#include "common/text.h"
+#include "services/admin/routes/record_question.h"
+#include "services/admin/routes/routes.h"
+
+namespace barnabas::admin {
+namespace {
+
+// The pause between polls doubles while no record arrives.
+constexpr std::chrono::milliseconds kShortestPoll(25), kLongestPoll(250);
+// Proxies close silent connections, and only a write shows that a client has vanished.
+constexpr std::chrono::seconds kLongestSilence(10);
+constexpr std::int32_t kRecordsPerEvent = 1000;
+
+// Errors that end when a partition has a working leader again.
+bool is_temporary(const BackendError& error) {
+  return error.kind == BackendError::Kind::kRetriable || error.kind == BackendError::Kind::kInternal;
+}
+
+// Polls pages of records, because a Fetch that waits would delay the other requests on its connection. Each
+// poll finds the leaders and checks the user's rights again. Used by one thread at a time: the server's, or
+// that of the backend's answer. The response keeps it alive.
+class LiveTail : public std::enable_shared_from_this<LiveTail> {
+ public:
+  LiveTail(Call call, RecordQuestion question) : call_(std::move(call)), question_(std::move(question)) {}
+
+  void start() {
+    call_.backend.read_records(question_.query, [self = shared_from_this()](Page page) {
+      // A browser does not reconnect after an error status, so a tail that resumes waits instead.
+      if (!page && (self->call_.request->last_event_id.empty() || !is_temporary(page.error())))
+        return self->call_.fail(page.error());
+      self->question_.query.is_poll = true;
+      self->call_.responder.send({.body = "retry: 1000\n" + self->part_of(std::move(page)).bytes,
+                                  .content_type = "text/event-stream",
+                                  .headers = {{"X-Accel-Buffering", "no"}},  // for nginx
+                                  .more = [self](PartSink sink) { self->poll(std::move(sink)); },
+                                  .is_endless = true});
+    });
+  }
+
+ private:
+  using Page = Result<RecordPage, BackendError>;
+  enum class State : std::uint8_t { kNew, kLive, kWaiting };
+
+  void poll(PartSink sink) {
+    call_.backend.read_records(question_.query,
+                               [self = shared_from_this(), sink = std::move(sink)](Page page) mutable {
+                                 sink(self->part_of(std::move(page)));
+                               });
+  }
+
+  BodyPart part_of(Page page) {
+    if (!page && !is_temporary(page.error()))
+      return {event("failure", backend_error(page.error()).body), BodyPart::Then::kEnd};
+    BodyPart part;
+    if (page) {
+      part = advance(std::move(*page));
+    } else {
+      if (state_ != State::kWaiting) part.bytes = event("waiting", backend_error(page.error()).body);
+      state_ = State::kWaiting;
+      part.pause = kLongestPoll;
+    }
+    const auto now = std::chrono::steady_clock::now();
+    // An id without data is no event, but moves the position from which the client resumes.
+    if (part.bytes.empty() && now - sent_at_ >= kLongestSilence) part.bytes = concat("id: ", id_, "\n\n");
+    if (!part.bytes.empty()) sent_at_ = now;
+    return part;
+  }
+
+  BodyPart advance(RecordPage page) {
+    const auto* before = std::get_if<FromOffsets>(&question_.query.start);
+    FromOffsets next;
+    std::int64_t lag = 0, deleted = 0;
+    id_.clear();
+    for (const PartitionOffsets& partition : page.partitions) {
+      const std::size_t index = next.offsets.size();
+      if (before != nullptr && index < before->offsets.size())
+        deleted += std::max<std::int64_t>(partition.earliest_offset - before->offsets[index], 0);
+      lag += partition.latest_offset - partition.next_offset;
+      next.offsets.push_back(partition.next_offset);
+      id_ += concat(index == 0 ? "" : ",", partition.next_offset);
+    }
+    question_.query.start = std::move(next);
+    pause_ = page.records.empty() ? std::min(pause_ * 2, kLongestPoll) : kShortestPoll;
+    BodyPart part{.pause = lag > 0 ? std::chrono::milliseconds(0) : pause_};
+    std::erase_if(page.records,
+                  [this](const Record& record) { return !question_.search.filter.matches(record); });
+    const bool has_caught_up = shown_lag_ > 0 && lag == 0;
+    if (std::exchange(state_, State::kLive) == State::kLive && page.records.empty() && deleted == 0 &&
+        !has_caught_up)
+      return part;
+    shown_lag_ = lag;
+    part.bytes = event("records", to_text({{"lag", lag},
+                                           {"deleted_offsets", deleted},
+                                           {"data", records_json(question_, page.records)}}));
+    return part;
+  }
+
+  std::string event(std::string_view name, std::string_view json) const {
+    return concat("id: ", id_, "\nevent: ", name, "\ndata: ", json, "\n\n");
+  }
+
+  Call call_;
+  RecordQuestion question_;
+  std::string id_ = call_.request->last_event_id;  // the next offset of each partition
+  State state_ = State::kNew;
+  std::int64_t shown_lag_ = 0;  // in the last event
+  std::chrono::milliseconds pause_ = kShortestPoll;
+  std::chrono::steady_clock::time_point sent_at_;
+};
+
+void follow_records(Call call) {
+  const Request& request = *call.request;
+  RecordQuestion question = read_record_question(request);
+  if (!question.error.empty()) return call.bad_request(question.error);
+  question.query.limit = kRecordsPerEvent;
+  if (!request.last_event_id.empty()) {
+    auto from = parse_offsets(request.last_event_id);
+    if (!from) return call.bad_request("Last-Event-ID must be the id of an event of this tail.");
+    question.query.start = std::move(*from);
+  } else if (std::holds_alternative<FromOffsets>(question.query.start) && !request.query_value("offsets")) {
+    question.query.start = FromTail{0};
+  }
+  std::make_shared<LiveTail>(std::move(call), std::move(question))->start();
+}
+
+}  // namespace
+
+void add_tail_route(Router& router, Backend& backend) {
+  router.add(
+      {.method = "GET",
+       .path = "/barnabas/v1/topics/{topic_name}/records/live",
+       .operation_id = "followRecords",
+       .summary =
+           "New records as server-sent events: 'records', and 'waiting' and 'failure' with an Error. The "
+           "header Last-Event-ID resumes after an event.",
+       .handler =
+           [&backend](RequestPtr request, Responder responder) {
+             follow_records(begin_call(backend, std::move(request), std::move(responder)));
+           },
+       .query = {{"partition", "integer", "The partition; all by default."},
+                 {"offsets", "string",
+                  "Start at these offsets of partitions 0, 1, ..., separated by commas."},
+                 {"time", "string", "Start each partition at the first record that is not older."},
+                 {"tail", "integer", "Start this many records before the end; 0 by default."},
+                 kFilterText,
+                 kFilterParts,
+                 kFilterIgnoresCase,
+                 kWithAborted,
+                 kKeyFormat,
+                 kValueFormat},
+       .response_schema = "RecordEventData",
+       .content_type = "text/event-stream"});
+}
+
+}  // namespace barnabas::admin

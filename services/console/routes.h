@@ -1,0 +1,16 @@
+// Serves the files of the console.
+#pragma once
+
+#include "services/admin/router.h"
+
+namespace barnabas::admin::console {
+
+// /console/ and the files below it. They contain no data of the cluster.
+void add_routes(Router& router);
+
+// Whether a browser asks for a page.
+bool wants_page(const Request& request);
+// For a request to "/" or "/console". The location is relative, so that a reverse proxy may add a prefix.
+Response redirect();
+
+}  // namespace barnabas::admin::console

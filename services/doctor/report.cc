@@ -1,0 +1,90 @@
+#include "services/doctor/report.h"
+
+#include "common/text.h"
+#include "services/admin/json.h"
+
+namespace barnabas::admin::doctor {
+namespace {
+
+// Clients choose their ids, and a terminal would obey control characters in them.
+std::string printable(std::string_view text) {
+  std::string shown;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const auto byte = static_cast<unsigned char>(text[at]);
+    const bool is_c1 =
+        byte == 0xc2 && at + 1 < text.size() && static_cast<unsigned char>(text[at + 1]) < 0xa0;
+    if (is_c1) ++at;
+    shown += is_c1 || byte < 0x20 || byte == 0x7f ? '?' : text[at];
+  }
+  return shown;
+}
+
+std::string text_in(const Json& json, const char* name) {
+  return printable(json.at(name).get<std::string>());
+}
+
+// The label, and the text in lines of up to 100 columns beside it.
+std::string paragraph(std::string_view label, const std::string& text) {
+  constexpr std::size_t kIndent = 10, kColumns = 100;
+  std::string lines, line(label);
+  line.resize(kIndent - 1, ' ');
+  for (const std::string& word : split(text, ' ')) {
+    if (line.size() >= kIndent && line.size() + word.size() >= kColumns)
+      lines += std::exchange(line, std::string(kIndent - 1, ' ')) + "\n";
+    line += " " + word;
+  }
+  return lines + line + "\n";
+}
+
+Result<Json, std::string> document_at(const Get& get, const std::string& target) {
+  const auto reply = get(target);
+  if (!reply) return unexpected(reply.error());
+  auto json = parse_json(reply->body);
+  if (!json)
+    return unexpected(concat("The response to ", target, " has status ", reply->status, " and is not JSON."));
+  if (reply->status != 200) return unexpected(text_in(*json, "message"));
+  return json;
+}
+
+void add_cluster(Report& report, const Json& found) {
+  for (const Json& finding : found.at("data")) {
+    report.text += paragraph(text_in(finding, "severity"), text_in(finding, "summary"));
+    if (!finding.at("client").is_null()) report.text += paragraph("Client", text_in(finding, "client"));
+    report.text += paragraph("Evidence", text_in(finding, "evidence")) +
+                   paragraph("Cure", text_in(finding, "cure")) + "\n";
+  }
+  for (const Json& one : found.at("unchecked"))
+    report.text +=
+        concat("Could not check the ", text_in(one, "subject"), ": ", text_in(one, "reason"), "\n");
+  const std::size_t omitted = found.at("omitted_count").get<std::size_t>();
+  const std::size_t count = found.at("data").size() + omitted;
+  report.text +=
+      concat("Cluster ", text_in(found, "cluster_id"), ": ", count == 0 ? "no" : concat(count),
+             count == 1 ? " finding" : " findings", omitted > 0 ? concat(", ", omitted, " not shown") : "",
+             ". Observed for ", found.at("observed_seconds").get<std::int64_t>(), " s.\n");
+  report.json += to_text(found) + "\n";
+  report.is_healthy = report.is_healthy && count == 0 && found.at("unchecked").empty();
+}
+
+}  // namespace
+
+Result<Report, std::string> make_report(const Get& get, const std::string& query) {
+  // The endpoint may be any server, so its JSON may have any shape.
+  try {
+    const auto clusters = document_at(get, "/v3/clusters");
+    if (!clusters) return unexpected(clusters.error());
+    Report report;
+    for (const Json& cluster : clusters->at("data")) {
+      const std::string self = text_in(cluster.at("metadata"), "self");
+      const auto found =
+          document_at(get, concat("/barnabas/v1/clusters", self.substr(self.rfind('/')), "/findings", query));
+      if (!found) return unexpected(found.error());
+      add_cluster(report, *found);
+    }
+    return report;
+  } catch (const std::exception&) {
+    return unexpected(std::string("This is not the HTTP endpoint of Barnabas."));
+  }
+}
+
+}  // namespace barnabas::admin::doctor

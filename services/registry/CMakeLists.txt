@@ -1,0 +1,2 @@
+barnabas_folder(NAME services_registry NEEDS services client_registry serde)
+barnabas_fuzzers(services_registry)

@@ -1,0 +1,356 @@
+// The routes that receive a schema: they register it, look it up or test it.
+#include <algorithm>
+
+#include "common/base64.h"
+#include "common/joined.h"
+#include "services/registry/routes/call.h"
+
+namespace barnabas::registry {
+namespace {
+
+using serde::Style;
+
+constexpr const char* kVersionProperty = "confluent:version";
+constexpr const char* kReservedProperty = "confluent:reserved";
+constexpr const char* kDefaults[] = {"defaultMetadata", "overrideMetadata", "defaultRuleSet",
+                                     "overrideRuleSet"};
+
+// The schema of a request.
+struct Offer {
+  std::string subject;
+  Value settings;
+  Content content = {};  // with the text as it would be stored
+  serde::SchemaPtr schema = {};
+  Style style = Style::kStored;
+  std::optional<std::int32_t> id = {};
+  std::optional<std::int32_t> version = {};
+  bool wants_latest = false;  // the request has the version -1
+  bool is_numbered = false;   // as a new version, it gets kVersionProperty
+};
+
+Value without_number(Value metadata) {
+  if (property_of(metadata, kVersionProperty) == nullptr) return metadata;
+  metadata["properties"].erase(kVersionProperty);
+  if (metadata["properties"].empty()) metadata.erase("properties");
+  return metadata.empty() ? Value() : metadata;
+}
+
+// Replaces the version -1, and refuses references that a new schema may not have.
+Outcome<void> settle_references(const Call& call, Offer& offer, bool is_new) {
+  for (serde::Reference& reference : offer.content.source.references) {
+    const std::string subject = serde::in_context(serde::context_of(offer.subject), reference.subject);
+    if (!call.sees(subject))
+      return failure(Code::kForbidden, "The ACLs do not let ", call.request.user, " see the subject '",
+                     subject, "'.");
+    const Versions& versions = call.state.versions(subject);
+    if (reference.version == serde::kLatestVersion && newest(versions) != nullptr)
+      reference.version = newest(versions)->first;
+    if (is_new && versions.contains(reference.version) && versions.at(reference.version).is_deleted)
+      return failure(Code::kInvalidSchema, "Invalid schema. The reference '", reference.name,
+                     "' names a deleted version.");
+  }
+  if (offer.style == Style::kNormalized) std::ranges::sort(offer.content.source.references);
+  return {};
+}
+
+// Parses the schema as leniently as a stored one, since it may be one.
+Outcome<Offer> read_offer(Call& call, const Outcome<std::string>& subject) {
+  if (!subject) return unexpected(subject.error());
+  const auto body = call.body();
+  if (!body) return unexpected(body.error());
+  for (const std::string_view name : {"schemaTagsToAdd", "schemaTagsToRemove", "propagateSchemaTags"}) {
+    if (const Value& given = member_or_null(*body, name); !given.empty() && given != false)
+      return failure(Code::kInvalidSchema, "'", name, "' is not supported. Write the tags into the schema.");
+  }
+  auto content = read_content(*body);
+  if (!content) return unexpected(std::move(content.error()));
+  call.wants_serialized = content->source.format == serde::Format::kProtobuf &&
+                          base64_decode(content->source.text, Base64::kStandard);
+  Offer offer{*subject, call.settings(*subject), std::move(*content)};
+  offer.id = json::integer_in(member_or_null(*body, "id"), 1, INT32_MAX);
+  offer.version = json::integer_in(member_or_null(*body, "version"), 1, INT32_MAX);
+  offer.wants_latest = member_or_null(*body, "version") == serde::kLatestVersion;
+  offer.is_numbered = offer.version || offer.wants_latest;
+  if (call.flag("normalize") || member_or_null(offer.settings, "normalize") == true)
+    offer.style = Style::kNormalized;
+  // A request may change only the metadata or the rules.
+  const Numbered* last = newest(call.state.versions(offer.subject));
+  if (last != nullptr && offer.content.source.text.empty() &&
+      !(offer.content.metadata.is_null() && offer.content.rule_set.is_null()))
+    offer.content.source = last->second.entry->content.source;
+  if (auto settled = settle_references(call, offer, false); !settled) return unexpected(settled.error());
+  auto schema = call.parse(offer.content.source, offer.subject);
+  if (!schema) return unexpected(std::move(schema.error()));
+  offer.schema = std::move(*schema);
+  offer.content.source.text = offer.schema->text(offer.style);
+  return offer;
+}
+
+Outcome<void> check_as_new(const Call& call, Offer& offer) {
+  if (auto settled = settle_references(call, offer, true); !settled) return settled;
+  const bool is_strict = member_or_null(offer.settings, "validateNewSchemas") != false;
+  // Also shows that the text can be read as it will be stored.
+  const auto schema = call.parse(offer.content.source, offer.subject,
+                                 is_strict ? serde::Origin::kNew : serde::Origin::kStored);
+  if (!schema) return unexpected(schema.error());
+  return {};
+}
+
+// Takes metadata and rules from the latest version and from the settings. Returns whether they changed.
+bool inherit(const Call& call, Offer& offer) {
+  const Numbered* last = newest(call.state.versions(offer.subject));
+  const auto combined = [&](Value Content::* part, std::string_view name, auto read, auto merge) {
+    const Value& own = offer.content.*part;
+    const auto setting = [&](std::string_view kind) {
+      return read(member_or_null(offer.settings, concat(kind, name))).value_or(Value());
+    };
+    Value middle = own;
+    if (own.is_null() && last != nullptr) {
+      const Value& before = last->second.entry->content.*part;
+      offer.is_numbered |= property_of(before, kVersionProperty) != nullptr;
+      middle = without_number(before);
+    }
+    Value all = merge(merge(setting("default"), middle), setting("override"));
+    return std::exchange(offer.content.*part, all) != all;
+  };
+  const bool has_metadata = combined(&Content::metadata, "Metadata", read_metadata, merged_metadata);
+  return combined(&Content::rule_set, "RuleSet", read_rule_set, merged_rule_set) || has_metadata;
+}
+
+// Another registry may have printed the stored text. Java's generated classes send Avro without references.
+bool prints_alike(const Call& call, const Offer& offer, const serde::Source& stored) {
+  const serde::Source& own = offer.content.source;
+  const bool is_written_out =
+      own.format == serde::Format::kAvro && own.references.empty() && !stored.references.empty();
+  if (!is_written_out && !std::ranges::is_permutation(own.references, stored.references)) return false;
+  const auto schema = call.parse(stored, offer.subject);
+  if (!schema) return false;
+  return is_written_out ? (*schema)->text(Style::kResolved) == offer.schema->text()
+                        : (*schema)->text(offer.style) == own.text;
+}
+
+// Unless `is_exact`, kVersionProperty counts only if the offer has it.
+bool has_same_extras(const Content& own, const Content& stored, bool is_exact) {
+  return (own.metadata == stored.metadata ||
+          (!is_exact && own.metadata == without_number(stored.metadata))) &&
+         (own.rule_set == stored.rule_set || (own.rule_set.empty() && stored.rule_set.empty()));
+}
+
+// The newest version that is the offered schema; null if there is none.
+const Numbered* find_same(const Call& call, const Offer& offer, Shown shown) {
+  const Versions& versions = call.state.versions(offer.subject);
+  const Numbered* last = newest(versions);
+  for (const bool parses : {false, true}) {
+    for (auto one = versions.rbegin(); one != versions.rend(); ++one) {
+      const Content& stored = one->second.entry->content;
+      if (!is_shown(one->second, shown) || offer.version.value_or(one->first) != one->first ||
+          stored.source.format != offer.content.source.format || (offer.wants_latest && &*one != last) ||
+          !has_same_extras(offer.content, stored, !parses))
+        continue;
+      if (parses ? prints_alike(call, offer, stored.source) : stored.source == offer.content.source)
+        return &*one;
+    }
+  }
+  return nullptr;
+}
+
+bool is_in_same_group(const Offer& offer, const Numbered& version) {
+  const std::string* group = json::text_member(offer.settings, "compatibilityGroup");
+  const auto group_of = [group](const Content& content) {
+    const std::string* value = group != nullptr ? property_of(content.metadata, *group) : nullptr;
+    return value != nullptr ? std::optional(*value) : std::nullopt;
+  };
+  return group_of(version.second.entry->content) == group_of(offer.content);
+}
+
+// The live versions that the level and the compatibility group select, the newest first.
+std::vector<const Numbered*> versions_to_compare(const Call& call, const Offer& offer) {
+  const bool is_transitive =
+      json::text_member(offer.settings, "compatibilityLevel")->ends_with("_TRANSITIVE");
+  const Versions& versions = call.state.versions(offer.subject);
+  std::vector<const Numbered*> chosen;
+  for (auto one = versions.rbegin(); one != versions.rend() && (is_transitive || chosen.empty()); ++one) {
+    if (!one->second.is_deleted && is_in_same_group(offer, *one)) chosen.push_back(&*one);
+  }
+  return chosen;
+}
+
+std::set<std::string> reserved_fields(const Content& content) {
+  const std::string* list = property_of(content.metadata, kReservedProperty);
+  std::set<std::string> names;
+  for (const std::string& name : split(list != nullptr ? *list : "", ',')) names.emplace(trim(name));
+  names.erase("");
+  return names;
+}
+
+// With validateFields, the schema must not use a reserved name, nor release one of the latest version.
+std::vector<std::string> reservation_problems(const Call& call, const Offer& offer) {
+  const Value& setting = member_or_null(offer.settings, "validateFields");
+  if (setting.is_null() ? !call.options.validates_fields : setting != true) return {};
+  const std::set<std::string> reserved = reserved_fields(offer.content);
+  std::vector<std::string> problems;
+  for (const std::string& name : offer.schema->field_names())
+    if (reserved.contains(name))
+      problems.push_back(concat("The field '", name, "' is in ", kReservedProperty, "."));
+  if (const Numbered* last = newest(call.state.versions(offer.subject))) {
+    for (const std::string& name : reserved_fields(last->second.entry->content))
+      if (!reserved.contains(name))
+        problems.push_back(concat("'", name, "' must stay in ", kReservedProperty, "."));
+  }
+  problems.resize(std::min(problems.size(), serde::kMostProblems));
+  return problems;
+}
+
+// The problems with reserved fields, or with the first of the versions that has any.
+std::vector<std::string> problems_with(const Call& call, const Offer& offer,
+                                       const std::vector<const Numbered*>& versions) {
+  const std::string& level = *json::text_member(offer.settings, "compatibilityLevel");
+  const auto policy = member_or_null(offer.settings, "compatibilityPolicy") == "LENIENT"
+                          ? serde::Policy::kLenient
+                          : serde::Policy::kStrict;
+  std::vector<std::string> problems = reservation_problems(call, offer);
+  for (std::size_t at = 0; level != "NONE" && at < versions.size() && problems.empty(); ++at) {
+    const auto& [number, version] = *versions[at];
+    const auto old = call.parse(version.entry->content.source, offer.subject);
+    if (!old) return {concat("Version ", number, " cannot be compared. ", old.error().message)};
+    const auto add = [&](const serde::Schema& reader, const serde::Schema& writer, const std::string& roles) {
+      for (const std::string& problem : reader.problems_reading(writer, policy))
+        problems.push_back(concat(problem, " (", roles, ")"));
+    };
+    if (!level.starts_with("FORWARD"))
+      add(*offer.schema, **old, concat("writer: version ", number, ", reader: the new schema"));
+    if (!level.starts_with("BACKWARD"))
+      add(**old, *offer.schema, concat("writer: the new schema, reader: version ", number));
+  }
+  return problems;
+}
+
+Outcome<std::int32_t> choose_id(const Call& call, const Offer& offer) {
+  const std::string_view name = serde::context_of(offer.subject);
+  const Context& context = call.state.context(name);
+  if (offer.id) {
+    const auto used = context.entries.find(*offer.id);
+    if (used == context.entries.end() || used->second.content == offer.content) return *offer.id;
+    return failure(Code::kNotPermitted, "The id ", *offer.id, " belongs to another schema.");
+  }
+  for (const auto& [other, id] : call.state.ids_of(guid_of(offer.content))) {
+    if (other == name && context.entries.at(id).content == offer.content) return id;
+  }
+  if (context.highest_id == INT32_MAX) return failure(Code::kNotPermitted, "The highest id is in use.");
+  return context.highest_id + 1;
+}
+
+Outcome<std::int32_t> choose_version(const Call& call, const Offer& offer, bool imports) {
+  const Versions& versions = call.state.versions(offer.subject);
+  if (imports && offer.version) {
+    if (!versions.contains(*offer.version) || versions.at(*offer.version).is_deleted) return *offer.version;
+    return failure(Code::kNotPermitted, "Version ", *offer.version, " of '", offer.subject,
+                   "' has another schema.");
+  }
+  const std::int32_t last = versions.empty() ? 0 : versions.rbegin()->first;
+  if (last == INT32_MAX) return failure(Code::kNotPermitted, "The highest version is in use.");
+  if (offer.version.value_or(last + 1) != last + 1)
+    return failure(Code::kInvalidSchema, "The next version of '", offer.subject, "' is ", last + 1, ", not ",
+                   *offer.version, ".");
+  return last + 1;
+}
+
+Reply registered(const Call& call, const Offer& offer, std::int32_t number, std::int32_t id,
+                 const Entry& entry, Records records = {}) {
+  Value object = {{"id", id}, {"version", number}};
+  call.describe(entry, offer.subject, object);
+  return reply(object, std::move(records));
+}
+
+Outcome<Reply> add_version(const Call& call, Offer& offer, bool imports) {
+  const auto number = choose_version(call, offer, imports);
+  if (!number) return unexpected(number.error());
+  if (!imports && (offer.is_numbered || property_of(offer.content.metadata, kVersionProperty) != nullptr))
+    offer.content.metadata =
+        merged_metadata(offer.content.metadata, {{"properties", {{kVersionProperty, concat(*number)}}}});
+  const auto id = choose_id(call, offer);
+  if (!id) return unexpected(id.error());
+  Records records;
+  const std::string_view context = serde::context_of(offer.subject);
+  if (context != "." && !call.state.context(context).is_listed)
+    records.push_back(State::context_record(context));
+  records.push_back(State::version_record(offer.subject, *number, *id, offer.content, false));
+  // The new version replaces the deleted ones with its id, unless schemas refer to them.
+  std::set<std::int32_t> replaced;
+  for (const auto& [other, version] : call.state.versions(offer.subject)) {
+    if (version.is_deleted && version.id == *id && other < *number) replaced.insert(other);
+  }
+  if (!replaced.empty()) {
+    for (const Referrer& referrer : referrers_of(call.state, offer.subject)) replaced.erase(referrer.target);
+  }
+  for (const std::int32_t other : replaced)
+    call.state.add_removal(State::version_record(offer.subject, other, *id, {}, true), records);
+  return registered(call, offer, *number, *id, {offer.content, guid_of(offer.content)}, std::move(records));
+}
+
+}  // namespace
+
+Outcome<Reply> register_schema(Call& call) {
+  auto offer = read_offer(call, call.subject(Operation::kWrite));
+  if (!offer) return unexpected(std::move(offer.error()));
+  const bool imports = call.mode(offer->subject) == "IMPORT";
+  // New defaults for metadata or rules make a new version of a known schema.
+  const bool has_defaults = !imports && std::ranges::any_of(kDefaults, [&](const char* name) {
+    return offer->settings.contains(name);
+  });
+  const Numbered* same = has_defaults ? nullptr : find_same(call, *offer, Shown::kLive);
+  if (same == nullptr && !imports && (inherit(call, *offer) || has_defaults))
+    same = find_same(call, *offer, Shown::kLive);
+  if (same != nullptr && offer->id.value_or(same->second.id) == same->second.id)
+    return registered(call, *offer, same->first, same->second.id, *same->second.entry);
+  if (auto writable = call.check_writable(offer->subject); !writable) return unexpected(writable.error());
+  if (imports != offer->id.has_value())
+    return failure(Code::kNotPermitted, "'", offer->subject,
+                   imports ? "' is in import mode, so the request needs an id."
+                           : "' is not in import mode, so the request cannot choose an id.");
+  if (imports) return add_version(call, *offer, true);
+  if (auto valid = check_as_new(call, *offer); !valid) return unexpected(std::move(valid.error()));
+  if (const auto problems = problems_with(call, *offer, versions_to_compare(call, *offer)); !problems.empty())
+    return failure(Code::kIncompatible, "The schema is incompatible with an earlier schema of the subject '",
+                   offer->subject, "', whose level is ",
+                   *json::text_member(offer->settings, "compatibilityLevel"), ". ", joined(problems, " "));
+  return add_version(call, *offer, false);
+}
+
+Outcome<Reply> look_up_schema(Call& call) {
+  const auto subject = call.subject_to_read();
+  if (subject && newest(call.state.versions(*subject), call.shown()) == nullptr) return no_subject(*subject);
+  auto offer = read_offer(call, subject);
+  if (!offer) return unexpected(std::move(offer.error()));
+  offer->version.reset();
+  offer->wants_latest = false;
+  const Numbered* same = find_same(call, *offer, call.shown());
+  if (same == nullptr && inherit(call, *offer)) same = find_same(call, *offer, call.shown());
+  if (same == nullptr) return failure(Code::kNoSchema, "Schema not found in the subject '", *subject, "'.");
+  return reply(call.described(*subject, *same));
+}
+
+Outcome<Reply> test_compatibility(Call& call) {
+  auto offer = read_offer(call, call.subject(Operation::kDescribe));
+  if (const auto valid = offer ? check_as_new(call, *offer) : unexpected(offer.error()); !valid) {
+    if (valid.error().code != Code::kInvalidSchema || !call.flag("verbose")) return unexpected(valid.error());
+    return reply({{"is_compatible", false}, {"messages", Value::array({valid.error().message})}});
+  }
+  inherit(call, *offer);
+  std::vector<const Numbered*> versions;
+  if (!call.request.parameters.contains("version")) {
+    versions = versions_to_compare(call, *offer);
+  } else if (const auto named = call.version(offer->subject, Shown::kLive)) {
+    if (is_in_same_group(*offer, **named)) versions = {*named};
+  } else if (named.error().code != Code::kNoSubject) {
+    return unexpected(named.error());
+  } else if (parse_number<std::uint32_t>(call.request.parameter("version"))) {
+    return failure(Code::kNoVersion, "The subject '", offer->subject, "' has no versions.");
+  }
+  const std::vector<std::string> problems = problems_with(call, *offer, versions);
+  Value verdict = {{"is_compatible", problems.empty()}};
+  if (call.flag("verbose")) verdict["messages"] = problems;
+  return reply(verdict);
+}
+
+}  // namespace barnabas::registry

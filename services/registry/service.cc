@@ -1,0 +1,136 @@
+#include "services/registry/service.h"
+
+#include <future>
+
+#include "common/letter_case.h"
+#include "services/registry/store.h"
+
+namespace barnabas::registry {
+namespace {
+
+constexpr std::chrono::seconds kTimeForChange(10);
+constexpr std::chrono::seconds kTimeForCatchingUp(3);  // then a route gets what this instance has, if it may
+
+// Whether a state that lacks the latest changes may answer, if it has the schema.
+bool may_be_late(const Route& route, const admin::Request& request) {
+  if (route.kind != Route::Kind::kByVersion) return route.kind == Route::Kind::kById;
+  return !request.parameters.contains("version") || parse_number<std::uint32_t>(request.parameter("version"));
+}
+
+// The type that the header Accept prefers.
+std::string media_type_for(const std::string& accept) {
+  std::string best = "application/vnd.schemaregistry.v1+json";
+  double best_weight = 0;
+  for (const std::string& item : split(lower_case(accept), ',')) {
+    const std::string type(trim(item.substr(0, item.find(';'))));
+    const std::size_t given = item.find("q=");
+    const double weight =
+        given == std::string::npos ? 1 : parse_number<double>(trim(item.substr(given + 2))).value_or(0);
+    const bool is_ours = type == "application/json" || type == "application/vnd.schemaregistry+json" ||
+                         type == "application/vnd.schemaregistry.v1+json";
+    if (is_ours && weight > best_weight) std::tie(best, best_weight) = std::pair(type, weight);
+  }
+  return best;
+}
+
+admin::Response response_for(const admin::Request& request, Outcome<Reply> reply) {
+  admin::Response response =
+      reply ? admin::Response{.status = reply->body.empty() ? 204 : 200, .body = std::move(reply->body)}
+            : admin::error_response(reply.error().status(), static_cast<int>(reply.error().code),
+                                    reply.error().message);
+  response.content_type = media_type_for(request.accept);
+  return response;
+}
+
+}  // namespace
+
+Service::Service(client::Sender& sender, Options options)
+    : options_(std::move(options)), store_(std::make_unique<Store>(sender, options_)) {
+  const auto add = [this](std::string_view method, std::string_view path, admin::Handler handler) {
+    router_.add({.method = method,
+                 .path = path,
+                 .operation_id = {},
+                 .summary = {},
+                 .handler = std::move(handler),
+                 .checks_itself = true});
+  };
+  for (const Route& route : all_routes()) {
+    const auto handler = std::bind_front(&Service::serve, this, std::cref(route));
+    add(route.method, route.path, handler);
+    add(route.method, paths_.emplace_back(concat("/contexts/{context}", route.path)), handler);
+  }
+  add("GET", "/livez",
+      [](admin::RequestPtr, admin::Responder responder) { responder.send({.body = R"({"alive":true})"}); });
+  add("GET", "/readyz", [this](admin::RequestPtr, admin::Responder responder) {
+    const std::string why = store_->trouble();
+    const bool is_ready = why.empty() && store_->is_loaded();
+    responder.send(
+        {.status = is_ready ? 200 : 503, .body = json::print({{"ready", is_ready}, {"reason", why}})});
+  });
+}
+
+Service::~Service() {
+  stop();
+}
+
+void Service::stop() {
+  store_->stop();
+  queries_.stop();
+  waiting_.stop();
+}
+
+bool Service::wait_until_ready(std::chrono::milliseconds time) {
+  return store_->is_loaded() || store_->catch_up(std::chrono::steady_clock::now() + time) ||
+         store_->is_loaded();
+}
+
+void Service::serve(const Route& route, admin::RequestPtr request, admin::Responder responder) {
+  const auto decide = [this, &route, request](const State& state, std::string_view cluster_id) {
+    return answer(route, *request, state, options_, cluster_id);
+  };
+  // Another format means parsing, which must not delay the server's thread.
+  if (route.kind == Route::Kind::kById && !request->query_value("format")) {
+    if (auto reply = store_->read(decide)) return responder.send(response_for(*request, std::move(reply)));
+  }
+  const bool changes = route.kind == Route::Kind::kChange;
+  const bool accepts_late = may_be_late(route, *request) && store_->is_loaded();
+  const bool waits = changes || (!accepts_late && !store_->trouble().empty());
+  (waits ? waiting_ : queries_)
+      .run([this, decide, changes, accepts_late, request = std::move(request),
+            responder = std::move(responder), began = std::chrono::steady_clock::now()]() mutable {
+        const auto send = [&](Outcome<Reply> reply) {
+          responder.send(response_for(*request, std::move(reply)));
+        };
+        if (changes) return send(store_->change(decide, began + kTimeForChange));
+        if (accepts_late) {
+          const bool is_current = store_->trouble().empty() && store_->catch_up(began + kTimeForCatchingUp);
+          Outcome<Reply> reply = store_->read(decide);
+          // Another instance may have written what is missing here.
+          if (is_current || reply || reply.error().status() != 404) return send(std::move(reply));
+        }
+        if ((!accepts_late || store_->trouble().empty()) && store_->catch_up(began + kTimeForChange))
+          return send(store_->read(decide));
+        send(failure(Code::kTimedOut, trim("The schemas may be incomplete. " + store_->trouble())));
+      });
+}
+
+client::RegistryTransport Service::transport() const {
+  return [this](const std::string& method, const std::string& target,
+                const std::string& body) -> Result<http::Response, std::string> {
+    const std::size_t question = std::min(target.find('?'), target.size());
+    auto match = router_.match(method, target.substr(0, question));
+    auto query = admin::parse_query(target.substr(std::min(question + 1, target.size())));
+    if (match.route == nullptr || match.broken_path || !query) return http::Response{404, {}};
+    std::promise<http::Response> promise;
+    auto response = promise.get_future();
+    match.route->handler(
+        std::make_shared<admin::Request>(admin::Request{
+            method, target.substr(0, question), std::move(match.parameters), std::move(*query), body}),
+        admin::Responder([promise = std::move(promise)](admin::Response answer) mutable {
+          promise.set_value({answer.status, std::move(answer.body)});
+        }));
+    return response.get();
+  };
+}
+
+}  // namespace barnabas::registry

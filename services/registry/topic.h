@@ -1,0 +1,55 @@
+// The Kafka requests for the topic of a registry.
+#pragma once
+
+#include <chrono>
+#include <string>
+
+#include "client/sender.h"
+#include "common/bytes.h"
+#include "common/uuid.h"
+#include "services/registry/options.h"
+
+namespace barnabas::registry {
+
+// Where the topic's one partition is.
+struct Place {
+  std::int32_t leader = -1;
+  Uuid topic_id = {};  // zero before Kafka 2.8
+  std::string cluster_id = {};
+  std::int32_t leader_epoch = -1;
+};
+
+struct Fetched {
+  Buffer batches;
+  std::int64_t end = 0;  // the high watermark
+};
+
+// Any thread. Each call blocks for up to kAttemptTime for each of its requests.
+class Topic {
+ public:
+  static constexpr std::chrono::seconds kAttemptTime{5};
+
+  // Both outlive the object.
+  Topic(client::Sender& sender, const Options& options) : sender_(sender), options_(options) {}
+
+  // Creates the topic if it is missing. A topic that would lose schemas gives kInvalidConfig.
+  Result<Place, client::Error> find() const;
+  // Does not wait for records: a fetch that waits would delay all other requests on its connection.
+  Result<Fetched, client::Error> fetch(const Place& place, std::int64_t offset) const;
+  Result<std::int64_t, client::Error> first_offset(const Place& place) const;
+  // With acks=all.
+  Result<void, client::Error> append(const Place& place, const SharedBytes& batch) const;
+
+ private:
+  template <class Response, class Request>
+  Result<Response, client::Error> ask(client::Target target, Request request,
+                                      std::int16_t max_version = INT16_MAX) const;
+  Result<void, client::Error> create(std::size_t brokers) const;
+  Result<void, client::Error> check_policy() const;
+
+  client::Sender& sender_;
+  const Options& options_;
+  const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
+};
+
+}  // namespace barnabas::registry

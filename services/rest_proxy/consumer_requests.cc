@@ -1,0 +1,333 @@
+#include "services/rest_proxy/consumer_requests.h"
+
+#include <re2/re2.h>
+
+#include <algorithm>
+
+#include "common/letter_case.h"
+#include "common/text.h"
+#include "services/admin/cluster/requester.h"
+
+namespace barnabas::admin::rest {
+namespace {
+
+using security::Operation;
+using security::ResourceType;
+
+constexpr std::size_t kListedMax = 10'000;  // topics or partitions in a body
+constexpr std::size_t kTopicBytesMax = 249, kPatternBytesMax = 1'000;
+constexpr std::int64_t kLongestPollMs = 30'000;
+constexpr std::int64_t kPolledBytesMax = 8 << 20;
+constexpr std::size_t kConvertedBytesMax = 32 << 20;
+
+void refuse(ConsumerCall& call, std::unexpected<Response> why) {
+  call.responder.send(std::move(why.error()));
+}
+
+std::unexpected<Response> refusal_of(const client::Error& error) {
+  using protocol::ErrorCode;
+  const BackendError known = cluster::backend_error_of(error);
+  if (error.code == ErrorCode::kRebalanceInProgress) return refusal(Code::kRetriable, known.message);
+  if (known.kind == BackendError::Kind::kBadRequest) return refusal(Code::kWrongState, known.message);
+  return refusal(known);
+}
+
+// A callback of the instance that sends the error, or continues with the call.
+template <class Then>
+Instance::Next<void> and_then(ConsumerCall call, Then then) {
+  return [own = std::move(call), next = std::move(then)](const Result<void, client::Error>& done) mutable {
+    if (!done) return refuse(own, refusal_of(done.error()));
+    next(std::move(own));
+  };
+}
+
+void send_nothing(ConsumerCall call) {
+  call.responder.send({.status = 204});
+}
+
+Checked<void> check_topic(const ConsumerCall& call, const std::string& topic, Operation operation) {
+  if (topic.empty() || topic.size() > kTopicBytesMax)
+    return invalid(concat("The name of a topic has 1 to ", kTopicBytesMax, " bytes."));
+  return call.rights.require(operation, ResourceType::kTopic, topic);
+}
+
+Checked<const Json*> list_in(const ConsumerCall& call, std::string_view name) {
+  const Json* list = JsonFields(call.body).array(name);
+  if (list == nullptr || list->size() > kListedMax)
+    return invalid(concat("'", name, "' must be a list of at most ", kListedMax, " items."));
+  return list;
+}
+
+// The list "offsets", or "partitions", whose items have no offset.
+Checked<client::CommittedOffsets> partitions_in(const ConsumerCall& call, std::string_view name,
+                                                Operation operation = Operation::kRead) {
+  const auto list = list_in(call, name);
+  if (!list) return unexpected(list.error());
+  client::CommittedOffsets found;
+  for (const Json& item : **list) {
+    if (auto known = check_fields(item, "topic, partition, offset, metadata"); !known)
+      return unexpected(std::move(known.error()));
+    JsonFields fields(item);
+    const std::string topic = fields.required_text("topic");
+    const auto number = number_in(fields, "partition", 0, INT32_MAX);
+    const auto offset = name == "offsets" ? number_in(fields, "offset", -1, INT64_MAX - 1) : 0;
+    std::string metadata = fields.text("metadata").value_or("");
+    if (!number || !offset) fields.fail(concat("An item lacks '", number ? "offset" : "partition", "'."));
+    if (!fields.error().empty()) return invalid(fields.error());
+    if (auto allowed = check_topic(call, topic, operation); !allowed)
+      return unexpected(std::move(allowed.error()));
+    found[{topic, static_cast<std::int32_t>(*number)}] = {.offset = *offset, .metadata = std::move(metadata)};
+  }
+  return found;
+}
+
+Checked<client::Subscription> subscription_in(const ConsumerCall& call) {
+  JsonFields fields(call.body);
+  client::Subscription subscription;
+  if (const auto pattern = fields.text("topic_pattern"); pattern && !pattern->empty()) {
+    if (const Json* topics = fields.array("topics"); topics != nullptr && !topics->empty())
+      return refusal(Code::kWrongState, "A subscription has either 'topics' or 'topic_pattern'.");
+    if (pattern->size() > kPatternBytesMax)
+      return invalid(concat("'topic_pattern' has at most ", kPatternBytesMax, " bytes."));
+    const auto regex = std::make_shared<const RE2>(*pattern, RE2::Quiet);
+    if (!regex->ok()) return invalid(concat("'topic_pattern' is invalid: ", regex->error()));
+    subscription.matches = [regex, rights = call.rights](const std::string& topic) {
+      return RE2::FullMatch(topic, *regex) &&
+             rights.allows(Operation::kRead, ResourceType::kTopic, topic, security::Audit::kNone);
+    };
+    return subscription;
+  }
+  const auto topics = list_in(call, "topics");
+  if (!topics) return unexpected(topics.error());
+  for (const Json& item : **topics) {
+    const std::string topic = item.is_string() ? item.get<std::string>() : "";
+    if (auto allowed = check_topic(call, topic, Operation::kRead); !allowed)
+      return unexpected(std::move(allowed.error()));
+    subscription.topics.insert(topic);
+  }
+  return subscription;
+}
+
+void unsubscribe(ConsumerCall call) {
+  Instance& instance = call.instance;
+  instance.unsubscribe([own = std::move(call)]() mutable { send_nothing(std::move(own)); });
+}
+
+void subscribe(ConsumerCall call) {
+  Instance& instance = call.instance;
+  auto subscription = subscription_in(call);
+  if (!subscription) return call.responder.send(std::move(subscription.error()));
+  if (!instance.is_subscribed() && !instance.positions().empty())
+    return refuse(call, refusal(Code::kWrongState,
+                                "The consumer has assigned partitions. Delete its subscription first."));
+  if (subscription->topics.empty() && !subscription->matches) return unsubscribe(std::move(call));
+  std::string pattern = JsonFields(call.body).text("topic_pattern").value_or("");
+  instance.subscribe(std::move(*subscription), std::move(pattern), and_then(std::move(call), send_nothing));
+}
+
+void get_subscription(ConsumerCall call) {
+  call.responder.send(answer_with(*call.request, {{"topics", call.instance.topics()}}));
+}
+
+void assign(ConsumerCall call) {
+  Instance& instance = call.instance;
+  const auto listed = partitions_in(call, "partitions");
+  if (!listed) return call.responder.send(listed.error());
+  if (instance.is_subscribed())
+    return refuse(call, refusal(Code::kWrongState, "The consumer has a subscription. Delete it first."));
+  std::vector<TopicPartition> partitions;
+  for (const auto& [partition, unused] : *listed) partitions.push_back(partition);
+  instance.assign(std::move(partitions), and_then(std::move(call), send_nothing));
+}
+
+// Continues when no rebalance is under way.
+template <Serve kServe>
+void settled(ConsumerCall call) {
+  Instance& instance = call.instance;
+  instance.when_settled(and_then(std::move(call), kServe));
+}
+
+void get_assignments(ConsumerCall call) {
+  Json list = Json::array();
+  for (const auto& [partition, offset] : call.instance.positions())
+    list.push_back({{"topic", partition.topic}, {"partition", partition.partition}});
+  call.responder.send(answer_with(*call.request, {{"partitions", std::move(list)}}));
+}
+
+void commit(ConsumerCall call) {
+  Instance& instance = call.instance;
+  std::optional<client::CommittedOffsets> offsets;
+  if (const Json* given = JsonFields(call.body).any("offsets"); given != nullptr && !given->is_null()) {
+    auto listed = partitions_in(call, "offsets");
+    if (!listed) return call.responder.send(std::move(listed.error()));
+    for (auto& [partition, one] : *listed) ++one.offset;  // the body names the last record that was handled
+    offsets = std::move(*listed);
+  }
+  instance.commit(std::move(offsets), and_then(std::move(call), [](ConsumerCall done) {
+                    done.responder.send(answer_with(*done.request, Json::array()));
+                  }));
+}
+
+// Without a body: of the consumer's partitions.
+void get_committed(ConsumerCall call) {
+  Instance& instance = call.instance;
+  Checked<client::CommittedOffsets> wanted;
+  if (!call.body.empty()) wanted = partitions_in(call, "partitions", Operation::kDescribe);
+  if (!wanted) return call.responder.send(std::move(wanted.error()));
+  if (call.body.empty())
+    for (const auto& [partition, offset] : instance.positions()) (*wanted)[partition];
+  instance.committed([own = std::move(call), asked = std::move(*wanted)](
+                         const Result<client::CommittedOffsets, client::Error>& stored) mutable {
+    if (!stored) return refuse(own, refusal_of(stored.error()));
+    Json list = Json::array();
+    for (const auto& [partition, one] : *stored)
+      if (asked.contains(partition))
+        list.push_back({{"topic", partition.topic},
+                        {"partition", partition.partition},
+                        {"offset", one.offset},
+                        {"metadata", one.metadata}});
+    own.responder.send(answer_with(*own.request, {{"offsets", std::move(list)}}));
+  });
+}
+
+// `kEnd` is kEarliest or kLatest; 0 if the body has offsets.
+template <std::int64_t kEnd>
+void seek(ConsumerCall call) {
+  Instance& instance = call.instance;
+  if (const Json* times = JsonFields(call.body).any("timestamps"); times != nullptr && !times->empty())
+    return refuse(call, invalid("'timestamps' is not supported. Give 'offsets'."));
+  const auto listed = partitions_in(call, kEnd == 0 ? "offsets" : "partitions");
+  if (!listed) return call.responder.send(listed.error());
+  client::Positions wanted;
+  for (const auto& [partition, one] : *listed) {
+    if (one.offset < 0) return refuse(call, invalid("An offset must not be negative."));
+    if (!instance.positions().contains(partition))
+      return refuse(
+          call, refusal(Code::kWrongState, concat("The consumer does not have partition ", partition, ".")));
+    wanted[partition] = kEnd == 0 ? one.offset : kEnd;
+  }
+  if (kEnd != 0 && wanted.empty())  // all, as in Kafka's consumer
+    for (const auto& [partition, offset] : instance.positions()) wanted[partition] = kEnd;
+  instance.seek(wanted, [own = std::move(call)]() mutable { send_nothing(std::move(own)); });
+}
+
+// Makes the answer to a poll, on a thread that may block.
+struct Conversion {
+  const Parts& parts;
+  Format format;
+  UserRights rights;
+
+  Checked<std::string> text_of(const ConsumedRecord& record) const {
+    std::string text = concat(R"({"topic":)", to_text(record.partition.topic));
+    for (const auto& [name, part] : {std::pair("key", &record.key), std::pair("value", &record.value)}) {
+      const auto json = !part->bytes ? Checked<std::string>("null")
+                                     : decode(parts, format, *part->bytes, part->schema_header,
+                                              concat(record.partition.topic, "-", name));
+      if (!json)
+        return unexpected(in_context(concat("The ", name, " at offset ", record.offset, " of ",
+                                            record.partition, " cannot be read; POST positions skips it. "),
+                                     json.error()));
+      text += concat(",\"", name, "\":", *json);
+    }
+    return text +=
+           concat(R"(,"partition":)", record.partition.partition, R"(,"offset":)", record.offset, "}");
+  }
+
+  // Ends before the first record that cannot be sent, and fails only if that is the first of all.
+  Response answer(const Instance::Records& records, client::Positions& unsent) const {
+    Response response{.body = "[", .content_type = media_type_of(format)};
+    std::size_t sent = 0;
+    for (; sent < records.size() && response.body.size() < kConvertedBytesMax; ++sent) {
+      const std::string& topic = records[sent].partition.topic;
+      Checked<void> allowed;
+      if (sent == 0 || topic != records[sent - 1].partition.topic)
+        allowed = rights.require(Operation::kRead, ResourceType::kTopic, topic);
+      const auto text = allowed ? text_of(records[sent]) : unexpected(allowed.error());
+      if (!text && sent == 0) response = text.error();
+      if (!text) break;
+      response.body += concat(sent == 0 ? "" : ",", *text);
+    }
+    if (response.status == 200) response.body += ']';
+    for (; sent < records.size(); ++sent) unsent.emplace(records[sent].partition, records[sent].offset);
+    return response;
+  }
+};
+
+void send_records(ConsumerCall call, Instance::Records records) {
+  const Consumer& consumer = call.consumer;
+  consumer.parts.backend.with_access([conversion = Conversion{consumer.parts, consumer.format, call.rights},
+                                      post = consumer.post, weak = call.instance.weak_from_this(),
+                                      all = std::move(records),
+                                      responder = std::move(call.responder)](const auto&) mutable {
+    client::Positions unsent;
+    Response response = conversion.answer(all, unsent);
+    post([weak, back = std::move(unsent)] {
+      if (const auto instance = weak.lock()) instance->delivered(back);
+    });
+    responder.send(std::move(response));
+  });
+}
+
+void poll(ConsumerCall call) {
+  const Request& request = *call.request;
+  Instance& instance = call.instance;
+  const std::string own_type = media_type_of(call.consumer.format);
+  if (format_in(request.accept) && !lower_case(request.accept).contains(own_type))
+    return refuse(call, refusal(Code::kWrongFormat, concat("This consumer returns ", own_type, ".")));
+  // A negative value stands for the default.
+  const auto number = [&](std::string_view name, std::int64_t usual, std::int64_t most) {
+    const std::string text = request.query_value(name).value_or("");
+    auto given = text.empty() ? -1 : parse_number<std::int64_t>(text);
+    if (given) given = std::min(*given < 0 ? usual : *given, most);
+    return given;
+  };
+  const auto timeout_ms = number("timeout", call.consumer.poll_timeout.count(), kLongestPollMs);
+  const auto bytes = number("max_bytes", kPolledBytesMax, kPolledBytesMax);
+  if (!timeout_ms || !bytes)
+    return call.responder.send(error_response(400, "'timeout' and 'max_bytes' must be numbers."));
+  if (!instance.is_subscribed() && instance.positions().empty())
+    return refuse(call,
+                  refusal(Code::kWrongState, "The consumer has neither a subscription nor partitions."));
+  const Instance::Time deadline = call.arrived + std::chrono::milliseconds(*timeout_ms);
+  instance.poll(deadline, static_cast<std::size_t>(*bytes),
+                [own = std::move(call)](Result<Instance::Records, client::Error> records) mutable {
+                  if (!records) return refuse(own, refusal_of(records.error()));
+                  send_records(std::move(own), std::move(*records));
+                });
+}
+
+constexpr ConsumerRoute kConsumerRoutes[] = {
+    {"POST", "/consumers/{group}/instances/{name}/subscription", subscribe, "topics, topic_pattern"},
+    {"GET", "/consumers/{group}/instances/{name}/subscription", get_subscription},
+    {"DELETE", "/consumers/{group}/instances/{name}/subscription", unsubscribe},
+    {"POST", "/consumers/{group}/instances/{name}/assignments", assign, "partitions"},
+    {"GET", "/consumers/{group}/instances/{name}/assignments", settled<get_assignments>},
+    {"GET", "/consumers/{group}/instances/{name}/records", poll},
+    {"POST", "/consumers/{group}/instances/{name}/offsets", settled<commit>, "offsets"},
+    {"GET", "/consumers/{group}/instances/{name}/offsets", get_committed, "partitions"},
+    {"POST", "/consumers/{group}/instances/{name}/positions", settled<seek<0>>, "offsets, timestamps"},
+    {"POST", "/consumers/{group}/instances/{name}/positions/beginning", settled<seek<client::kEarliest>>,
+     "partitions"},
+    {"POST", "/consumers/{group}/instances/{name}/positions/end", settled<seek<client::kLatest>>,
+     "partitions"},
+};
+
+}  // namespace
+
+std::span<const ConsumerRoute> consumer_routes() {
+  return kConsumerRoutes;
+}
+
+void serve_consumer(const ConsumerRoute& route, Consumer& consumer, const RequestPtr& request,
+                    Instance::Time arrived, Responder responder) {
+  const UserRights rights(consumer.parts, *request);
+  if (auto allowed = rights.require(Operation::kRead, ResourceType::kGroup, request->parameter("group"));
+      !allowed)
+    return responder.send(std::move(allowed.error()));
+  auto body = body_of(*request, route.fields);
+  if (!body) return responder.send(std::move(body.error()));
+  route.serve(
+      {consumer, *consumer.instance, request, arrived, rights, std::move(*body), std::move(responder)});
+}
+
+}  // namespace barnabas::admin::rest

@@ -1,0 +1,46 @@
+// The requests to one consumer. Include only in .cc files.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string_view>
+
+#include "services/rest_proxy/formats.h"
+#include "services/rest_proxy/instance.h"
+
+namespace barnabas::admin::rest {
+
+struct Consumer {
+  const Parts& parts;
+  client::Post post;
+  std::shared_ptr<Instance> instance;
+  Format format;
+  std::chrono::milliseconds poll_timeout;
+};
+
+// A request that has the consumer's turn. The consumer outlives it, as far as it runs on the consumer's
+// thread.
+struct ConsumerCall {
+  Consumer& consumer;
+  Instance& instance;
+  RequestPtr request;
+  Instance::Time arrived;
+  UserRights rights;
+  Json body;
+  Responder responder;
+};
+using Serve = void (*)(ConsumerCall);
+
+struct ConsumerRoute {
+  std::string_view method;
+  std::string_view path;
+  Serve serve;
+  std::string_view fields = {};  // of its body
+};
+std::span<const ConsumerRoute> consumer_routes();
+
+// Checks the user's right to the group and the body first. On the consumer's thread.
+void serve_consumer(const ConsumerRoute& route, Consumer& consumer, const RequestPtr& request,
+                    Instance::Time arrived, Responder responder);
+
+}  // namespace barnabas::admin::rest

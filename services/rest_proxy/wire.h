@@ -1,0 +1,68 @@
+// What the routes of version 2 have in common. Include only in .cc files.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "services/admin/cluster/rights.h"
+#include "services/admin/json.h"
+#include "services/rest_proxy/rest_proxy.h"
+
+namespace barnabas::admin::rest {
+
+// The values of error_code. The first three digits are the status.
+enum class Code : std::uint16_t {
+  kForbidden = 40301,
+  kNoTopic = 40401,
+  kNoPartition = 40402,
+  kNoInstance = 40403,
+  kWrongFormat = 40601,
+  kNameTaken = 40902,
+  kWrongState = 40903,
+  kNoKeySchema = 42201,
+  kNoValueSchema = 42202,
+  kConversion = 42203,
+  kConsumerSetting = 42204,
+  kInvalidSchema = 42205,
+  kFinal = 50002,  // of one record
+  kRetriable = 50003,
+};
+
+// A value, or the response that refuses the request.
+template <class T>
+using Checked = Result<T, Response>;
+std::unexpected<Response> refusal(Code code, std::string_view message);
+std::unexpected<Response> refusal(const BackendError& error);
+std::unexpected<Response> invalid(std::string_view message);  // 422
+
+// The same error with these words before its message.
+Response in_context(std::string_view words, const Response& error);
+
+Response answer_with(const Request& request, const Json& json);
+// Refuses a field that is not in `names`, which has commas: a misspelled "value" would make a tombstone.
+Checked<void> check_fields(const Json& object, std::string_view names);
+// An object with only these fields; an empty one if there is no body.
+Checked<Json> body_of(const Request& request, std::string_view names);
+// As JsonFields::integer(); the number may also be in a string.
+std::optional<std::int64_t> number_in(JsonFields& fields, std::string_view name, std::int64_t min,
+                                      std::int64_t max);
+
+// Errors get the media type of version 2, too. `path` is a literal.
+void add_route(Router& router, std::string_view method, std::string_view path, Handler handler);
+
+// What the user of a request may do. Any thread; cheap to copy.
+class UserRights {
+ public:
+  UserRights(const Parts& parts, const Request& request);
+
+  bool allows(security::Operation operation, security::ResourceType type, std::string_view name,
+              security::Audit audit = security::Audit::kAll) const;
+  Checked<void> require(security::Operation operation, security::ResourceType type,
+                        std::string_view name) const;
+
+ private:
+  std::optional<cluster::Rights> rights_;  // none: everything
+};
+
+}  // namespace barnabas::admin::rest
