@@ -81,6 +81,10 @@ class Style(unittest.TestCase):
             self.assertEqual(style_test.check_text("broker/tests/a.h", name + "\n"), [])
         self.assertEqual(style_test.check_text("broker/a.h", "MutexLock lock(m, std::adopt_lock);\n"), [])
 
+    def test_coroutines_are_refused(self):
+        for line in ["co_await next();", "co_yield 1;", "co_return;"]:
+            self.assertEqual(len(style_test.check_text("proxy/a.cc", line + "\n")), 1, line)
+
     def test_layers_and_large_folders_need_a_readme(self):
         large = {Path(f"storage/log/{i}.cc") for i in range(16)}
         self.assertEqual(len(style_test.untold_folders(large)), 1)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks of the sources: length of lines and files, words that mean "unfinished", locks, missing READMEs.
+"""Checks of the sources: length of lines and files, words that mean "unfinished", locks, coroutines, READMEs.
 
     style_test.py ROOT
 """
@@ -17,6 +17,7 @@ BANNED = re.compile(r"\b(" + "|".join(BANNED_WORDS[:3]) + r")\b|" + "|".join(BAN
 # clang does not check these types; those of common/mutex.h wrap them.
 UNCHECKED_LOCK = re.compile(
     r"\bstd::(\w*mutex|lock_guard|(scoped|unique|shared)_lock|condition_variable\w*)\b")
+COROUTINE = re.compile(r"\bco_(await|yield|return)\b")
 MAY_USE_UNCHECKED_LOCKS = {"compat-tests", "tests"}
 SOURCES = {".cc", ".h", ".cpp", ".py", ".sh", ".cmake", ".java", ".txt", ".yml"}
 LOOSE = ["dev", ".ci/run", "Dockerfile"]
@@ -43,6 +44,8 @@ def check_text(name, text):
             problems.append(f"{name}:{number}: finish it, or keep it out: {BANNED.search(line)[0]}")
         if checks_locks and UNCHECKED_LOCK.search(line):
             problems.append(f"{name}:{number}: {UNCHECKED_LOCK.search(line)[0]} instead of common/mutex.h")
+        if suffix in MAX_COLUMNS and COROUTINE.search(line):
+            problems.append(f"{name}:{number}: a coroutine, which g++ 12 miscompiles")
         if line != line.rstrip() or "\t" in line:
             problems.append(f"{name}:{number}: a tab, or a blank at the end")
     return problems
