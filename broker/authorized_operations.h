@@ -3,12 +3,8 @@
 #pragma once
 
 #include <cstdint>
-#include <limits>
 
 namespace barnabas::broker {
-
-// The client did not request the field.
-inline constexpr std::int32_t kOperationsOmitted = std::numeric_limits<std::int32_t>::min();
 
 namespace operation {
 inline constexpr std::int32_t kRead = 1 << 3, kWrite = 1 << 4, kCreate = 1 << 5, kDelete = 1 << 6,

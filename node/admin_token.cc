@@ -8,22 +8,12 @@
 #include <cstring>
 #include <string_view>
 
+#include "common/hex.h"
 #include "common/text.h"
 
 namespace barnabas::node {
-namespace {
 
-std::string random_digits(Random& random) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (const std::uint64_t number : {random.next(), random.next()})
-    for (int shift = 60; shift >= 0; shift -= 4) text += kDigits[number >> shift & 15];
-  return text;
-}
-
-}  // namespace
-
-AdminToken::AdminToken(Random& random) : text_(random_digits(random)) {}
+AdminToken::AdminToken(Random& random) : text_(to_hex(random.next()) + to_hex(random.next())) {}
 
 AdminToken::~AdminToken() {
   if (!path_.empty()) (void)::unlink(path_.c_str());

@@ -7,6 +7,7 @@
 #include "broker/configs/static_checks.h"
 #include "common/config_providers.h"
 #include "common/file_reader.h"
+#include "common/hex.h"
 #include "common/properties.h"
 #include "common/text.h"
 #include "common/text_encoding.h"
@@ -86,8 +87,7 @@ std::string with_escapes(std::string_view utf8) {
       text += static_cast<char>(unit);
       continue;
     }
-    text += "\\u";
-    for (int shift = 12; shift >= 0; shift -= 4) text += "0123456789abcdef"[unit >> shift & 0xF];
+    text += "\\u" + to_hex(std::uint16_t{unit});
   }
   return text;
 }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/hex.h"
+
 namespace barnabas::serde {
 namespace {
 
@@ -37,12 +39,7 @@ Result<Frame, std::string> read_frame(ByteView bytes, std::optional<ByteView> he
 }
 
 std::string guid_text(ByteView bytes) {
-  std::string text;
-  for (std::size_t at = 0; at < bytes.size(); ++at) {
-    if (at == 4 || at == 6 || at == 8 || at == 10) text += '-';
-    for (const int shift : {4, 0}) text += "0123456789abcdef"[bytes[at] >> shift & 15];
-  }
-  return text;
+  return with_uuid_dashes(to_hex(bytes));
 }
 
 }  // namespace barnabas::serde

@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <set>
 
+#include "common/hex.h"
 #include "common/logging.h"
 #include "common/text.h"
 
@@ -14,16 +15,6 @@ const Logger manager_logger("storage.LogManager");
 constexpr std::size_t kNameBytesMax = 255;
 // From this many logs on, one sync of the file system replaces the syncs of single files.
 constexpr std::size_t kSyncAllFrom = 8;
-
-std::string hex(const Uuid& id) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (const std::uint8_t byte : id.bytes) {
-    text += kDigits[byte >> 4];
-    text += kDigits[byte & 15];
-  }
-  return text;
-}
 
 }  // namespace
 
@@ -270,7 +261,7 @@ void LogManager::forget_checkpoints(LogDirectory& directory, const TopicPartitio
 
 // Returns "<partition>.<32 hex digits>-delete", shortened to the maximum length of a file name.
 std::string LogManager::free_name(const std::string& partition, std::string_view suffix) {
-  const std::string tail = concat('.', hex(Uuid::random(random_)), suffix);
+  const std::string tail = concat('.', to_hex(Uuid::random(random_).bytes), suffix);
   return partition.substr(0, kNameBytesMax - tail.size()) + tail;
 }
 

@@ -2,6 +2,7 @@
 
 #include <limits>
 
+#include "common/hex.h"
 #include "common/letter_case.h"
 #include "common/text.h"
 
@@ -69,15 +70,7 @@ std::int32_t coordinator_partition(std::string_view group_id, std::int32_t parti
 std::string random_uuid_text(Random& random) {
   const std::uint64_t high = (random.next() & ~0xF000ull) | 0x4000ull;
   const std::uint64_t low = (random.next() & ~(0xC000ull << 48)) | 0x8000ull << 48;
-  static constexpr char kDigits[] = "0123456789abcdef";
-  std::string text;
-  text.reserve(36);
-  for (int nibble = 0; nibble < 32; ++nibble) {
-    if (nibble == 8 || nibble == 12 || nibble == 16 || nibble == 20) text += '-';
-    const std::uint64_t half = nibble < 16 ? high : low;
-    text += kDigits[half >> (60 - 4 * (nibble % 16)) & 0xF];
-  }
-  return text;
+  return with_uuid_dashes(to_hex(high) + to_hex(low));
 }
 
 std::string folded(std::string_view text) {

@@ -4,6 +4,7 @@
 #include <ctime>
 
 #include "common/digest.h"
+#include "common/hex.h"
 #include "common/text.h"
 #include "network/http/urls.h"
 
@@ -11,13 +12,6 @@ namespace barnabas::security::aws {
 namespace {
 
 constexpr std::string_view kAlgorithm = "AWS4-HMAC-SHA256";
-
-std::string in_hex(const Buffer& bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (const std::uint8_t byte : bytes) text += {kDigits[byte >> 4], kDigits[byte & 15]};
-  return text;
-}
 
 // "20260131T235959Z"
 std::string time_of(std::int64_t ms) {
@@ -55,10 +49,10 @@ Query sign(Query query, const Target& target, const Keys& keys, std::int64_t now
   query["X-Amz-SignedHeaders"] = "host";
   if (!keys.session_token.empty()) query["X-Amz-Security-Token"] = keys.session_token;
   const std::string request =
-      concat("GET\n/\n", text_of(query), "\nhost:", target.host, "\n\nhost\n", in_hex(sha256({})));
+      concat("GET\n/\n", text_of(query), "\nhost:", target.host, "\n\nhost\n", to_hex(sha256({})));
   const std::string digest =
-      concat(kAlgorithm, "\n", time, "\n", scope, "\n", in_hex(sha256(as_bytes(request))));
-  query["X-Amz-Signature"] = in_hex(hmac_sha256(key, as_bytes(digest)));
+      concat(kAlgorithm, "\n", time, "\n", scope, "\n", to_hex(sha256(as_bytes(request))));
+  query["X-Amz-Signature"] = to_hex(hmac_sha256(key, as_bytes(digest)));
   return query;
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base64.h"
+#include "common/hex.h"
 #include "common/text.h"
 #include "security/sasl/message.h"
 #include "security/sasl/scram_keys.h"
@@ -20,10 +21,7 @@ std::string md5_of(std::string_view text) {
 }
 
 std::string md5_in_hex(std::string_view text) {
-  std::string digits;
-  for (const char byte : md5_of(text))
-    digits += {"0123456789abcdef"[byte >> 4 & 15], "0123456789abcdef"[byte & 15]};
-  return digits;
+  return to_hex(as_bytes(md5_of(text)));
 }
 
 // The RFC hashes a text as ISO-8859-1 if that has all its letters.

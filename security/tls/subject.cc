@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "common/hex.h"
 #include "common/text.h"
 
 namespace barnabas::security {
@@ -20,22 +21,13 @@ constexpr std::pair<int, std::string_view> kNames[] = {{NID_commonName, "CN"},
                                                        {NID_domainComponent, "DC"},
                                                        {NID_userId, "UID"}};
 
-std::string hex(ByteView bytes) {
-  std::string text = "#";
-  for (const std::uint8_t byte : bytes) {
-    text += "0123456789abcdef"[byte >> 4];
-    text += "0123456789abcdef"[byte & 15];
-  }
-  return text;
-}
-
 // The value with its type, in DER.
 std::string encoded(const ASN1_STRING* value) {
   ASN1_TYPE* type = ASN1_TYPE_new();
   ASN1_TYPE_set1(type, ASN1_STRING_type(value), value);
   std::uint8_t* der = nullptr;
   const int size = i2d_ASN1_TYPE(type, &der);
-  std::string text = size > 0 ? hex({der, static_cast<std::size_t>(size)}) : "#";
+  std::string text = size > 0 ? "#" + to_hex({der, static_cast<std::size_t>(size)}) : "#";
   OPENSSL_free(der);
   ASN1_TYPE_free(type);
   return text;

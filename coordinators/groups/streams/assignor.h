@@ -29,8 +29,6 @@ struct GroupSpec {
   std::int32_t standby_replicas = 0;
 };
 
-inline constexpr std::string_view kStickyAssignor = "sticky";
-
 // Distributes tasks evenly over the members, active tasks first. A task stays with its member, else moves to
 // a member that had its standby, else to the least loaded process. A process never runs a task together with
 // its standby, so with too few processes there are fewer standby tasks than configured. The result has one
