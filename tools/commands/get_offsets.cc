@@ -1,13 +1,13 @@
 // kafka-get-offsets
 #include <limits>
 #include <optional>
-#include <regex>
 
 #include "common/host_port.h"
 #include "tools/admin/offsets.h"
 #include "tools/admin/topics.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/print.h"
+#include "tools/framework/server_regex.h"
 #include "tools/framework/topic_filter.h"
 
 namespace barnabas::tools {
@@ -37,9 +37,8 @@ struct Rule {
 };
 
 Rule parse_rule(const std::string& text) {
-  static const std::regex pattern("([^:,]*)(?::(?:([0-9]*)|(?:([0-9]*)-([0-9]*))))?");
-  std::smatch parts;
-  if (!std::regex_match(text, parts, pattern)) {
+  const auto parts = matched_groups("([^:,]*)(?::(?:([0-9]*)|(?:([0-9]*)-([0-9]*))))?", text);
+  if (parts.empty()) {
     throw Failure(std::string(kRuntimeException), concat(kTerse, ": Invalid rule specification: ", text));
   }
   const auto number = [&parts](std::size_t group, std::int32_t otherwise) {
@@ -48,7 +47,7 @@ Rule parse_rule(const std::string& text) {
     if (const auto value = parse_number<std::int32_t>(digits)) return *value;
     throw Failure("java.lang.NumberFormatException", concat("For input string: \"", digits, "\""));
   };
-  Rule rule{TopicFilter(parts[1].length() > 0 ? parts[1].str() : ".*")};
+  Rule rule{TopicFilter(parts[1].length() > 0 ? parts[1] : ".*")};
   if (parts[2].length() > 0) {
     rule.first = number(2, 0);
     rule.end = rule.first + 1;

@@ -38,4 +38,13 @@ std::optional<std::string> server_regex_error(const std::string& expression) {
   }
 }
 
+std::vector<std::string> matched_groups(const char* expression, const std::string& text) {
+  const re2::RE2 program(expression, re2::RE2::Latin1);
+  std::vector<re2::StringPiece> parts(static_cast<std::size_t>(program.NumberOfCapturingGroups() + 1));
+  if (!program.Match(text, 0, text.size(), re2::RE2::ANCHOR_BOTH, parts.data(),
+                     static_cast<int>(parts.size())))
+    return {};
+  return {parts.begin(), parts.end()};
+}
+
 }  // namespace barnabas::tools
