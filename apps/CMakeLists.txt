@@ -26,7 +26,10 @@ install(TARGETS barnabas RUNTIME DESTINATION bin)
 install(SCRIPT ${CMAKE_SOURCE_DIR}/dev.d/packaging/install.cmake)
 if(TARGET apps_tests)
   target_link_libraries(apps_tests PRIVATE protocol_testing)
-  target_sources(apps_tests PRIVATE ${CMAKE_SOURCE_DIR}/client/tests/support.cc
+  add_dependencies(apps_tests version)
+  set_source_files_properties(${version_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  target_sources(apps_tests PRIVATE ${version_source}
+                                    ${CMAKE_SOURCE_DIR}/client/tests/support.cc
                                     ${CMAKE_SOURCE_DIR}/node/tests/kafka_client.cc
                                     ${CMAKE_SOURCE_DIR}/node/tests/running_server.cc)
 endif()

@@ -1,13 +1,10 @@
 #include "apps/cluster_program.h"
 
-#include <signal.h>
-
 #include <algorithm>
-#include <cstdio>
 #include <cstdlib>
-#include <optional>
 #include <string_view>
 
+#include "apps/command_line.h"
 #include "apps/local_run.h"
 #include "apps/stop_signals.h"
 #include "broker/configs/static_checks.h"
@@ -16,57 +13,65 @@
 #include "common/text.h"
 #include "node/local_cluster.h"
 #include "node/open_files.h"
+#include "tools/framework/print.h"
+#include "tools/tools.h"
 
 namespace barnabas::apps {
 namespace {
 
 const Logger cluster_logger("apps.Cluster");
 
-constexpr int kUsageError = 2;
 constexpr std::size_t kNodesMax = 16;
 
-constexpr std::string_view kOptions[] = {"--nodes", "--port", "--http-port", "--directory", "--override"};
+constexpr tools::Option kOptions[] = {
+    {"nodes", "N", {}}, {"port", "PORT", {}}, {"http-port", "PORT", {}}, {"directory", "DIR", {}}, kOverride};
+
+constexpr std::string_view kClusterUsage =
+    "usage: barnabas cluster --nodes N [--port PORT] [--http-port PORT] [--directory DIR]\n"
+    "                        [--override KEY=VALUE]...\n"
+    "\n"
+    "Runs N brokers in one process, for tests on this machine. They replicate as separate servers do.\n"
+    "Node 1 is the controller, too. Its port is PORT (9092), that of node N is PORT + N. Each keeps its\n"
+    "data in DIR/node-N (./data). BARNABAS_SEED may name a file with topics and records.\n"
+    "Port 0 takes free ports; --override barnabas.addresses.file=stderr prints them as JSON.\n"
+    "--override barnabas.test.controls=true lets tests reset the cluster and stop its nodes over HTTP.\n";
 
 // Settings that differ between the nodes.
 constexpr std::string_view kOwn[] = {
     "node.id", "broker.id",       "listeners",     "log.dirs",
     "log.dir", "admin.listeners", "process.roles", "controller.listener.names"};
 
-Result<node::LocalCluster::Settings, std::string> parse(const std::vector<std::string>& arguments) {
+bool is_cluster_option(std::string_view word) {
+  return word.starts_with("--") &&
+         std::ranges::count(kOptions, word.substr(0, word.find('=')).substr(2), &tools::Option::name) > 0;
+}
+
+// Of a repeated option, the last value counts.
+Result<node::LocalCluster::Settings, std::string> parse(tools::Arguments arguments) {
+  const auto options = tools::Options::strict({std::begin(kOptions), std::end(kOptions)}, arguments);
+  if (!options) return unexpected(options.error().message);
+  if (!options->operands().empty())
+    return unexpected(concat("unknown option '", options->operands()[0], "'"));
   node::LocalCluster::Settings settings;
-  for (std::size_t i = 0; i < arguments.size(); ++i) {
-    std::string_view option = arguments[i];
-    std::optional<std::string> value;
-    if (const auto equals = option.find('='); equals != std::string_view::npos && option != "--override") {
-      value = std::string(option.substr(equals + 1));
-      option = option.substr(0, equals);
-    } else if (++i < arguments.size()) {
-      value = arguments[i];
+  for (const std::string& value : options->values("nodes")) {
+    settings.nodes = parse_number<std::size_t>(value).value_or(0);
+    if (settings.nodes < 1 || settings.nodes > kNodesMax)
+      return unexpected(concat("--nodes needs a number from 1 to ", kNodesMax, ", not '", value, "'"));
+  }
+  for (const auto& [name, port] : {std::pair("port", &settings.port), {"http-port", &settings.http_port}}) {
+    for (const std::string& value : options->values(name)) {
+      const auto number = parse_number<std::uint16_t>(value);
+      if (!number) return unexpected(concat("--", name, " needs a port, not '", value, "'"));
+      *port = *number;
     }
-    if (!value) return unexpected(concat(option, " needs a value after it"));
-    const auto port = parse_number<std::uint16_t>(*value);
-    if (option == "--nodes") {
-      const auto nodes = parse_number<std::size_t>(*value);
-      if (!nodes || *nodes < 1 || *nodes > kNodesMax)
-        return unexpected(concat("--nodes needs a number from 1 to ", kNodesMax, ", not '", *value, "'"));
-      settings.nodes = *nodes;
-    } else if (option == "--port" || option == "--http-port") {
-      if (!port) return unexpected(concat(option, " needs a port, not '", *value, "'"));
-      (option == "--port" ? settings.port : settings.http_port) = *port;
-    } else if (option == "--directory") {
-      settings.directory = *value;
-    } else if (option == "--override") {
-      const auto equals = value->find('=');
-      if (equals == std::string::npos || equals == 0)
-        return unexpected(concat("--override needs KEY=VALUE, not '", *value, "'"));
-      const std::string key(trim(std::string_view(*value).substr(0, equals)));
-      for (const std::string_view own : kOwn)
-        if (key == own)
-          return unexpected(concat(key, " differs between the nodes and cannot be set for all"));
-      settings.more[key] = trim(std::string_view(*value).substr(equals + 1));
-    } else {
-      return unexpected(concat("unknown option '", option, "'"));
-    }
+  }
+  if (options->has("directory")) settings.directory = options->values("directory").back();
+  const auto overrides = overrides_of(*options);
+  if (!overrides) return unexpected(overrides.error());
+  for (const auto& [key, value] : *overrides) {
+    if (std::ranges::count(kOwn, key) > 0)
+      return unexpected(concat(key, " differs between the nodes and cannot be set for all"));
+    settings.more[key] = value;
   }
   return settings;
 }
@@ -86,39 +91,15 @@ Result<void, std::string> check(const broker::ConfigTexts& more) {
 
 }  // namespace
 
-bool is_cluster_program(std::span<const char* const> words) {
-  if (words.size() < 3 || std::string_view(words[1]) != "cluster") return false;
-  const std::string_view first = words[2];
-  return std::ranges::any_of(kOptions, [&](std::string_view option) {
-    return first.starts_with(option) && (first.size() == option.size() || first[option.size()] == '=');
-  });
-}
-
-std::string cluster_usage() {
-  return "usage: barnabas cluster --nodes N [--port PORT] [--http-port PORT] [--directory DIR]\n"
-         "                        [--override KEY=VALUE]...\n"
-         "\n"
-         "Runs N brokers in one process, for tests on this machine. They replicate as separate servers "
-         "do.\n"
-         "Node 1 is the controller, too. Its port is PORT (9092), that of node N is PORT + N. Each keeps "
-         "its\n"
-         "data in DIR/node-N (./data). BARNABAS_SEED may name a file with topics and records.\n"
-         "Port 0 takes free ports; --override barnabas.addresses.file=stderr prints them as JSON.\n"
-         "--override barnabas.test.controls=true lets tests reset the cluster and stop its nodes over "
-         "HTTP.\n";
-}
-
-int run_cluster(const std::vector<std::string>& arguments) {
-  for (const std::string& word : arguments) {
-    if (word != "--help" && word != "-h") continue;
-    std::fputs(cluster_usage().c_str(), stdout);
-    return EXIT_SUCCESS;
+int run_cluster(tools::Arguments arguments) {
+  if (arguments.empty() || !is_cluster_option(arguments[0])) {
+    if (arguments.size() == 1 && asks_for_help(arguments))
+      tools::print_line(kClusterUsage, "\nAs Apache Kafka's tool:");
+    return tools::run({tools::find_tool("cluster"), {arguments.begin(), arguments.end()}});
   }
+  if (asks_for_help(arguments)) return print_text(kClusterUsage);
   auto settings = parse(arguments);
-  if (!settings) {
-    std::fprintf(stderr, "barnabas cluster: %s\n%s", settings.error().c_str(), cluster_usage().c_str());
-    return kUsageError;
-  }
+  if (!settings) return refuse_usage("barnabas cluster", settings.error(), kClusterUsage);
   if (const auto checked = check(settings->more); !checked) {
     cluster_logger.fatal(checked.error());
     return EXIT_FAILURE;
@@ -129,7 +110,6 @@ int run_cluster(const std::vector<std::string>& arguments) {
     return EXIT_FAILURE;
   }
   settings->seed = std::move(*seed);
-  signal(SIGPIPE, SIG_IGN);
   StopSignals signals;
   node::raise_open_files_limit();
   node::LocalCluster cluster(*settings);

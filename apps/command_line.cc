@@ -1,92 +1,129 @@
 #include "apps/command_line.h"
 
-#include "common/text.h"
+#include <algorithm>
+#include <cstdlib>
+
+#include "apps/cluster_program.h"
+#include "apps/console_program.h"
+#include "apps/container/entry.h"
+#include "apps/doctor_program.h"
+#include "apps/main/version.h"
+#include "apps/proxy_program.h"
+#include "apps/registry_program.h"
+#include "apps/rest_proxy_program.h"
+#include "apps/server_program.h"
+#include "apps/storage_tool.h"
+#include "broker/options/all_options.h"
+#include "broker/options/configuration_page.h"
+#include "tools/framework/print.h"
 #include "tools/tools.h"
 
 namespace barnabas::apps {
 namespace {
 
-constexpr std::string_view kOverride = "--override";
-constexpr std::string_view kOverrideWithValue = "--override=";
+using tools::Arguments;
 
-Result<CommandLine, std::string> parse_server(std::span<const char* const> words) {
-  CommandLine line;
-  line.command = Command::kServer;
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    const std::string_view word = words[i];
-    if (word == "--help" || word == "-h") return CommandLine{Command::kHelp, {}, {}};
-    if (word == kOverride || word.starts_with(kOverrideWithValue)) {
-      const bool is_joined = word != kOverride;
-      if (!is_joined && ++i == words.size()) return unexpected("--override needs KEY=VALUE after it");
-      const std::string_view pair = is_joined ? word.substr(kOverrideWithValue.size()) : words[i];
-      const auto equals = pair.find('=');
-      if (equals == std::string_view::npos || equals == 0) {
-        return unexpected(concat("--override needs KEY=VALUE, not '", pair, "'"));
-      }
-      line.settings.overrides.emplace_back(trim(pair.substr(0, equals)), trim(pair.substr(equals + 1)));
-    } else if (word.starts_with("-")) {
-      return unexpected(concat("unknown option '", word, "'"));
-    } else if (line.settings.properties_file) {
-      return unexpected(concat("a second properties file '", word, "'"));
-    } else {
-      line.settings.properties_file = word;
-    }
-  }
-  return line;
+int print_usage(Arguments) {
+  return print_text(usage());
 }
+
+int print_tools(Arguments) {
+  for (const tools::Tool& tool : tools::all_tools()) tools::print_line("kafka-", tool.name);
+  return EXIT_SUCCESS;
+}
+
+constexpr Command kCommands[] = {
+    {"server", "[server.properties] [--override KEY=VALUE]...", "a broker, a controller or both",
+     run_server_command},
+    {"proxy", "(--bootstrap-server HOST:PORT --listen HOST:PORT [OPTION VALUE]... | [--check] proxy.yaml)",
+     "a proxy for any Kafka cluster", run_proxy},
+    {"registry", "--bootstrap-server HOST:PORT [--listen HOST:PORT]", "a schema registry",
+     [](Arguments arguments) { return run_registry(arguments); }},
+    {"rest-proxy", "--bootstrap-server HOST:PORT [--listen HOST:PORT]", "a REST Proxy",
+     [](Arguments arguments) { return run_rest_proxy(arguments); }},
+    {"cluster", "--nodes N [OPTION VALUE]...", "several brokers in one process", run_cluster},
+    {"console", "--bootstrap-server HOST:PORT", "the web console, for any Kafka cluster", run_console},
+    {"doctor", "[--url URL | --bootstrap-server HOST:PORT]", "finds problems", run_doctor},
+    {"storage", "(random-uuid | format | info | check) [OPTION]...",
+     "formats log directories, and finds damaged files of a stopped node",
+     [](Arguments arguments) { return run_storage_tool(arguments); }},
+    {"container", {}, {}, run_container},
+    {"tools", {}, "the names of the tools, as Apache Kafka calls them", print_tools},
+    {"--print-configuration",
+     {},
+     "every setting with its range, default and meaning",
+     [](Arguments) { return print_text(broker::configuration_page(broker::all_options())); }},
+    {"--version",
+     {},
+     "the version and the commit",
+     [](Arguments) { return print_text(concat("barnabas ", kVersionAndCommit, "\n")); }},
+    {"--help", {}, "this text; after a command or a tool, its options", print_usage},
+    {"-h", {}, {}, print_usage},
+    {"help", {}, {}, print_usage},
+};
 
 }  // namespace
 
-Result<CommandLine, std::string> parse_command_line(std::span<const char* const> words) {
-  if (words.empty()) return CommandLine{};
-  const std::string_view first = words.front();
-  if (first == "--help" || first == "-h" || first == "help") return CommandLine{};
-  if (first == "--version") return CommandLine{Command::kVersion, {}, {}};
-  if (first == "tools") return CommandLine{Command::kTools, {}, {}};
-  if (first == "--print-configuration") return CommandLine{Command::kPrintConfiguration, {}, {}};
-  if (first == "server") return parse_server(words.subspan(1));
-  if (first == "proxy") {
-    for (const std::string_view word : words.subspan(1)) {
-      if (word == "--help" || word == "-h") return CommandLine{.command = Command::kProxyHelp};
-    }
-  }
-  for (const auto& [name, command] :
-       {std::pair("proxy", Command::kProxy), std::pair("registry", Command::kRegistry),
-        std::pair("rest-proxy", Command::kRestProxy), std::pair("storage", Command::kStorage),
-        std::pair("cluster", Command::kCluster), std::pair("container", Command::kContainer),
-        std::pair("console", Command::kConsole), std::pair("doctor", Command::kDoctor)}) {
-    if (first == name) return CommandLine{.command = command, .arguments = {words.begin() + 1, words.end()}};
-  }
-  return unexpected(concat("unknown command '", first, "'"));
+std::span<const Command> all_commands() {
+  return kCommands;
+}
+
+int run_program(std::span<char* const> words) {
+  // A link with the name of a tool runs that tool, whatever follows.
+  if (!words.empty() && tools::find_tool(words[0]) != nullptr)
+    return tools::run(tools::find_invocation(words));
+  if (words.size() < 2) return print_usage({});
+  const Command* command = std::ranges::find(kCommands, std::string_view(words[1]), &Command::name);
+  if (command != std::end(kCommands))
+    return command->run(std::vector<std::string>(words.begin() + 2, words.end()));
+  if (const auto invocation = tools::find_invocation(words); invocation.tool != nullptr)
+    return tools::run(invocation);
+  return refuse_usage("barnabas", concat("unknown command '", words[1], "'"), usage());
 }
 
 std::string usage() {
-  std::string text =
-      "usage: barnabas server [server.properties] [--override KEY=VALUE]...\n"
-      "       barnabas proxy --bootstrap-server HOST:PORT --listen HOST:PORT [OPTION VALUE]...\n"
-      "       barnabas proxy [--check] proxy.yaml\n"
-      "       barnabas registry --bootstrap-server HOST:PORT [--listen HOST:PORT]     a schema registry\n"
-      "       barnabas rest-proxy --bootstrap-server HOST:PORT [--listen HOST:PORT]   a REST Proxy\n"
-      "       barnabas cluster --nodes N [OPTION VALUE]...     several brokers in one process\n"
-      "       barnabas console --bootstrap-server HOST:PORT    the web console, for any Kafka cluster\n"
-      "       barnabas doctor [--url URL | --bootstrap-server HOST:PORT]    finds problems\n"
-      "       barnabas storage random-uuid | format --cluster-id ID --config FILE | info --config FILE\n"
-      "       barnabas storage check (--config FILE | DIRECTORY...)    finds damaged files of a stopped "
-      "node\n"
-      "       barnabas TOOL --help\n"
-      "       barnabas tools                    the names of the tools, as Apache Kafka calls them\n"
-      "       barnabas --version | --help | proxy --help\n"
-      "       barnabas --print-configuration    every setting with its range, default and meaning\n"
+  std::string text;
+  for (const Command& command : kCommands)
+    if (!command.summary.empty())
+      text += concat(text.empty() ? "usage:" : "      ", " barnabas ", command.name,
+                     command.arguments.empty() ? "" : " ", command.arguments, "\n           ",
+                     command.summary, "\n");
+  text +=
       "\n"
       "Without a file the server listens on PLAINTEXT://:9092 and keeps its data in ./data; the HTTP\n"
       "endpoint is http://127.0.0.1:9080. A directory is formatted when it is first used.\n"
       "\n"
-      "Tools, with the options and the output of Apache Kafka's:\n";
-  for (const tools::Tool& tool : tools::all_tools()) {
-    const std::string indent(30 - tool.name.size(), ' ');
-    text += concat("  ", tool.name, indent, tool.summary, "\n");
-  }
+      "barnabas TOOL runs one of these tools, with the options and the output of Apache Kafka's:\n";
+  for (const tools::Tool& tool : tools::all_tools())
+    text += concat("  ", tools::padded(tool.name, 30), tool.summary, "\n");
   return text;
+}
+
+bool asks_for_help(Arguments arguments) {
+  return std::ranges::any_of(arguments,
+                             [](const std::string& word) { return word == "--help" || word == "-h"; });
+}
+
+int print_text(std::string_view text) {
+  tools::print(text);
+  return EXIT_SUCCESS;
+}
+
+int refuse_usage(std::string_view program, std::string_view error, std::string_view usage) {
+  tools::print_error(concat(program, ": ", error, "\n", usage));
+  return kBadUsage;
+}
+
+Result<std::vector<std::pair<std::string, std::string>>, std::string> overrides_of(
+    const tools::Options& options) {
+  std::vector<std::pair<std::string, std::string>> overrides;
+  for (const std::string_view pair : options.values(kOverride.name)) {
+    const auto equals = pair.find('=');
+    if (equals == std::string_view::npos || equals == 0)
+      return unexpected(concat("--override needs KEY=VALUE, not '", pair, "'"));
+    overrides.emplace_back(trim(pair.substr(0, equals)), trim(pair.substr(equals + 1)));
+  }
+  return overrides;
 }
 
 }  // namespace barnabas::apps

@@ -1,12 +1,11 @@
 #include "apps/console_program.h"
 
-#include <signal.h>
-
 #include <cstdio>
 #include <cstdlib>
-#include <thread>
 
+#include "apps/command_line.h"
 #include "apps/foreign_cluster.h"
+#include "apps/stop_signals.h"
 #include "node/admin_token.h"
 #include "services/admin/server.h"
 #include "tools/framework/print.h"
@@ -22,7 +21,7 @@ tools::Syntax console_syntax() {
       "token; without it, the program makes one and prints it.",
       {{"listen", "host:port", "The address of the console. Default: 127.0.0.1:9080."},
        {"allowed-hosts", "name,...", "Host names of the console besides localhost and IP addresses."},
-       {"schema-registry", "url,...", "A schema registry: http://[user:password@]host:port."},
+       kSchemaRegistry,
        {"read-only", {}, "Refuses all changes."}});
 }
 
@@ -33,8 +32,7 @@ int serve_console(tools::Arguments arguments) {
   const bool is_given = given != nullptr && *given != 0;
   const std::string token = is_given ? given : node::AdminToken(*system_random()).text();
   const std::string listen = options.optional("listen").value_or("127.0.0.1:9080");
-  signal(SIGPIPE, SIG_IGN);
-  tools::catch_stop_signals();
+  StopSignals signals(StopSignals::Start::kStoresNothing);
   ForeignCluster cluster(options, "barnabas-console", std::chrono::seconds(10));
   // The console must not show what the cluster's login protects.
   const bool logs_in = options.has("command-config");
@@ -57,15 +55,16 @@ int serve_console(tools::Arguments arguments) {
                                               (*server)->ports().front())),
                     is_given ? "" : "#token=" + token);
   std::fflush(stdout);
-  while (tools::stop_signal() == 0) std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  signals.started();
+  signals.wait();
   return EXIT_SUCCESS;
 }
 
 }  // namespace
 
-int run_console(const std::vector<std::string>& arguments) {
+int run_console(tools::Arguments arguments) {
   const tools::Tool tool{"console", {}, {}, serve_console};
-  return tools::run({&tool, arguments});
+  return tools::run({&tool, {arguments.begin(), arguments.end()}});
 }
 
 }  // namespace barnabas::apps

@@ -1,12 +1,11 @@
 // `barnabas console`: serves the console and the HTTP routes for any Kafka cluster.
 #pragma once
 
-#include <string>
-#include <vector>
+#include "tools/framework/options.h"
 
 namespace barnabas::apps {
 
 // Runs until a signal; returns the exit code.
-int run_console(const std::vector<std::string>& arguments);
+int run_console(tools::Arguments arguments);
 
 }  // namespace barnabas::apps

@@ -115,10 +115,11 @@ int print_findings(tools::Arguments arguments) {
 
 }  // namespace
 
-int run_doctor(const std::vector<std::string>& arguments) {
+int run_doctor(tools::Arguments arguments) {
   const tools::Tool tool{"doctor", {}, {}, print_findings};
   // Without arguments, a tool prints its help.
-  return tools::run({&tool, arguments.empty() ? std::vector<std::string>{"--url", kOwnEndpoint} : arguments});
+  return tools::run({&tool, arguments.empty() ? std::vector<std::string>{"--url", kOwnEndpoint}
+                                              : std::vector(arguments.begin(), arguments.end())});
 }
 
 }  // namespace barnabas::apps

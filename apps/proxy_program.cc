@@ -1,7 +1,5 @@
 #include "apps/proxy_program.h"
 
-#include <signal.h>
-
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
@@ -64,6 +62,7 @@ admin::Readers readers_of(const proxy::ProxySettings& settings) {
 }  // namespace
 
 int run_proxy(std::span<const std::string> words) {
+  if (asks_for_help(words)) return print_text(proxy_usage());
   if (!words.empty() && words.front() == kScramUserOption) return print_scram_user(words);
   const SystemClock clock;
   const std::int64_t began_ns = clock.monotonic_ns();
@@ -80,9 +79,8 @@ int run_proxy(std::span<const std::string> words) {
     std::printf("The settings are valid.\n");
     return EXIT_SUCCESS;
   }
-  signal(SIGPIPE, SIG_IGN);
   proxy::Proxy* running = nullptr;
-  StopSignals signals([&running, words] {
+  StopSignals signals(StopSignals::Start::kChangesFiles, [&running, words] {
     if (const auto done = reload(*running, words); !done)
       proxy_logger.error("Reload: nothing has changed: ", done.error());
   });

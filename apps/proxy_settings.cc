@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "apps/command_line.h"
 #include "common/file_reader.h"
-#include "common/name_hint.h"
 #include "common/text.h"
 #include "proxy/settings_file.h"
 #include "proxy/settings_table.h"
@@ -13,15 +13,17 @@
 namespace barnabas::apps {
 namespace {
 
-constexpr std::string_view kCheck = "--check";
 constexpr std::size_t kHelpColumn = 48;
 
 using proxy::Setting;
 
-std::string unknown_option(std::string_view word) {
-  std::vector<std::string_view> known{kCheck};
-  for (const Setting& setting : proxy::settings()) known.push_back(setting.flag);
-  return concat("unknown option '", word, "'. ", name_hint(word, known, "options"));
+std::vector<tools::Option> proxy_command_options() {
+  std::vector<tools::Option> options{{"check", {}, {}}};
+  for (const Setting& setting : proxy::settings())
+    options.push_back(setting.flag.substr(2) == kSchemaRegistry.name
+                          ? kSchemaRegistry
+                          : tools::Option{setting.flag.substr(2), setting.argument, setting.help});
+  return options;
 }
 
 Result<ProxyCommand, std::string> read_file(ProxyCommand command) {
@@ -41,41 +43,26 @@ Result<ProxyCommand, std::string> read_file(ProxyCommand command) {
 
 Result<ProxyCommand, std::string> read_proxy_command(std::span<const std::string> words,
                                                      const Environment& environment) {
+  const auto options = tools::Options::strict(proxy_command_options(), words);
+  if (!options) return unexpected(options.error().message);
   ProxyCommand command;
-  std::vector<std::pair<const Setting*, std::string>> options;
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    const std::string& word = words[i];
-    const std::string_view flag = std::string_view(word).substr(0, word.find('='));
-    const auto setting = std::ranges::find(proxy::settings(), flag, &Setting::flag);
-    if (word == kCheck) {
-      command.only_check = true;
-    } else if (setting != proxy::settings().end()) {
-      const bool is_joined = flag.size() < word.size();
-      if (!is_joined && ++i == words.size())
-        return unexpected(concat(flag, " needs ", setting->argument, " after it"));
-      options.emplace_back(&*setting, is_joined ? word.substr(flag.size() + 1) : words[i]);
-    } else if (word.starts_with('-')) {
-      return unexpected(unknown_option(word));
-    } else if (command.file) {
-      return unexpected(concat("a second settings file '", word, "'"));
-    } else {
-      command.file = word;
-    }
-  }
-  if (command.file) {
-    if (!options.empty())
-      return unexpected(concat(options.front().first->flag, " and a settings file exclude each other"));
+  command.only_check = options->has("check");
+  if (const std::vector<std::string>& files = options->operands(); !files.empty()) {
+    if (files.size() > 1) return unexpected(concat("a second settings file '", files[1], "'"));
+    for (const std::string_view name : options->order())
+      if (name != "check") return unexpected(concat("--", name, " and a settings file exclude each other"));
+    command.file = files[0];
     return read_file(std::move(command));
   }
 
   proxy::ClusterSettings cluster;
   for (const Setting& setting : proxy::settings()) {
     const std::string variable = variable_of(setting);
-    const auto option = std::ranges::find(options, &setting, [](const auto& entry) { return entry.first; });
-    const auto value = option == options.end() ? environment(variable) : std::optional(option->second);
+    const std::vector<std::string>& given = options->values(setting.flag.substr(2));
+    const auto value = given.empty() ? environment(variable) : std::optional(given.front());
     if (!value) continue;
     if (const std::string error = setting.set(command.settings, &cluster, *value); !error.empty())
-      return unexpected(concat(option == options.end() ? variable : std::string(setting.flag), ": ", error));
+      return unexpected(concat(given.empty() ? variable : std::string(setting.flag), ": ", error));
   }
   if (cluster.bootstrap_servers.empty())
     return unexpected("--bootstrap-server HOST:PORT is missing: a broker of the cluster behind the proxy");

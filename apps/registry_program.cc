@@ -1,12 +1,10 @@
 #include "apps/registry_program.h"
 
-#include <signal.h>
-
 #include <algorithm>
 #include <cstdlib>
-#include <thread>
 
 #include "apps/rest_settings.h"
+#include "apps/stop_signals.h"
 #include "common/joined.h"
 #include "common/letter_case.h"
 #include "common/logging.h"
@@ -20,8 +18,6 @@ namespace {
 using tools::text_property;
 
 const Logger registry_logger("registry.Main");
-
-constexpr std::chrono::milliseconds kSignalInterval(100);
 
 tools::Failure invalid_setting(std::string message) {
   return {std::string(tools::kIllegalArgument), std::move(message)};
@@ -72,7 +68,7 @@ registry::Options registry_options(const Properties& properties) {
   return options;
 }
 
-void serve_registry(const Properties& properties,
+void serve_registry(const Properties& properties, StopSignals& signals,
                     const std::function<void(const std::vector<std::string>&)>& on_ready) {
   const registry::Options options = registry_options(properties);
   network::IoThreads timers({.threads = 1, .blocking_threads = 1, .name = "tls"});
@@ -83,28 +79,26 @@ void serve_registry(const Properties& properties,
   const tools::AdminClient cluster(await_cluster_settings(store, properties));
   registry::Service service(cluster.sender(), options);
   // Stacks take the open port as the sign that the registry is ready.
-  while (!service.wait_until_ready(kSignalInterval)) {
-    if (tools::stop_signal() != 0) return;
-  }
+  while (!service.wait_until_ready(std::chrono::milliseconds(100))) continue;
+  signals.started();
   const auto server = admin::Server::start(*http, service.router());
   if (!server) throw invalid_setting(server.error());
   const std::vector<std::string> addresses = bound_addresses(*http, **server);
   if (on_ready) on_ready(addresses);
   // Scripts wait for the first words.
   registry_logger.info("Server started, listening for requests on ", joined(addresses, ", "));
-  while (tools::stop_signal() == 0) std::this_thread::sleep_for(kSignalInterval);
+  signals.wait();
 }
 
 }  // namespace
 
 int run_registry(std::span<const std::string> arguments, Properties defaults,
                  const std::function<void(const std::vector<std::string>&)>& on_ready) {
-  signal(SIGPIPE, SIG_IGN);
+  StopSignals signals(StopSignals::Start::kStoresNothing);
   try {
     defaults.insert(defaults.begin(), {"listeners", "http://127.0.0.1:8081"});
     add_arguments(arguments, defaults);
-    tools::catch_stop_signals();
-    serve_registry(defaults, on_ready);
+    serve_registry(defaults, signals, on_ready);
     return EXIT_SUCCESS;
   } catch (const tools::Exit& exit) {
     return exit.code;

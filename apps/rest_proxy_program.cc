@@ -1,12 +1,12 @@
 #include "apps/rest_proxy_program.h"
 
-#include <signal.h>
-
 #include <algorithm>
 #include <cstdlib>
 #include <thread>
 
+#include "apps/command_line.h"
 #include "apps/rest_settings.h"
+#include "apps/stop_signals.h"
 #include "client/registry/registry_client.h"
 #include "common/joined.h"
 #include "common/letter_case.h"
@@ -42,7 +42,7 @@ void add_arguments(tools::Arguments arguments, Properties& properties) {
   const tools::Options options = tools::options_or_help(
       tools::connecting("Serves the API of Confluent's REST Proxy, versions 2 and 3, for a Kafka cluster.",
                         {{"listen", "host:port", "The address of the proxy. Default: 127.0.0.1:8082."},
-                         {"registry", "url", "The schema registry, for Avro, Protobuf and JSON Schema."},
+                         kSchemaRegistry,
                          {"config", "file", "A properties file with the settings of Confluent's proxy."},
                          {"property", "key=value", "One of those settings."}}),
       arguments);
@@ -52,7 +52,8 @@ void add_arguments(tools::Arguments arguments, Properties& properties) {
     properties.emplace_back("client." + key, value);
   if (const auto servers = tools::bootstrap_servers(options))
     properties.emplace_back("bootstrap.servers", *servers);
-  if (const auto url = options.optional("registry")) properties.emplace_back("schema.registry.url", *url);
+  if (const auto url = options.optional(kSchemaRegistry.name))
+    properties.emplace_back("schema.registry.url", *url);
   if (const auto address = options.optional("listen"))
     properties.emplace_back("listeners", address->contains("://") ? *address : "http://" + *address);
   if (!names_cluster(properties)) options.require({"bootstrap-server"});
@@ -104,17 +105,16 @@ std::unique_ptr<client::RegistryClient> open_registry(const Properties& properti
   return std::make_unique<client::RegistryClient>(std::move(*transport));
 }
 
-// Stacks take the open port as the sign that the proxy is ready. False after a stop signal.
-bool await_brokers(client::Cluster& cluster) {
-  while (tools::stop_signal() == 0) {
+// Stacks take the open port as the sign that the proxy is ready.
+void await_brokers(client::Cluster& cluster) {
+  while (true) {
     admin::cluster::Requester requester(cluster, std::chrono::seconds(2));
-    if (admin::cluster::ask_for_brokers(requester).get()) return true;
+    if (admin::cluster::ask_for_brokers(requester).get()) return;
     std::this_thread::sleep_for(kPause);
   }
-  return false;
 }
 
-void serve(const Properties& properties,
+void serve(const Properties& properties, StopSignals& signals,
            const std::function<void(const std::vector<std::string>&)>& on_ready) {
   network::IoThreads threads({.threads = 1, .blocking_threads = 8, .name = "rest"});
   const admin::rest::Options options = proxy_options(properties);
@@ -131,7 +131,8 @@ void serve(const Properties& properties,
     return std::make_shared<client::Cluster>(threads, threads.shared_loop(0), connection);
   };
   const std::shared_ptr<client::Cluster> cluster = connect();
-  if (!await_brokers(*cluster)) return;
+  await_brokers(*cluster);
+  signals.started();
   const auto backend = admin::cluster::make_backend(
       {.sender = cluster,
        .run_blocking = [&threads](Task task) { threads.run_blocking(std::move(task)); },
@@ -144,7 +145,7 @@ void serve(const Properties& properties,
     if (on_ready) on_ready(addresses);
     // Scripts wait for the first words.
     rest_proxy_logger.info("Server started, listening for requests on ", joined(addresses, ", "));
-    while (tools::stop_signal() == 0) std::this_thread::sleep_for(kPause);
+    signals.wait();
     (*server)->stop();
   }
   proxy.stop();
@@ -158,13 +159,12 @@ void serve(const Properties& properties,
 
 int run_rest_proxy(std::span<const std::string> arguments, Properties defaults,
                    const std::function<void(const std::vector<std::string>&)>& on_ready) {
-  signal(SIGPIPE, SIG_IGN);
+  StopSignals signals(StopSignals::Start::kStoresNothing);
   node::raise_open_files_limit();
   try {
     defaults.insert(defaults.begin(), {"listeners", "http://127.0.0.1:8082"});
     rest_proxy::add_arguments(arguments, defaults);
-    tools::catch_stop_signals();
-    rest_proxy::serve(defaults, on_ready);
+    rest_proxy::serve(defaults, signals, on_ready);
     return EXIT_SUCCESS;
   } catch (const tools::Exit& exit) {
     return exit.code;

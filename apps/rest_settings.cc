@@ -16,7 +16,6 @@
 #include "serde/framing.h"
 #include "tools/admin/zookeeper_brokers.h"
 #include "tools/framework/property_options.h"
-#include "tools/framework/stop_signal.h"
 
 namespace barnabas::apps {
 namespace {
@@ -151,8 +150,7 @@ tools::AdminSettings await_cluster_settings(const Properties& own, const Propert
   };
   const auto deadline = std::chrono::steady_clock::now() +
                         std::chrono::seconds(tools::int_property(properties, "cub.kafka.timeout", 40));
-  while (std::ranges::none_of(servers, resolves) && tools::stop_signal() == 0 &&
-         std::chrono::steady_clock::now() < deadline)
+  while (std::ranges::none_of(servers, resolves) && std::chrono::steady_clock::now() < deadline)
     std::this_thread::sleep_for(kRetryInterval);
   tools::AdminSettings settings = tools::admin_settings(own, joined(servers));
   // So that the service is ready soon after the broker.

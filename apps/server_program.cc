@@ -1,12 +1,11 @@
 #include "apps/server_program.h"
 
-#include <signal.h>
-
 #include <cstdlib>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "apps/command_line.h"
 #include "apps/local_run.h"
 #include "apps/stop_signals.h"
 #include "broker/options/all_options.h"
@@ -58,7 +57,8 @@ Result<End, std::string> run_node(node::ServerConfig config, const node::Server:
   const node::AddressReport report(config.texts);
   std::optional<node::FirstUse> use;
   std::atomic<bool> is_misplaced = false;
-  node::Server server(config.texts, find_user, stack ? &stack->acls() : nullptr);
+  const node::Machine machine;
+  node::Server server(config.texts, machine, find_user, stack ? &stack->acls() : nullptr);
   const auto found_other = [&](const std::string& reason) {
     is_misplaced = !reason.empty();
     if (server.set_trouble(reason)) signals.interrupt();
@@ -100,7 +100,7 @@ Result<End, std::string> run_node(node::ServerConfig config, const node::Server:
   server.stop();
   // A client may have come first. Then the next start finds the other cluster again.
   if (leaves && !use->has_happened())
-    if (auto erased = node::erase_cluster(node::log_directory_paths(config.texts)); !erased)
+    if (auto erased = node::erase_cluster(*machine.files, node::log_directory_paths(config.texts)); !erased)
       return unexpected(erased.error());
   return leaves ? End::kLeftCluster : End::kSignal;
 }
@@ -133,17 +133,32 @@ Result<End, std::string> run_with_controls(const node::ServerConfig& config, nod
 
 }  // namespace
 
-int run_server(const CommandLine& line, const node::Server::Prepare& prepare) {
+Result<node::ConfigSources, std::string> read_server_arguments(tools::Arguments arguments) {
+  const auto options = tools::Options::strict({kOverride}, arguments);
+  if (!options) return unexpected(options.error().message);
+  auto overrides = overrides_of(*options);
+  if (!overrides) return unexpected(std::move(overrides.error()));
+  const std::vector<std::string>& files = options->operands();
+  if (files.size() > 1) return unexpected(concat("a second properties file '", files[1], "'"));
+  return node::ConfigSources{files.empty() ? std::nullopt : std::optional(files[0]), std::move(*overrides)};
+}
+
+int run_server_command(tools::Arguments arguments) {
+  if (asks_for_help(arguments)) return print_text(usage());
+  const auto sources = read_server_arguments(arguments);
+  return sources ? run_server(*sources) : refuse_usage("barnabas", sources.error(), usage());
+}
+
+int run_server(const node::ConfigSources& sources, const node::Server::Prepare& prepare) {
   const SystemClock clock;
   const std::int64_t began_ns = clock.monotonic_ns();
-  auto config = node::read_server_config(line.settings, broker::all_options());
+  auto config = node::read_server_config(sources, broker::all_options());
   if (!config) {
     raft_server_logger.fatal("Exiting Kafka due to fatal exception: ", config.error());
     return EXIT_FAILURE;
   }
   for (const auto& warning : config->warnings) raft_server_logger.warn(warning);
   raft_server_logger.info(config->directories);
-  signal(SIGPIPE, SIG_IGN);
   StopSignals signals;
   node::raise_open_files_limit();
   const auto seed = node::seed_of_environment();

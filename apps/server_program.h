@@ -1,14 +1,20 @@
 // The command `barnabas server`.
 #pragma once
 
-#include "apps/command_line.h"
 #include "node/server.h"
+#include "node/server_config.h"
+#include "tools/framework/options.h"
 
 namespace barnabas::apps {
+
+// Accepts the arguments of Kafka's start script: `[server.properties] [--override KEY=VALUE]...`. The error
+// is a sentence for the user.
+Result<node::ConfigSources, std::string> read_server_arguments(tools::Arguments arguments);
+int run_server_command(tools::Arguments arguments);
 
 // Runs a server until a signal stops it, and returns the exit code. The environment variable BARNABAS_SEED
 // names a file that describes what a new broker contains; see node/seed/seed.h. It is applied after
 // `prepare`.
-int run_server(const CommandLine& line, const node::Server::Prepare& prepare = {});
+int run_server(const node::ConfigSources& sources, const node::Server::Prepare& prepare = {});
 
 }  // namespace barnabas::apps

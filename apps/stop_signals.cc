@@ -67,18 +67,21 @@ struct StopSignals::Shared {
   bool is_interrupted GUARDED_BY(mutex) = false;
 };
 
-StopSignals::StopSignals(std::function<void()> on_hangup) : shared_(std::make_shared<Shared>()) {
+StopSignals::StopSignals(Start start, std::function<void()> on_hangup) : shared_(std::make_shared<Shared>()) {
   shared_->on_hangup = std::move(on_hangup);
+  ::signal(SIGPIPE, SIG_IGN);
   const sigset_t signals = signals_to_take();
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-  std::thread([signals, shared = shared_] { take(signals, *shared); }).detach();
+  std::thread([signals, start, shared = shared_] { take(signals, start, *shared); }).detach();
 }
 
-void StopSignals::take(const sigset_t& signals, Shared& shared) {
+void StopSignals::take(const sigset_t& signals, Start start, Shared& shared) {
   shared.wait_for_one(signals);
-  const auto patience = std::chrono::steady_clock::now() + kRestOfStart;
-  while (!shared.started && std::chrono::steady_clock::now() < patience)
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  if (!shared.started && start == Start::kStoresNothing) std::_Exit(EXIT_SUCCESS);
+  {
+    ReleasableLock lock(shared.mutex);
+    shared.woken.wait_for(lock, kRestOfStart, [&shared] { return shared.started.load(); });
+  }
   if (!shared.started) exit_at_once("Stopped while starting: the next start recovers as after a crash");
   shared.stopping = true;
   shared.wake();
@@ -90,6 +93,10 @@ void StopSignals::take(const sigset_t& signals, Shared& shared) {
 
 void StopSignals::started() {
   shared_->started = true;
+  {
+    const MutexLock lock(shared_->mutex);
+    shared_->woken.notify_all();
+  }
   // The start may have read the files before they were changed.
   if (shared_->hangup_waits.exchange(false)) ::kill(::getpid(), SIGHUP);
 }

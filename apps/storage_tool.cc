@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "apps/command_line.h"
 #include "apps/storage_check.h"
 #include "broker/configs/initial_users.h"
 #include "broker/options/all_options.h"
@@ -54,54 +55,47 @@ struct Options {
   std::vector<std::string> unused;    // options that have no effect
 };
 
-// Options with a value for feature levels.
-bool is_unused_with_value(std::string_view name) {
-  return name == "--feature" || name == "-f" || name == "--release-version" || name == "-r";
-}
-
-Result<Options, std::string> parse_storage_options(std::span<const std::string> words) {
+// Kafka's tool has these options after its command. Here they may stand anywhere, and the last value counts.
+Result<Options, std::string> parse_storage_options(tools::Arguments words) {
+  const auto with_value = [](std::string_view name, std::string_view letter) {
+    return tools::Option{.name = name, .value = "VALUE", .help = {}, .alias = letter};
+  };
+  const auto flag = [](std::string_view name, std::string_view letter) {
+    return tools::Option{.name = name, .value = {}, .help = {}, .value_optional = true, .alias = letter};
+  };
+  const auto given = tools::Options::strict(
+      {with_value("cluster-id", "t"), with_value("config", "c"), with_value("initial-controllers", "I"),
+       with_value("add-scram", "S"), with_value("feature", "f"), with_value("release-version", "r"),
+       flag("ignore-formatted", "g"), flag("standalone", "s"), flag("no-initial-controllers", "N")},
+      words);
+  if (!given && given.error().lacks_value)
+    return unexpected(concat("argument ", given.error().word, ": expected one argument"));
+  if (!given) return unexpected(concat("unrecognized arguments: '", given.error().word, "'"));
+  const auto last = [&given](std::string_view name) {
+    return given->has(name) ? given->values(name).back() : "";
+  };
   Options options;
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    const std::string& word = words[i];
-    const auto equals = word.starts_with('-') ? word.find('=') : std::string::npos;
-    const std::string name = word.substr(0, equals);
-    const auto value = [&]() -> std::optional<std::string> {
-      if (equals != std::string::npos) return word.substr(equals + 1);
-      return i + 1 < words.size() ? std::optional(words[++i]) : std::nullopt;
-    };
-    std::optional<std::string> given = "";
-    if (name == "--cluster-id" || name == "-t") {
-      given = value();
-      options.cluster_id = given.value_or("");
-    } else if (name == "--config" || name == "-c") {
-      given = value();
-      options.config = given.value_or("");
-    } else if (name == "--ignore-formatted" || name == "-g") {
-      options.ignores_formatted = true;
-    } else if (name == "--standalone" || name == "-s") {
-      options.is_standalone = true;
-    } else if (name == "--no-initial-controllers" || name == "-N") {
-      options.has_no_controllers = true;
-    } else if (name == "--initial-controllers" || name == "-I") {
-      given = value();
-      options.initial_controllers = given.value_or("");
-    } else if (name == "--add-scram" || name == "-S") {
-      given = value();
-      auto user = broker::parse_initial_user(given.value_or(""));
-      if (given && !user) return unexpected(std::move(user.error()));
-      if (user) options.users.push_back(std::move(*user));
-    } else if (is_unused_with_value(name)) {
-      given = value();
-      options.unused.push_back(name);
-    } else if (!name.starts_with('-') && options.command.empty()) {
-      options.command = name;
-    } else if (!name.starts_with('-') && options.command == "check") {
+  for (const std::string& word : given->operands()) {
+    if (options.command.empty())
+      options.command = word;
+    else if (options.command == "check")
       options.directories.push_back(word);
-    } else {
+    else
       return unexpected(concat("unrecognized arguments: '", word, "'"));
-    }
-    if (!given) return unexpected(concat("argument ", name, ": expected one argument"));
   }
+  options.cluster_id = last("cluster-id");
+  options.config = last("config");
+  options.initial_controllers = last("initial-controllers");
+  options.ignores_formatted = given->has("ignore-formatted");
+  options.is_standalone = given->has("standalone");
+  options.has_no_controllers = given->has("no-initial-controllers");
+  for (const std::string& text : given->values("add-scram")) {
+    auto user = broker::parse_initial_user(text);
+    if (!user) return unexpected(std::move(user.error()));
+    options.users.push_back(std::move(*user));
+  }
+  for (const std::string_view name : given->order())
+    if (name == "feature" || name == "release-version") options.unused.push_back(concat("--", name));
   if (options.is_standalone + options.has_no_controllers + !options.initial_controllers.empty() > 1)
     return unexpected(
         std::string("only one of --standalone, --initial-controllers and "
@@ -254,6 +248,7 @@ int check_named_storage(const Options& options) {
 }  // namespace
 
 int run_storage_tool(std::span<const std::string> words, const broker::ConfigTexts& overrides) {
+  if (asks_for_help(words)) return print_text(kUsage);
   auto options = parse_storage_options(words);
   if (!options)
     return fail_storage(options.error(), words.front() == "check" ? kStorageNotChecked : EXIT_FAILURE);

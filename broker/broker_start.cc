@@ -98,6 +98,7 @@ void Broker::make_replication() {
   const auto layers = configs_.layers();
   replication_ = std::make_unique<Replication>(
       Replication::Environment{environment_.scheduler,
+                               environment_.clock,
                                metadata_,
                                partitions_,
                                controller(),

@@ -1,5 +1,4 @@
 #include "node/first_use.h"
-#include "broker/partition/partition_manager.h"
 
 #include <algorithm>
 #include <array>
@@ -11,7 +10,6 @@
 #include "controller/log/history_file.h"
 #include "coordinators/internal_topics.h"
 #include "storage/partition_metadata.h"
-#include "storage/posix_file_system.h"
 
 namespace barnabas::node {
 
@@ -42,22 +40,22 @@ bool FirstUse::has_happened() const {
          std::ranges::any_of(node_.partitions().all(), has_records);
 }
 
-Result<void, std::string> erase_cluster(const std::vector<std::string>& directories) {
+Result<void, std::string> erase_cluster(storage::FileSystem& files,
+                                        const std::vector<std::string>& directories) {
   constexpr std::array<std::string_view, 6> kFiles{"meta.properties",        "bootstrap.checkpoint",
                                                    ".kafka_cleanshutdown",   "barnabas.founder",
                                                    controller::kJoiningFile, controller::HistoryFile::kName};
-  const auto files = storage::posix_file_system();
   for (const std::string& directory : directories) {
-    const auto entries = files->list(directory);
+    const auto entries = files.list(directory);
     if (!entries) return unexpected(entries.error().to_string());
     for (const storage::DirectoryEntry& entry : *entries) {
       const std::string path = storage::join_path(directory, entry.name);
       storage::IoResult<void> removed;
       if (entry.name.ends_with("-offset-checkpoint") || std::ranges::count(kFiles, entry.name) > 0)
-        removed = files->remove_file(path);
+        removed = files.remove_file(path);
       else if (!entry.name.ends_with("-stray") &&
-               storage::exists(*files, storage::join_path(path, storage::kPartitionMetadataName)))
-        removed = storage::remove_tree(*files, path);
+               storage::exists(files, storage::join_path(path, storage::kPartitionMetadataName)))
+        removed = storage::remove_tree(files, path);
       if (!removed) return unexpected(removed.error().to_string());
     }
   }

@@ -32,6 +32,7 @@ class FirstUse {
 };
 
 // Deletes the partitions, the metadata and the identity of a stopped node. Other files stay.
-Result<void, std::string> erase_cluster(const std::vector<std::string>& directories);
+Result<void, std::string> erase_cluster(storage::FileSystem& files,
+                                        const std::vector<std::string>& directories);
 
 }  // namespace barnabas::node

@@ -91,7 +91,7 @@ Result<void, std::string> LocalCluster::start(bool fills) {
 }
 
 Result<void, std::string> LocalCluster::start_node(std::size_t place, const Server::Prepare& prepare) {
-  auto server = std::make_unique<Server>(texts(place));
+  auto server = std::make_unique<Server>(texts(place), machine_);
   if (equip_) equip_(place, *server);
   if (auto started = server->start(prepare); !started) return started;
   servers_[place - 1] = std::move(server);

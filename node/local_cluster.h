@@ -48,14 +48,16 @@ class LocalCluster {
   std::int32_t node_id(std::size_t place) const;
   std::uint16_t port(std::size_t place) const;
 
-  // Both apply to later starts of all nodes. `equip` gets each new server before its start.
+  // These apply to later starts of all nodes. `equip` gets each new server before its start.
   void set(const std::string& key, const std::string& value);
+  Machine& machine() { return machine_; }
   void equip(std::function<void(std::size_t place, Server&)> equip) { equip_ = std::move(equip); }
 
  private:
   Result<void, std::string> choose_ports();
 
   std::vector<broker::ConfigTexts> texts_;
+  Machine machine_;
   const Seed seed_;
   const Server::Prepare prepare_;
   std::function<void(std::size_t, Server&)> equip_;

@@ -84,6 +84,7 @@ Result<void, std::string> Node::start_metadata(const QuorumPlace& place) {
   // Without an id on a controller, because fetches of a voter confirm that its log is on disk.
   return broker_->remote()->follow(
       {place.controls ? -1 : node_id(), shared_.logs.metadata_directory_id(), cluster_id(),
+       shared_.environment.clock,
        [this, &files](const controller::MetadataImage& image) {
          return broker::is_of_other_history(image, node_id(), files, shared_.logs.directories());
        }},

@@ -21,7 +21,6 @@
 #include "node/starting_api.h"
 #include "node/test_controls/kept_endpoint.h"
 #include "services/admin/api.h"
-#include "storage/posix_file_system.h"
 
 namespace barnabas::node {
 namespace {
@@ -63,11 +62,12 @@ std::string with_setting(std::string_view error, std::string_view key) {
 
 }  // namespace
 
-Server::Server(broker::ConfigTexts fixed, OtherUsers other_users, const security::OtherAcls* other_acls)
+Server::Server(broker::ConfigTexts fixed, Machine machine, OtherUsers other_users,
+               const security::OtherAcls* other_acls)
     : other_users_(std::move(other_users)),
       other_acls_(other_acls),
+      machine_(std::move(machine)),
       random_(system_random()),
-      files_(storage::posix_file_system()),
       options_(broker::all_options()),
       metrics_(clock_),
       configs_(options_, fixed, ConfigProviders(fixed, provider_sources())),
@@ -83,7 +83,6 @@ Server::~Server() {
 void Server::use_test_controls(KeptEndpoint& endpoint, dispatch::Faults& faults) {
   kept_endpoint_ = &endpoint;
   faults_ = &faults;
-  files_ = storage::unsynced_file_system();
 }
 
 Result<void, std::string> Server::start(const Prepare& prepare) {
@@ -116,9 +115,9 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
   identity.cluster_id = wanted_cluster_id(*layers);
   identity.host_name = machine_name();
   node_ = std::make_unique<Node>(
-      broker::NodeEnvironment{*files_, clock_, *random_, *threads_, metrics_, std::move(security->brokers),
-                              std::move(security->controllers), open_files_.logs, open_files_.responses,
-                              halt},
+      broker::NodeEnvironment{*machine_.files, clock_, *random_, *threads_, metrics_,
+                              std::move(security->brokers), std::move(security->controllers),
+                              open_files_.logs, open_files_.responses, halt},
       configs_, std::move(identity), endpoints_,
       NodeHooks{std::bind_front(&Server::serve_controllers, this),
                 std::bind_front(&Server::serve_survey, this), found_other_cluster_, arbiter_});

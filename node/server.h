@@ -20,6 +20,7 @@
 #include "node/changing_listeners.h"
 #include "node/http_users.h"
 #include "node/listener_metrics.h"
+#include "node/machine.h"
 #include "node/machine_name.h"
 #include "node/node.h"
 #include "node/open_files.h"
@@ -28,7 +29,6 @@
 #include "services/admin/backend.h"
 #include "services/admin/router.h"
 #include "services/admin/server.h"
-#include "storage/file_system.h"
 
 namespace barnabas::dispatch {
 class Faults;
@@ -51,8 +51,8 @@ class Server {
       std::function<std::optional<security::ScramKeys>(security::ScramHash, const std::string&)>;
   // `fixed` is the validated static configuration: server.properties, overrides and the program's own
   // defaults. `other_acls` must outlive the server.
-  explicit Server(broker::ConfigTexts fixed, OtherUsers other_users = {},
-                  const security::OtherAcls* other_acls = nullptr);
+  Server(broker::ConfigTexts fixed, Machine machine, OtherUsers other_users = {},
+         const security::OtherAcls* other_acls = nullptr);
   ~Server();
   Server(const Server&) = delete;
 
@@ -61,7 +61,7 @@ class Server {
   void on_other_cluster(std::function<void(const std::string&)> found) {
     found_other_cluster_ = std::move(found);
   }
-  // Call before start(). Both outlive the server, which then syncs no file and stops without a grace period.
+  // Call before start(). Both outlive the server, which then stops without a grace period.
   void use_test_controls(KeptEndpoint& endpoint, dispatch::Faults& faults);
   bool has_test_controls() const { return kept_endpoint_ != nullptr; }
   // As Node::trouble and Node::set_trouble.
@@ -126,9 +126,9 @@ class Server {
 
   const OtherUsers other_users_;
   const security::OtherAcls* const other_acls_;
-  SystemClock clock_;
+  const Machine machine_;
+  const Clock& clock_ = *machine_.clock;
   std::unique_ptr<Random> random_;
-  std::unique_ptr<storage::FileSystem> files_;
   OptionRegistry options_;
   MetricsRegistry metrics_;
   broker::LiveConfigs configs_;

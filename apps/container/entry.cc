@@ -18,6 +18,7 @@
 #include "apps/container/variables.h"
 #include "apps/proxy_program.h"
 #include "apps/proxy_settings.h"
+#include "apps/server_program.h"
 #include "apps/storage_tool.h"
 #include "common/joined.h"
 #include "common/logging.h"
@@ -70,13 +71,11 @@ int execute(const Words& words) {
 }
 
 // server [server.properties] [--override KEY=VALUE]...
-int run_server_command(const Words& words) {
-  std::vector<const char*> pointers;
-  for (const std::string& word : words) pointers.push_back(word.c_str());
-  auto line = parse_command_line(pointers);
-  if (!line || line->command != Command::kServer) return execute(words);
+int start_server(const Words& words) {
+  auto sources = read_server_arguments(after(words, 1));
+  if (!sources) return execute(words);
   take_name_of_server(words);
-  return start_with_arguments(std::move(*line));
+  return start_with_arguments(std::move(*sources));
 }
 
 int run_storage_command(const Words& words) {
@@ -160,10 +159,10 @@ int run_container(std::span<const std::string> given) {
     return words.empty() ? start_with_variables() : launch(words[1]);
   }
   if (words.size() == 2 && first == "configure") return configure(words[1]);
-  if (first == "server") return run_server_command(words);
+  if (first == "server") return start_server(words);
   // Arguments of ubuntu/kafka
-  if (first.ends_with(".properties")) return run_server_command(with_first({"server"}, words));
-  if (first == "--override") return run_server_command(with_first({"server", kOwnFile}, words));
+  if (first.ends_with(".properties")) return start_server(with_first({"server"}, words));
+  if (first == "--override") return start_server(with_first({"server", kOwnFile}, words));
   if (first == "storage") return run_storage_command(after(words, 1));
   if (first == "proxy") return run_proxy_command(after(words, 1));
   if (first == "rpk") return run_rpk_command(after(words, 1));

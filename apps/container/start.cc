@@ -131,17 +131,18 @@ void use_mounted_jaas_file() {
 }
 
 // All that may name files for the server.
-std::string paths_in(const CommandLine& line, const broker::ConfigTexts& texts) {
+std::string paths_in(const node::ConfigSources& sources, const broker::ConfigTexts& texts) {
   std::error_code ignored;
-  std::string all = std::filesystem::absolute(line.settings.properties_file.value_or("."), ignored);
+  std::string all = std::filesystem::absolute(sources.properties_file.value_or("."), ignored);
   for (const auto& [key, value] : texts) all += concat(" ", value);
-  for (const auto& [key, value] : line.settings.overrides) all += concat(" ", value);
+  for (const auto& [key, value] : sources.overrides) all += concat(" ", value);
   for (const auto& [name, value] : process_variables()) all += concat(" ", value);
   return all;
 }
 
 // Begins the quorum with these controllers, unless the directories are formatted.
-int format(const CommandLine& line, const broker::ConfigTexts& texts, const std::string& controllers) {
+int format(const node::ConfigSources& sources, const broker::ConfigTexts& texts,
+           const std::string& controllers) {
   const auto id = texts.find("barnabas.cluster.id");
   if (id == texts.end()) return fail("KAFKA_INITIAL_CONTROLLERS needs the cluster's id in KAFKA_CLUSTER_ID");
   const std::vector<std::string> words{"format",
@@ -149,7 +150,7 @@ int format(const CommandLine& line, const broker::ConfigTexts& texts, const std:
                                        "--cluster-id",
                                        id->second,
                                        "--config",
-                                       line.settings.properties_file.value_or("/dev/null"),
+                                       sources.properties_file.value_or("/dev/null"),
                                        "--initial-controllers",
                                        controllers};
   const int code = run_storage_tool(words, texts);
@@ -157,27 +158,26 @@ int format(const CommandLine& line, const broker::ConfigTexts& texts, const std:
   return code;
 }
 
-// Of `settings`, `line` has the texts already. Ends if one of the `files` has no effect although it restricts
-// access. Logs `last_words` when the server is about to serve.
-int run(CommandLine line, const ContainerSettings& settings, const std::vector<OwnersFile>& files = {},
-        std::string_view last_words = {}) {
+// Of `settings`, `sources` has the texts already. Ends if one of the `files` has no effect although it
+// restricts access. Logs `last_words` when the server is about to serve.
+int run(node::ConfigSources sources, const ContainerSettings& settings,
+        const std::vector<OwnersFile>& files = {}, std::string_view last_words = {}) {
   Status status;
   use_mounted_jaas_file();
-  const auto config = node::read_server_config(line.settings, broker::all_options());
+  const auto config = node::read_server_config(sources, broker::all_options());
   if (!config) return fail(config.error());
-  if (std::string error = check_unused(files, line.settings.properties_file.value_or(""), config->texts);
+  if (std::string error = check_unused(files, sources.properties_file.value_or(""), config->texts);
       !error.empty())
     return fail(error);
-  if (!config->texts.contains("admin.listeners"))
-    line.settings.overrides.emplace_back("admin.listeners", "auto");
+  if (!config->texts.contains("admin.listeners")) sources.overrides.emplace_back("admin.listeners", "auto");
   const std::vector<std::string> directories = node::log_directory_paths(config->texts);
-  if (const auto done = become_owner_of(directories, paths_in(line, config->texts)); !done)
+  if (const auto done = become_owner_of(directories, paths_in(sources, config->texts)); !done)
     return fail(done.error());
   if (!settings.initial_controllers.empty() && config->texts.at("process.roles").contains("controller"))
-    if (const int code = format(line, config->texts, settings.initial_controllers); code != EXIT_SUCCESS)
+    if (const int code = format(sources, config->texts, settings.initial_controllers); code != EXIT_SUCCESS)
       return code;
   if (const auto done = run_init_scripts(kInitScripts, directories.front()); !done) return fail(done.error());
-  return run_server(line, [&](node::Server& server) {
+  return run_server(sources, [&](node::Server& server) {
     status.set_running(server.addresses());
     if (!last_words.empty()) start_logger.info(last_words);
     return create_topics(server, settings.topics, config->stack.has_value());
@@ -221,22 +221,22 @@ int launch(const std::string& path) {
   const auto settings = read_environment(nullptr);
   if (!settings) return fail(settings.error());
   log_notes(*settings);
-  return run({.command = Command::kServer, .settings = {path}}, *settings);
+  return run({.properties_file = path}, *settings);
 }
 
-int start_with_arguments(CommandLine line) {
-  adapt_sample(line.settings);
-  return run(std::move(line), {});
+int start_with_arguments(node::ConfigSources sources) {
+  adapt_sample(sources);
+  return run(std::move(sources), {});
 }
 
 int start_as_redpanda(std::span<const std::string> words) {
   const auto settings = redpanda_settings(words, process_variables(), find_facts());
   if (!settings) return fail(settings.error());
   log_notes(*settings);
-  CommandLine line{.command = Command::kServer};
-  line.settings.overrides.assign(settings->texts.begin(), settings->texts.end());
+  node::ConfigSources sources;
+  sources.overrides.assign(settings->texts.begin(), settings->texts.end());
   // Testcontainers waits for these words.
-  return run(std::move(line), *settings, {}, "Started Kafka API server. Successfully started Redpanda!");
+  return run(std::move(sources), *settings, {}, "Started Kafka API server. Successfully started Redpanda!");
 }
 
 int start_with_variables() {
@@ -244,11 +244,11 @@ int start_with_variables() {
   if (!files) return fail(files.error());
   const Variables variables = process_variables();
   const OwnersFile* file = choose_file(*files, has_server_settings(variables));
-  CommandLine line{.command = Command::kServer};
+  node::ConfigSources sources;
   if (file != nullptr) {
     start_logger.info("Reading the settings in ", file->path);
-    line.settings.properties_file = file->path;
-    if (file->use == OwnersFile::Use::kAlone) return run(line, {}, *files);
+    sources.properties_file = file->path;
+    if (file->use == OwnersFile::Use::kAlone) return run(sources, {}, *files);
   }
   if (const auto command = variables.find("CUSTOM_INIT_SCRIPT"); command != variables.end()) {
     if (const int code = write_settings(kChangeableFile, *files, file); code != EXIT_SUCCESS) return code;
@@ -256,19 +256,19 @@ int start_with_variables() {
     return launch(kChangeableFile);
   }
   if (!has_settings(variables) && (file == nullptr || file->path == kOwnFile)) {
-    line.settings.properties_file = kOwnFile;
+    sources.properties_file = kOwnFile;
     // Only clients on the host can use the file's localhost.
     if (file == nullptr) {
-      line.settings.overrides = {{"advertised.listeners", "PLAINTEXT://:9092"},
-                                 {"barnabas.advertise.localhost.to", forwarders()}};
+      sources.overrides = {{"advertised.listeners", "PLAINTEXT://:9092"},
+                           {"barnabas.advertise.localhost.to", forwarders()}};
     }
-    return run(line, {}, *files);
+    return run(sources, {}, *files);
   }
   const auto settings = read_environment(file);
   if (!settings) return fail(settings.error());
   log_notes(*settings);
-  line.settings.overrides.assign(settings->texts.begin(), settings->texts.end());
-  return run(line, *settings, *files);
+  sources.overrides.assign(settings->texts.begin(), settings->texts.end());
+  return run(sources, *settings, *files);
 }
 
 }  // namespace barnabas::apps

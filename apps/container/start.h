@@ -4,7 +4,7 @@
 #include <span>
 #include <string>
 
-#include "apps/command_line.h"
+#include "node/server_config.h"
 
 namespace barnabas::apps {
 
@@ -13,7 +13,7 @@ inline constexpr const char* kOwnFile = "/etc/barnabas/server.properties";
 // With the settings in the environment and in the owner's file.
 int start_with_variables();
 // As kafka-server-start, which ignores the environment.
-int start_with_arguments(CommandLine line);
+int start_with_arguments(node::ConfigSources sources);
 // `words` follow "redpanda start".
 int start_as_redpanda(std::span<const std::string> words);
 

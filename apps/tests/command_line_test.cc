@@ -1,60 +1,183 @@
 #include "apps/command_line.h"
 
+#include <re2/re2.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <set>
+
+#include "apps/server_program.h"
+#include "common/file_reader.h"
+
 namespace barnabas::apps {
 namespace {
 
-Result<CommandLine, std::string> parse(std::vector<const char*> words) {
-  return parse_command_line(words);
-}
+using testing::HasSubstr;
+using testing::Not;
 
-std::string error(std::vector<const char*> words) {
-  const auto line = parse(std::move(words));
-  return line ? "none" : line.error();
-}
+struct Ended {
+  int code = -1;  // -1: by a signal
+  std::string output;
+};
 
-TEST(ParseCommandLine, ShowsHelpWithoutArguments) {
-  for (const std::vector<const char*>& words :
-       {std::vector<const char*>{}, {"--help"}, {"-h"}, {"server", "--help"}}) {
-    const auto line = parse(words);
-    ASSERT_TRUE(line);
-    EXPECT_EQ(line->command, Command::kHelp);
+// Runs the program in a child process, because commands change the log and the signal handling of their
+// process.
+Ended run_words(std::vector<std::string> words, std::string program = "barnabas") {
+  std::vector<char*> pointers{program.data()};
+  for (std::string& word : words) pointers.push_back(word.data());
+  int ends[2];
+  EXPECT_EQ(::pipe(ends), 0);
+  std::fflush(nullptr);
+  const pid_t child = ::fork();
+  if (child == 0) {
+    ::alarm(20);
+    for (const int stream : {STDOUT_FILENO, STDERR_FILENO}) ::dup2(ends[1], stream);
+    const int code = run_program(pointers);
+    std::fflush(nullptr);
+    ::_exit(code);
   }
-  EXPECT_EQ(parse({"--version"})->command, Command::kVersion);
-  EXPECT_EQ(parse({"--print-configuration"})->command, Command::kPrintConfiguration);
-  EXPECT_TRUE(usage().contains("--print-configuration"));
+  ::close(ends[1]);
+  Ended ended;
+  char part[4096];
+  for (ssize_t count = 0; (count = ::read(ends[0], part, sizeof part)) > 0;)
+    ended.output.append(part, static_cast<std::size_t>(count));
+  ::close(ends[0]);
+  int status = 0;
+  ::waitpid(child, &status, 0);
+  if (WIFEXITED(status)) ended.code = WEXITSTATUS(status);
+  return ended;
 }
 
-TEST(ParseCommandLine, AcceptsFileAndOverridesInAnyOrder) {
-  const auto line = parse({"server", "--override", "a=1", "server.properties", "--override", "b=x=y"});
-  ASSERT_TRUE(line);
-  EXPECT_EQ(line->command, Command::kServer);
-  EXPECT_EQ(line->settings.properties_file, "server.properties");
-  EXPECT_THAT(line->settings.overrides,
-              testing::ElementsAre(testing::Pair("a", "1"), testing::Pair("b", "x=y")));
-  EXPECT_FALSE(parse({"server"})->settings.properties_file.has_value());
+// The first line of the error, without its list of known options.
+std::string refusal_of(std::vector<std::string> words) {
+  const Ended ended = run_words(std::move(words));
+  EXPECT_GT(ended.code, 0) << ended.output;
+  return ended.output.substr(0, std::min(ended.output.find('\n'), ended.output.find("'. ")));
 }
 
-TEST(ParseCommandLine, AcceptsOverrideAfterEqualsSign) {
-  const auto line = parse({"server", "--override=a=1", "--override=b=x=y"});
-  ASSERT_TRUE(line) << line.error();
-  EXPECT_THAT(line->settings.overrides,
-              testing::ElementsAre(testing::Pair("a", "1"), testing::Pair("b", "x=y")));
+std::set<std::string> options_in(std::string_view text) {
+  static const RE2 option("(?:^|[ (\\[])(--[a-z][a-z-]*)");
+  std::set<std::string> found;
+  re2::StringPiece rest(text.data(), text.size());
+  for (std::string name; RE2::FindAndConsume(&rest, option, &name);) found.insert(name);
+  return found;
 }
 
-TEST(ParseCommandLine, AcceptsEmptyValues) {
-  const auto line = parse({"server", "--override", "admin.listeners="});
-  ASSERT_TRUE(line);
-  EXPECT_THAT(line->settings.overrides, testing::ElementsAre(testing::Pair("admin.listeners", "")));
+TEST(Commands, HaveDifferentNames) {
+  for (const Command& command : all_commands())
+    EXPECT_EQ(std::ranges::count(all_commands(), command.name, &Command::name), 1) << command.name;
 }
 
-TEST(ParseCommandLine, ErrorsNameTheProblem) {
-  EXPECT_EQ(error({"serve"}), "unknown command 'serve'");
-  EXPECT_EQ(error({"server", "--overide", "a=1"}), "unknown option '--overide'");
-  EXPECT_EQ(error({"server", "--override"}), "--override needs KEY=VALUE after it");
-  EXPECT_EQ(error({"server", "--override="}), "--override needs KEY=VALUE, not ''");
-  EXPECT_EQ(error({"server", "--override", "a"}), "--override needs KEY=VALUE, not 'a'");
-  EXPECT_EQ(error({"server", "--override", "=a"}), "--override needs KEY=VALUE, not '=a'");
-  EXPECT_EQ(error({"server", "a", "b"}), "a second properties file 'b'");
+TEST(Commands, AreInTheUsageTheManualPageAndTheCompletions) {
+  for (const Command& command : all_commands()) {
+    if (command.summary.empty()) continue;
+    EXPECT_THAT(usage(), HasSubstr(concat("barnabas ", command.name)));
+    const std::string_view name = command.name.substr(command.name.find_first_not_of('-'));
+    for (const std::string_view file : {"barnabas.1", "completions/barnabas.bash",
+                                        "completions/barnabas.fish", "completions/barnabas.zsh"}) {
+      std::string text = read_file_text(concat("dev.d/packaging/", file), FileKind::kAny).value();
+      std::erase(text, '\\');
+      EXPECT_THAT(text, HasSubstr(name)) << file;
+    }
+  }
+}
+
+// The rows that take arguments.
+class CommandTest : public testing::TestWithParam<std::string> {
+ protected:
+  const Command& command() const { return *std::ranges::find(all_commands(), GetParam(), &Command::name); }
+  // The first words of a command line. Without its option, `cluster` would be Kafka's tool.
+  std::vector<std::string> line(std::vector<std::string> rest) const {
+    if (GetParam() == "cluster") rest.insert(rest.begin(), "--nodes=1");
+    rest.insert(rest.begin(), GetParam());
+    return rest;
+  }
+};
+
+TEST_P(CommandTest, HelpHasTheOptionsOfTheUsage) {
+  const Ended help = run_words(line({"--help"}));
+  EXPECT_THAT(help.code, testing::AnyOf(0, 1));  // 1 as in Kafka's tools
+  EXPECT_THAT(options_in(help.output), testing::IsSupersetOf(options_in(command().arguments)));
+}
+
+// The last option is unknown, so that no command line starts anything.
+TEST_P(CommandTest, AcceptsItsOptionsButNoAbbreviation) {
+  const std::set<std::string> options = options_in(
+      GetParam() == "server" ? std::string(command().arguments) : run_words(line({"--help"})).output);
+  ASSERT_FALSE(options.empty());
+  for (const std::string& option : options) {
+    if (option == "--scram-user") continue;  // is the whole command line
+    EXPECT_THAT(refusal_of(line({option, "1", "--unheard-of"})), HasSubstr("unheard-of")) << option;
+    EXPECT_THAT(refusal_of(line({option.substr(0, option.size() - 1), "1", "--unheard-of"})),
+                Not(HasSubstr("unheard-of")))
+        << option;
+  }
+}
+
+TEST_P(CommandTest, AcceptsBothNamesOfTheRegistryOrNone) {
+  const auto accepts = [this](const char* option) {
+    return refusal_of(line({option, "--unheard-of"})).contains("unheard-of");
+  };
+  EXPECT_EQ(accepts("--registry=x"), accepts("--schema-registry=x"));
+  EXPECT_EQ(accepts("--registry=x"),
+            GetParam() == "proxy" || GetParam() == "rest-proxy" || GetParam() == "console");
+}
+
+std::vector<std::string> commands_with_arguments() {
+  std::vector<std::string> names;
+  for (const Command& command : all_commands())
+    if (!command.arguments.empty()) names.emplace_back(command.name);
+  return names;
+}
+INSTANTIATE_TEST_SUITE_P(Rows, CommandTest, testing::ValuesIn(commands_with_arguments()));
+
+TEST(Program, ShowsHelpWithoutArguments) {
+  for (const std::vector<std::string>& words :
+       {std::vector<std::string>{}, {"--help"}, {"-h"}, {"help"}, {"server", "--help"}}) {
+    const Ended ended = run_words(words);
+    EXPECT_EQ(ended.code, 0);
+    EXPECT_EQ(ended.output, usage());
+  }
+}
+
+TEST(Program, ErrorsNameTheProblem) {
+  const auto error = [](std::vector<std::string> words) {
+    const Ended ended = run_words(std::move(words));
+    EXPECT_EQ(ended.code, kBadUsage);
+    return ended.output;
+  };
+  EXPECT_THAT(error({"serve"}), HasSubstr("unknown command 'serve'"));
+  EXPECT_THAT(error({"server", "--overide", "a=1"}),
+              HasSubstr("unknown option '--overide'. Did you mean '--override'?"));
+  EXPECT_THAT(error({"server", "-override", "a"}), HasSubstr("unknown option '-override'"));
+  EXPECT_THAT(error({"server", "--override"}), HasSubstr("--override needs KEY=VALUE after it"));
+  EXPECT_THAT(error({"server", "--override="}), HasSubstr("--override needs KEY=VALUE, not ''"));
+  EXPECT_THAT(error({"server", "--override", "a"}), HasSubstr("--override needs KEY=VALUE, not 'a'"));
+  EXPECT_THAT(error({"server", "--override", "=a"}), HasSubstr("--override needs KEY=VALUE, not '=a'"));
+  EXPECT_THAT(error({"server", "a", "b"}), HasSubstr("a second properties file 'b'"));
+  EXPECT_THAT(error({"proxy", "--check=false"}), HasSubstr("unknown option '--check=false'"));
+}
+
+TEST(Program, OptionsTellTheCommandClusterFromTheTool) {
+  EXPECT_THAT(refusal_of({"cluster", "--nodes", "0"}), HasSubstr("barnabas cluster: --nodes needs a number"));
+  EXPECT_THAT(refusal_of({"cluster", "--port=x"}), HasSubstr("barnabas cluster: --port needs a port"));
+  EXPECT_THAT(refusal_of({"cluster", "cluster-id"}), HasSubstr("kafka-cluster"));
+  EXPECT_THAT(refusal_of({"cluster"}), HasSubstr("kafka-cluster"));
+  EXPECT_THAT(run_words({"cluster", "--help"}).output,
+              testing::AllOf(HasSubstr("--nodes"), HasSubstr("cluster-id")));
+  EXPECT_THAT(run_words({"--nodes", "0"}, "bin/kafka-cluster.sh").output, HasSubstr("unrecognized"));
+}
+
+TEST(ServerArguments, AreAFileAndOverridesInAnyOrder) {
+  using testing::Pair;
+  const std::vector<std::string> words{"--override",       "a=1",        "server.properties",
+                                       "--override=b=x=y", "--override", "c="};
+  const auto sources = read_server_arguments(words);
+  ASSERT_TRUE(sources) << sources.error();
+  EXPECT_EQ(sources->properties_file, "server.properties");
+  EXPECT_THAT(sources->overrides, testing::ElementsAre(Pair("a", "1"), Pair("b", "x=y"), Pair("c", "")));
+  EXPECT_FALSE(read_server_arguments({})->properties_file.has_value());
 }
 
 }  // namespace

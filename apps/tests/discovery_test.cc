@@ -366,7 +366,7 @@ class StackTest : public ::testing::Test {
     Member& member = *members.emplace_back(std::make_unique<Member>());
     member.stack.emplace(std::move(settings), id, "127.0.0.1");
     if (auto chosen = member.stack->choose_role(texts); !chosen) return chosen;
-    member.server = std::make_unique<Server>(std::move(texts));
+    member.server = std::make_unique<Server>(std::move(texts), node::Machine());
     if (auto started = member.server->start(); !started) return started;
     member.stack->publish({member.server->metadata(), member.server->cluster_id(),
                            member.server->controller_port(), [](const client::Address&) {}});

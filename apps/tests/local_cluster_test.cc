@@ -12,7 +12,6 @@
 #include <set>
 #include <thread>
 
-#include "apps/cluster_program.h"
 #include "broker/fetch/follower_hurry.h"
 #include "node/tests/kafka_client.h"
 #include "node/tests/running_server.h"
@@ -327,16 +326,6 @@ TEST_F(LongFetchesTest, ANewLeaderEndsTheWaitingFetchOfAFollower) {
   create_topic("second", 3);
   ASSERT_EQ(response.wait_for(std::chrono::seconds(15)), std::future_status::ready);
   EXPECT_EQ(response.get().responses.at(0).partitions.at(0).error_code, 0);
-}
-
-TEST(ClusterProgramTest, OptionsTellItFromTheToolOfThatName) {
-  const auto is_program = [](std::vector<const char*> words) { return is_cluster_program(words); };
-  EXPECT_TRUE(is_program({"barnabas", "cluster", "--nodes", "3"}));
-  EXPECT_TRUE(is_program({"barnabas", "cluster", "--port=9092"}));
-  EXPECT_FALSE(is_program({"barnabas", "cluster", "cluster-id", "--bootstrap-server", "localhost:9092"}));
-  EXPECT_FALSE(is_program({"barnabas", "cluster", "--help"}));
-  EXPECT_FALSE(is_program({"barnabas", "cluster"}));
-  EXPECT_FALSE(is_program({"barnabas", "topics", "--nodes"}));
 }
 
 }  // namespace

@@ -35,6 +35,16 @@ TEST(StopSignalsDeathTest, SignalDuringStartEndsTheProcess) {
   EXPECT_EXIT(start(), testing::ExitedWithCode(EXIT_FAILURE), "");
 }
 
+TEST(StopSignalsDeathTest, SignalDuringAStartThatStoresNothingIsNoFailure) {
+  const auto start = [] {
+    const StopSignals signals(StopSignals::Start::kStoresNothing);
+    ::kill(::getpid(), SIGTERM);
+    ::sleep(60);
+    std::_Exit(EXIT_FAILURE);
+  };
+  EXPECT_EXIT(start(), testing::ExitedWithCode(EXIT_SUCCESS), "");
+}
+
 TEST(StopSignalsDeathTest, SignalJustBeforeTheEndOfTheStartStopsCleanly) {
   const auto start = [] {
     StopSignals signals;
@@ -75,7 +85,7 @@ TEST(StopSignalsDeathTest, SignalsInQuickSuccessionCountAsOne) {
 
 TEST(StopSignalsDeathTest, HangupDuringStartIsHandledAfterIt) {
   const auto start = [] {
-    StopSignals signals([] { std::_Exit(kStoppedCleanly); });
+    StopSignals signals(StopSignals::Start::kChangesFiles, [] { std::_Exit(kStoppedCleanly); });
     ::kill(::getpid(), SIGHUP);
     std::this_thread::sleep_for(std::chrono::milliseconds(50));
     signals.started();
@@ -87,7 +97,7 @@ TEST(StopSignalsDeathTest, HangupDuringStartIsHandledAfterIt) {
 TEST(StopSignalsDeathTest, HangupCanHaveAnotherMeaning) {
   const auto reload_twice = [] {
     std::atomic<int> calls = 0;
-    StopSignals signals([&calls] { ++calls; });
+    StopSignals signals(StopSignals::Start::kChangesFiles, [&calls] { ++calls; });
     signals.started();
     for (int expected = 1; expected <= 2; ++expected) {
       ::kill(::getpid(), SIGHUP);

@@ -198,7 +198,7 @@ void MetadataFollower::take(const controller::FetchedMetadata& answer) {
     status_.high_watermark = copy_.applied_end();
     status_.log_end_offset = copy_.end().offset;
     status_.fetched_records += copy_.end().offset - end_before;
-    if (copy_.applied_end() >= high_watermark_) status_.current_at_ms = SystemClock().monotonic_ms();
+    if (copy_.applied_end() >= high_watermark_) status_.current_at_ms = node_.clock.monotonic_ms();
     // A new leader's high watermark can be below what this node has seen. Its newer logs would be strays.
     if (start_offset_ < 0 && answer.high_watermark > std::max<std::int64_t>(history_.mark().offset, 0))
       start_offset_ = answer.high_watermark;

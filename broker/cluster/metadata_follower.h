@@ -11,6 +11,7 @@
 
 #include "broker/cluster/controller_location.h"
 #include "broker/cluster/counted_servers.h"
+#include "common/clock.h"
 #include "common/mutex.h"
 #include "common/scheduler.h"
 #include "controller/controller.h"
@@ -28,6 +29,7 @@ class MetadataFollower {
     std::int32_t id = -1;
     Uuid directory_id;  // of the metadata directory
     std::string cluster_id;
+    const Clock& clock;
     // Whether the node's data belongs to another history than this metadata. Asked until the first image is
     // published.
     std::function<bool(const controller::MetadataImage&)> is_foreign;
@@ -43,7 +45,7 @@ class MetadataFollower {
   std::int64_t published() const { return published_; }
   // Whether it waits because the controller's log has another history.
   bool refuses_leader() const { return refuses_leader_; }
-  // As an observer of the quorum. The time is that of SystemClock.
+  // As an observer of the quorum.
   controller::QuorumStatus status();
   // Publishes nothing more after it has returned. Not from an I/O thread. Idempotent.
   void stop();

@@ -49,7 +49,7 @@ ReplicaFetcher::Lag ReplicaFetcher::add(std::shared_ptr<Partition> partition, st
 // cannot extend or cancel a fetch, so one with the full wait is given up with its connection, unless its
 // response comes soon. The next fetch has a short wait and is never given up: copying always makes progress.
 void ReplicaFetcher::hurry() {
-  const Time now = std::chrono::steady_clock::now();
+  const Time now = time();
   const bool has_hurried = std::exchange(hurry_until_, now + kHurry) > now;
   if (has_hurried || !waits_long_) return;
   environment_.loop->after(kShortWait, [self = shared_from_this()] {
@@ -122,7 +122,7 @@ void ReplicaFetcher::fetch_after(std::chrono::milliseconds delay) {
 
 void ReplicaFetcher::fetch() {
   if (busy_ || stopped_ || sources_.empty()) return;
-  const Time now = std::chrono::steady_clock::now();
+  const Time now = time();
   update_session(now);
   if (session_.wanted().empty()) return fetch_after(kFirstPause);
   protocol::FetchRequest request;
@@ -189,7 +189,7 @@ void ReplicaFetcher::pause(Source& source, std::string_view why) {
   if (++source.failures == kFailuresToLog)
     fetcher_logger.warn("Cannot copy ", source.partition->name(), " from broker ", leader_, " in epoch ",
                         source.leader_epoch, ": ", why);
-  source.not_before = std::chrono::steady_clock::now() + delay;
+  source.not_before = time() + delay;
 }
 
 void ReplicaFetcher::take(const ReplicaKey& key, const protocol::FetchResponse::PartitionData& data,

@@ -15,6 +15,7 @@
 #include "broker/partition/partition.h"
 #include "broker/replication/leader_session.h"
 #include "broker/replication_quota.h"
+#include "common/clock.h"
 #include "common/metrics.h"
 #include "common/scheduler.h"
 #include "network/event_loop.h"
@@ -41,6 +42,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
     Peers& peers;
     std::shared_ptr<network::EventLoop> loop;
     Scheduler& pool;
+    const Clock& clock;
     std::function<std::int64_t()> broker_epoch;
     ReplicationQuota& quota;  // follower.replication.throttled.rate
   };
@@ -63,7 +65,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   std::int64_t copied_bytes() const { return copied_bytes_.value(); }
 
  private:
-  using Time = std::chrono::steady_clock::time_point;
+  using Time = std::chrono::nanoseconds;  // monotonic, of the environment's clock
   struct Source {
     std::shared_ptr<Partition> partition;
     std::int32_t leader_epoch = -1;
@@ -77,6 +79,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   static ReplicaKey key_of(const Partition& partition) {
     return {partition.topic_id(), partition.name().partition};
   }
+  Time time() const { return Time(environment_.clock.monotonic_ns()); }
   void hurry();
   void fetch();
   void fetch_after(std::chrono::milliseconds delay);

@@ -30,8 +30,9 @@ const std::shared_ptr<ReplicaFetcher>& Replication::fetcher_for(const Partition&
   const auto& loop = threads.shared_loop((static_cast<std::size_t>(leader) + index) % threads.in_use());
   source.peers = std::make_unique<Peers>(threads, loop, environment_.metadata, environment_.listener,
                                          concat("fetcher-", index), settings_.broker_id);
+  source.fetch_rate = {0, environment_.clock.monotonic_ns()};
   source.fetcher = std::make_shared<ReplicaFetcher>(
-      ReplicaFetcher::Environment{*source.peers, loop, threads, environment_.broker_epoch,
+      ReplicaFetcher::Environment{*source.peers, loop, threads, environment_.clock, environment_.broker_epoch,
                                   environment_.quota},
       settings_, leader);
   return source.fetcher;
@@ -54,10 +55,6 @@ void Replication::role_changed(const std::shared_ptr<Partition>& partition) {
   copied_[partition.get()] = {*from, fetcher, fetcher->add(partition, from->leader_epoch), partition->name()};
 }
 
-std::int64_t Replication::now_ns() {
-  return std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count();
-}
-
 Replication::Progress Replication::progress() {
   Progress progress;
   std::set<const ReplicaFetcher*> in_use;
@@ -69,7 +66,8 @@ Replication::Progress Replication::progress() {
   std::vector<double> rates;
   for (auto& [key, source] : sources_) {
     progress.copied_bytes += source.fetcher->copied_bytes();
-    const double rate = source.fetch_rate.update(static_cast<double>(source.fetcher->responses()), now_ns());
+    const double rate = source.fetch_rate.update(static_cast<double>(source.fetcher->responses()),
+                                                 environment_.clock.monotonic_ns());
     if (in_use.contains(source.fetcher.get())) rates.push_back(rate);
   }
   if (!rates.empty()) progress.least_fetch_rate = std::ranges::min(rates);

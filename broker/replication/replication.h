@@ -24,6 +24,7 @@ class Replication {
  public:
   struct Environment {
     network::IoThreads& threads;
+    const Clock& clock;
     const MetadataCache& metadata;
     const PartitionManager& partitions;
     controller::MetadataWriter& controller;
@@ -57,7 +58,7 @@ class Replication {
   struct Source {
     std::unique_ptr<Peers> peers;
     std::shared_ptr<ReplicaFetcher> fetcher;
-    MovingRate fetch_rate{0, now_ns()};
+    MovingRate fetch_rate{0, 0};
   };
   struct Copying {
     Partition::Following from;
@@ -69,7 +70,6 @@ class Replication {
   const std::shared_ptr<ReplicaFetcher>& fetcher_for(const Partition& partition, std::int32_t leader)
       REQUIRES(mutex_);
   void check_later();
-  static std::int64_t now_ns();
 
   const Environment environment_;
   const FetcherSettings settings_;

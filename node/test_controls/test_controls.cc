@@ -44,6 +44,7 @@ std::unexpected<admin::Response> no_snapshot(std::string_view name) {
 TestControls::TestControls(LocalCluster& cluster) : cluster_(cluster), routes_(test_routes(*this)) {
   for (std::size_t place = 1; place <= cluster.size(); ++place)
     members_.push_back(std::make_unique<Member>(routes_));
+  cluster.machine().files = storage::unsynced_file_system();
   cluster.equip([this](std::size_t place, Server& server) {
     KeptEndpoint& endpoint = members_[place - 1]->endpoint;
     endpoint.use_token(members_.front()->endpoint.token());  // one token for all nodes

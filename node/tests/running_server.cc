@@ -62,7 +62,7 @@ std::filesystem::path fresh_directory() {
   return path;
 }
 
-RunningServer::RunningServer(broker::ConfigTexts more) : directory_(fresh_directory()) {
+RunningServer::RunningServer(broker::ConfigTexts more, Machine machine) : directory_(fresh_directory()) {
   broker::ConfigTexts texts = embedded_defaults();
   texts["log.dirs"] = directory_.string();
   texts["listeners"] = "PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0";
@@ -71,7 +71,7 @@ RunningServer::RunningServer(broker::ConfigTexts more) : directory_(fresh_direct
   texts["offsets.topic.num.partitions"] = "2";
   texts["offsets.topic.replication.factor"] = "1";
   for (auto& [key, value] : more) texts[key] = value;
-  server_ = std::make_unique<Server>(std::move(texts));
+  server_ = std::make_unique<Server>(std::move(texts), std::move(machine));
   const auto started = server_->start();
   EXPECT_TRUE(started) << (started ? "" : started.error());
   for (const std::string& address : server_->addresses()) {

@@ -35,7 +35,7 @@ std::filesystem::path fresh_directory();
 // The system chooses the ports. The destructor deletes the directory.
 class RunningServer {
  public:
-  explicit RunningServer(broker::ConfigTexts more = {});
+  explicit RunningServer(broker::ConfigTexts more = {}, Machine machine = {});
   ~RunningServer();
   RunningServer(const RunningServer&) = delete;
 

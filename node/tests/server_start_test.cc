@@ -18,7 +18,7 @@ TEST(ServerStart, BusyHttpPortFailsBeforeDataIsTouched) {
   texts["log.dirs"] = directory;
   texts["listeners"] = "PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0";
   texts["admin.listeners"] = concat("http://127.0.0.1:", first.http_port());
-  Server second(texts);
+  Server second(texts, {});
   const auto started = second.start();
   ASSERT_FALSE(started);
   EXPECT_THAT(started.error(),
@@ -32,7 +32,7 @@ TEST(ServerStart, ErrorNamesTheSettingOfABusyPort) {
   texts["log.dirs"] = concat(testing::TempDir(), "barnabas-server-never-made");
   texts["listeners"] = concat("PLAINTEXT://127.0.0.1:", first.kafka_port());
   texts.erase("controller.listener.names");
-  Server second(texts);
+  Server second(texts, {});
   const auto started = second.start();
   ASSERT_FALSE(started);
   EXPECT_THAT(started.error(), testing::HasSubstr("Address already in use. The address is from listeners"));

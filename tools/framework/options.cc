@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/assert.h"
+#include "common/name_hint.h"
 #include "tools/framework/print.h"
 
 namespace barnabas::tools {
@@ -43,6 +44,13 @@ bool is_number(std::string_view text) {
   return parse_number<std::int64_t>(text).has_value();
 }
 
+Misuse unknown_option(const std::string& word, const std::vector<Option>& options) {
+  std::vector<std::string> names;
+  for (const Option& option : options) names.push_back(concat("--", option.name));
+  const std::vector<std::string_view> known(names.begin(), names.end());
+  return {word, false, concat("unknown option '", word, "'. ", name_hint(word, known, "options"))};
+}
+
 }  // namespace
 
 Failure option_failure(std::string_view type, std::string message) {
@@ -62,7 +70,8 @@ std::string help_text(const Syntax& syntax) {
 }
 
 Options::Options(Syntax syntax, Arguments arguments) : syntax_(std::move(syntax)) {
-  parse(arguments);
+  syntax_.options.insert(syntax_.options.begin(), {{"help", {}, {}}, {"version", {}, {}}});
+  parse(arguments, false).value();
   if (arguments.empty() || has("help")) refuse(syntax_.purpose);
   if (has("version")) {
     print_line(kKafkaVersion);
@@ -70,62 +79,61 @@ Options::Options(Syntax syntax, Arguments arguments) : syntax_(std::move(syntax)
   }
 }
 
+Result<Options, Misuse> Options::strict(std::vector<Option> options, Arguments arguments) {
+  Options read({{}, std::move(options)});
+  if (auto parsed = read.parse(arguments, true); !parsed) return unexpected(std::move(parsed.error()));
+  return read;
+}
+
 const Option* Options::find(std::string_view name) const {
-  static constexpr Option kHelp{.name = "help", .value = {}, .help = {}};
-  static constexpr Option kVersion{.name = "version", .value = {}, .help = {}};
-  if (name == kHelp.name) return &kHelp;
-  if (name == kVersion.name) return &kVersion;
-  const auto found = std::ranges::find(syntax_.options, name, &Option::name);
-  return found == syntax_.options.end() ? nullptr : &*found;
+  for (const Option& option : syntax_.options)
+    if (name == option.name || (name == option.alias && !name.empty())) return &option;
+  return nullptr;
 }
 
-void Options::parse(Arguments arguments) {
+Result<void, Misuse> Options::parse(Arguments arguments, bool is_strict) {
   for (std::size_t next = 0; next < arguments.size();) {
-    const std::string_view word = arguments[next++];
-    if (word == "--") return;
-    if (word.starts_with("--")) {
-      const auto equals = word.find('=');
-      const std::string_view name = word.substr(2, equals == std::string_view::npos ? equals : equals - 2);
-      const Option* option = find(name);
-      if (option == nullptr)
-        throw option_failure("UnrecognizedOptionException", concat(name, " is not a recognized option"));
-      std::optional<std::string> attached;
-      if (equals != std::string_view::npos) attached = word.substr(equals + 1);
-      take(*option, std::move(attached), arguments, next);
-    } else if (word.starts_with('-') && word.size() > 1) {
-      parse_short(word.substr(1), arguments, next);
+    const std::string& word = arguments[next++];
+    if (word == "--" && !is_strict) break;
+    if (!word.starts_with('-') || (word == "-" && !is_strict)) {
+      operands_.push_back(word);
+      continue;
     }
+    const bool is_long = word.starts_with("--");
+    const auto equals = word.find('=');
+    const std::string name = word.substr(0, equals).substr(is_long ? 2 : 1);
+    const auto attached = equals == std::string::npos ? std::nullopt : std::optional(word.substr(equals + 1));
+    const Option* option = find(name);
+    if (is_strict && (option == nullptr || is_long == (name.size() == 1) ||
+                      (attached && option->value.empty() && !option->value_optional)))
+      return unexpected(unknown_option(word, syntax_.options));
+    // After one dash, joptsimple takes an unknown name for a row of letters.
+    if (option == nullptr)
+      throw option_failure("UnrecognizedOptionException",
+                           concat(is_long ? name : word.substr(1, 1), " is not a recognized option"));
+    if (take(*option, attached, arguments, next)) continue;
+    if (is_strict) return unexpected(Misuse{word, true, concat(word, " needs ", option->value, " after it")});
+    throw option_failure("OptionMissingRequiredArgumentException",
+                         concat("Option ", name, " requires an argument"));
   }
+  return {};
 }
 
-// One dash: a whole name as after two dashes. Kafka's tools have no options with a single letter.
-void Options::parse_short(std::string_view word, Arguments arguments, std::size_t& next) {
-  const auto equals = word.find('=');
-  const Option* option = find(word.substr(0, equals));
-  if (option == nullptr) {
-    throw option_failure("UnrecognizedOptionException",
-                         concat(word.substr(0, 1), " is not a recognized option"));
-  }
-  std::optional<std::string> attached;
-  if (equals != std::string_view::npos) attached = word.substr(equals + 1);
-  take(*option, std::move(attached), arguments, next);
-}
-
-void Options::take(const Option& option, std::optional<std::string> attached, Arguments arguments,
+bool Options::take(const Option& option, std::optional<std::string> attached, Arguments arguments,
                    std::size_t& next) {
   auto& values = given_[std::string(option.name)];
   order_.push_back(option.name);
-  if (option.value.empty()) return;
+  if (option.value.empty()) return true;
   if (attached) {
     values.push_back(std::move(*attached));
   } else if (next < arguments.size() &&
              (!option.value_optional ||
               (option.value_is_number ? is_number(arguments[next]) : is_optional_value(arguments[next])))) {
     values.push_back(arguments[next++]);
-  } else if (!option.value_optional) {
-    throw option_failure("OptionMissingRequiredArgumentException",
-                         concat("Option ", option.name, " requires an argument"));
+  } else {
+    return option.value_optional;
   }
+  return true;
 }
 
 bool Options::has(std::string_view name) const {

@@ -1,4 +1,4 @@
-// The options of a tool, parsed as Kafka's tools do it, with the library joptsimple.
+// The options of a command line, parsed strictly or as Kafka's tools do it, with the library joptsimple.
 #pragma once
 
 #include <algorithm>
@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/result.h"
 #include "common/text.h"
 #include "tools/framework/failure.h"
 
@@ -27,11 +28,12 @@ class Names : public std::span<const std::string_view> {
 };
 
 struct Option {
-  std::string_view name;   // without "--"
-  std::string_view value;  // describes the value; empty: the option has none
-  std::string_view help;   // empty: the option is accepted, but not in the help
-  bool value_optional = false;
+  std::string_view name;         // without "--"
+  std::string_view value;        // describes the value; empty: the option has none
+  std::string_view help;         // empty: the option is accepted, but not in the help
+  bool value_optional = false;   // without `value`: the strict syntax ignores a value after "="
   bool value_is_number = false;  // with value_optional: the value may begin with a minus sign
+  std::string_view alias = {};   // another name, or a letter
 };
 
 // What a tool accepts. Every tool also has --help and --version.
@@ -43,11 +45,21 @@ struct Syntax {
 // Thrown by Options: joptsimple's exceptions.
 Failure option_failure(std::string_view type, std::string message);
 
+// A word that the strict syntax does not allow.
+struct Misuse {
+  std::string word;
+  bool lacks_value = false;  // otherwise the word is not an option
+  std::string message;       // for the user
+};
+
 class Options {
  public:
   // Accepts "--name value", "--name=value" and, for compatibility, "-name value". Prints the version or the
   // help and throws Exit if they are asked for. Throws Failure for unknown options and missing values.
   Options(Syntax syntax, Arguments arguments);
+  // Accepts only "--name value", "--name=value", and one dash before a letter. Prints nothing, and has no
+  // --help or --version.
+  static Result<Options, Misuse> strict(std::vector<Option> options, Arguments arguments);
 
   bool has(std::string_view name) const;
   bool has_any(Names names) const;
@@ -56,6 +68,8 @@ class Options {
   std::optional<std::string> optional(std::string_view name) const;
   // The values in their order. An option without its optional value has none.
   const std::vector<std::string>& values(std::string_view name) const;
+  // The words that are neither an option nor its value.
+  const std::vector<std::string>& operands() const { return operands_; }
   // The names of all given options, in their order and as often as they were given.
   const std::vector<std::string_view>& order() const { return order_; }
   template <class T>
@@ -77,15 +91,18 @@ class Options {
   void require_exactly_one(Names names) const;
 
  private:
+  explicit Options(Syntax syntax) : syntax_(std::move(syntax)) {}
   const Option* find(std::string_view name) const;
-  void parse(Arguments arguments);
-  void parse_short(std::string_view word, Arguments arguments, std::size_t& next);
-  void take(const Option& option, std::optional<std::string> attached, Arguments arguments,
+  // Throws Failure in place of the error, unless `is_strict`.
+  Result<void, Misuse> parse(Arguments arguments, bool is_strict);
+  // False if the value is missing.
+  bool take(const Option& option, std::optional<std::string> attached, Arguments arguments,
             std::size_t& next);
 
-  const Syntax syntax_;
+  Syntax syntax_;
   std::map<std::string, std::vector<std::string>, std::less<>> given_;
   std::vector<std::string_view> order_;
+  std::vector<std::string> operands_;
 };
 
 // An option that joptsimple accepts only together with one of `others`.

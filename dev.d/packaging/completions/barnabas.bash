@@ -3,8 +3,9 @@ _barnabas() {
   local current=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]}
   COMPREPLY=()
   if [ "$COMP_CWORD" = 1 ]; then
-    mapfile -t COMPREPLY < <(compgen -W "server proxy registry rest-proxy storage $("${COMP_WORDS[0]}" tools 2>/dev/null |
-      sed 's/^kafka-//') --print-configuration --version --help" -- "$current")
+    mapfile -t COMPREPLY < <(compgen -W "server proxy registry rest-proxy cluster console doctor storage tools
+      $("${COMP_WORDS[0]}" tools 2>/dev/null | sed 's/^kafka-//') --print-configuration --version --help" \
+      -- "$current")
   elif [ "$previous" = --override ]; then
     # The keys come from the configuration table.
     local keys
