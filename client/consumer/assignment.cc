@@ -11,7 +11,6 @@ namespace barnabas::client {
 namespace {
 
 constexpr std::string_view kProtocolType = "consumer";
-constexpr std::string_view kRange = "range";
 constexpr std::int16_t kFormat = 1;  // of subscriptions and assignments
 
 template <class Message>
@@ -33,42 +32,46 @@ Message read_embedded(const Buffer& bytes) {
   return message;
 }
 
-}  // namespace
-
-std::map<std::string, std::vector<TopicPartition>> assign_by_range(const Subscriptions& members,
-                                                                   const PartitionCounts& topics) {
-  std::map<std::string, std::vector<TopicPartition>> out;
-  for (const auto& [member, subscribed] : members) out[member];
-  for (const auto& [topic, partitions] : topics) {
-    std::vector<std::string> readers;
-    for (const auto& [member, subscribed] : members)
-      if (subscribed.contains(topic)) readers.push_back(member);
-    const auto count = static_cast<std::int32_t>(readers.size());
-    std::int32_t next = 0;
-    for (std::int32_t i = 0; i < count; ++i) {
-      const std::int32_t end = next + partitions / count + (i < partitions % count ? 1 : 0);
-      for (; next < end; ++next) out[readers[static_cast<std::size_t>(i)]].push_back({topic, next});
-    }
+Subscriptions subscriptions_in(const protocol::JoinGroupResponse& joined) {
+  Subscriptions members;
+  for (const auto& member : joined.members) {
+    const auto given = read_embedded<protocol::ConsumerProtocolSubscription>(member.metadata);
+    MemberSubscription& added = members[member.member_id];
+    added.topics.insert(given.topics.begin(), given.topics.end());
+    for (const auto& topic : given.owned_partitions)
+      for (const std::int32_t index : topic.partitions) added.owned.insert({topic.topic, index});
+    added.generation = given.generation_id;
+    // Before version 2, Java's CooperativeStickyAssignor has the generation as its user data.
+    if (added.generation < 0 && given.user_data && given.user_data->size() == sizeof(std::int32_t))
+      added.generation = load_be<std::int32_t>(given.user_data->data());
   }
-  return out;
+  return members;
 }
 
-protocol::JoinGroupRequest join_request(const std::set<std::string>& topics) {
+}  // namespace
+
+protocol::JoinGroupRequest join_request(const std::set<std::string>& topics,
+                                        std::span<const Assignor> offered) {
   protocol::ConsumerProtocolSubscription subscription;
   subscription.topics.assign(topics.begin(), topics.end());
   protocol::JoinGroupRequest request;
   request.protocol_type = kProtocolType;
-  auto& offered = request.protocols.emplace_back();
-  offered.name = kRange;
-  offered.metadata = write_embedded(subscription);
+  for (const Assignor& assignor : offered) {
+    auto& added = request.protocols.emplace_back();
+    added.name = assignor.protocol;
+    added.metadata = write_embedded(subscription);
+  }
   return request;
 }
 
-protocol::SyncGroupRequest sync_request(const Subscriptions& members, const PartitionCounts& topics) {
+protocol::SyncGroupRequest sync_request(const protocol::JoinGroupResponse& joined,
+                                        const PartitionCounts& topics) {
   protocol::SyncGroupRequest request;
   request.protocol_type = kProtocolType;
-  request.protocol_name = kRange;
-  for (const auto& [member, partitions] : assign_by_range(members, topics)) {
+  request.protocol_name = joined.protocol_name;
+  const auto chosen = std::ranges::find(kAssignors, joined.protocol_name.value_or(""), &Assignor::protocol);
+  if (chosen == kAssignors.end()) return request;  // a coordinator only chooses what all have offered
+  for (const auto& [member, partitions] : chosen->assign(subscriptions_in(joined), topics)) {
     protocol::ConsumerProtocolAssignment assignment;
     for (const TopicPartition& partition : partitions) {
       auto& assigned = assignment.assigned_partitions;
@@ -83,13 +86,10 @@ protocol::SyncGroupRequest sync_request(const Subscriptions& members, const Part
   return request;
 }
 
-Subscriptions subscriptions_in(const protocol::JoinGroupResponse& joined) {
-  Subscriptions members;
-  for (const auto& member : joined.members) {
-    const auto topics = read_embedded<protocol::ConsumerProtocolSubscription>(member.metadata).topics;
-    members[member.member_id].insert(topics.begin(), topics.end());
-  }
-  return members;
+std::set<std::string> topics_of_members(const protocol::JoinGroupResponse& joined) {
+  std::set<std::string> topics;
+  for (auto& [member, subscription] : subscriptions_in(joined)) topics.merge(subscription.topics);
+  return topics;
 }
 
 }  // namespace barnabas::client

@@ -1,32 +1,25 @@
-// Subscriptions and assignments of the classic group protocol, with Kafka's range assignor.
+// Subscriptions and assignments in the requests of the classic group protocol.
 #pragma once
 
-#include <cstdint>
-#include <map>
 #include <set>
+#include <span>
 #include <string>
-#include <string_view>
-#include <vector>
 
-#include "common/topic_partition.h"
+#include "client/consumer/assignors.h"
 #include "protocol/messages/join_group_request.h"
 #include "protocol/messages/join_group_response.h"
 #include "protocol/messages/sync_group_request.h"
 
 namespace barnabas::client {
 
-using Subscriptions = std::map<std::string, std::set<std::string>>;  // topics by member
-using PartitionCounts = std::map<std::string, std::int32_t>;         // by topic
-
-// The partitions of each member. Each topic is divided into consecutive parts, the first of which have one
-// more partition if it does not divide evenly.
-std::map<std::string, std::vector<TopicPartition>> assign_by_range(const Subscriptions& members,
-                                                                   const PartitionCounts& topics);
-
-// These two requests lack the group, the member and the times.
-protocol::JoinGroupRequest join_request(const std::set<std::string>& topics);
-protocol::SyncGroupRequest sync_request(const Subscriptions& members, const PartitionCounts& topics);
+// These two requests lack the group, the member and the times. The member gives up all partitions before it
+// joins, as Kafka's consumer does by default; a cooperative group accepts such members.
+protocol::JoinGroupRequest join_request(const std::set<std::string>& topics,
+                                        std::span<const Assignor> offered = kAssignors);
+// Uses the assignor that the group has chosen. `topics` has the topics of all members.
+protocol::SyncGroupRequest sync_request(const protocol::JoinGroupResponse& joined,
+                                        const PartitionCounts& topics);
 // Empty unless the member is the leader.
-Subscriptions subscriptions_in(const protocol::JoinGroupResponse& joined);
+std::set<std::string> topics_of_members(const protocol::JoinGroupResponse& joined);
 
 }  // namespace barnabas::client

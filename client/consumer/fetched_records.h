@@ -1,10 +1,10 @@
-// The records in the response to a fetch.
+// Decodes, verifies and filters the records in the response to a fetch, for all readers.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string_view>
-#include <unordered_set>
 #include <vector>
 
 #include "client/error.h"
@@ -17,6 +17,14 @@
 
 namespace barnabas::client {
 
+// A place in a log. The epoch shows whether a new leader has the same records before it (KIP-320).
+struct Position {
+  std::int64_t offset = 0;
+  std::int32_t epoch = -1;  // the leader epoch of the record before `offset`; -1: unknown
+
+  bool operator==(const Position&) const = default;
+};
+
 // Valid during the call that receives it.
 struct ReceivedRecord {
   std::string_view topic;
@@ -26,28 +34,28 @@ struct ReceivedRecord {
   records::TimestampType timestamp_type = records::TimestampType::kCreateTime;
   const records::RecordView* record = nullptr;
   std::optional<std::int16_t> delivery_count = {};  // only for share groups
+  std::int32_t leader_epoch = -1;
+  bool is_aborted = false;  // only with ReadOptions::shows_aborted
 };
 
 // Returns false to stop after this record.
 using SeeRecord = FunctionRef<bool(const ReceivedRecord&)>;
 using AbortedTransactions = std::vector<protocol::FetchResponse::AbortedTransaction>;
 
-// Tells the batches that a consumer does not show: markers, and those of aborted transactions.
-class HiddenBatches {
- public:
-  explicit HiddenBatches(AbortedTransactions aborted);
-  // Call it for each batch in the order of offsets.
-  bool contains(const records::BatchView& batch);
-
- private:
-  AbortedTransactions waiting_;  // the next one is last
-  std::unordered_set<std::int64_t> open_;
+struct ReadOptions {
+  AbortedTransactions aborted = {};  // from the response; empty for read_uncommitted
+  bool shows_aborted = false;
+  bool checks_crcs = true;       // check.crcs
+  std::int64_t end = INT64_MAX;  // the first offset that is not read
+  // Called after the records of each batch of magic 2, also if it has none. May be empty.
+  std::function<void(const records::BatchView&)> after_batch = {};
 };
 
-// Passes on the records from `position` on that are not hidden, and moves `position` behind what it has
-// passed on or skipped. The last batch may be incomplete. Returns false if `see` has stopped. Damaged batches
-// and old formats give kMalformedResponse.
-Result<bool, Error> read_fetched(const TopicPartition& partition, ByteView batches, HiddenBatches hidden,
-                                 std::int64_t& position, SeeRecord see);
+// Passes on the records from `position` on, without markers and aborted records, and moves `position` behind
+// what it has passed on or skipped. Reads the formats before Kafka 0.11, too. Any batch but the first may be
+// incomplete. Returns false if `see` has stopped. A damaged batch gives kMalformedResponse, whose message
+// names the partition and the offset; `position` then stays before the damage.
+Result<bool, Error> read_fetched(const TopicPartition& partition, ByteView batches, ReadOptions options,
+                                 Position& position, SeeRecord see);
 
 }  // namespace barnabas::client

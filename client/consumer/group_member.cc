@@ -105,8 +105,7 @@ void GroupMember::join() {
     membership_.member = response.member_id;
     if (needs_id) return join();
     membership_.generation = response.generation_id;
-    if (response.leader != membership_.member) return synchronize({});
-    lead(subscriptions_in(response));
+    lead(response);
   };
   // Other members may have asked for Kafka's default of five minutes.
   once(joining_, std::chrono::minutes(6))
@@ -114,19 +113,19 @@ void GroupMember::join() {
                                         later<protocol::JoinGroupResponse>(joined));
 }
 
-void GroupMember::lead(Subscriptions members) {
-  for (const auto& [member, topics] : members)
-    for (const std::string& topic : topics) watched_[topic] = 0;
-  if (watched_.empty()) return synchronize(members);
+// Only the leader gets the members, and so has topics to look up.
+void GroupMember::lead(const protocol::JoinGroupResponse& joined) {
+  for (const std::string& topic : topics_of_members(joined)) watched_[topic] = 0;
+  if (watched_.empty()) return synchronize(joined);
   find_topics(once(cluster_), names_in(watched_), false,
-              later<std::vector<Topic>>([this, all = std::move(members)](const auto& found) {
+              later<std::vector<Topic>>([this, joined](const auto& found) {
                 for (auto& [name, count] : watched_) count = partitions_of(found, name);
-                synchronize(all);
+                synchronize(joined);
               }));
 }
 
-void GroupMember::synchronize(const Subscriptions& members) {
-  protocol::SyncGroupRequest request = sync_request(members, watched_);
+void GroupMember::synchronize(const protocol::JoinGroupResponse& joined) {
+  protocol::SyncGroupRequest request = sync_request(joined, watched_);
   request.group_id = coordinator_.key;
   request.generation_id = membership_.generation;
   request.member_id = membership_.member;

@@ -55,8 +55,8 @@ class GroupMember : public std::enable_shared_from_this<GroupMember> {
   void look();
   void rejoin();
   void join();
-  void lead(Subscriptions members);
-  void synchronize(const Subscriptions& members);
+  void lead(const protocol::JoinGroupResponse& joined);
+  void synchronize(const protocol::JoinGroupResponse& joined);
   void beat();
   void recover(const Error& error);
 

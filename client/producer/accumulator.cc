@@ -31,9 +31,12 @@ void OutgoingRecord::add_to(records::BatchBuilder& batch, std::int64_t timestamp
 }
 
 void Batch::build() {
-  if (!bytes.view.empty()) return;
-  Buffer built = builder.build();
-  if (producer && producer->id >= 0) records::set_producer(built, producer->id, producer->epoch, sequence);
+  const ProducerId id = producer.value_or(ProducerId());
+  const std::int32_t first = id.id < 0 ? -1 : sequence;
+  Buffer built = bytes.view.empty() ? builder.build() : Buffer(bytes.view.begin(), bytes.view.end());
+  const records::BatchView view(built);
+  if (ProducerId{view.producer_id(), view.producer_epoch()} != id || view.base_sequence() != first)
+    records::set_producer(built, id.id, id.epoch, first);
   bytes = SharedBytes::own(std::move(built));
 }
 
@@ -48,12 +51,12 @@ void PartitionQueue::seal(ProducerId current) {
       static_cast<std::int32_t>((static_cast<std::size_t>(next_sequence) + first.records.size()) & INT32_MAX);
 }
 
-void Accumulator::update(const Topic& topic) {
-  count_ = static_cast<std::int32_t>(topic.partitions.size());
-  if (queues_.size() < topic.partitions.size()) queues_.resize(topic.partitions.size());
+void Accumulator::update(const std::vector<Leader>& leaders) {
+  count_ = static_cast<std::int32_t>(leaders.size());
+  if (queues_.size() < leaders.size()) queues_.resize(leaders.size());
   available_.clear();
   for (std::size_t i = 0; i < queues_.size(); ++i) {
-    queues_[i].leader = i < topic.partitions.size() ? topic.partitions[i].leader : -1;
+    queues_[i].leader = i < leaders.size() ? leaders[i].id : -1;
     if (queues_[i].leader >= 0) available_.push_back(i);
   }
 }
@@ -122,6 +125,7 @@ void Accumulator::split(PartitionQueue& queue) const {
     half.builder.add_copy(half.builder.count(), written.timestamp(), *record);
     half.records.push_back(std::move(whole->records[i]));
     half.is_full = true;
+    half.is_in_doubt = whole->is_in_doubt;
   }
   queue.next_sequence = whole->sequence;
   queue.batches.front() = std::move(halves[1]);

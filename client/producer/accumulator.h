@@ -8,7 +8,7 @@
 #include <optional>
 #include <vector>
 
-#include "client/admin/topics.h"
+#include "client/leaders.h"
 #include "client/producer/append.h"
 #include "client/producer/options.h"
 #include "client/producer/transactions.h"
@@ -23,7 +23,7 @@ struct Batch {
     Callback<Written> done;
   };
 
-  // Makes `bytes`, unless that is done.
+  // Makes `bytes` with the current producer and sequence.
   void build();
 
   records::BatchBuilder builder;
@@ -35,6 +35,7 @@ struct Batch {
   std::int32_t sequence = -1;
   SharedBytes bytes = {};
   std::int64_t attempts = 0;  // that a server may have received
+  bool is_in_doubt = false;   // a failed attempt may have written it
   Time next_attempt = {};
 };
 
@@ -57,7 +58,7 @@ class Accumulator {
   Accumulator(const ProducerOptions& options, Random& random, std::uint64_t& turn)
       : options_(options), random_(random), turn_(turn) {}
 
-  void update(const Topic& topic);
+  void update(const std::vector<Leader>& leaders);
   // Of the topic; 0 before update().
   std::int32_t partition_count() const { return count_; }
   // The record's partition exists. Returns whether a batch has begun.

@@ -14,6 +14,17 @@ using std::chrono::steady_clock;
 
 // Far below socket.request.max.bytes. A larger batch goes alone.
 constexpr std::size_t kRequestBytes = std::size_t{8} << 20;
+constexpr std::chrono::minutes kUntilTopicIsForgotten(5);  // metadata.max.idle.ms
+constexpr std::chrono::minutes kUntilIdIsAskedAgain(1);    // after a refusal; rights and versions can change
+// A broker that does not respond delays the records for the other brokers at most so long.
+constexpr milliseconds kIdTimeout(5'000);
+
+// Whether the batch may be in the log despite the error. A leader can lose its role after the append.
+bool leaves_doubt(const Error& error) {
+  return error.kind == Error::Kind::kDisconnected || error.kind == Error::Kind::kTimedOut ||
+         error.code == ErrorCode::kNotLeaderOrFollower || error.code == ErrorCode::kRequestTimedOut ||
+         error.code == ErrorCode::kNotEnoughReplicasAfterAppend;
+}
 
 bool is_about_one_record(ErrorCode code) {
   return code == ErrorCode::kInvalidRecord || code == ErrorCode::kInvalidTimestamp ||
@@ -49,6 +60,10 @@ void Producer::plan() {
   bool is_empty = true;
   for (auto next = topics_.begin(); next != topics_.end();) {
     auto& [name, topic] = *next;
+    if (topic.idle_since) {
+      next = forgets(topic, now) ? topics_.erase(next) : std::next(next);
+      continue;
+    }
     for (; stopped_ && !topic.waiting.empty(); topic.waiting.pop_front())
       fail_later(std::move(topic.waiting.front().done), *stopped_);
     bool is_idle = topic.waiting.empty();
@@ -61,11 +76,10 @@ void Producer::plan() {
     }
     is_empty &= is_idle;
     if (!is_idle) search(name, topic, now);
-    // Sequence numbers must not be forgotten.
-    const bool is_unused = is_idle && !topic.is_searching && !options_.idempotent && !is_fresh(topic, now);
-    next = is_unused ? topics_.erase(next) : std::next(next);
+    if (is_idle && !topic.is_searching) topic.idle_since = now;
+    next = topic.idle_since && forgets(topic, now) ? topics_.erase(next) : std::next(next);
   }
-  if (!due.empty() && has_id() && is_in_transaction(due)) {
+  if (!due.empty() && has_id(due, now) && is_in_transaction(due)) {
     std::ranges::sort(due, {}, [](const Due& each) { return each.batch->created; });
     std::map<std::int32_t, std::vector<Due>> by_leader;
     for (Due& each : due) by_leader[each.queue->leader].push_back(std::move(each));
@@ -76,6 +90,14 @@ void Producer::plan() {
   if (next_wake_) set_alarm(*next_wake_, now);
 }
 
+// Whether an idle topic can be dropped, with its sequence numbers.
+bool Producer::forgets(TopicState& topic, Time now) {
+  if (!topic.known_at) return true;
+  if (transactions_ || now < *topic.idle_since + kUntilTopicIsForgotten) return false;
+  begin_epoch();
+  return true;
+}
+
 // Also fails the batches that can wait no longer.
 bool Producer::is_due(const TopicPartition& partition, TopicState& topic, PartitionQueue& queue, Time now) {
   if (queue.is_sending) return false;
@@ -84,7 +106,7 @@ bool Producer::is_due(const TopicPartition& partition, TopicState& topic, Partit
     const auto age = std::chrono::duration_cast<milliseconds>(now - first.created);
     if (stopped_)
       finish(queue, unexpected(*stopped_));
-    else if (options_.relays && queue.leader < 0)
+    else if (options_.relays && queue.leader < 0 && !outlasts_errors(first))
       finish(queue, refusal(ErrorCode::kLeaderNotAvailable));
     else if (age >= options_.delivery_timeout)
       finish(queue, refusal(ErrorCode::kRequestTimedOut,
@@ -104,22 +126,63 @@ bool Producer::is_due(const TopicPartition& partition, TopicState& topic, Partit
   return at <= now && !busy_leaders_.contains(queue.leader);
 }
 
-// Servers drop duplicates by the id. If they refuse to give one, records are sent without it.
-bool Producer::has_id() {
-  if (id_ || std::exchange(asks_coordinator_, true)) return id_.has_value();
-  tasks_.emplace_back([this] {
-    init_producer(coordinators_, transactions_, options_.transaction_timeout,
-                  [self = shared_from_this()](const Result<ProducerId, Error>& id) {
+// Servers drop duplicates by the id. A leader is asked for it, because the sender's own node may be no
+// broker.
+bool Producer::has_id(const std::vector<Due>& due, Time now) {
+  if (options_.idempotent && id_ == ProducerId() && now >= next_id_request_) id_.reset();
+  if (id_ || asks_coordinator_) return id_.has_value();
+  if (now < next_id_request_) {
+    wake_at(next_id_request_);
+    return false;
+  }
+  asks_coordinator_ = true;
+  tasks_.emplace_back([this, broker = due[random_->below(due.size())].queue->leader] {
+    const milliseconds timeout = std::min(options_.request_timeout, kIdTimeout);
+    init_producer(Admin(sender_, {.total = timeout, .attempt = timeout}, {Target::Kind::kNode, broker}),
+                  transactions_, options_.transaction_timeout,
+                  [self = shared_from_this(), broker](const Result<ProducerId, Error>& id) {
                     {
                       const MutexLock lock(self->mutex_);
-                      self->asks_coordinator_ = false;
-                      // Without an answer it is not known that the servers refuse.
-                      if (id || !id.error().is_of_connection()) self->id_ = id.value_or(ProducerId());
+                      self->take_id(broker, id);
                     }
                     self->advance();
                   });
   });
   return false;
+}
+
+void Producer::take_id(std::int32_t broker, const Result<ProducerId, Error>& id) {
+  constexpr milliseconds kWhileIdsAreLoaded(20);
+  asks_coordinator_ = false;
+  if (id) {
+    id_ = *id;
+    return;
+  }
+  const Error& error = id.error();
+  if (error.kind == Error::Kind::kStopped) stopped_ = error;
+  if (!error.may_pass()) return go_without_id();
+  next_id_request_ =
+      steady_clock::now() + (error.is_of_connection() ? options_.retry_backoff : kWhileIdsAreLoaded);
+  if (!error.is_of_connection()) return;
+  for (auto& [name, topic] : topics_) {
+    for (PartitionQueue& queue : topic.batches.queues()) {
+      if (queue.leader != broker || queue.is_sending || queue.batches.empty()) continue;
+      topic.has_old_leaders = true;
+      if (options_.relays && error.kind == Error::Kind::kCannotConnect &&
+          !outlasts_errors(*queue.batches.front()))
+        finish(queue, unexpected(error));
+    }
+  }
+}
+
+void Producer::go_without_id() {
+  id_ = ProducerId();
+  next_id_request_ = steady_clock::now() + kUntilIdIsAskedAgain;
+}
+
+// Later batches begin with sequence 0, and servers then refuse late copies of earlier ones (KIP-360).
+void Producer::begin_epoch() {
+  if (id_ && id_->id >= 0 && ++id_->epoch == INT16_MAX) id_.reset();
 }
 
 // Adds the missing partitions to the transaction. If that is impossible, their batches fail.
@@ -160,14 +223,18 @@ void Producer::send_to(std::int32_t leader, std::vector<Due> due) {
   }
   due.resize(count);
   busy_leaders_.insert(leader);
+  // The oldest batch must not outlive its delivery timeout by much.
+  const auto left = options_.delivery_timeout -
+                    std::chrono::ceil<milliseconds>(steady_clock::now() - due.front().batch->created);
+  const milliseconds timeout = std::min(options_.request_timeout, std::max(left, milliseconds(1000)));
   // Nothing else touches the bytes of a batch that is being sent, so it is compressed without the lock.
-  tasks_.emplace_back([this, leader, due = std::move(due)] {
+  tasks_.emplace_back([this, leader, timeout, due = std::move(due)] {
     std::vector<FinishedBatch> batches;
     for (const Due& each : due) {
       each.batch->build();
       batches.push_back({each.partition, each.batch->bytes});
     }
-    append(sender_, leader, batches, {options_.acks, options_.request_timeout, options_.transactional_id},
+    append(sender_, leader, batches, {options_.acks, timeout, options_.transactional_id},
            std::bind_front(&Producer::answered, shared_from_this(), leader, due, steady_clock::now()));
   });
 }
@@ -209,12 +276,41 @@ void Producer::take_outcome(const Due& sent, const Result<Written, Error>& outco
     return sent.topic->batches.split(queue);
   }
   sent.topic->has_old_leaders |= outcome.error().may_pass();
-  // The broker that the metadata names may not know yet that it leads a new topic.
-  const bool is_early = code == ErrorCode::kNotLeaderOrFollower || code == ErrorCode::kUnknownTopicId ||
-                        code == ErrorCode::kUnknownTopicOrPartition;
-  if ((options_.relays && !is_early) || !outcome.error().may_pass() || batch.attempts > options_.retries)
-    return finish(queue, outcome);
+  batch.is_in_doubt |= leaves_doubt(outcome.error());
+  if (!renews_id(batch, code) && !is_repeated(batch, outcome.error())) return finish(queue, outcome);
   batch.next_attempt = steady_clock::now() + options_.retry_backoff;
+}
+
+// If the error is about the batch's producer id, prepares an attempt with another id or without one. The
+// leader does not know the batch then, because it would have recognized the last batch of the id.
+bool Producer::renews_id(Batch& batch, ErrorCode code) {
+  if (transactions_ || batch.producer == ProducerId() || batch.attempts > options_.retries) return false;
+  if (code == ErrorCode::kClusterAuthorizationFailed || code == ErrorCode::kUnsupportedForMessageFormat) {
+    go_without_id();
+  } else if (code == ErrorCode::kOutOfOrderSequenceNumber || code == ErrorCode::kUnknownProducerId ||
+             code == ErrorCode::kInvalidProducerEpoch) {
+    if (batch.producer == id_) id_.reset();
+  } else {
+    return false;
+  }
+  batch.producer.reset();
+  return true;
+}
+
+bool Producer::is_repeated(const Batch& batch, const Error& error) const {
+  if (!error.may_pass()) return false;
+  const bool has_retries = batch.attempts <= options_.retries;
+  // The broker that the metadata names may not know yet that it leads a new topic.
+  if (!options_.relays || error.code == ErrorCode::kUnknownTopicId ||
+      error.code == ErrorCode::kUnknownTopicOrPartition)
+    return has_retries;
+  return outlasts_errors(batch) || (has_retries && error.code == ErrorCode::kNotLeaderOrFollower);
+}
+
+// A relay repeats such a batch until its delivery timeout, because a repetition by its senders could
+// duplicate the records.
+bool Producer::outlasts_errors(const Batch& batch) const {
+  return batch.is_in_doubt && batch.producer != ProducerId();
 }
 
 // Ends the first batch.
@@ -224,7 +320,7 @@ void Producer::finish(PartitionQueue& queue, Result<Written, Error> outcome) {
   if (!outcome) {
     measured_.count("record-error", batch->records.size());
     // The sequence numbers may have a gap. A transaction with a lost record cannot be committed anyway.
-    if (batch->producer == id_ && options_.idempotent && !transactions_) id_.reset();
+    if (batch->producer == id_ && !transactions_) begin_epoch();
   }
   tasks_.emplace_back([batch = std::move(batch), outcome = std::move(outcome)] {
     std::int64_t place = 0;

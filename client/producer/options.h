@@ -31,8 +31,9 @@ struct ProducerOptions {
   bool round_robin = false;                               // for records without a key; otherwise KIP-794
   std::optional<std::string> transactional_id = {};       // transactional.id
   std::chrono::milliseconds transaction_timeout{60'000};  // transaction.timeout.ms
-  // For records of many senders, who repeat them if they want to: no topic is created, an error is final
-  // unless the broker is not the leader, and an invalid record does not fail the others of its batch.
+  // For records of many senders, who repeat them if they want to: no topic is created, and an invalid record
+  // does not fail the others of its batch. An error is final at once, unless the broker is not the leader or
+  // an idempotent batch may have been written.
   bool relays = false;
 };
 

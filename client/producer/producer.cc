@@ -26,13 +26,13 @@ std::optional<Coordinator> coordinator_of(const ProducerOptions& options) {
   return Coordinator{*options.transactional_id, Coordinator::Kind::kTransaction};
 }
 
-Result<Topic, Error> usable_topic(const std::string& name, Result<std::vector<Topic>, Error> topics) {
-  if (!topics) return unexpected(std::move(topics.error()));
-  if (topics->empty()) return refusal(ErrorCode::kUnknownTopicOrPartition);
-  Topic& topic = topics->front();
+Result<std::vector<Leader>, Error> usable_leaders(const std::string& name,
+                                                  const Result<FoundLeaders, Error>& found) {
+  if (!found) return unexpected(found.error());
+  const TopicLeaders& topic = found->topics.at(name);
   if (topic.error == ErrorCode::kInvalidTopicException)
     return refusal(topic.error, concat("Invalid topics: [", name, "]"));
-  if (!topic.partitions.empty()) return std::move(topic);
+  if (!topic.partitions.empty()) return topic.partitions;
   return refusal(topic.error == ErrorCode::kNone ? ErrorCode::kUnknownTopicOrPartition : topic.error);
 }
 
@@ -61,6 +61,7 @@ void Producer::accept(const std::string& topic, const OutgoingRecord* record, Ca
     const Time now = steady_clock::now();
     const MutexLock lock(mutex_);
     TopicState& state = state_of(topic);
+    state.idle_since.reset();
     if (state.waiting.empty() && is_fresh(state, now)) {
       if (!place(state, record, std::move(done))) return;
     } else {
@@ -95,24 +96,32 @@ bool Producer::place(TopicState& topic, const OutgoingRecord* record, Callback<W
 
 void Producer::search(const std::string& name, TopicState& topic, Time now) {
   if (topic.is_searching || (topic.waiting.empty() && !topic.has_old_leaders)) return;
-  if (now < topic.next_search) return wake_at(topic.next_search);
+  // A relay looks for each new record at once.
+  if (now < topic.next_search && (!options_.relays || topic.waiting.empty()))
+    return wake_at(topic.next_search);
   topic.is_searching = true;
   tasks_.emplace_back([this, name, now] {
     const milliseconds timeout =
         options_.relays ? options_.request_timeout : std::min(options_.request_timeout, options_.max_block);
-    find_topics(Admin(sender_, {.total = timeout, .attempt = timeout}), std::vector{name}, !options_.relays,
-                std::bind_front(&Producer::found, shared_from_this(), name, now));
+    find_leaders(Admin(sender_, {.total = timeout, .attempt = timeout}), {name}, !options_.relays,
+                 std::bind_front(&Producer::found, shared_from_this(), name, now));
   });
 }
 
-void Producer::found(const std::string& name, Time asked, Result<std::vector<Topic>, Error> topics) {
-  const auto usable = usable_topic(name, std::move(topics));
+void Producer::found(const std::string& name, Time asked, Result<FoundLeaders, Error> leaders) {
+  const auto usable = usable_leaders(name, leaders);
   {
     const MutexLock lock(mutex_);
     TopicState& topic = topics_.at(name);
     topic.is_searching = false;
-    if (!options_.relays) topic.next_search = steady_clock::now() + options_.retry_backoff;
+    topic.next_search = steady_clock::now() + options_.retry_backoff;
     if (usable) {
+      // A cluster that has replaced the previous one can give the same id to another producer.
+      if (std::exchange(cluster_id_, leaders->cluster_id) != leaders->cluster_id && options_.idempotent &&
+          !transactions_) {
+        id_.reset();
+        next_id_request_ = {};
+      }
       topic.batches.update(*usable);
       topic.known_at = asked;
       topic.has_old_leaders = false;

@@ -21,6 +21,8 @@ namespace barnabas::client {
 // Any thread may call, and nothing blocks. Create it with make_shared; it lives until its last callback.
 // Callbacks run one at a time, on a thread of the sender or in a call of a method. The caller limits the
 // bytes that wait. Each leader gets one request at a time; a batch that is too large for its topic is split.
+// If the cluster is too old for idempotence or refuses it, records go without, and a retry can duplicate
+// them.
 class Producer : public std::enable_shared_from_this<Producer> {
  public:
   // `sender` outlives the calls of methods. When it stops, all records fail.
@@ -55,6 +57,7 @@ class Producer : public std::enable_shared_from_this<Producer> {
     bool has_old_leaders = false;
     bool is_searching = false;
     Time next_search = {};
+    std::optional<Time> idle_since = {};  // nothing waits, and no request is under way
   };
   // A partition whose first batch can be sent.
   struct Due {
@@ -69,19 +72,26 @@ class Producer : public std::enable_shared_from_this<Producer> {
   bool is_fresh(const TopicState& topic, Time since) const;
   bool place(TopicState& topic, const OutgoingRecord* record, Callback<Written> done) REQUIRES(mutex_);
   void search(const std::string& name, TopicState& topic, Time now) REQUIRES(mutex_);
-  void found(const std::string& name, Time asked, Result<std::vector<Topic>, Error> topics);
+  void found(const std::string& name, Time asked, Result<FoundLeaders, Error> leaders);
   void missed(const std::string& name, TopicState& topic, Time asked, const Error& error) REQUIRES(mutex_);
 
   void advance();
   void plan() REQUIRES(mutex_);
   bool is_due(const TopicPartition& partition, TopicState& topic, PartitionQueue& queue, Time now)
       REQUIRES(mutex_);
-  bool has_id() REQUIRES(mutex_);
+  bool forgets(TopicState& topic, Time now) REQUIRES(mutex_);
+  bool has_id(const std::vector<Due>& due, Time now) REQUIRES(mutex_);
+  void take_id(std::int32_t broker, const Result<ProducerId, Error>& id) REQUIRES(mutex_);
+  void go_without_id() REQUIRES(mutex_);
+  void begin_epoch() REQUIRES(mutex_);
   bool is_in_transaction(const std::vector<Due>& due) REQUIRES(mutex_);
   void send_to(std::int32_t leader, std::vector<Due> due) REQUIRES(mutex_);
   void answered(std::int32_t leader, const std::vector<Due>& sent, Time began,
                 Result<Appended, Error> outcomes);
   void take_outcome(const Due& sent, const Result<Written, Error>& outcome) REQUIRES(mutex_);
+  bool renews_id(Batch& batch, protocol::ErrorCode code) REQUIRES(mutex_);
+  bool is_repeated(const Batch& batch, const Error& error) const;
+  bool outlasts_errors(const Batch& batch) const;
   void finish(PartitionQueue& queue, Result<Written, Error> outcome) REQUIRES(mutex_);
   void fail_later(Callback<Written> done, Error error) REQUIRES(mutex_);
   void wake_at(Time time) REQUIRES(mutex_);
@@ -98,6 +108,8 @@ class Producer : public std::enable_shared_from_this<Producer> {
   std::uint64_t turn_ = 0;  // of the accumulators, which only run under the lock
   std::set<std::int32_t> busy_leaders_ GUARDED_BY(mutex_);
   std::optional<ProducerId> id_ GUARDED_BY(mutex_);  // none: a new one is needed
+  Time next_id_request_ GUARDED_BY(mutex_) = {};     // after a failure, and while `id_` is -1
+  std::string cluster_id_ GUARDED_BY(mutex_);        // of the cluster that has given `id_`
   bool asks_coordinator_ GUARDED_BY(mutex_) = false;
   std::set<TopicPartition> in_transaction_ GUARDED_BY(mutex_);
   std::vector<Task> flushes_ GUARDED_BY(mutex_);

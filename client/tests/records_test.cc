@@ -2,193 +2,19 @@
 #include <gtest/gtest.h>
 
 #include <map>
-#include <random>
-#include <thread>
 
 #include "client/admin/groups.h"
 #include "client/consumer/consumer.h"
 #include "client/producer/producer.h"
-#include "protocol/messages/delete_groups_request.h"
-#include "protocol/messages/delete_groups_response.h"
-#include "protocol/messages/fetch_request.h"
-#include "protocol/messages/find_coordinator_request.h"
-#include "protocol/messages/find_coordinator_response.h"
-#include "protocol/messages/init_producer_id_request.h"
-#include "protocol/messages/init_producer_id_response.h"
-#include "protocol/messages/list_offsets_request.h"
-#include "protocol/messages/list_offsets_response.h"
-#include "protocol/messages/produce_request.h"
-#include "protocol/messages/produce_response.h"
+#include "client/tests/memory_cluster.h"
 
 namespace barnabas::client {
 namespace {
 
 using namespace std::chrono_literals;
 using namespace protocol;
-using Values = std::vector<std::string>;
-
-// Three brokers with the topic "t". Everything runs in run_until().
-class MemoryCluster final : public Sender {
- public:
-  struct Log {
-    std::int32_t leader = 0;
-    int writes_until_led = 0;  // that the leader refuses, because it does not know the topic yet
-    Values values;
-    std::map<std::int64_t, std::pair<std::int32_t, std::int32_t>> last_batches;  // sequence and count
-  };
-
-  explicit MemoryCluster(unsigned seed = 1) : random_(seed) {}
-  ~MemoryCluster() override { stop(); }
-
-  void send(Target target, std::unique_ptr<Call> call) override {
-    if (stopped_) return call->fail({Error::Kind::kStopped, "stopped"});
-    events_.emplace(now(), [this, target, call = std::move(call)] { deliver(target.node, *call); });
-  }
-  void after(std::chrono::milliseconds delay, Callback<void> done) override {
-    if (!stopped_) events_.emplace(now() + delay, [done = std::move(done)]() mutable { done({}); });
-  }
-  void stop() {
-    stopped_ = true;
-    std::exchange(events_, {}).clear();
-  }
-  // False if nothing is left to do before `is_done`.
-  bool run_until(const std::function<bool()>& is_done) {
-    while (!is_done()) {
-      if (events_.empty()) return false;
-      auto first = events_.extract(events_.begin());
-      std::this_thread::sleep_until(first.key());
-      first.mapped()();
-    }
-    return true;
-  }
-
-  std::vector<Log> logs{3};
-  unsigned fault_percent = 0;
-  std::size_t batch_bytes_max = SIZE_MAX;
-  std::int32_t coordinator = 0;
-  std::map<ApiKey, int> requests;
-
- private:
-  static std::chrono::steady_clock::time_point now() { return std::chrono::steady_clock::now(); }
-  bool happens() { return random_() % 100 < fault_percent; }
-
-  template <class Request, class Response>
-  void serve(std::int32_t node, Call& call) {
-    if (call.api().key != Request::kApiKey) return;
-    const std::int16_t version = std::min(call.options().max_version, call.api().kafka_max_version);
-    Writer asked, answered;
-    call.encode(asked, version);
-    Reader request_bytes(SharedBytes::own(asked.finish().to_buffer()));
-    Request request;
-    ASSERT_TRUE(request.decode(request_bytes, version));
-    Response response;
-    answer(node, request, response);
-    response.encode(answered, version);
-    Reader response_bytes(SharedBytes::own(answered.finish().to_buffer()));
-    ASSERT_TRUE(call.decode(response_bytes, version));
-  }
-
-  void deliver(std::int32_t node, Call& call) {
-    ++requests[call.api().key];
-    if (happens()) logs[random_() % logs.size()].leader = static_cast<std::int32_t>(random_() % 4) - 1;
-    if (happens()) return call.fail({Error::Kind::kCannotConnect, "lost request"});
-    serve<MetadataRequest, MetadataResponse>(node, call);
-    serve<InitProducerIdRequest, InitProducerIdResponse>(node, call);
-    serve<ProduceRequest, ProduceResponse>(node, call);
-    serve<ListOffsetsRequest, ListOffsetsResponse>(node, call);
-    serve<FetchRequest, FetchResponse>(node, call);
-    serve<FindCoordinatorRequest, FindCoordinatorResponse>(node, call);
-    serve<DeleteGroupsRequest, DeleteGroupsResponse>(node, call);
-    if (happens()) return call.fail({Error::Kind::kDisconnected, "lost response"});
-    call.succeed();
-  }
-
-  void answer(std::int32_t, const MetadataRequest& request, MetadataResponse& response) {
-    auto& topic = response.topics.emplace_back();
-    topic.name = request.topics->front().name;
-    if (topic.name != "t") topic.error_code = wire(ErrorCode::kUnknownTopicOrPartition);
-    for (std::size_t i = 0; topic.name == "t" && i < logs.size(); ++i) {
-      topic.partitions.emplace_back().partition_index = static_cast<std::int32_t>(i);
-      topic.partitions.back().leader_id = logs[i].leader;
-    }
-  }
-  void answer(std::int32_t, const InitProducerIdRequest&, InitProducerIdResponse& response) {
-    response.producer_id = next_producer_++;
-  }
-  void answer(std::int32_t, const FindCoordinatorRequest&, FindCoordinatorResponse& response) const {
-    response.node_id = coordinator;
-  }
-  void answer(std::int32_t node, const DeleteGroupsRequest&, DeleteGroupsResponse& response) const {
-    response.results.emplace_back().error_code = node == coordinator ? 0 : wire(ErrorCode::kNotCoordinator);
-  }
-  void answer(std::int32_t node, const ProduceRequest& request, ProduceResponse& response) {
-    for (const auto& topic : request.topic_data) {
-      response.responses.emplace_back().name = topic.name;
-      for (const auto& data : topic.partition_data) {
-        auto& result = response.responses.back().partition_responses.emplace_back();
-        result.index = data.index;
-        Log& log = logs.at(static_cast<std::size_t>(data.index));
-        const Buffer bytes = data.records->to_buffer();
-        const bool leads = log.leader == node && log.writes_until_led-- <= 0;
-        result.error_code = wire(leads ? write(log, bytes) : ErrorCode::kNotLeaderOrFollower);
-        result.base_offset = std::ssize(log.values) - records::BatchView(bytes).count();
-      }
-    }
-  }
-  ErrorCode write(Log& log, const Buffer& bytes) const {
-    if (bytes.size() > batch_bytes_max) return ErrorCode::kMessageTooLarge;
-    const records::BatchView batch(bytes);
-    Values values;
-    for (records::BatchRecords walk(batch); const auto* record = walk.next();)
-      values.emplace_back(as_text(*record->value));
-    if (std::ranges::count(values, "invalid") > 0) return ErrorCode::kInvalidRecord;
-    if (batch.producer_id() >= 0) {
-      auto& [sequence, count] = log.last_batches[batch.producer_id()];
-      if (count > 0 && batch.base_sequence() == sequence) return ErrorCode::kNone;  // a duplicate
-      if (batch.base_sequence() != sequence + count) return ErrorCode::kOutOfOrderSequenceNumber;
-      sequence = batch.base_sequence();
-      count = batch.count();
-    }
-    log.values.insert(log.values.end(), values.begin(), values.end());
-    return ErrorCode::kNone;
-  }
-  void answer(std::int32_t node, const ListOffsetsRequest& request, ListOffsetsResponse& response) const {
-    response.topics.emplace_back().name = "t";
-    for (const auto& asked : request.topics.front().partitions) {
-      auto& result = response.topics.back().partitions.emplace_back();
-      const Log& log = logs.at(static_cast<std::size_t>(result.partition_index = asked.partition_index));
-      result.offset = asked.timestamp == kEarliest ? 0 : std::ssize(log.values);
-      if (log.leader != node) result.error_code = wire(ErrorCode::kNotLeaderOrFollower);
-    }
-  }
-  // One batch of at most seven records, of the first partition that has some. It may begin before the offset.
-  void answer(std::int32_t node, const FetchRequest& request, FetchResponse& response) const {
-    response.responses.emplace_back().topic = "t";
-    bool is_full = false;
-    for (const auto& topic : request.topics) {
-      for (const auto& asked : topic.partitions) {
-        auto& result = response.responses.back().partitions.emplace_back();
-        const Log& log = logs.at(static_cast<std::size_t>(result.partition_index = asked.partition));
-        if (log.leader != node) result.error_code = wire(ErrorCode::kNotLeaderOrFollower);
-        if (log.leader != node || asked.fetch_offset >= std::ssize(log.values) ||
-            std::exchange(is_full, true))
-          continue;
-        records::BatchOptions options;
-        options.base_offset = asked.fetch_offset / 7 * 7;
-        records::BatchBuilder builder(options);
-        for (auto i = static_cast<std::size_t>(options.base_offset);
-             i < log.values.size() && builder.count() < 7; ++i)
-          builder.add(0, std::nullopt, as_bytes(log.values[i]));
-        result.records = Payload::own(builder.build());
-      }
-    }
-  }
-
-  std::mt19937 random_;
-  std::multimap<std::chrono::steady_clock::time_point, Task> events_;
-  std::int64_t next_producer_ = 0;
-  bool stopped_ = false;
-};
+using memory::MemoryCluster;
+using memory::Values;
 
 class RecordsTest : public testing::Test {
  protected:
@@ -253,13 +79,14 @@ TEST_F(RecordsTest, EachRecordIsWrittenAndReadOnceAndInOrderUnderFaults) {
   }
 }
 
-TEST_F(RecordsTest, RecordsAfterALostBatchGetANewProducerId) {
+TEST_F(RecordsTest, RecordsAfterALostBatchGetANewEpoch) {
   start({.batch_bytes = 1});
   for (const char* value : {"a", "invalid", "b"}) send({.key = {}, .value = value, .partition = 0});
   flush();
   EXPECT_EQ(outcomes.at("invalid").error().code, ErrorCode::kInvalidRecord);
   EXPECT_EQ(cluster->logs[0].values, (Values{"a", "b"}));
-  EXPECT_EQ(cluster->requests[ApiKey::kInitProducerId], 2);
+  EXPECT_EQ(cluster->requests[ApiKey::kInitProducerId], 1);
+  EXPECT_TRUE(cluster->logs[0].last_batches.contains({0, 1}));
 }
 
 TEST_F(RecordsTest, ARelayFailsOnlyTheRecordsThatCannotBeWrittenAndAtOnce) {
@@ -291,6 +118,73 @@ TEST_F(RecordsTest, ARelayWaitsForTheLeaderOfANewTopic) {
   flush();
   EXPECT_EQ(cluster->logs[0].values, (Values{"a", "b"}));
   EXPECT_EQ(outcomes.at("too late").error().code, ErrorCode::kNotLeaderOrFollower);
+}
+
+TEST_F(RecordsTest, ARelayRepeatsABatchThatMayBeWrittenAndStoresItOnce) {
+  start({.metadata_max_age = 0ms, .batch_bytes = 1, .retries = 1, .relays = true});
+  cluster->logs[0].errors_after_append = {ErrorCode::kNotLeaderOrFollower, ErrorCode::kRequestTimedOut,
+                                          ErrorCode::kNotEnoughReplicasAfterAppend};
+  for (const char* value : {"a", "b"}) send({.key = {}, .value = value, .partition = 0});
+  flush();
+  EXPECT_EQ(cluster->logs[0].values, (Values{"a", "b"}));
+  EXPECT_EQ(outcomes.at("a").value().offset, 0);
+}
+
+TEST_F(RecordsTest, ARelayWaitsForANewLeaderOnlyWithABatchThatMayBeWritten) {
+  start({.metadata_max_age = 0ms, .relays = true});
+  cluster->logs[0].errors_after_append = {ErrorCode::kNotLeaderOrFollower};
+  send({.key = {}, .value = "a", .partition = 0});
+  cluster->run_until([&] { return !cluster->logs[0].values.empty(); });
+  cluster->logs[0].leader = cluster->logs[1].leader = -1;
+  send({.key = {}, .value = "b", .partition = 1});
+  cluster->run_until([&] { return cluster->requests[ApiKey::kMetadata] > 10; });
+  EXPECT_EQ(outcomes.at("b").error().code, ErrorCode::kLeaderNotAvailable);
+  cluster->logs[0].leader = 2;
+  flush();
+  EXPECT_TRUE(outcomes.at("a"));
+  EXPECT_EQ(cluster->logs[0].values, Values{"a"});
+}
+
+TEST_F(RecordsTest, OnlyAFinalRefusalTurnsIdempotenceOff) {
+  for (const auto code : {ErrorCode::kCoordinatorLoadInProgress, ErrorCode::kClusterAuthorizationFailed}) {
+    cluster = std::make_unique<MemoryCluster>();
+    outcomes.clear();
+    cluster->id_errors = {code, code, code};
+    start({.request_timeout = 1ms});
+    send({.key = {}, .value = "a", .partition = 0});
+    flush();
+    EXPECT_EQ(cluster->logs[0].values, Values{"a"});
+    EXPECT_EQ(cluster->logs[0].last_batches.size(), is_retriable(code) ? 1u : 0u);
+  }
+}
+
+TEST_F(RecordsTest, ATopicInAnOldFormatGetsItsRecordsWithoutAnId) {
+  cluster->logs[0].is_old = true;
+  start({});
+  send({.key = {}, .value = "a", .partition = 0});
+  flush();
+  EXPECT_EQ(cluster->logs[0].values, Values{"a"});
+}
+
+TEST_F(RecordsTest, ALeaderThatHasForgottenTheProducerGetsTheBatchWithANewId) {
+  start({});
+  for (const char* value : {"a", "b"}) {
+    send({.key = {}, .value = value, .partition = 0});
+    flush();
+    cluster->logs[0].last_batches.clear();
+  }
+  EXPECT_TRUE(outcomes.at("b"));
+  EXPECT_EQ(cluster->logs[0].values, (Values{"a", "b"}));
+}
+
+TEST_F(RecordsTest, TheIdOfOneClusterIsNotUsedInAnother) {
+  start({.metadata_max_age = 0ms, .relays = true});
+  for (const char* value : {"a", "b"}) {
+    cluster->id = value;
+    send({.key = {}, .value = value, .partition = 0});
+    flush();
+  }
+  EXPECT_EQ(cluster->requests[ApiKey::kInitProducerId], 2);
 }
 
 TEST_F(RecordsTest, RecordsExpireWithoutTopicOrLeader) {

@@ -2,7 +2,7 @@
 
 #include <pthread.h>
 
-#include "client/consumer/fetched_records.h"
+#include "client/admin/topics.h"
 #include "common/clock.h"
 #include "common/logging.h"
 #include "common/xxhash.h"
@@ -52,14 +52,13 @@ Buffer batch_of(const Records& list, std::int32_t sequence) {
 }  // namespace
 
 Result<void, Error> Store::Copy::add(ByteView batches, const std::string& topic) {
-  records::BatchSplitter splitter(batches);
-  for (records::BatchView batch; splitter.next(batch) == records::SplitOutcome::kBatch;) {
-    if (batch.producer_id() != kSharedProducerId || batch.next_offset() <= next_offset) continue;
+  const auto count = [&](const records::BatchView& batch) {
+    if (batch.producer_id() != kSharedProducerId) return;
     next_sequence = batch.last_sequence() == INT32_MAX ? 0 : batch.last_sequence() + 1;
     ++batch_count;
     digests.push_back(digest_of(batch));
     if (digests.size() > kMostDigests) digests.pop_front();
-  }
+  };
   const auto see = [&](const client::ReceivedRecord& one) {
     const std::string why = state.apply(text_of(one.record->key).value_or(""), text_of(one.record->value),
                                         one.offset, one.timestamp);
@@ -67,7 +66,7 @@ Result<void, Error> Store::Copy::add(ByteView batches, const std::string& topic)
       store_logger.warn("Skipping the record at offset ", one.offset, " of ", topic, ". ", why);
     return true;
   };
-  const auto read = client::read_fetched({topic, 0}, batches, client::HiddenBatches({}), next_offset, see);
+  const auto read = client::read_fetched({topic, 0}, batches, {.after_batch = count}, next, see);
   if (!read) return unexpected(read.error());
   return {};
 }
@@ -120,38 +119,41 @@ void Store::follow() {
 // Only this thread changes the copy.
 Result<void, Error> Store::read_to_end(bool looks_again) {
   Place place;
-  std::int64_t offset = 0;
+  client::Position next;
   if (const SharedLock lock(copy_mutex_); copy_) {
     place = copy_->place;
-    offset = copy_->next_offset;
+    next = copy_->next;
   }
   if (looks_again || reloads_) {
     auto found = topic_.find();
     if (!found) return unexpected(std::move(found.error()));
-    if (reloads_ || found->topic_id != place.topic_id) return load(*found);
+    if (reloads_ || found->leader.topic_id != place.leader.topic_id) return load(*found);
+    const auto common = topic_.validate(*found, next);
+    if (!common) return unexpected(common.error());
+    if (*common != next) return load(*found);  // the leader lacks records of the copy
     const ExclusiveLock lock(copy_mutex_);
     copy_->place = place = std::move(*found);
   }
   for (;;) {
-    const auto fetched = topic_.fetch(place, offset);
+    const auto fetched = topic_.fetch(place, next.offset);
     if (!fetched && fetched.error().code == ErrorCode::kOffsetOutOfRange) reloads_ = true;
     if (!fetched) return unexpected(fetched.error());
     if (fetched->batches.empty()) return {};
     const ExclusiveLock lock(copy_mutex_);
     if (auto added = copy_->add(fetched->batches, options_.topic); !added) return added;
-    if (std::exchange(offset, copy_->next_offset) == offset || offset >= fetched->end) return {};
+    if (std::exchange(next, copy_->next) == next || next.offset >= fetched->end) return {};
   }
 }
 
 // Requests see the old copy until the new one is complete.
 Result<void, Error> Store::load(const Place& place) {
-  const auto first = topic_.first_offset(place);
+  const auto first = topic_.position(place, client::kEarliest);
   if (!first) return unexpected(first.error());
   auto fresh = std::make_unique<Copy>();
   fresh->place = place;
-  fresh->next_offset = *first;
-  for (std::int64_t before = -1, end = INT64_MAX; before < fresh->next_offset && fresh->next_offset < end;) {
-    before = fresh->next_offset;
+  fresh->next = {first->offset};
+  for (std::int64_t before = -1, end = INT64_MAX; before < fresh->next.offset && fresh->next.offset < end;) {
+    before = fresh->next.offset;
     const auto fetched = topic_.fetch(place, before);
     if (!fetched) return unexpected(fetched.error());
     if (auto added = fresh->add(fetched->batches, options_.topic); !added) return added;

@@ -50,7 +50,7 @@ class Store {
   struct Copy {
     State state;
     Place place;
-    std::int64_t next_offset = 0;
+    client::Position next;
     std::int32_t next_sequence = 0;
     std::uint64_t batch_count = 0;      // of those with our producer id
     std::deque<std::uint64_t> digests;  // of the last of them

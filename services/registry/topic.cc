@@ -10,10 +10,6 @@
 #include "protocol/messages/create_topics_response.h"
 #include "protocol/messages/describe_configs_request.h"
 #include "protocol/messages/describe_configs_response.h"
-#include "protocol/messages/fetch_request.h"
-#include "protocol/messages/fetch_response.h"
-#include "protocol/messages/metadata_request.h"
-#include "protocol/messages/metadata_response.h"
 
 namespace barnabas::registry {
 namespace {
@@ -39,6 +35,14 @@ Result<T, Error> awaited(Begin begin) {
   return outcome.get();
 }
 
+// The same for a request about one partition.
+template <class T, class Begin>
+Result<T, Error> only_answer(Begin begin) {
+  auto answers = awaited<client::Answers<T>>(begin);
+  if (!answers) return unexpected(std::move(answers.error()));
+  return std::move(answers->front());
+}
+
 unexpected<Error> incomplete(std::string_view api) {
   return unexpected(Error{Error::Kind::kMalformedResponse, concat(api, " lacks the topic")});
 }
@@ -55,26 +59,24 @@ Result<Response, Error> Topic::ask(Target target, Request request, std::int16_t 
 }
 
 Result<Place, Error> Topic::find() const {
-  protocol::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  request.topics->emplace_back().name = options_.topic;
-  const auto response = ask<protocol::MetadataResponse>({}, std::move(request));
-  if (!response) return unexpected(response.error());
-  if (response->topics.size() != 1) return incomplete("Metadata");
-  const auto& topic = response->topics.front();
-  if (protocol::error_from_wire(topic.error_code) == ErrorCode::kUnknownTopicOrPartition) {
-    if (auto created = create(response->brokers.size()); !created)
-      return unexpected(std::move(created.error()));
+  const auto found = awaited<client::FoundLeaders>(
+      [&](auto done) { client::find_leaders(admin(), {options_.topic}, false, std::move(done)); });
+  if (!found) return unexpected(found.error());
+  const client::TopicLeaders& topic = found->topics.at(options_.topic);
+  if (topic.error == ErrorCode::kUnknownTopicOrPartition) {
+    if (auto created = create(found->broker_count); !created) return unexpected(std::move(created.error()));
     return refusal(ErrorCode::kLeaderNotAvailable);
   }
-  if (topic.error_code != 0) return refusal(topic.error_code);
+  if (topic.error != ErrorCode::kNone) return refusal(topic.error);
   if (topic.partitions.size() != 1)
     return refusal(ErrorCode::kInvalidConfig,
                    concat("it has ", topic.partitions.size(), " partitions, and must have one"));
-  if (topic.partitions[0].leader_id < 0) return refusal(ErrorCode::kLeaderNotAvailable);
+  if (topic.partitions[0].id < 0) return refusal(ErrorCode::kLeaderNotAvailable);
   if (auto checked = check_policy(); !checked) return unexpected(std::move(checked.error()));
-  return Place{topic.partitions[0].leader_id, topic.topic_id, response->cluster_id.value_or(""),
-               topic.partitions[0].leader_epoch};
+  const Place place{topic.partitions[0], found->cluster_id};
+  // A fetch does not show that the high watermark is old; this request does.
+  if (auto end = position(place, client::kLatest); !end) return unexpected(std::move(end.error()));
+  return place;
 }
 
 Result<void, Error> Topic::create(std::size_t brokers) const {
@@ -123,38 +125,29 @@ Result<void, Error> Topic::check_policy() const {
 }
 
 Result<Fetched, Error> Topic::fetch(const Place& place, std::int64_t offset) const {
-  constexpr std::int16_t kLastWithNames = 12;
-  constexpr std::int32_t kFetchBytes = 1 << 20;
-  protocol::FetchRequest request;
-  request.max_wait_ms = 0;
-  auto& topic = request.topics.emplace_back();
-  topic.topic = options_.topic;
-  topic.topic_id = place.topic_id;  // so that a new topic of the same name is noticed
-  auto& partition = topic.partitions.emplace_back();
-  partition.current_leader_epoch = place.leader_epoch;  // otherwise a former leader would answer, too
-  partition.fetch_offset = offset;
-  partition.partition_max_bytes = kFetchBytes;
-  const auto response = ask<protocol::FetchResponse>({Target::Kind::kNode, place.leader}, std::move(request),
-                                                     place.topic_id.is_zero() ? kLastWithNames : INT16_MAX);
-  if (!response) return unexpected(response.error());
-  if (response->error_code != 0) return refusal(response->error_code);
-  if (response->responses.empty() || response->responses[0].partitions.empty()) return incomplete("Fetch");
-  const auto& data = response->responses[0].partitions[0];
-  if (data.error_code != 0) return refusal(data.error_code);
-  return Fetched{data.records ? data.records->to_buffer() : Buffer(), data.high_watermark};
+  const auto data = only_answer<client::FetchedPartition>([&](auto done) {
+    client::fetch_records(admin(), {{{options_.topic, 0}, place.leader, {offset}}}, {}, std::move(done));
+  });
+  if (!data) return unexpected(data.error());
+  return Fetched{data->records ? data->records->to_buffer() : Buffer(), data->high_watermark};
 }
 
-Result<std::int64_t, Error> Topic::first_offset(const Place& place) const {
-  const auto offsets = awaited<client::FoundOffsets>([&](client::Callback<client::FoundOffsets> done) {
-    client::list_offsets({sender_, {.total = kAttemptTime, .attempt = kAttemptTime}},
-                         {{{options_.topic, 0}, place.leader}}, client::kEarliest, false, std::move(done));
+Result<client::Position, Error> Topic::position(const Place& place, std::int64_t time) const {
+  return only_answer<client::Position>([&](auto done) {
+    client::find_positions(admin(), {{{options_.topic, 0}, place.leader, {time}}}, false, std::move(done));
   });
-  return offsets ? offsets->begin()->second : unexpected(offsets.error());
+}
+
+Result<client::Position, Error> Topic::validate(const Place& place, client::Position position) const {
+  if (position.epoch < 0) return position;
+  return only_answer<client::Position>([&](auto done) {
+    client::validate_positions(admin(), {{{options_.topic, 0}, place.leader, position}}, std::move(done));
+  });
 }
 
 Result<void, Error> Topic::append(const Place& place, const SharedBytes& batch) const {
   const auto outcomes = awaited<client::Appended>([&](client::Callback<client::Appended> done) {
-    client::append(sender_, place.leader, {{{options_.topic, 0}, batch}}, {.timeout = kAttemptTime},
+    client::append(sender_, place.leader.id, {{{options_.topic, 0}, batch}}, {.timeout = kAttemptTime},
                    std::move(done));
   });
   if (!outcomes) return unexpected(outcomes.error());

@@ -4,19 +4,16 @@
 #include <chrono>
 #include <string>
 
-#include "client/sender.h"
+#include "client/consumer/requests.h"
 #include "common/bytes.h"
-#include "common/uuid.h"
 #include "services/registry/options.h"
 
 namespace barnabas::registry {
 
 // Where the topic's one partition is.
 struct Place {
-  std::int32_t leader = -1;
-  Uuid topic_id = {};  // zero before Kafka 2.8
+  client::Leader leader = {};
   std::string cluster_id = {};
-  std::int32_t leader_epoch = -1;
 };
 
 struct Fetched {
@@ -32,11 +29,15 @@ class Topic {
   // Both outlive the object.
   Topic(client::Sender& sender, const Options& options) : sender_(sender), options_(options) {}
 
-  // Creates the topic if it is missing. A topic that would lose schemas gives kInvalidConfig.
+  // Creates the topic if it is missing. A topic that would lose schemas gives kInvalidConfig. Fails while a
+  // new leader's high watermark may be below acknowledged records.
   Result<Place, client::Error> find() const;
   // Does not wait for records: a fetch that waits would delay all other requests on its connection.
   Result<Fetched, client::Error> fetch(const Place& place, std::int64_t offset) const;
-  Result<std::int64_t, client::Error> first_offset(const Place& place) const;
+  // `time` is kEarliest or kLatest.
+  Result<client::Position, client::Error> position(const Place& place, std::int64_t time) const;
+  // As client::validate_positions().
+  Result<client::Position, client::Error> validate(const Place& place, client::Position position) const;
   // With acks=all.
   Result<void, client::Error> append(const Place& place, const SharedBytes& batch) const;
 
@@ -44,6 +45,7 @@ class Topic {
   template <class Response, class Request>
   Result<Response, client::Error> ask(client::Target target, Request request,
                                       std::int16_t max_version = INT16_MAX) const;
+  client::Admin admin() const { return {sender_, {.total = kAttemptTime, .attempt = kAttemptTime}}; }
   Result<void, client::Error> create(std::size_t brokers) const;
   Result<void, client::Error> check_policy() const;
 

@@ -15,7 +15,7 @@ using std::chrono::milliseconds;
 
 const Logger instance_logger("admin.RestProxy");
 
-constexpr milliseconds kUntilSettled(10'000), kForRequests(10'000);
+constexpr milliseconds kUntilSettled(10'000), kForRequests(10'000), kUntilRetry(100);
 // After the first records, a poll waits this long for those of other brokers.
 constexpr milliseconds kLinger(25);
 constexpr std::size_t kPolledRecordsMax = 50'000;
@@ -112,7 +112,7 @@ void Instance::abandon(Task next) {
 void Instance::on_revoked(Task done) {
   ++assignment_;
   if (poll_) {
-    move_to(std::exchange(undelivered_, {}));
+    move_back(std::exchange(undelivered_, {}));
     poll_->records.clear();
   }
   commit_by_itself(std::move(done));
@@ -142,7 +142,10 @@ void Instance::begin_reading(const std::vector<TopicPartition>& partitions, Posi
   const auto begin = [this, partitions, known,
                       turn = ++assignment_](Result<client::CommittedOffsets, Error> stored) {
     if (turn != assignment_) return;
-    if (!stored && stored.error().may_pass()) return begin_reading(partitions, known);
+    if (!stored && stored.error().may_pass())
+      return cluster_.after(kUntilRetry, later<void>([this, partitions, known, turn](const auto& waited) {
+                              if (waited && turn == assignment_) begin_reading(partitions, known);
+                            }));
     if (!stored) return on_failed(stored.error());
     committed_.clear();
     for (const auto& [partition, one] : *stored) committed_[partition] = one.offset;
@@ -152,13 +155,13 @@ void Instance::begin_reading(const std::vector<TopicPartition>& partitions, Posi
       if (!wanted.contains(partition) && !settings_.reset) unplaced_.insert(partition);
       wanted.emplace(partition, settings_.reset.value_or(0));
     }
-    resolve(std::move(wanted), [this, turn](Positions positions) {
+    resolve(std::move(wanted), [this, turn, epochs = std::move(*stored)](Positions positions) {
       if (turn != assignment_) return;
-      consumer_.assign(std::move(positions));
+      consumer_.assign(std::move(positions), epochs);
       settle();
     });
   };
-  client::fetch_offsets(admin_, coordinator_, later<client::CommittedOffsets>(begin));
+  client::fetch_stable_offsets(admin_, coordinator_, partitions, later<client::CommittedOffsets>(begin));
 }
 
 // Replaces kEarliest or kLatest now, so that the consumer gets the records that follow the answer. What
@@ -195,18 +198,21 @@ void Instance::resolve(Positions wanted, std::move_only_function<void(Positions)
                       later<std::vector<client::Topic>>(std::move(ask)));
 }
 
-void Instance::move_to(const Positions& positions) {
+void Instance::move_back(const Positions& positions) {
   if (positions.empty()) return;
   Positions all = consumer_.positions();
   for (const auto& [partition, offset] : positions)
-    if (const auto found = all.find(partition); found != all.end()) found->second = offset;
+    if (const auto found = all.find(partition); found != all.end())
+      found->second = std::min(found->second, offset);
   consumer_.assign(std::move(all));
 }
 
 void Instance::seek(const Positions& wanted, Task next) {
   resolve(wanted, [this, then = std::move(next)](const Positions& found) mutable {
-    move_to(found);
-    for (const auto& [partition, offset] : found) unplaced_.erase(partition);
+    for (const auto& [partition, offset] : found) {
+      consumer_.seek(partition, offset);
+      unplaced_.erase(partition);
+    }
     then();
   });
 }
@@ -215,13 +221,16 @@ void Instance::commit(std::optional<client::CommittedOffsets> offsets, Next<void
   if (!offsets) {
     offsets.emplace();
     for (const auto& [partition, position] : consumer_.positions()) {
-      const std::int64_t offset = undelivered_.contains(partition) ? undelivered_[partition] : position;
+      const std::int64_t offset =
+          undelivered_.contains(partition) ? std::min(undelivered_[partition], position) : position;
       const auto known = committed_.find(partition);
       if (offset >= 0 && !unplaced_.contains(partition) &&
           (known == committed_.end() || known->second != offset))
         (*offsets)[partition] = {offset};
     }
   }
+  for (auto& [partition, one] : *offsets)
+    one.leader_epoch = consumer_.to_commit(partition, one.offset).leader_epoch;
   if (offsets->empty()) return next({});
   client::commit_offsets(
       admin_, coordinator_, *offsets, member_ ? member_->membership() : client::Membership(),
@@ -296,7 +305,7 @@ void Instance::collect() {
           left[{std::string(one.topic), one.partition}] = one.offset;
           return false;
         });
-    move_to(left);
+    move_back(left);
     if (!read && poll_->records.empty())
       return std::exchange(poll_, std::nullopt)->next(unexpected(read.error()));
     if (!read || !left.empty()) return end_poll();
@@ -313,7 +322,7 @@ void Instance::delivered(const Positions& unsent) {
   Positions back;
   for (const auto& [partition, offset] : unsent)
     if (undelivered_.contains(partition)) back[partition] = offset;
-  move_to(back);
+  move_back(back);
   undelivered_.clear();
 }
 

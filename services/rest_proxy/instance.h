@@ -86,7 +86,7 @@ class Instance : public std::enable_shared_from_this<Instance>, private client::
   void begin_reading(const std::vector<TopicPartition>& partitions, client::Positions kept);
   void resolve(client::Positions wanted, std::move_only_function<void(client::Positions)> next);
   void settle();
-  void move_to(const client::Positions& positions);
+  void move_back(const client::Positions& positions);
   void commit_by_itself(Task next);
   void collect();
   bool take(const client::ReceivedRecord& received);

@@ -24,7 +24,7 @@ struct IdleSetting {
 // compat-tests/tools/tests/built_in_test.py checks this list against the settings of Kafka's clients.
 constexpr IdleSetting kIdleSettings[] = {
     {"auto.commit.interval.ms", kOfShareConsumer},
-    {"check.crcs", kOfConsumers, "false"},
+    {"check.crcs", kOfShareConsumer, "true"},
     {"client.dns.lookup", kOfAll, "use_all_dns_ips"},
     {"client.rack", kOfConsumers},
     {"enable.metrics.push", kOfAll, "false"},
@@ -42,7 +42,6 @@ constexpr IdleSetting kIdleSettings[] = {
     {"metadata.recovery.strategy", kOfAll, "rebootstrap"},
     {"metric.reporters"},
     {"metrics."},
-    {"partition.assignment.strategy", kOfConsumer, "RangeAssignor"},
     {"partitioner.adaptive.partitioning.enable", kOfProducer, "false"},
     {"partitioner.availability.timeout.ms", kOfProducer, "0"},
     {"partitioner.class", kOfProducer, "RoundRobinPartitioner"},

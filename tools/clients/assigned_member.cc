@@ -79,7 +79,7 @@ std::vector<TopicPartition> AssignedMember::owned() const {
   return partitions;
 }
 
-Positions AssignedMember::join(const std::set<std::string>& topics) {
+CommittedOffsets AssignedMember::join(const std::set<std::string>& topics) {
   find_topics(topics);
   for (;;) {
     const bool joins = generation_ < 0;

@@ -22,7 +22,7 @@ class AssignedMember : public GroupClient {
   explicit AssignedMember(GroupSettings settings);
   ~AssignedMember() override;
 
-  Positions join(const std::set<std::string>& topics) override;
+  CommittedOffsets join(const std::set<std::string>& topics) override;
   bool heartbeat() override;
 
  private:

@@ -19,6 +19,13 @@ Consumer::Consumer(ConsumerSettings settings)
       consumer_(cluster_.sender(), fetching_.sender(), options_of(settings_), [this] { wakes_.push(true); }) {
 }
 
+client::CommittedOffsets Consumer::to_commit(const Positions& positions) const {
+  client::CommittedOffsets offsets;
+  for (const auto& [partition, offset] : positions)
+    offsets[partition] = consumer_.to_commit(partition, offset);
+  return offsets;
+}
+
 std::size_t Consumer::poll(Time deadline, client::SeeRecord see) {
   for (;;) {
     while (wakes_.pop({})) {

@@ -30,7 +30,11 @@ class Consumer {
 
   const ConsumerSettings& settings() const { return settings_; }
   const client::Measurements& measurements() const { return consumer_.measurements(); }
-  void assign(Positions positions) { consumer_.assign(std::move(positions)); }
+  void assign(Positions positions, const client::CommittedOffsets& committed = {}) {
+    consumer_.assign(std::move(positions), committed);
+  }
+  // The offsets with their leader epochs.
+  client::CommittedOffsets to_commit(const Positions& positions) const;
   const Positions& positions() const { return consumer_.positions(); }
 
   // Passes on records that have arrived, or that arrive until `deadline`. Returns their number. Throws

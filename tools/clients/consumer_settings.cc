@@ -1,11 +1,17 @@
 #include "tools/clients/consumer_settings.h"
 
+#include <algorithm>
+
 #include "common/letter_case.h"
+#include "common/logging.h"
 #include "tools/framework/java_time.h"
 #include "tools/framework/property_options.h"
 
 namespace barnabas::tools {
 namespace {
+
+const Logger consumer_settings_logger("org.apache.kafka.clients.consumer.ConsumerConfig");
+constexpr std::string_view kStrategy = "partition.assignment.strategy";
 
 [[noreturn]] void refuse_value(std::string_view name, std::string_view value, std::string_view reason) {
   throw Failure("org.apache.kafka.common.config.ConfigException",
@@ -50,6 +56,10 @@ ConsumerSettings consumer_settings(const Properties& properties,
   settings.least_fetch_bytes = int_property(properties, "fetch.min.bytes", settings.least_fetch_bytes);
   settings.fetch_bytes = int_property(properties, "fetch.max.bytes", settings.fetch_bytes);
   settings.partition_bytes = int_property(properties, "max.partition.fetch.bytes", settings.partition_bytes);
+  settings.checks_crcs = flag_property(properties, "check.crcs", settings.checks_crcs);
+  if (const std::string* classes = find_property(properties, kStrategy);
+      classes != nullptr && assignors_in(*classes).empty())
+    consumer_settings_logger.warn("The setting ", kStrategy, " has no effect in this tool");
   settings.creates_topics = flag_property(properties, "allow.auto.create.topics", settings.creates_topics);
   settings.excludes_internal =
       flag_property(properties, "exclude.internal.topics", settings.excludes_internal);
@@ -57,10 +67,21 @@ ConsumerSettings consumer_settings(const Properties& properties,
   return settings;
 }
 
+std::vector<client::Assignor> assignors_in(std::string_view classes) {
+  std::vector<client::Assignor> found;
+  for (const std::string& name : split(classes, ',')) {
+    const auto known = std::ranges::find(client::kAssignors, trim(name), &client::Assignor::java_class);
+    if (known != client::kAssignors.end()) found.push_back(*known);
+  }
+  return found;
+}
+
 GroupSettings group_settings(std::string group, AdminSettings connection, const Properties& properties) {
   GroupSettings settings{.connection = std::move(connection), .group = std::move(group)};
   if (const std::string* id = find_property(properties, "group.instance.id")) settings.instance_id = *id;
   if (const std::string* name = find_property(properties, "group.remote.assignor")) settings.assignor = *name;
+  if (auto offered = assignors_in(text_property(properties, kStrategy, "")); !offered.empty())
+    settings.offered = std::move(offered);
   settings.session_timeout = time_property(properties, "session.timeout.ms", settings.session_timeout);
   settings.heartbeat_interval =
       time_property(properties, "heartbeat.interval.ms", settings.heartbeat_interval);

@@ -4,6 +4,8 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "common/properties.h"
 #include "tools/clients/consumer.h"
@@ -14,6 +16,8 @@ namespace barnabas::tools {
 // `bootstrap_servers` replaces the property of that name.
 ConsumerSettings consumer_settings(const Properties& properties,
                                    std::optional<std::string> bootstrap_servers);
+// The supported ones in a list of Java classes, as in partition.assignment.strategy.
+std::vector<client::Assignor> assignors_in(std::string_view classes);
 GroupSettings group_settings(std::string group, AdminSettings connection, const Properties& properties);
 
 }  // namespace barnabas::tools

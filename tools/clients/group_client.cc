@@ -3,14 +3,12 @@
 #include <algorithm>
 #include <thread>
 
-#include "client/consumer/assignment.h"
 #include "common/logging.h"
 #include "protocol/messages/heartbeat_request.h"
 #include "protocol/messages/heartbeat_response.h"
 #include "protocol/messages/leave_group_request.h"
 #include "protocol/messages/leave_group_response.h"
 #include "protocol/messages/sync_group_response.h"
-#include "tools/admin/topics.h"
 
 namespace barnabas::tools {
 namespace {
@@ -22,6 +20,7 @@ const Logger group_client_logger("org.apache.kafka.clients.consumer.internals.Co
 
 constexpr std::int16_t kLeaveOneMember = 2;  // the newest version of LeaveGroup without a list of members
 constexpr std::chrono::milliseconds kLeaveTimeout{1000};
+constexpr std::chrono::milliseconds kBetweenCounts{10'000};
 
 AdminSettings patient(AdminSettings settings, std::chrono::milliseconds rebalance_timeout) {
   settings.request_timeout = std::max(settings.request_timeout, rebalance_timeout + std::chrono::seconds(5));
@@ -56,8 +55,9 @@ bool GroupClient::still_belongs(std::int16_t code) {
     case ErrorCode::kRebalanceInProgress:
       return false;
     case ErrorCode::kUnknownMemberId:
-    case ErrorCode::kIllegalGeneration:
       member_.clear();
+      [[fallthrough]];
+    case ErrorCode::kIllegalGeneration:  // with a new id, the rebalance would wait for the old one
       generation_ = -1;
       return false;
     default:
@@ -66,7 +66,7 @@ bool GroupClient::still_belongs(std::int16_t code) {
 }
 
 protocol::JoinGroupResponse GroupClient::enter(const std::set<std::string>& topics) {
-  protocol::JoinGroupRequest request = client::join_request(topics);
+  protocol::JoinGroupRequest request = client::join_request(topics, settings_.offered);
   request.group_id = settings_.group;
   request.session_timeout_ms = static_cast<std::int32_t>(settings_.session_timeout.count());
   request.rebalance_timeout_ms = static_cast<std::int32_t>(settings_.rebalance_timeout.count());
@@ -84,17 +84,24 @@ protocol::JoinGroupResponse GroupClient::enter(const std::set<std::string>& topi
   }
 }
 
+client::PartitionCounts GroupClient::count_partitions(const std::set<std::string>& topics) {
+  next_count_ = steady_clock::now() + std::min(settings_.connection.cluster.metadata_max_age, kBetweenCounts);
+  client::PartitionCounts counts;
+  if (topics.empty()) return counts;
+  const auto found =
+      admin_.wait<client::FoundLeaders>("metadata", [&](const client::Admin& admin, auto done) {
+        client::find_leaders(admin, {topics.begin(), topics.end()}, false, std::move(done));
+      });
+  for (const auto& [name, topic] : found.topics)
+    counts[name] = static_cast<std::int32_t>(topic.partitions.size());
+  return counts;
+}
+
 std::optional<std::vector<TopicPartition>> GroupClient::synchronize(
     const protocol::JoinGroupResponse& joined) {
-  const client::Subscriptions members = client::subscriptions_in(joined);
-  client::PartitionCounts topics;
-  for (const auto& [member, subscribed] : members) {
-    for (const std::string& topic : subscribed) {
-      const auto found = topics.contains(topic) ? std::nullopt : find_topic(admin_, topic, false);
-      if (found) topics[topic] = static_cast<std::int32_t>(found->partitions.size());
-    }
-  }
-  protocol::SyncGroupRequest request = client::sync_request(members, topics);
+  watched_ = client::topics_of_members(joined);
+  counts_ = count_partitions(watched_);
+  protocol::SyncGroupRequest request = client::sync_request(joined, counts_);
   request.group_id = settings_.group;
   request.generation_id = generation_;
   request.member_id = member_;
@@ -104,20 +111,30 @@ std::optional<std::vector<TopicPartition>> GroupClient::synchronize(
   return client::assigned_partitions(response.assignment);
 }
 
-Positions GroupClient::join(const std::set<std::string>& topics) {
+CommittedOffsets GroupClient::join(const std::set<std::string>& topics) {
+  committed_.clear();  // if the join fails halfway, the old positions must not be committed
   std::optional<std::vector<TopicPartition>> assigned;
   while (!assigned) assigned = synchronize(enter(topics));
   next_heartbeat_ = steady_clock::now() + settings_.heartbeat_interval;
   return begin(*assigned);
 }
 
-Positions GroupClient::begin(const std::vector<TopicPartition>& assigned) {
-  const CommittedOffsets offsets = committed_offsets(admin_, settings_.group);
+CommittedOffsets GroupClient::begin(const std::vector<TopicPartition>& assigned) {
   committed_.clear();
-  for (const TopicPartition& partition : assigned) {
-    const auto found = offsets.find(partition);
-    committed_[partition] = found == offsets.end() ? -1 : found->second.offset;
+  const auto ask = [&](const client::Admin& admin, auto done) {
+    client::fetch_stable_offsets(admin, coordinator_, assigned, std::move(done));
+  };
+  std::optional<CommittedOffsets> offsets;
+  while (!offsets) {
+    try {
+      offsets = admin_.wait<CommittedOffsets>("committed", ask);
+    } catch (const Failure& failure) {
+      if (failure.code() != ErrorCode::kUnstableOffsetCommit) throw;
+      if (stop_signal() != 0) admin_.stop();
+      std::this_thread::sleep_for(settings_.connection.retry_backoff);
+    }
   }
+  for (const TopicPartition& partition : assigned) committed_[partition] = (*offsets)[partition];
   next_commit_ = steady_clock::now() + settings_.commit_interval.value_or(std::chrono::milliseconds(0));
   return committed_;
 }
@@ -131,30 +148,30 @@ bool GroupClient::heartbeat() {
   request.generation_id = generation_;
   request.member_id = member_;
   request.group_instance_id = settings_.instance_id;
-  return still_belongs(ask<protocol::HeartbeatResponse>("heartbeat", request).error_code);
+  return still_belongs(ask<protocol::HeartbeatResponse>("heartbeat", request).error_code) &&
+         (now < next_count_ || count_partitions(watched_) == counts_);
 }
 
-void GroupClient::commit(const Positions& positions, bool now) {
+void GroupClient::commit(const Consumer& consumer, bool now) {
   if (!settings_.commit_interval || generation_ < 0) return;
   if (!now && steady_clock::now() < next_commit_) return;
   next_commit_ = steady_clock::now() + *settings_.commit_interval;
   CommittedOffsets changed;
-  for (const auto& [partition, offset] : positions) {
+  for (const auto& [partition, one] : consumer.to_commit(consumer.positions())) {
     const auto found = committed_.find(partition);
-    if (offset >= 0 && found != committed_.end() && found->second != offset) changed[partition] = {offset};
+    if (one.offset >= 0 && found != committed_.end() && found->second.offset != one.offset)
+      changed[partition] = one;
   }
   if (changed.empty()) return;
   try {
     commit_offsets(admin_, settings_.group, changed, {member_, generation_, settings_.instance_id});
-    for (const auto& [partition, committed] : changed) committed_[partition] = committed.offset;
+    for (const auto& [partition, committed] : changed) committed_[partition] = committed;
   } catch (const Failure& failure) {
     group_client_logger.warn("Offset commit failed for group ", settings_.group, ": ", failure.message());
   }
 }
 
-void GroupClient::commit_now(const Positions& positions) {
-  CommittedOffsets offsets;
-  for (const auto& [partition, offset] : positions) offsets[partition] = {offset};
+void GroupClient::commit_now(const CommittedOffsets& offsets) {
   commit_offsets(admin_, settings_.group, offsets, {member_, generation_, settings_.instance_id});
 }
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "client/consumer/assignment.h"
 #include "common/topic_partition.h"
-#include "protocol/messages/join_group_response.h"
 #include "tools/admin/client.h"
 #include "tools/admin/groups.h"
 #include "tools/clients/consumer.h"
@@ -27,9 +27,11 @@ struct GroupSettings {
   std::optional<std::chrono::milliseconds> commit_interval{5'000};  // auto.commit.interval.ms, if enabled
   bool servers_assign = false;                                      // group.protocol=consumer
   std::optional<std::string> assignor = std::nullopt;               // group.remote.assignor
+  // partition.assignment.strategy
+  std::vector<client::Assignor> offered = {client::kAssignors.begin(), client::kAssignors.end()};
 };
 
-// Not thread-safe. The group's leader assigns the partitions by range, as Kafka's consumer does by default.
+// Not thread-safe. Gives up all partitions in each rebalance, as Kafka's consumer does by default.
 class GroupClient {
  public:
   using Time = std::chrono::steady_clock::time_point;
@@ -42,13 +44,14 @@ class GroupClient {
 
   // Joins, or joins again with other topics. Waits until the group is complete, and returns the committed
   // offsets of the assigned partitions; -1 without one. Throws Failure.
-  virtual Positions join(const std::set<std::string>& topics);
-  // Sends a heartbeat if it is due. False if the member has to join again.
+  virtual CommittedOffsets join(const std::set<std::string>& topics);
+  // Sends a heartbeat if it is due. False if the member has to join again. The leader also has to when the
+  // topics of other members appear or grow.
   virtual bool heartbeat();
   // Commits what has changed if a commit is due, or anyhow with `now`.
-  void commit(const Positions& positions, bool now);
+  void commit(const Consumer& consumer, bool now);
   // Commits these offsets at once, also without a commit interval. Throws Failure.
-  void commit_now(const Positions& positions);
+  void commit_now(const CommittedOffsets& offsets);
   // False before join(), and after the group has removed the member. Then heartbeat() must not be called.
   bool is_member() const { return generation_ >= 0; }
 
@@ -58,7 +61,7 @@ class GroupClient {
     return admin_.ask<Response>(call, coordinator_, request, max_version);
   }
   // Begins with new partitions. Returns their committed offsets.
-  Positions begin(const std::vector<TopicPartition>& assigned);
+  CommittedOffsets begin(const std::vector<TopicPartition>& assigned);
 
   const GroupSettings settings_;
   AdminClient admin_;
@@ -70,12 +73,18 @@ class GroupClient {
   // False if the member has to join again. Throws Failure for errors that do not pass.
   bool still_belongs(std::int16_t code);
   protocol::JoinGroupResponse enter(const std::set<std::string>& topics);
+  // A topic that is missing or hidden has no partitions.
+  client::PartitionCounts count_partitions(const std::set<std::string>& topics);
   // Nullopt if the member has to join again.
   std::optional<std::vector<TopicPartition>> synchronize(const protocol::JoinGroupResponse& joined);
 
   Coordinator coordinator_;
-  Positions committed_;
+  CommittedOffsets committed_;  // of the partitions that the member owns
   Time next_commit_{};
+  // Of the leader: the topics of all members, and their partitions at the assignment.
+  std::set<std::string> watched_;
+  client::PartitionCounts counts_;
+  Time next_count_{};
 };
 
 }  // namespace barnabas::tools

@@ -217,9 +217,9 @@ std::size_t ShareConsumer::read(std::int32_t index, const protocol::ShareFetchRe
     acknowledge(acknowledged, record.offset, record.offset, verdict.type);
     return verdict.goes_on;
   };
-  std::int64_t position = data.acquired_records.front().first_offset;
+  client::Position position{data.acquired_records.front().first_offset};
   const auto more = client::read_fetched(partition, data.records ? data.records->contiguous() : ByteView(),
-                                         client::HiddenBatches({}), position, see_acquired);
+                                         {}, position, see_acquired);
   if (!more) throw failure_of(more.error());
   goes_on_ = *more;
   if (goes_on_) acquired.finish();

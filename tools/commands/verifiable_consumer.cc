@@ -20,7 +20,6 @@ const Logger verifiable_consumer_logger("org.apache.kafka.tools.VerifiableConsum
 
 constexpr std::chrono::milliseconds kVerifiedPollTime{100};
 constexpr std::int64_t kMostRecords = 500;  // max.poll.records
-constexpr std::string_view kRangeAssignor = "org.apache.kafka.clients.consumer.RangeAssignor";
 
 const CommandSyntax& verifiable_consumer_syntax() {
   static const CommandSyntax kSyntax{
@@ -37,7 +36,8 @@ const CommandSyntax& verifiable_consumer_syntax() {
        {"--verbose", 0, {}, "Print each record."},
        {"--enable-autocommit", 0, {}, "Commit offsets every 5 seconds, not after each read."},
        {"--reset-policy", 0, "POLICY", "Where to begin without a committed offset: earliest, latest, none."},
-       {"--assignment-strategy", 0, "CLASS", "Only RangeAssignor, which is the default."},
+       {"--assignment-strategy", 0, "CLASS",
+        "Kafka's RangeAssignor (default), RoundRobinAssignor or CooperativeStickyAssignor."},
        {"--consumer.config", 0, "FILE", "The same as --command-config."},
        {"--command-config", 0, "FILE", "A file with settings of the consumer."},
        {"--bootstrap-server", 0, "HOST:PORT,...", "The brokers to connect to."},
@@ -67,8 +67,8 @@ std::string text_or_null(const std::optional<ByteView>& bytes) {
 // Collects what has been read, and reports and commits it.
 class ReadRecords {
  public:
-  ReadRecords(Subscription& subscription, bool verbose, bool commits)
-      : subscription_(subscription), verbose_(verbose), commits_(commits) {}
+  ReadRecords(Subscription& subscription, const Consumer& consumer, bool verbose, bool commits)
+      : subscription_(subscription), consumer_(consumer), verbose_(verbose), commits_(commits) {}
 
   void add(const ReceivedRecord& received) {
     const TopicPartition partition{std::string(received.topic), received.partition};
@@ -113,7 +113,7 @@ class ReadRecords {
       offsets.push_back(concat(partition_json(partition), ",\"offset\":", offset, "}"));
     std::string error;
     try {
-      subscription_.commit(positions);
+      subscription_.commit(consumer_.to_commit(positions));
     } catch (const Failure& failure) {
       if (failure.code() == protocol::ErrorCode::kFencedInstanceId) throw;
       error = concat(",\"error\":", json_text(failure.message()));
@@ -123,6 +123,7 @@ class ReadRecords {
   }
 
   Subscription& subscription_;
+  const Consumer& consumer_;
   const bool verbose_;
   const bool commits_;
   std::map<TopicPartition, Range> ranges_;
@@ -147,8 +148,10 @@ GroupSettings verifiable_group(const CommandLine& line, const AdminSettings& con
   } else if (protocol != "CLASSIC") {
     throw Failure(std::string(kIllegalArgument),
                   concat("No enum constant org.apache.kafka.clients.consumer.GroupProtocol.", protocol));
-  } else if (line.value("--assignment-strategy").value_or(std::string(kRangeAssignor)) != kRangeAssignor) {
-    throw Failure(std::string(kIllegalArgument), concat("The only assignment strategy is ", kRangeAssignor));
+  } else if (const auto classes = line.value("--assignment-strategy")) {
+    group.offered = assignors_in(*classes);
+    if (group.offered.empty())
+      throw Failure(std::string(kIllegalArgument), concat("Unsupported assignment strategy: ", *classes));
   }
   if (timeout) group.session_timeout = std::chrono::milliseconds(*timeout);
   return group;
@@ -196,7 +199,7 @@ int read_and_report(const CommandLine& line) {
                                                           print_rebalance("partitions_assigned", assigned);
                                                         },
                                                     .revoked = revoke});
-    ReadRecords records(subscription, line.has("--verbose"), commits);
+    ReadRecords records(subscription, consumer, line.has("--verbose"), commits);
     std::int64_t count = 0;
     try {
       while ((limit < 0 || count < limit) && stop_signal() == 0) {

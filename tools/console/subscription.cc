@@ -43,7 +43,7 @@ void Subscription::maintain(Consumer& consumer) {
   if (must_join_) return join(consumer);
   if (!mutex_.try_lock()) return;  // a heartbeat waits for the coordinator
   const MutexLock lock(mutex_, std::adopt_lock);
-  member_->commit(consumer.positions(), false);
+  member_->commit(consumer, false);
 }
 
 // True if there are other topics or partitions than before.
@@ -71,9 +71,11 @@ void Subscription::join(Consumer& consumer) {
   std::set<std::string> names;
   for (const auto& [name, partitions] : topics_) names.insert(name);
   ReleasableLock lock(mutex_);
-  Positions positions = member_->join(names);
+  const CommittedOffsets committed = member_->join(names);
   must_join_ = false;
   lock.unlock();
+  Positions positions;
+  for (const auto& [partition, one] : committed) positions[partition] = one.offset;
   if (settings_.assigned) settings_.assigned(positions);
   for (auto& [partition, offset] : positions) {
     if (offset >= 0) continue;
@@ -83,7 +85,7 @@ void Subscription::join(Consumer& consumer) {
     }
     offset = *consumer.settings().reset;
   }
-  consumer.assign(std::move(positions));
+  consumer.assign(std::move(positions), committed);
   began_ = true;
 }
 
@@ -102,14 +104,14 @@ void Subscription::read_all(Consumer& consumer) {
   began_ = true;
 }
 
-void Subscription::commit(const Positions& positions) {
+void Subscription::commit(const CommittedOffsets& offsets) {
   const MutexLock lock(mutex_);
-  member_->commit_now(positions);
+  member_->commit_now(offsets);
 }
 
 void Subscription::finish(const Consumer& consumer) {
   const MutexLock lock(mutex_);
-  if (member_) member_->commit(consumer.positions(), true);
+  if (member_) member_->commit(consumer, true);
 }
 
 }  // namespace barnabas::tools

@@ -41,7 +41,7 @@ class Subscription {
   // True if the group waits for the next call of maintain() to assign its partitions.
   bool must_join() const { return must_join_; }
   // Commits these offsets of the group at once. Throws Failure.
-  void commit(const Positions& positions);
+  void commit(const CommittedOffsets& offsets);
   // Commits what has been read.
   void finish(const Consumer& consumer);
 

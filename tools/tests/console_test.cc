@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "client/consumer/assignment.h"
 #include "records/batch_builder.h"
 #include "tools/console/line_reader.h"
 #include "tools/console/record_printer.h"
@@ -117,15 +116,6 @@ TEST(RecordPrinter, ReadsNumbersWithKafkasDeserializers) {
   const Properties longs{{"value.deserializer", "org.apache.kafka.common.serialization.LongDeserializer"}};
   EXPECT_EQ(printed(longs, std::string_view("\0\0\0\0\0\0\1\0", 8)), "256\n");
   EXPECT_THAT(failure_of([&] { printed(longs, "short"); }), HasSubstr("LongDeserializer is not 8"));
-}
-
-TEST(RangeAssignment, GivesFirstMembersThePartitionsThatAreLeft) {
-  const auto assigned =
-      client::assign_by_range({{"a", {"t", "u"}}, {"b", {"t"}}, {"c", {}}}, {{"t", 3}, {"u", 1}});
-  EXPECT_THAT(assigned.at("a"),
-              ElementsAre(TopicPartition{"t", 0}, TopicPartition{"t", 1}, TopicPartition{"u", 0}));
-  EXPECT_THAT(assigned.at("b"), ElementsAre(TopicPartition{"t", 2}));
-  EXPECT_THAT(assigned.at("c"), IsEmpty());
 }
 
 }  // namespace

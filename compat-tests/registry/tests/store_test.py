@@ -12,6 +12,8 @@ import time
 
 import pytest
 
+from faults.batches import stored
+from harness import calls
 from harness.rest import ask, call
 from harness.waiting import eventually, wait
 from registry.stage import Registry, read, record_type, register, write
@@ -93,6 +95,44 @@ def test_a_new_leader_is_found_while_the_former_one_stays_a_follower(new_service
     finally:
         registry.process.send_signal(signal.SIGCONT)
     assert register(registry.url, "b", '"long"') == 2
+
+
+@pytest.mark.quick
+@pytest.mark.parametrize("layout", ["separate"])
+def test_the_old_high_watermark_of_a_new_leader_hides_no_schema(new_service, stack):
+    service = new_service({"replica.fetch.wait.max.ms": 100})
+    first, second, third = service.brokers
+    service.tool("topics", "--create", "--topic", "_schemas", "--replica-assignment", "1:2:3", "--config",
+                 "cleanup.policy=compact")
+    service.addresses = [second.address]
+    writer, other = start_registries(stack, service, "_schemas", 2)
+    assert register(writer.url, "a", '"int"') == 1
+    call("GET", f"{other.url}/schemas/ids/1")
+    for process in (other, second, third):
+        stack.callback(process.resume)
+    other.pause()
+    third.pause()
+    # Broker 2 gets the record, but is frozen when the high watermark passes it.
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        registered = pool.submit(register, writer.url, "b", '"long"')
+        wait("broker 2 has the record", lambda: len(stored(second.data / "_schemas-0")) == 2, pause=0.01)
+        time.sleep(0.3)
+        second.pause()
+        time.sleep(0.4)
+        third.resume()
+        assert registered.result() == 2
+    third.pause()
+    first.kill()
+    second.resume()
+    eventually("broker 2 leads", lambda: calls.partitions(second.address)["_schemas", 0]["LeaderId"] == 2)
+    other.resume()
+    for _ in range(10):
+        status, answer = ask("GET", f"{other.url}/schemas/ids/2")
+        assert status == 200 or answer["error_code"] == 50002, answer
+        time.sleep(0.1)
+    third.resume()
+    wait("the schema is found", lambda: ask("GET", f"{other.url}/schemas/ids/2")[0] == 200)
+    first.start()
 
 
 @pytest.mark.quick

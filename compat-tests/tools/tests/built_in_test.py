@@ -253,7 +253,7 @@ CLIENTS = {
         allow.auto.create.topics auto.commit.interval.ms auto.offset.reset default.api.timeout.ms
         enable.auto.commit exclude.internal.topics fetch.max.bytes fetch.max.wait.ms fetch.min.bytes group.id
         group.instance.id group.protocol group.remote.assignor heartbeat.interval.ms isolation.level
-        max.partition.fetch.bytes max.poll.interval.ms metadata.max.age.ms session.timeout.ms""")}
+        check.crcs max.partition.fetch.bytes max.poll.interval.ms metadata.max.age.ms session.timeout.ms""")}
 
 
 @pytest.mark.parametrize("client", CLIENTS)

@@ -15,7 +15,6 @@ std::shared_ptr<client::Producer> make_producer(client::Sender& sender, std::chr
                                                                             .metadata_max_age = {},
                                                                             .batch_bytes = 256 << 10,
                                                                             .retries = kRetries,
-                                                                            .idempotent = false,
                                                                             .round_robin = true,
                                                                             .relays = true});
 }

@@ -9,7 +9,7 @@
 
 namespace barnabas::admin::cluster {
 
-// A producer with acks=all, for which a record either is written or has an error of its own.
+// An idempotent producer with acks=all, for which a record either is written or has an error of its own.
 std::shared_ptr<client::Producer> make_producer(client::Sender& sender, std::chrono::milliseconds timeout);
 
 client::OutgoingRecord outgoing(const NewRecord& record);

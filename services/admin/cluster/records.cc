@@ -4,8 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "protocol/messages/fetch_request.h"
-#include "protocol/messages/fetch_response.h"
+#include "client/consumer/requests.h"
 #include "services/admin/cluster/errors.h"
 #include "services/admin/cluster/offsets.h"
 #include "services/admin/cluster/paging/committed_records.h"
@@ -43,28 +42,24 @@ class FetchedLog final : public ReadableLog {
 };
 
 Outcome<ReadableLog::Part> FetchedLog::read(std::int64_t offset, std::int64_t bytes) const {
-  protocol::FetchRequest request;
-  request.isolation_level = static_cast<std::int8_t>(Isolation::kCommitted);
-  request.max_bytes = static_cast<std::int32_t>(bytes);
-  auto& topic = request.topics.emplace_back();
-  topic.topic = partition_.topic;
-  auto& wanted = topic.partitions.emplace_back();
-  wanted.partition = partition_.partition;
-  wanted.fetch_offset = offset;
-  wanted.partition_max_bytes = request.max_bytes;
-  constexpr std::int16_t kLastWithNames = 12;
-  auto response =
-      requester_.to_node<protocol::FetchResponse>(leader_, std::move(request), kLastWithNames).get();
-  if (!response) return unexpected(std::move(response.error()));
-  if (response->error_code != 0) return refuse(response->error_code);
-  if (response->responses.empty() || response->responses.front().partitions.empty())
-    return refuse(ErrorCode::kUnknownServerError);
-  auto& partition = response->responses.front().partitions.front();
-  if (partition.error_code != 0) return refuse(partition.error_code);
+  const auto most = static_cast<std::int32_t>(bytes);
+  const auto ask = [&](const client::Admin& admin, auto done) {
+    client::fetch_records(admin, {{partition_, {leader_}, {offset}}},
+                          {.committed_only = true, .bytes = most, .partition_bytes = most}, std::move(done));
+  };
+  auto answers = requester_.begin<client::Answers<client::FetchedPartition>>(ask).get();
+  if (!answers) return unexpected(std::move(answers.error()));
+  if (!answers->front()) {
+    // The offset is in the leader's range, so a former leader has answered, or retention has just moved on.
+    const client::Error& error = answers->front().error();
+    if (error.code == ErrorCode::kOffsetOutOfRange) return refuse(ErrorCode::kOffsetNotAvailable);
+    return unexpected(backend_error_of(error));
+  }
+  client::FetchedPartition& partition = *answers->front();
   // A new leader may not know yet that the records are committed. Its empty response is no gap in the log.
   if (partition.last_stable_offset >= 0 && partition.last_stable_offset <= offset)
     return refuse(ErrorCode::kOffsetNotAvailable);
-  Part part;
+  Part part{{}, {}, partition_};
   if (partition.records) part.records = partition.records->to_buffer();
   if (partition.aborted_transactions) part.aborted = std::move(*partition.aborted_transactions);
   return part;

@@ -17,6 +17,7 @@ class ReadableLog {
   struct Part {
     Buffer records;  // batches; the first may begin below the requested offset, the last may be incomplete
     client::AbortedTransactions aborted;
+    TopicPartition partition = {};  // for errors
   };
 
   virtual ~ReadableLog() = default;
