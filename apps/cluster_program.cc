@@ -117,7 +117,7 @@ int run_cluster(tools::Arguments arguments) {
     std::string servers;
     for (std::size_t id = 1; id <= cluster.size(); ++id)
       servers += concat(id == 1 ? "" : ",", "127.0.0.1:", cluster.port(id));
-    cluster_logger.info("The console is at ", cluster.node(1).console_url());
+    cluster_logger.info("The console is at ", cluster.node(1).http().console_url());
     cluster_logger.info("The cluster is ready: bootstrap.servers=", servers);
   });
   if (!ran) {

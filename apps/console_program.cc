@@ -6,8 +6,10 @@
 #include "apps/command_line.h"
 #include "apps/foreign_cluster.h"
 #include "apps/stop_signals.h"
+#include "network/http/server.h"
 #include "node/admin_token.h"
-#include "services/admin/server.h"
+#include "services/admin/cluster/survey/watch.h"
+#include "services/console/routes.h"
 #include "tools/framework/print.h"
 #include "tools/tools.h"
 
@@ -36,23 +38,23 @@ int serve_console(tools::Arguments arguments) {
   ForeignCluster cluster(options, "barnabas-console", std::chrono::seconds(10));
   // The console must not show what the cluster's login protects.
   const bool logs_in = options.has("command-config");
-  const auto server =
-      admin::Server::start({.listeners = {"http://" + listen},
-                            .token = token,
-                            .readers = logs_in ? admin::Readers::kNone : admin::Readers::kThisMachine,
-                            .is_read_only = options.has("read-only"),
-                            .allowed_hosts = split(options.value("allowed-hosts"), ',')},
-                           cluster.router());
+  const auto server = http::Server::start(
+      {.listeners = {"http://" + listen},
+       .token = token,
+       .token_hint = "The token is in the address that the console has printed, or in BARNABAS_TOKEN.",
+       .readers = logs_in ? http::Readers::kNone : http::Readers::kThisMachine,
+       .is_read_only = options.has("read-only"),
+       .allowed_hosts = split(options.value("allowed-hosts"), ','),
+       .hosts_hint = "Add it to --allowed-hosts."},
+      cluster.router());
   if (!server) {
     tools::print_error_line("The console cannot start: ", server.error(),
                             ". --listen names another address.");
     return EXIT_FAILURE;
   }
-  cluster.backend().begin_history();
+  cluster.service().watch->begin();
   // Browsers do not send the fragment to the server.
-  tools::print_line("The console is at ",
-                    admin::console_url(concat("http://", listen.substr(0, listen.rfind(':') + 1),
-                                              (*server)->ports().front())),
+  tools::print_line("The console is at ", admin::console::url_of((*server)->addresses().front()),
                     is_given ? "" : "#token=" + token);
   std::fflush(stdout);
   signals.started();

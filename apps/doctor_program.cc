@@ -36,7 +36,7 @@ tools::Syntax doctor_syntax() {
 
 DoctorReply ask_endpoint(std::string url, const std::string& target) {
   if (url.ends_with('/')) url.pop_back();
-  http::Request request{
+  http::ClientRequest request{
       .url = url + target, .timeout = std::chrono::seconds(30), .most_body_bytes = 16 << 20};
   if (const char* token = std::getenv("BARNABAS_TOKEN"))
     request.headers.emplace_back("Authorization", concat("Bearer ", token));
@@ -55,19 +55,8 @@ DoctorReply ask_endpoint(std::string url, const std::string& target) {
   return admin::doctor::Reply{response->status, std::move(response->body)};
 }
 
-DoctorReply ask_router(const admin::Router& router, const std::string& target) {
-  const std::size_t end = std::min(target.find('?'), target.size());
-  admin::Request request{.method = "GET", .path = target.substr(0, end)};
-  auto match = router.match(request.method, request.path);
-  request.parameters = std::move(match.parameters);
-  if (end < target.size()) request.query = admin::parse_query(target.substr(end + 1)).value();
-  std::promise<admin::Response> answered;
-  auto answer = answered.get_future();
-  match.route->handler(std::make_shared<const admin::Request>(std::move(request)),
-                       admin::Responder([answered = std::move(answered)](admin::Response response) mutable {
-                         answered.set_value(std::move(response));
-                       }));
-  admin::Response response = answer.get();
+DoctorReply ask_router(const http::Router& router, const std::string& target) {
+  http::Response response = router.ask({.method = "GET", .path = target});
   return admin::doctor::Reply{response.status, std::move(response.body)};
 }
 

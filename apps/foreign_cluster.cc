@@ -2,7 +2,7 @@
 
 #include "client/registry/registry_client.h"
 #include "services/admin/api.h"
-#include "services/admin/cluster/backend.h"
+#include "services/admin/service.h"
 
 namespace barnabas::apps {
 namespace {
@@ -29,17 +29,16 @@ std::shared_ptr<client::RegistryClient> registry_of(const tools::Options& option
 ForeignCluster::ForeignCluster(const tools::Options& options, std::string client_id,
                                std::chrono::milliseconds history_interval)
     : client_(foreign_settings(options, std::move(client_id))),
-      backend_(admin::cluster::make_backend(
-          {.sender = std::shared_ptr<client::Sender>(&client_.sender(), [](client::Sender*) {}),
-           .run_blocking = [this](Task task) { waiting_.run(std::move(task)); },
-           .address_of = [](std::int32_t, const client::Address& own) { return std::optional(own); },
-           .history_interval = history_interval,
-           .schemas = registry_of(options)})),
-      router_(admin::make_api(*backend_)) {}
+      service_(std::make_shared<admin::Service>(admin::ServiceParts{
+          .sender = std::shared_ptr<client::Sender>(&client_.sender(), [](client::Sender*) {}),
+          .workers = &workers_,
+          .history_interval = history_interval,
+          .schemas = registry_of(options)})),
+      router_(admin::make_api(*service_)) {}
 
 ForeignCluster::~ForeignCluster() {
   client_.stop();
-  waiting_.stop();
+  workers_.stop();
 }
 
 }  // namespace barnabas::apps

@@ -4,9 +4,8 @@
 #include <chrono>
 #include <memory>
 
-#include "network/blocking_pool.h"
-#include "services/admin/backend.h"
-#include "services/admin/router.h"
+#include "network/http/router.h"
+#include "services/admin/service.h"
 #include "tools/admin/client.h"
 
 namespace barnabas::apps {
@@ -20,14 +19,14 @@ class ForeignCluster {
   ~ForeignCluster();
   ForeignCluster(const ForeignCluster&) = delete;
 
-  admin::BrokerBackend& backend() { return *backend_; }
-  const admin::Router& router() const { return router_; }
+  admin::Service& service() { return *service_; }
+  const http::Router& router() const { return router_; }
 
  private:
   tools::AdminClient client_;
-  network::BlockingPool waiting_{8, "admin"};
-  const std::unique_ptr<admin::BrokerBackend> backend_;
-  const admin::Router router_;
+  admin::Workers workers_;
+  const std::shared_ptr<admin::Service> service_;
+  const http::Router router_;
 };
 
 }  // namespace barnabas::apps

@@ -5,9 +5,9 @@
 
 #include "common/host_port.h"
 #include "common/text.h"
+#include "network/http/router.h"
+#include "network/http/server.h"
 #include "proxy/proxy.h"
-#include "services/admin/router.h"
-#include "services/admin/server.h"
 
 namespace barnabas::apps {
 namespace {
@@ -43,14 +43,14 @@ std::vector<std::string> check_proxy(const proxy::ProxySettings& settings) {
   all.reserve(settings.clusters.size() + settings.admin_listeners.size());
   for (const proxy::ClusterSettings& cluster : settings.clusters)
     all.push_back({concat("cluster ", cluster.name), {cluster.listen.host, cluster.listen.port}});
-  const admin::Router no_routes;
+  const http::Router no_routes;
   for (const std::string& listener : settings.admin_listeners) {
     std::string_view text = listener;
     if (text.ends_with('/')) text.remove_suffix(1);
     const auto address = parse_host_port(text.substr(text.rfind('/') + 1));
     if (address) all.push_back({listener, *address});
     const std::string tried = address ? concat(text.substr(0, text.rfind(':')), ":0") : listener;
-    const auto server = admin::Server::start({.listeners = {tried}}, no_routes);
+    const auto server = http::Server::start({.listeners = {tried}}, no_routes);
     if (server) continue;
     std::string error = server.error();
     if (const auto at = error.find(tried); at != std::string::npos) error.replace(at, tried.size(), listener);

@@ -12,10 +12,11 @@
 #include "apps/stop_signals.h"
 #include "common/logging.h"
 #include "common/text.h"
+#include "network/http/server.h"
 #include "node/open_files.h"
 #include "proxy/http/routes.h"
 #include "proxy/proxy.h"
-#include "services/admin/server.h"
+#include "services/console/routes.h"
 
 namespace barnabas::apps {
 namespace {
@@ -53,10 +54,10 @@ Result<std::vector<std::string>, std::string> reload(proxy::Proxy& proxy,
 }
 
 // HTTP must not show what TLS or SASL protects.
-admin::Readers readers_of(const proxy::ProxySettings& settings) {
+http::Readers readers_of(const proxy::ProxySettings& settings) {
   for (const proxy::ClusterSettings& cluster : settings.clusters)
-    if (!cluster.client_security.empty()) return admin::Readers::kNone;
-  return settings.admin_token.empty() ? admin::Readers::kEverybody : admin::Readers::kThisMachine;
+    if (!cluster.client_security.empty()) return http::Readers::kNone;
+  return settings.admin_token.empty() ? http::Readers::kEverybody : http::Readers::kThisMachine;
 }
 
 }  // namespace
@@ -91,23 +92,22 @@ int run_proxy(std::span<const std::string> words) {
     proxy_logger.fatal("The proxy cannot start: ", started.error());
     return EXIT_FAILURE;
   }
-  const admin::Router router = proxy::make_proxy_api(proxy, [&] { return reload(proxy, words); });
-  std::unique_ptr<admin::Server> admin;
+  const http::Router router = proxy::make_proxy_api(proxy, [&] { return reload(proxy, words); });
+  std::unique_ptr<http::Server> admin;
   if (!command->settings.admin_listeners.empty()) {
-    auto started = admin::Server::start({.listeners = command->settings.admin_listeners,
-                                         .token = command->settings.admin_token,
-                                         .readers = readers_of(command->settings),
-                                         .is_read_only = command->settings.admin_read_only},
-                                        router);
+    auto started = http::Server::start({.listeners = command->settings.admin_listeners,
+                                        .token = command->settings.admin_token,
+                                        .token_hint = "The token is the value of the setting admin_token.",
+                                        .readers = readers_of(command->settings),
+                                        .is_read_only = command->settings.admin_read_only},
+                                       router);
     if (!started) {
       proxy_logger.fatal("The proxy cannot start: ", started.error(),
                          ". The address is from admin_listeners");
       return EXIT_FAILURE;
     }
     admin = std::move(*started);
-    const std::string& first = command->settings.admin_listeners.front();
-    proxy_logger.info("The console is at ", admin::console_url(concat(first.substr(0, first.rfind(':') + 1),
-                                                                      admin->ports().front())));
+    proxy_logger.info("The console is at ", admin::console::url_of(admin->addresses().front()));
   }
   signals.started();
   log_start(proxy, (clock.monotonic_ns() - began_ns) / 1'000'000);

@@ -81,9 +81,9 @@ void serve_registry(const Properties& properties, StopSignals& signals,
   // Stacks take the open port as the sign that the registry is ready.
   while (!service.wait_until_ready(std::chrono::milliseconds(100))) continue;
   signals.started();
-  const auto server = admin::Server::start(*http, service.router());
+  const auto server = http::Server::start(*http, service.router());
   if (!server) throw invalid_setting(server.error());
-  const std::vector<std::string> addresses = bound_addresses(*http, **server);
+  const std::vector<std::string> addresses = (*server)->addresses();
   if (on_ready) on_ready(addresses);
   // Scripts wait for the first words.
   registry_logger.info("Server started, listening for requests on ", joined(addresses, ", "));

@@ -12,8 +12,8 @@
 #include "common/letter_case.h"
 #include "common/logging.h"
 #include "node/open_files.h"
-#include "services/admin/cluster/backend.h"
 #include "services/admin/cluster/cluster.h"
+#include "services/admin/service.h"
 #include "services/rest_proxy/rest_proxy.h"
 #include "tools/admin/client.h"
 #include "tools/framework/property_options.h"
@@ -108,15 +108,15 @@ std::unique_ptr<client::RegistryClient> open_registry(const Properties& properti
 // Stacks take the open port as the sign that the proxy is ready.
 void await_brokers(client::Cluster& cluster) {
   while (true) {
-    admin::cluster::Requester requester(cluster, std::chrono::seconds(2));
-    if (admin::cluster::ask_for_brokers(requester).get()) return;
+    client::Requester requester(cluster, std::chrono::seconds(2));
+    if (requester.call(client::find_brokers())) return;
     std::this_thread::sleep_for(kPause);
   }
 }
 
 void serve(const Properties& properties, StopSignals& signals,
            const std::function<void(const std::vector<std::string>&)>& on_ready) {
-  network::IoThreads threads({.threads = 1, .blocking_threads = 8, .name = "rest"});
+  network::IoThreads threads({.threads = 1, .blocking_threads = 1, .name = "rest"});
   const admin::rest::Options options = proxy_options(properties);
   auto http = rest_server_options(properties, threads);
   if (!http) refuse(http.error());
@@ -133,15 +133,13 @@ void serve(const Properties& properties, StopSignals& signals,
   const std::shared_ptr<client::Cluster> cluster = connect();
   await_brokers(*cluster);
   signals.started();
-  const auto backend = admin::cluster::make_backend(
-      {.sender = cluster,
-       .run_blocking = [&threads](Task task) { threads.run_blocking(std::move(task)); },
-       .address_of = [](std::int32_t, const client::Address& own) { return std::optional(own); },
-       .schemas = {registry.get(), [](client::RegistryClient*) {}}});
-  admin::rest::RestProxy proxy({*backend, *cluster, connect, registry.get(), nullptr, options});
-  const auto server = admin::Server::start(*http, proxy.router());
+  admin::Workers workers;
+  const auto service = std::make_shared<admin::Service>(admin::ServiceParts{
+      .sender = cluster, .workers = &workers, .schemas = {registry.get(), [](client::RegistryClient*) {}}});
+  admin::rest::RestProxy proxy({.service = *service, .connect = connect, .options = options});
+  const auto server = http::Server::start(*http, proxy.router());
   if (server) {
-    const std::vector<std::string> addresses = bound_addresses(*http, **server);
+    const std::vector<std::string> addresses = (*server)->addresses();
     if (on_ready) on_ready(addresses);
     // Scripts wait for the first words.
     rest_proxy_logger.info("Server started, listening for requests on ", joined(addresses, ", "));
@@ -150,6 +148,7 @@ void serve(const Properties& properties, StopSignals& signals,
   }
   proxy.stop();
   cluster->stop();
+  workers.stop();
   threads.stop();
   if (!server) refuse(server.error());
 }

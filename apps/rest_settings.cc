@@ -10,6 +10,7 @@
 #include "common/host_port.h"
 #include "common/joined.h"
 #include "common/letter_case.h"
+#include "network/http/gate.h"
 #include "network/socket_address.h"
 #include "security/sasl/jaas.h"
 #include "security/tls/renewed_tls.h"
@@ -50,7 +51,7 @@ Result<Passwords, std::string> read_passwords(const Properties& properties) {
   return passwords;
 }
 
-Result<std::string, admin::Response> user_of(const Passwords& passwords, const std::string& authorization) {
+Result<std::string, http::Response> user_of(const Passwords& passwords, const std::string& authorization) {
   constexpr std::string_view kBasic = "basic ", kHashed = "MD5:";
   const auto decoded = lower_case(authorization).starts_with(kBasic)
                            ? base64_decode(trim(authorization.substr(kBasic.size())), Base64::kStandard)
@@ -64,16 +65,16 @@ Result<std::string, admin::Response> user_of(const Passwords& passwords, const s
       given = serde::guid_text(md5(as_bytes(given)));
       std::erase(given, '-');
     }
-    if (admin::equal_in_constant_time(wanted, given)) return "User:" + user->first;
+    if (http::equal_in_constant_time(wanted, given)) return "User:" + user->first;
   }
-  admin::Response refusal =
-      admin::error_response(401, "This request needs the name and the password of a user.");
+  http::Response refusal =
+      http::error_response(401, "This request needs the name and the password of a user.");
   refusal.headers.emplace_back("WWW-Authenticate", R"(Basic realm="Barnabas", charset="UTF-8")");
   return unexpected(std::move(refusal));
 }
 
 Result<void, std::string> add_tls(const Properties& properties, Scheduler& scheduler,
-                                  admin::ServerOptions& options) {
+                                  http::ServerOptions& options) {
   const auto lookup = [properties](std::string_view name) -> std::optional<std::string> {
     const std::string* value = find_property(properties, name);
     if (name != "ssl.client.auth") return value != nullptr ? std::optional(*value) : std::nullopt;
@@ -103,20 +104,20 @@ Properties properties_below(const Properties& properties, std::string_view prefi
   return below;
 }
 
-Result<admin::ServerOptions, std::string> rest_server_options(const Properties& properties,
-                                                              Scheduler& scheduler) {
+Result<http::ServerOptions, std::string> rest_server_options(const Properties& properties,
+                                                             Scheduler& scheduler) {
   for (const auto& [key, value] : properties) {
     if (!value.empty() &&
         (key.ends_with("resource.extension.class") || key.ends_with("resource.extension.classes") ||
          key == "rest.servlet.initializor.classes"))
       return unexpected(concat(key, " names Java classes, which may restrict access and cannot be loaded"));
   }
-  admin::ServerOptions options{.listeners = split(text_property(properties, "listeners", ""), ',')};
+  http::ServerOptions options{.listeners = split(text_property(properties, "listeners", ""), ',')};
   for (std::string& listener : options.listeners) {
     if (const std::size_t host = listener.find("://:"); host != std::string::npos)
       listener.insert(host + 3, "0.0.0.0");
   }
-  admin::CrossOrigin& allowed = options.foreign_api.emplace();
+  http::CrossOrigin& allowed = options.foreign_api.emplace();
   allowed.origins = split(text_property(properties, "access.control.allow.origin", ""), ',');
   allowed.methods = text_property(properties, "access.control.allow.methods", allowed.methods);
   allowed.headers = text_property(properties, "access.control.allow.headers", allowed.headers);
@@ -131,7 +132,7 @@ Result<admin::ServerOptions, std::string> rest_server_options(const Properties& 
   auto passwords = read_passwords(properties);
   if (!passwords) return unexpected(std::move(passwords.error()));
   options.check_user = [passwords = std::move(*passwords)](std::string authorization,
-                                                           admin::UserAnswer answer) {
+                                                           http::UserAnswer answer) {
     answer(user_of(passwords, authorization));
   };
   return options;
@@ -156,13 +157,6 @@ tools::AdminSettings await_cluster_settings(const Properties& own, const Propert
   // So that the service is ready soon after the broker.
   settings.cluster.refresh = settings.cluster.reconnect = {kRetryInterval, kRetryInterval};
   return settings;
-}
-
-std::vector<std::string> bound_addresses(const admin::ServerOptions& options, const admin::Server& server) {
-  std::vector<std::string> addresses;
-  for (const std::string& text : options.listeners)
-    addresses.push_back(concat(text.substr(0, text.rfind(':') + 1), server.ports()[addresses.size()]));
-  return addresses;
 }
 
 }  // namespace barnabas::apps

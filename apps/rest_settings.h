@@ -3,7 +3,7 @@
 
 #include "common/properties.h"
 #include "common/scheduler.h"
-#include "services/admin/server.h"
+#include "network/http/server.h"
 #include "tools/admin/settings.h"
 
 namespace barnabas::apps {
@@ -13,14 +13,11 @@ Properties properties_below(const Properties& properties, std::string_view prefi
 
 // From listeners, ssl.*, authentication.* and access.control.*. A setting that restricts access and cannot
 // take effect is an error. `scheduler` outlives the server.
-Result<admin::ServerOptions, std::string> rest_server_options(const Properties& properties,
-                                                              Scheduler& scheduler);
+Result<http::ServerOptions, std::string> rest_server_options(const Properties& properties,
+                                                             Scheduler& scheduler);
 
 // `own` has a client's settings, with bootstrap.servers or ZooKeeper's connection.url. Waits until the name
 // of a broker resolves, since its container may start later. Throws tools::Failure.
 tools::AdminSettings await_cluster_settings(const Properties& own, const Properties& properties);
-
-// The listeners with their actual ports.
-std::vector<std::string> bound_addresses(const admin::ServerOptions& options, const admin::Server& server);
 
 }  // namespace barnabas::apps

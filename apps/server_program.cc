@@ -33,7 +33,8 @@ void log_start(const node::Server& server, const std::string& node_id, std::int6
   if (server.is_broker())
     lifecycle_logger.info("[BrokerLifecycleManager id=", node_id,
                           "] The broker has been unfenced. Transitioning from RECOVERY to RUNNING.");
-  if (!server.console_url().empty()) raft_server_logger.info("The console is at ", server.console_url());
+  if (!server.http().console_url().empty())
+    raft_server_logger.info("The console is at ", server.http().console_url());
   raft_server_logger.info("Kafka Server started: cluster ", server.cluster_id(), ", ready on ",
                           joined(server.addresses(), ", "), " after ", ms, " ms");
   server_logger.info("[KafkaServer id=", node_id, "] started");
@@ -172,7 +173,8 @@ int run_server(const node::ConfigSources& sources, const node::Server::Prepare& 
     if (seed->empty() || !started.is_broker()) return {};
     started.serve_brokers();
     return node::apply_seed(*seed, *started.node().own_client(),
-                            config->stack || started.node().has_other_controllers(), started.schemas());
+                            config->stack || started.node().has_other_controllers(),
+                            started.http().schemas());
   };
   auto end = wants_test_controls(config->texts)
                  ? run_with_controls(*config, *seed, prepare, signals, began_ns)

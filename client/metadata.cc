@@ -16,6 +16,19 @@ const Node* ClusterNodes::find(std::int32_t id) const {
   return found == nodes.end() ? nullptr : &*found;
 }
 
+protocol::MetadataRequest metadata_request(const std::optional<std::vector<std::string>>& topics,
+                                           bool create) {
+  protocol::MetadataRequest request;
+  // Versions before 4 can only say "yes", which has no effect without names.
+  request.allow_auto_topic_creation = create || !topics;
+  if (topics) {
+    for (const std::string& name : *topics) request.topics->emplace_back().name = name;
+  } else {
+    request.topics.reset();
+  }
+  return request;
+}
+
 ClusterNodes nodes_in(const protocol::MetadataResponse& response) {
   std::vector<Node> nodes;
   for (const auto& broker : response.brokers) {

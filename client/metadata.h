@@ -35,6 +35,9 @@ struct ClusterNodes {
   const Node* find(std::int32_t id) const;  // null if unknown
 };
 
+// Asks for the nodes and these topics, or all topics. With `create`, the server may create missing ones.
+protocol::MetadataRequest metadata_request(const std::optional<std::vector<std::string>>& topics,
+                                           bool create);
 // Without brokers whose port is invalid.
 ClusterNodes nodes_in(const protocol::MetadataResponse& response);
 

@@ -8,15 +8,6 @@
 namespace barnabas::client {
 namespace {
 
-protocol::MetadataRequest nodes_request() {
-  protocol::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  return request;
-}
-
-}  // namespace
-namespace {
-
 const Logger refresher_logger("client.Refresher");
 
 std::string list_of(const std::vector<Address>& servers) {
@@ -75,8 +66,9 @@ void Refresher::ask_next() {
   auto done = [weak = weak_from_this()](Result<protocol::MetadataResponse, Error> response) {
     if (const auto self = weak.lock()) self->answered(std::move(response));
   };
-  servers_.send(server, make_call<protocol::MetadataResponse>(
-                            nodes_request(), {.timeout = options_.metadata_timeout}, std::move(done)));
+  servers_.send(
+      server, make_call<protocol::MetadataResponse>(metadata_request(std::vector<std::string>(), false),
+                                                    {.timeout = options_.metadata_timeout}, std::move(done)));
 }
 
 void Refresher::answered(Result<protocol::MetadataResponse, Error> response) {

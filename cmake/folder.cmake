@@ -22,7 +22,7 @@ endfunction()
 # Two thirds of the release build is optimization, mostly of inlined code. Hot targets touch every byte or record, and
 # get the preset's -O2. No record of a Kafka client passes through the cold ones. All other targets are warm.
 set(BARNABAS_HOT_TARGETS network dispatch storage records common)
-set(BARNABAS_COLD_TARGETS services apps controller node proxy_http services_registry tools)
+set(BARNABAS_COLD_TARGETS apps controller network_http node services proxy_http services_registry tools)
 set(BARNABAS_OPTIONS_hot "")
 set(BARNABAS_OPTIONS_warm $<$<CXX_COMPILER_ID:Clang>:-Os>)
 set(BARNABAS_OPTIONS_cold $<IF:$<CXX_COMPILER_ID:Clang>,-Oz,-O1>)

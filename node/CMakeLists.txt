@@ -2,5 +2,6 @@ barnabas_folder(NAME node NEEDS services_registry broker services security clien
                 protocol records common ${YAML_CPP_LIBRARY})
 if(TARGET node_tests)
   target_sources(node_tests PRIVATE ${CMAKE_SOURCE_DIR}/client/tests/support.cc
+                                    ${CMAKE_SOURCE_DIR}/network/http/tests/http_client.cc
                                     ${CMAKE_SOURCE_DIR}/security/tests/support/certificates.cc)
 endif()

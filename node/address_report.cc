@@ -44,15 +44,16 @@ std::string report_of(const std::vector<const Server*>& servers) {
     if (!all.advertised.empty()) bootstrap.push_back(listeners.front());
     nodes.push_back({{"node_id", server->node().node_id()},
                      {"listeners", std::move(listeners)},
-                     {"http", url_or_null(server->admin_addresses())}});
+                     {"http", url_or_null(server->http().admin_addresses())}});
   }
   const Server& first = *servers.front();
   json::Value report{{"bootstrap_servers", joined(bootstrap)},
-                     {"http", url_or_null(first.admin_addresses())}};
-  if (first.has_test_controls()) report["token"] = first.admin_token();
-  if (const auto urls = first.registry_addresses(); !urls.empty())
+                     {"http", url_or_null(first.http().admin_addresses())}};
+  if (first.has_test_controls()) report["token"] = first.http().token();
+  if (const auto urls = first.http().registry_addresses(); !urls.empty())
     report["schema_registry"] = url_or_null(urls);
-  if (const auto urls = first.rest_proxy_addresses(); !urls.empty()) report["rest_proxy"] = url_or_null(urls);
+  if (const auto urls = first.http().rest_proxy_addresses(); !urls.empty())
+    report["rest_proxy"] = url_or_null(urls);
   report["cluster_id"] = first.cluster_id();
   report["nodes"] = std::move(nodes);
   return json::print(report) + "\n";

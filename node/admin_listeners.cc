@@ -66,28 +66,30 @@ void allow_names_of_networks(const broker::ListenerSettings& listeners, std::vec
 
 }  // namespace
 
-admin::ServerOptions admin_options(const broker::ConfigLayers& layers,
-                                   const broker::ListenerSettings& listeners) {
-  admin::ServerOptions options;
+http::ServerOptions admin_options(const broker::ConfigLayers& layers,
+                                  const broker::ListenerSettings& listeners) {
+  http::ServerOptions options;
   options.listeners = http_addresses(layers, listeners, false);
   options.allowed_hosts = layers.list("admin.allowed.hosts");
+  options.hosts_hint = "Add it to admin.allowed.hosts.";
+  options.token_hint = "The token is the value of the setting admin.token.";
   options.is_read_only = layers.flag("admin.read.only");
   if (const auto token = layers.find("admin.token")) options.token = std::get<std::string>(*token);
   const bool has_acls = !layers.text("authorizer.class.name").empty();
   const bool is_secured = std::ranges::any_of(
       served(listeners), [](const broker::ListenerEndpoint& one) { return one.protocol != "PLAINTEXT"; });
-  if (!options.token.empty() || has_acls) options.readers = admin::Readers::kThisMachine;
+  if (!options.token.empty() || has_acls) options.readers = http::Readers::kThisMachine;
   if (std::ranges::any_of(layers.list("admin.listeners"),
                           [](const std::string& item) { return automatic_port(item).has_value(); })) {
     allow_names_of_networks(listeners, options.allowed_hosts);
     const bool admits_few = layers.integer("max.connections.per.ip") == 0;
     options.hides_names = is_secured || has_acls || admits_few;
     // A controller does not know what the listeners of brokers demand.
-    if (listeners.broker.empty() || admits_few) options.readers = admin::Readers::kThisMachine;
-    if (has_acls) options.readers = admin::Readers::kNone;
+    if (listeners.broker.empty() || admits_few) options.readers = http::Readers::kThisMachine;
+    if (has_acls) options.readers = http::Readers::kNone;
   }
   // HTTP must not show what a listener with TLS or SASL protects.
-  if (is_secured) options.readers = admin::Readers::kNone;
+  if (is_secured) options.readers = http::Readers::kNone;
   return options;
 }
 

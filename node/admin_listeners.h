@@ -6,7 +6,7 @@
 
 #include "broker/configs/config_layers.h"
 #include "broker/configs/listeners.h"
-#include "services/admin/server.h"
+#include "network/http/server.h"
 
 namespace barnabas::node {
 
@@ -14,8 +14,8 @@ namespace barnabas::node {
 //
 // "auto" and "auto:PORT" in admin.listeners stand for port 9080 or PORT at each address of the node's
 // listeners. The endpoint is then never more open than these listeners.
-admin::ServerOptions admin_options(const broker::ConfigLayers& layers,
-                                   const broker::ListenerSettings& listeners);
+http::ServerOptions admin_options(const broker::ConfigLayers& layers,
+                                  const broker::ListenerSettings& listeners);
 
 // The addresses with a free port in place of each that "auto" has chosen.
 std::vector<std::string> admin_listeners_on_free_ports(const broker::ConfigLayers& layers,

@@ -10,8 +10,8 @@
 #include "common/text.h"
 #include "controller/image/metadata_image.h"
 #include "controller/managers/scram.h"
+#include "network/http/gate.h"
 #include "security/sasl/scram.h"
-#include "services/admin/gate.h"
 
 namespace barnabas::node {
 namespace {
@@ -62,6 +62,13 @@ bool has_scram_password(const controller::ScramMap& users, security::ScramHash h
          CRYPTO_memcmp(stored.data(), place->second.stored_key.data(), stored.size()) == 0;
 }
 
+http::Response unknown_user() {
+  http::Response refusal = http::error_response(
+      401, 40101, "This request needs the name and the password of a user of the broker.");
+  refusal.headers.emplace_back("WWW-Authenticate", R"(Basic realm="Barnabas", charset="UTF-8")");
+  return refusal;
+}
+
 }  // namespace
 
 HttpUsers::HttpUsers(std::vector<std::shared_ptr<const security::ListenerLogin>> listeners,
@@ -74,7 +81,7 @@ HttpUsers::HttpUsers(std::vector<std::shared_ptr<const security::ListenerLogin>>
 }
 
 void HttpUsers::check(const broker::MetadataCache& metadata, std::string authorization,
-                      admin::UserAnswer answer) {
+                      http::UserAnswer answer) {
   if (const std::string_view token = value_of(authorization, "bearer"); !token.empty()) {
     auto user = user_of_token(token);
     return user ? answer(concat("User:", *user)) : refuse(std::move(answer));
@@ -141,9 +148,9 @@ std::optional<std::string> HttpUsers::user_of_token(std::string_view token) cons
                 concat("n,,", kSeparator, "auth=Bearer ", token, kSeparator, kSeparator));
 }
 
-void HttpUsers::refuse(admin::UserAnswer answer) {
+void HttpUsers::refuse(http::UserAnswer answer) {
   scheduler_.after(kFailureDelay,
-                   [answer = std::move(answer)]() mutable { answer(unexpected(admin::unknown_user())); });
+                   [answer = std::move(answer)]() mutable { answer(unexpected(unknown_user())); });
 }
 
 Buffer HttpUsers::mark_of(const std::string& user, const std::string& password) const {

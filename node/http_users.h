@@ -15,8 +15,8 @@
 #include "common/mutex.h"
 #include "common/random.h"
 #include "common/scheduler.h"
+#include "network/http/server.h"
 #include "security/listener_login.h"
-#include "services/admin/server.h"
 
 namespace barnabas::node {
 
@@ -29,20 +29,20 @@ class HttpUsers {
             const Clock& clock, Random& random);
 
   // `metadata` has the SCRAM users.
-  void check(const broker::MetadataCache& metadata, std::string authorization, admin::UserAnswer answer);
+  void check(const broker::MetadataCache& metadata, std::string authorization, http::UserAnswer answer);
 
  private:
   struct Waiting {
     const broker::MetadataCache* metadata;
     std::string user;
     std::string password;
-    admin::UserAnswer answer;
+    http::UserAnswer answer;
   };
 
   std::optional<std::string> user_of_token(std::string_view token) const;
   bool is_right(const Waiting& login) const;
   void check_waiting();
-  void refuse(admin::UserAnswer answer);
+  void refuse(http::UserAnswer answer);
   bool remembers(const Buffer& mark);
   Buffer mark_of(const std::string& user, const std::string& password) const;
 

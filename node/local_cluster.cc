@@ -75,7 +75,7 @@ Result<void, std::string> LocalCluster::start(bool fills) {
     if (fills && prepare_)
       if (auto prepared = prepare_(server); !prepared) return prepared;
     if (!fills || seed_.empty()) return {};
-    return apply_seed(seed_, *server.node().own_client(), false, server.schemas());
+    return apply_seed(seed_, *server.node().own_client(), false, server.http().schemas());
   };
   if (size() == 1) return start_node(1, fill);  // before its first client
   const auto hold = [](Server& server) -> Result<void, std::string> {

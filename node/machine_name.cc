@@ -7,7 +7,7 @@
 
 #include "common/file_reader.h"
 #include "common/text.h"
-#include "services/admin/gate.h"
+#include "network/http/gate.h"
 
 namespace barnabas::node {
 
@@ -21,7 +21,7 @@ std::string with_domain(const std::string& name, std::string_view hosts) {
   for (const std::string& line : split(hosts, '\n')) {
     std::string address, full, alias;
     std::istringstream(line.substr(0, line.find('#'))) >> address >> full >> alias;
-    if (alias == name && full.starts_with(name + ".") && !admin::is_loopback_address(address)) return full;
+    if (alias == name && full.starts_with(name + ".") && !http::is_loopback_address(address)) return full;
   }
   return name;
 }

@@ -125,4 +125,10 @@ std::string wanted_cluster_id(const broker::ConfigLayers& layers) {
   return text_or_empty(layers, "barnabas.cluster.id");
 }
 
+std::string with_setting(std::string_view error, std::string_view key) {
+  return concat(error, ". The address is from ", key,
+                ": change it in the properties file or with --override ", key,
+                "=... A second broker on a machine needs listeners, admin.listeners and log.dirs of its own");
+}
+
 }  // namespace barnabas::node

@@ -24,4 +24,7 @@ std::int64_t node_id(const broker::ConfigLayers& layers);
 // barnabas.cluster.id; empty if it is not set.
 std::string wanted_cluster_id(const broker::ConfigLayers& layers);
 
+// Adds to the error of a port how to change its address, which the setting `key` has.
+std::string with_setting(std::string_view error, std::string_view key);
+
 }  // namespace barnabas::node

@@ -12,15 +12,8 @@
 #include "common/process_metrics.h"
 #include "common/text.h"
 #include "dispatch/faults/injector.h"
-#include "node/admin_listeners.h"
-#include "node/backend.h"
 #include "node/listener_security.h"
 #include "node/network_settings.h"
-#include "node/own_registry.h"
-#include "node/own_rest_proxy.h"
-#include "node/starting_api.h"
-#include "node/test_controls/kept_endpoint.h"
-#include "services/admin/api.h"
 
 namespace barnabas::node {
 namespace {
@@ -52,12 +45,6 @@ std::optional<std::size_t> find_shared_listener(const broker::ListenerSettings& 
       like->second != told->name)
     return std::nullopt;
   return std::ranges::find(all.broker, told->name, &broker::ListenerEndpoint::name) - all.broker.begin();
-}
-
-std::string with_setting(std::string_view error, std::string_view key) {
-  return concat(error, ". The address is from ", key,
-                ": change it in the properties file or with --override ", key,
-                "=... A second broker on a machine needs listeners, admin.listeners and log.dirs of its own");
 }
 
 }  // namespace
@@ -127,32 +114,21 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
       return other_users_ && other_users_(hash, key.first);
     });
   resources_.limits->set_address_rates(node_->parts().client_quotas.address_rates());
-  if (auto chosen = choose_schemas(); !chosen) return chosen;
-  backend_ = make_node_backend(*node_, metrics_, connections_, waiting_, schemas_);
-  if (auto started = start_admin(); !started) return started;
+  http_ = std::make_unique<HttpServices>(
+      HttpServices::Parts{*node_, configs_, endpoints_, connections_, *threads_, kept_endpoint_});
+  if (auto opened = http_->open_admin(); !opened) return opened;
   if (auto started = node_->start(); !started) return started;
   if (auto applied = apply_stored_logins(); !applied) return applied;
-  if (has_registry()) registry_ = std::make_unique<OwnRegistry>(*node_, *layers);
-  if (is_broker() && !layers->list("barnabas.rest.listeners").empty())
-    rest_proxy_ = std::make_unique<OwnRestProxy>(*node_, *backend_, schemas(), *layers);
-  if (layers->text("admin.authentication") == "basic" ||
-      ((registry_ || rest_proxy_) && needs_login(*layers, endpoints_))) {
-    std::vector<std::shared_ptr<const security::ListenerLogin>> logins;
-    for (const auto& endpoint : endpoints_.broker)
-      if (auto login = broker_frames_.login_of(endpoint.name)) logins.push_back(std::move(login));
-    http_users_ = std::make_unique<HttpUsers>(std::move(logins), *threads_, clock_, *random_);
-  }
-  if (admin_token_)
-    if (auto published = admin_token_->publish(node_->parts().logs.metadata_directory()); !published)
-      server_logger.warn("Changes over HTTP are not possible until the next start: ", published.error());
+  HttpServices::Logins logins;
+  for (const auto& endpoint : endpoints_.broker)
+    if (auto login = broker_frames_.login_of(endpoint.name)) logins.push_back(std::move(login));
+  http_->start(std::move(logins));
   if (prepare)
     if (auto prepared = prepare(*this); !prepared) return prepared;
-  if (auto opened = open_services(); !opened) return opened;
+  if (auto opened = http_->open_others(); !opened) return opened;
   broker_frames_.serve(node_->dispatcher());
   listener_metrics_ = std::make_unique<ListenerMetrics>(metrics_, *changing_, *threads_, clock_);
-  // Before the first client, which may ask HTTP next. The open ports already hold new connections.
-  serves_ = true;
-  if (!admin_addresses_.empty() && is_broker()) backend_->begin_history();
+  http_->serve();  // the open ports already hold new connections
   changing_->start(node_->dispatcher(), [this] { accept(0, endpoints_.broker.size()); });
   return {};
 }
@@ -263,145 +239,21 @@ std::optional<security::ScramKeys> Server::scram_keys(security::ScramHash hash,
                              std::move(known->server_key), known->iterations};
 }
 
-// Binds the HTTP port before the data is touched, too. Until the broker has started, requests that need it
-// get 503.
-Result<void, std::string> Server::start_admin() {
-  admin::ServerOptions options = admin_options(*configs_.layers(), endpoints_);
-  if (options.listeners.empty()) return {};
-  if (auto added = add_certificate(options); !added) return added;
-  if (options.token.empty()) {
-    const std::string kept = kept_endpoint_ ? kept_endpoint_->token() : "";
-    options.token = (kept.empty() ? admin_token_.emplace(*random_) : admin_token_.emplace(kept)).text();
-    const auto logs = broker::log_manager_config(*configs_.layers());
-    std::error_code ignored;
-    options.token_file = AdminToken::path_in(std::filesystem::absolute(
-        logs.metadata_directory.empty() ? logs.directories.front() : logs.metadata_directory, ignored));
-  }
-  if (configs_.layers()->text("admin.authentication") == "basic") {
-    options.check_user = [this](std::string authorization, admin::UserAnswer answer) {
-      check_user(std::move(authorization), std::move(answer));
-    };
-  }
-  const admin::Router controls = kept_endpoint_ ? kept_endpoint_->controls() : admin::Router();
-  router_ = std::make_unique<admin::Router>(with_start(admin::make_api(*backend_, controls), serves_));
-  auto started = open_admin(options);
-  if (auto others =
-          started ? options.listeners : admin_listeners_on_free_ports(*configs_.layers(), endpoints_);
-      others != options.listeners) {
-    server_logger.warn(started.error(),
-                       ". The HTTP endpoint takes a free port; admin.listeners can name another");
-    options.listeners = std::move(others);
-    started = open_admin(options);
-  }
-  if (!started) return unexpected(with_setting(started.error(), "admin.listeners"));
-  for (std::size_t i = 0; i < options.listeners.size(); ++i) {
-    const std::string& text = options.listeners[i];
-    admin_addresses_.push_back(concat(text.substr(0, text.rfind(':') + 1), (*started)[i]));
-  }
-  return {};
-}
-
-Result<std::vector<std::uint16_t>, std::string> Server::open_admin(const admin::ServerOptions& options) {
-  if (kept_endpoint_) return kept_endpoint_->attach(options, *router_);
-  auto started = admin::Server::start(options, *router_);
-  if (!started) return unexpected(std::move(started.error()));
-  admin_ = std::move(*started);
-  return admin_->ports();
-}
-
-Result<void, std::string> Server::add_certificate(admin::ServerOptions& options) {
-  if (std::ranges::any_of(options.listeners, [](const auto& one) { return one.starts_with("https://"); })) {
-    auto tls = secure_admin(configs_, *threads_);
-    if (!tls) return unexpected(std::move(tls.error()));
-    options.tls = [tls = std::move(*tls)] {
-      auto context = tls->current();
-      SSL_CTX* const native = context->native();
-      return std::shared_ptr<SSL_CTX>(std::move(context), native);
-    };
-  }
-  return {};
-}
-
-bool Server::has_registry() const {
-  const auto layers = configs_.layers();
-  return !layers->list("barnabas.registry.listeners").empty() &&
-         std::ranges::count(layers->list("process.roles"), "broker") > 0;
-}
-
-Result<void, std::string> Server::choose_schemas() {
-  client::RegistryTransport transport;
-  if (const auto url = configs_.layers()->find("admin.schema.registry.url")) {
-    auto remote = client::registry_transport(std::get<std::string>(*url));
-    if (!remote) return unexpected("admin.schema.registry.url: " + remote.error());
-    transport = std::move(*remote);
-  } else if (has_registry()) {
-    // Nothing asks before the registry exists.
-    transport = [this](const auto&... request) { return registry_->service().transport()(request...); };
-  }
-  if (transport) schemas_ = std::make_shared<client::RegistryClient>(std::move(transport));
-  return {};
-}
-
-// `key` has the addresses.
-Result<admin::ServerOptions, std::string> Server::service_options(std::string_view key) {
-  const auto layers = configs_.layers();
-  admin::ServerOptions options{.listeners = layers->list(key), .token = admin_token()};
-  if (auto added = add_certificate(options); !added) return unexpected(std::move(added.error()));
-  if (needs_login(*layers, endpoints_)) options.check_user = std::bind_front(&Server::check_user, this);
-  return options;
-}
-
-Result<void, std::string> Server::open_services() {
-  const auto open = [this](auto& service, std::string_view key) -> Result<void, std::string> {
-    if (!service) return {};
-    auto options = service_options(key);
-    if (!options) return unexpected(std::move(options.error()));
-    return service->listen(std::move(*options), *configs_.layers());
-  };
-  if (auto opened = open(registry_, "barnabas.registry.listeners"); !opened) return opened;
-  return open(rest_proxy_, "barnabas.rest.listeners");
-}
-
-// The users are known when the broker has started.
-void Server::check_user(std::string authorization, admin::UserAnswer answer) {
-  if (!serves_) return answer(unexpected(broker_is_starting()));
-  http_users_->check(metadata(), std::move(authorization), std::move(answer));
-}
-
-std::string Server::admin_token() const {
-  return admin_token_ ? admin_token_->text() : admin_options(*configs_.layers(), endpoints_).token;
-}
-
-std::vector<std::string> Server::registry_addresses() const {
-  return registry_ ? registry_->addresses() : std::vector<std::string>();
-}
-
-std::vector<std::string> Server::rest_proxy_addresses() const {
-  return rest_proxy_ ? rest_proxy_->addresses() : std::vector<std::string>();
-}
-
-std::string Server::console_url() const {
-  return admin_addresses_.empty() ? "" : admin::console_url(admin_addresses_.front());
-}
-
 std::vector<std::string> Server::addresses() const {
   std::vector<std::string> addresses;
   for (const auto& endpoint : endpoints_.broker) addresses.push_back(address_text(endpoint));
   for (const auto& endpoint : endpoints_.controller) addresses.push_back(address_text(endpoint));
-  addresses.insert(addresses.end(), admin_addresses_.begin(), admin_addresses_.end());
-  std::ranges::move(registry_addresses(), std::back_inserter(addresses));
-  std::ranges::move(rest_proxy_addresses(), std::back_inserter(addresses));
+  for (const auto& more :
+       {http_->admin_addresses(), http_->registry_addresses(), http_->rest_proxy_addresses()})
+    addresses.insert(addresses.end(), more.begin(), more.end());
   return addresses;
 }
 
 void Server::stop() {
   if (std::exchange(stopped_, true)) return;
-  if (rest_proxy_) rest_proxy_->stop();
-  if (registry_) registry_->stop();
+  if (http_) http_->stop_others();
   if (node_) node_->leave();
-  if (admin_) admin_->stop();
-  if (kept_endpoint_) kept_endpoint_->detach();
-  admin_token_.reset();
+  if (http_) http_->stop_admin();
   listener_metrics_.reset();
   if (changing_) {
     changing_->stop();
@@ -411,7 +263,7 @@ void Server::stop() {
   for (const auto& listener : listeners_)
     listener->stop(has_test_controls() ? std::chrono::milliseconds(0) : kGraceForRequests);
   if (node_) node_->stop();
-  waiting_.stop();
+  if (http_) http_->stop_workers();
   // No callback runs after the threads have stopped. Only then destroy what callbacks refer to.
   if (threads_) threads_->stop();
   changing_.reset();

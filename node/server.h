@@ -13,12 +13,10 @@
 #include "common/options.h"
 #include "common/result.h"
 #include "dispatch/kafka_frames.h"
-#include "network/blocking_pool.h"
 #include "network/io_threads.h"
 #include "network/listener.h"
-#include "node/admin_token.h"
 #include "node/changing_listeners.h"
-#include "node/http_users.h"
+#include "node/http_services.h"
 #include "node/listener_metrics.h"
 #include "node/machine.h"
 #include "node/machine_name.h"
@@ -26,22 +24,12 @@
 #include "node/open_files.h"
 #include "security/sasl/scram.h"
 #include "security/settings.h"
-#include "services/admin/backend.h"
-#include "services/admin/router.h"
-#include "services/admin/server.h"
 
 namespace barnabas::dispatch {
 class Faults;
 }
-namespace barnabas::client {
-class RegistryClient;
-}
 
 namespace barnabas::node {
-
-class KeptEndpoint;
-class OwnRegistry;
-class OwnRestProxy;
 
 // Created, started and stopped by one thread.
 class Server {
@@ -79,17 +67,8 @@ class Server {
 
   // The listener addresses with the actual ports: "PLAINTEXT://0.0.0.0:9092", "http://...".
   std::vector<std::string> addresses() const;
-  const std::vector<std::string>& admin_addresses() const { return admin_addresses_; }
-  std::string console_url() const;  // empty without an HTTP endpoint
-  // The token that changes over HTTP need.
-  std::string admin_token() const;
-  // For the program itself, once the broker has started: the operations of the HTTP endpoint, and the node.
-  admin::BrokerBackend& backend() { return *backend_; }
-  // Of the registry in this broker, or of admin.schema.registry.url; null without both.
-  client::RegistryClient* schemas() const { return schemas_.get(); }
-  // Of the registry in this broker; none without one.
-  std::vector<std::string> registry_addresses() const;
-  std::vector<std::string> rest_proxy_addresses() const;  // likewise
+  // The next ones are for a server that has started, or for `prepare`.
+  const HttpServices& http() const { return *http_; }
   const Node& node() const { return *node_; }
   const std::string& cluster_id() const { return node_->cluster_id(); }
   bool is_broker() const { return node_->is_broker(); }
@@ -108,14 +87,6 @@ class Server {
   void serve_survey(const dispatch::Dispatcher& dispatcher);
   // Has the listeners from `first` to before `end` accept connections, unless they do.
   void accept(std::size_t first, std::size_t end);
-  Result<void, std::string> start_admin();
-  Result<std::vector<std::uint16_t>, std::string> open_admin(const admin::ServerOptions& options);
-  Result<void, std::string> add_certificate(admin::ServerOptions& options);
-  bool has_registry() const;
-  Result<void, std::string> choose_schemas();
-  Result<admin::ServerOptions, std::string> service_options(std::string_view key);
-  Result<void, std::string> open_services();
-  void check_user(std::string authorization, admin::UserAnswer answer);
   Result<void, std::string> open_listener(broker::ListenerEndpoint& endpoint,
                                           std::vector<broker::ListenerEndpoint>& advertised,
                                           dispatch::KafkaFrames& frames);
@@ -143,17 +114,7 @@ class Server {
   std::unique_ptr<ChangingListeners> changing_;
   std::unique_ptr<ListenerMetrics> listener_metrics_;
   std::unique_ptr<Node> node_;
-  network::BlockingPool waiting_{8, "admin"};  // HTTP requests wait here for the responses of brokers
-  std::unique_ptr<admin::BrokerBackend> backend_;
-  std::unique_ptr<admin::Router> router_;
-  std::optional<AdminToken> admin_token_;  // none if admin.token is set
-  std::unique_ptr<HttpUsers> http_users_;  // null if no HTTP request needs a user
-  std::unique_ptr<admin::Server> admin_;
-  std::unique_ptr<OwnRegistry> registry_;
-  std::shared_ptr<client::RegistryClient> schemas_;
-  std::unique_ptr<OwnRestProxy> rest_proxy_;
-  std::vector<std::string> admin_addresses_;                                  // with the actual ports
-  std::atomic<bool> serves_ = false;                                          // read by the HTTP endpoint
+  std::unique_ptr<HttpServices> http_;
   std::atomic<const dispatch::Dispatcher*> controller_dispatcher_ = nullptr;  // null until it is served
   std::atomic<bool> serves_brokers_ = false;
   std::set<std::size_t> accepting_;
@@ -161,7 +122,7 @@ class Server {
   std::optional<std::size_t> shared_listener_;
   controller::Arbiter* arbiter_ = nullptr;
   std::function<void(const std::string&)> found_other_cluster_;
-  KeptEndpoint* kept_endpoint_ = nullptr;  // in place of `admin_`
+  KeptEndpoint* kept_endpoint_ = nullptr;
   dispatch::Faults* faults_ = nullptr;
   std::unique_ptr<dispatch::FaultInjector> injector_;
   bool stopped_ = false;

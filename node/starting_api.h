@@ -1,17 +1,16 @@
-// The responses of the HTTP endpoint while the broker starts.
+// The admin API while its node starts.
 #pragma once
 
 #include <atomic>
 
-#include "services/admin/router.h"
+#include "network/http/router.h"
 
 namespace barnabas::node {
 
-// 503.
-admin::Response broker_is_starting();
+// The 503 for this path.
+http::Response starting_refusal(std::string_view path);
 
-// Returns the routes of `api`. Those that need the broker answer 503 until `serves` is true. `serves` must
-// outlive the result.
-admin::Router with_start(const admin::Router& api, const std::atomic<bool>& serves);
+// Until `serves` is true, the routes that need the broker answer 503. `serves` outlives the router.
+http::Router with_start(const http::Router& api, const std::atomic<bool>& serves);
 
 }  // namespace barnabas::node

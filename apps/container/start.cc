@@ -32,6 +32,7 @@
 #include "node/log_directories.h"
 #include "node/server_config.h"
 #include "security/java_properties.h"
+#include "services/admin/cluster/topics.h"
 
 namespace barnabas::apps {
 namespace {
@@ -111,11 +112,9 @@ Result<void, std::string> create_topics(node::Server& server, const std::vector<
                                         bool has_stack) {
   for (const admin::NewTopic& topic : topics) {
     if (has_stack) wait_for_brokers(server, topic.replication_factor.value_or(1));
-    std::promise<std::string> outcome;
-    server.backend().create_topic(topic, [&outcome](Result<admin::TopicInfo, admin::BackendError> created) {
-      outcome.set_value(created ? "created" : created.error().message);
-    });
-    start_logger.info("Topic ", topic.name, ": ", outcome.get_future().get());
+    client::Requester requester(*server.node().own_client(), std::chrono::seconds(10));
+    const auto created = admin::cluster::create_topic(requester, topic);
+    start_logger.info("Topic ", topic.name, ": ", created ? "created" : created.error().message);
   }
   return {};
 }

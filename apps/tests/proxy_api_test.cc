@@ -27,15 +27,15 @@ class ProxyApiTest : public ::testing::Test {
   }
 
   std::string get(std::string_view path, std::string_view method = "GET") {
-    const admin::Router router =
+    const http::Router router =
         proxy::make_proxy_api(proxy, [] { return std::vector<std::string>{"as asked"}; });
-    const admin::Router::Match match = router.match(method, path);
+    const http::Router::Match match = router.match(method, path);
     EXPECT_NE(match.route, nullptr) << path;
-    admin::Response answer;
-    admin::Request request;
+    http::Response answer;
+    http::Request request;
     request.query = query;
-    match.route->handler(std::make_shared<admin::Request>(std::move(request)),
-                         admin::Responder([&](admin::Response response) { answer = std::move(response); }));
+    match.route->handler(std::make_shared<http::Request>(std::move(request)),
+                         http::Responder([&](http::Response response) { answer = std::move(response); }));
     EXPECT_EQ(answer.status, 200);
     return answer.body;
   }

@@ -271,12 +271,11 @@ TEST_F(ProxyCompareTest, ReportsExactlyWhatDiffers) {
 
   EXPECT_TRUE(proxy::proxy_metrics(*proxy).contains(
       "barnabas_proxy_compared_different_total{cluster=\"default\"} 2"));
-  const admin::Router router = proxy::make_proxy_api(*proxy, [] { return std::vector<std::string>(); });
+  const http::Router router = proxy::make_proxy_api(*proxy, [] { return std::vector<std::string>(); });
   Json shown;
   router.match("GET", "/barnabas/v1/proxy/differences")
-      .route->handler(std::make_shared<admin::Request>(), admin::Responder([&](admin::Response response) {
-                        shown = Json::parse(response.body);
-                      }));
+      .route->handler(std::make_shared<http::Request>(),
+                      http::Responder([&](http::Response response) { shown = Json::parse(response.body); }));
   ASSERT_EQ(shown["data"].size(), 1u);
   const Json& latest = shown["data"][0]["differences"][0];
   EXPECT_EQ(latest["api"], "DescribeConfigs");

@@ -1,5 +1,4 @@
-// The resources that the proxy reads from the clusters behind it. admin_backend_test.cc and
-// group_resources_test.cc also ask the proxy.
+// The resources that the proxy reads from the clusters behind it. admin_routes_test.cc also asks the proxy.
 #include "proxy/http/resources.h"
 
 #include <gmock/gmock.h>

@@ -16,10 +16,10 @@ RunningProxy::RunningProxy(std::vector<proxy::ClusterSettings> clusters)
       router_(proxy::make_proxy_api(proxy_, [] { return std::vector<std::string>(); })) {
   const auto started = proxy_.start();
   EXPECT_TRUE(started) << started.error();
-  auto server = admin::Server::start({.listeners = {"http://127.0.0.1:0"},
-                                      .token = std::string(kToken),
-                                      .readers = admin::Readers::kThisMachine},
-                                     router_);
+  auto server = http::Server::start({.listeners = {"http://127.0.0.1:0"},
+                                     .token = std::string(kToken),
+                                     .readers = http::Readers::kThisMachine},
+                                    router_);
   EXPECT_TRUE(server) << server.error();
   if (server) server_ = std::move(*server);
 }

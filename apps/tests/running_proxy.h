@@ -6,10 +6,10 @@
 #include <string_view>
 #include <vector>
 
+#include "network/http/router.h"
+#include "network/http/server.h"
 #include "node/tests/running_server.h"
 #include "proxy/proxy.h"
-#include "services/admin/router.h"
-#include "services/admin/server.h"
 
 namespace barnabas::apps {
 
@@ -36,8 +36,8 @@ class RunningProxy {
 
  private:
   proxy::Proxy proxy_;
-  admin::Router router_;
-  std::unique_ptr<admin::Server> server_;
+  http::Router router_;
+  std::unique_ptr<http::Server> server_;
 };
 
 }  // namespace barnabas::apps

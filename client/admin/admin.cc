@@ -34,7 +34,7 @@ class Admin::Attempts : public std::enable_shared_from_this<Attempts> {
     const Coordinator& coordinator = std::get<Coordinator>(to_);
     if (const std::int32_t known = *coordinator.node; known >= 0) return send({Target::Kind::kNode, known});
     Admin(*admin_.sender_, {.total = timeout(), .attempt = timeout()}, admin_.any_)
-        .find(coordinator, [self = shared_from_this()](Result<Node, Error> found) {
+        .run(find_coordinator(coordinator), [self = shared_from_this()](Result<Node, Error> found) {
           if (!found) return self->ended(unexpected(std::move(found.error())));
           self->send({Target::Kind::kNode, found->id});
         });
@@ -85,7 +85,16 @@ void Admin::repeat(Destination to, std::int16_t max_version, MakeCall make, Call
   std::make_shared<Attempts>(*this, std::move(to), max_version, std::move(make), std::move(done))->begin();
 }
 
-void Admin::find(const Coordinator& coordinator, Callback<Node> done) const {
+std::int32_t Admin::server_timeout_ms() const {
+  return static_cast<std::int32_t>(std::min<std::int64_t>(patience_.attempt.count() * 3 / 4, INT32_MAX));
+}
+
+std::int32_t node_of(const Destination& destination) {
+  const auto* target = std::get_if<Target>(&destination);
+  return target != nullptr ? target->node : std::get<Coordinator>(destination).node->load();
+}
+
+AdminCall<Node> find_coordinator(const Coordinator& coordinator) {
   constexpr std::int16_t kLastWithOneKey = 3;
   protocol::FindCoordinatorRequest request;
   request.key = coordinator.key;
@@ -96,8 +105,8 @@ void Admin::find(const Coordinator& coordinator, Callback<Node> done) const {
     *known = found.node_id;
     return Node{found.node_id, {std::move(found.host), static_cast<std::uint16_t>(found.port)}};
   };
-  ask_for<protocol::FindCoordinatorResponse>(Target{}, std::move(request), read, std::move(done),
-                                             kLastWithOneKey);
+  return admin_call<protocol::FindCoordinatorResponse>("findCoordinator", kAnyNode, std::move(request), read,
+                                                       kLastWithOneKey);
 }
 
 }  // namespace barnabas::client

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -14,6 +15,7 @@
 #include "client/backoff.h"
 #include "client/metadata.h"
 #include "client/sender.h"
+#include "common/topic_partition.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::client {
@@ -35,6 +37,29 @@ struct Coordinator {
 };
 using Destination = std::variant<Target, Coordinator>;
 
+inline constexpr Target kAnyNode{Target::Kind::kAny};
+inline constexpr Target kController{Target::Kind::kController};
+inline Target node(std::int32_t id) {
+  return {Target::Kind::kNode, id};
+}
+// The node that was asked last; -1 if that is not known.
+std::int32_t node_of(const Destination& destination);
+
+// The outcome for each partition of a request.
+template <class T>
+using ByPartition = std::map<TopicPartition, Result<T, Error>>;
+
+class Admin;
+
+// An operation with its arguments, which has not begun. The files beside this one have a function for each
+// operation. Admin::run() begins it, and a Requester waits for it.
+template <class T>
+struct AdminCall {
+  using Value = T;
+  std::string_view name;  // of the method in Kafka's admin client, for the errors of tools
+  std::move_only_function<void(const Admin&, Callback<T>)> begin;
+};
+
 // True for the errors of a cluster that changes its controller or its coordinators.
 bool is_busy(protocol::ErrorCode code);
 
@@ -50,7 +75,7 @@ struct Patience {
 };
 
 // A value that any thread may use and copy. Nothing blocks; callbacks run as those of the sender, which must
-// outlive the calls but not the requests. The files beside this one have the common requests.
+// outlive the calls but not the requests.
 class Admin {
  public:
   // Requests for any node go to `any`.
@@ -96,8 +121,13 @@ class Admin {
         max_version);
   }
 
-  // Asks again, also if the coordinator is known. A broker creates the coordinators' topic if it is missing.
-  void find(const Coordinator& coordinator, Callback<Node> done) const;
+  template <class T>
+  void run(AdminCall<T> call, std::type_identity_t<Callback<T>> done) const {
+    call.begin(*this, std::move(done));
+  }
+
+  // For requests that tell the server how long it may take: its response must arrive in time.
+  std::int32_t server_timeout_ms() const;
 
  private:
   class Attempts;
@@ -110,5 +140,22 @@ class Admin {
   Patience patience_;
   Target any_;
 };
+
+// An operation of one request. `read` makes a Result<T, Error> of the response.
+template <class Response, class Request, class Read>
+auto admin_call(std::string_view name, Destination to, Request request, Read read,
+                std::int16_t max_version = kNewestVersion) {
+  using T = typename std::invoke_result_t<Read&, Response&>::value_type;
+  return AdminCall<T>{name, [to = std::move(to), request = std::move(request), read = std::move(read),
+                             max_version](const Admin& admin, Callback<T> done) mutable {
+                        if constexpr (requires { request.timeout_ms; })
+                          request.timeout_ms = admin.server_timeout_ms();
+                        admin.ask_for<Response>(std::move(to), std::move(request), std::move(read),
+                                                std::move(done), max_version);
+                      }};
+}
+
+// Asks again, also if the coordinator is known. A broker creates the coordinators' topic if it is missing.
+AdminCall<Node> find_coordinator(const Coordinator& coordinator);
 
 }  // namespace barnabas::client

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/admin/cluster.h"
 #include "common/text.h"
-#include "protocol/messages/describe_cluster_request.h"
 
 namespace barnabas::client {
 namespace {
@@ -17,14 +17,6 @@ Result<ClusterNodes, Error> controllers_in(Result<protocol::DescribeClusterRespo
 
 }  // namespace
 
-ClusterNodes nodes_in(const protocol::DescribeClusterResponse& response) {
-  ClusterNodes all{response.cluster_id, response.controller_id, {}};
-  for (const auto& each : response.brokers)
-    all.nodes.push_back({each.broker_id, {each.host, static_cast<std::uint16_t>(each.port)}, each.rack});
-  std::ranges::sort(all.nodes, {}, &Node::id);
-  return all;
-}
-
 Controllers::Controllers(network::IoThreads& threads, std::shared_ptr<network::EventLoop> loop,
                          ClusterOptions options, bool only_first)
     : loop_(std::move(loop)),
@@ -34,8 +26,6 @@ Controllers::Controllers(network::IoThreads& threads, std::shared_ptr<network::E
 
 void Controllers::send(Target target, std::unique_ptr<Call> call) {
   if (only_first_) return servers_.send(options_.bootstrap_servers.front(), std::move(call));
-  protocol::DescribeClusterRequest request;
-  request.endpoint_type = kControllerEndpoints;
   const RequestOptions options{.timeout = call->options().timeout};
   auto described = [this, target, call = std::move(call)](
                        Result<protocol::DescribeClusterResponse, Error> response) mutable {
@@ -51,7 +41,8 @@ void Controllers::send(Target target, std::unique_ptr<Call> call) {
                                                      : "the cluster has no active controller"});
   };
   const auto& known = options_.bootstrap_servers;
-  servers_.send<protocol::DescribeClusterResponse>(known[bootstrap_turn_ % known.size()], request, options,
+  servers_.send<protocol::DescribeClusterResponse>(known[bootstrap_turn_ % known.size()],
+                                                   cluster_request({.of_controllers = true}), options,
                                                    std::move(described));
 }
 

@@ -8,13 +8,8 @@
 #include "client/options.h"
 #include "client/sender.h"
 #include "client/servers.h"
-#include "protocol/messages/describe_cluster_response.h"
 
 namespace barnabas::client {
-
-inline constexpr std::int8_t kControllerEndpoints = 2;  // in DescribeCluster
-
-ClusterNodes nodes_in(const protocol::DescribeClusterResponse& response);
 
 // Asks a bootstrap server for the controllers before each request, and another one after an error. Requests
 // for any node go to the active controller. Any thread; otherwise as Cluster.

@@ -4,24 +4,80 @@
 
 #include "client/admin/first_error.h"
 #include "client/admin/gathering.h"
+#include "protocol/messages/consumer_group_describe_request.h"
+#include "protocol/messages/consumer_group_describe_response.h"
 #include "protocol/messages/consumer_protocol_assignment.h"
 #include "protocol/messages/delete_groups_request.h"
 #include "protocol/messages/delete_groups_response.h"
+#include "protocol/messages/describe_groups_request.h"
+#include "protocol/messages/describe_groups_response.h"
+#include "protocol/messages/leave_group_request.h"
+#include "protocol/messages/leave_group_response.h"
 #include "protocol/messages/list_groups_request.h"
 #include "protocol/messages/list_groups_response.h"
-#include "protocol/messages/offset_commit_request.h"
-#include "protocol/messages/offset_commit_response.h"
-#include "protocol/messages/offset_fetch_request.h"
-#include "protocol/messages/offset_fetch_response.h"
+#include "protocol/messages/share_group_describe_request.h"
+#include "protocol/messages/share_group_describe_response.h"
+#include "protocol/messages/streams_group_describe_request.h"
 
 namespace barnabas::client {
+namespace {
 
-void list_groups(const Admin& admin, const std::vector<Node>& brokers, const std::vector<std::string>& states,
-                 const std::vector<std::string>& types, Callback<std::vector<GroupListing>> done) {
+template <class Assignment>
+std::vector<TopicPartition> partitions_in(const Assignment& assignment) {
+  std::vector<TopicPartition> all;
+  for (const auto& topic : assignment.topic_partitions)
+    for (const std::int32_t number : topic.partitions) all.push_back({topic.topic_name, number});
+  std::ranges::sort(all);
+  return all;
+}
+
+Group group_of(const protocol::DescribeGroupsResponse::DescribedGroup& group) {
+  Group found{group.group_id, group.group_state, "classic", group.protocol_type, group.protocol_data};
+  for (const auto& member : group.members) {
+    found.members.push_back(
+        {member.member_id, member.group_instance_id, member.client_id, member.client_host});
+    if (group.protocol_type == "consumer")
+      found.members.back().assignment = assigned_partitions(member.member_assignment);
+  }
+  return found;
+}
+
+Group group_of(const protocol::ConsumerGroupDescribeResponse::DescribedGroup& group) {
+  Group found{group.group_id,    group.group_state,     "consumer", "consumer", group.assignor_name, -1, {},
+              group.group_epoch, group.assignment_epoch};
+  for (const auto& member : group.members)
+    found.members.push_back({member.member_id, member.instance_id, member.client_id, member.client_host,
+                             partitions_in(member.assignment), partitions_in(member.target_assignment),
+                             member.member_epoch,
+                             member.member_type < 0 ? std::nullopt : std::optional(member.member_type == 1)});
+  return found;
+}
+
+Group group_of(const protocol::ShareGroupDescribeResponse::DescribedGroup& group) {
+  Group found{group.group_id,    group.group_state,     "share", "share", group.assignor_name, -1, {},
+              group.group_epoch, group.assignment_epoch};
+  for (const auto& member : group.members)
+    found.members.push_back({member.member_id, std::nullopt, member.client_id, member.client_host,
+                             partitions_in(member.assignment), std::nullopt, member.member_epoch});
+  return found;
+}
+
+template <class Response, class Request>
+AdminCall<Described<Group>> groups_call(std::string_view name, const Destination& coordinator,
+                                        Request request) {
+  const auto read = [coordinator](const Response& response) -> Result<Described<Group>, Error> {
+    Described<Group> all;
+    for (const auto& group : response.groups)
+      if (auto& added = all.emplace_back(outcome_of(group, group_of(group))))
+        added->coordinator = node_of(coordinator);
+    return all;
+  };
+  return admin_call<Response>(name, coordinator, std::move(request), read);
+}
+
+void gather_groups(const std::vector<Node>& brokers, const protocol::ListGroupsRequest& request,
+                   const Admin& admin, Callback<std::vector<GroupListing>> done) {
   using Groups = std::vector<GroupListing>;
-  protocol::ListGroupsRequest request;
-  request.states_filter = states;
-  request.types_filter = types;
   const auto all =
       std::make_shared<Gathering<Groups>>([done = std::move(done)](Result<Groups, Error> groups) mutable {
         if (groups) std::ranges::sort(*groups, {}, &GroupListing::id);
@@ -40,15 +96,88 @@ void list_groups(const Admin& admin, const std::vector<Node>& brokers, const std
         }
       });
     };
-    admin.ask<protocol::ListGroupsResponse>(Target{Target::Kind::kNode, broker.id}, request, listed);
+    admin.ask<protocol::ListGroupsResponse>(node(broker.id), request, listed);
   }
 }
 
-void delete_group(const Admin& admin, const Coordinator& group, Callback<void> done) {
+}  // namespace
+
+AdminCall<std::vector<GroupListing>> list_groups(std::vector<Node> brokers,
+                                                 const std::vector<std::string>& states,
+                                                 const std::vector<std::string>& types) {
+  protocol::ListGroupsRequest request;
+  request.states_filter = states;
+  request.types_filter = types;
+  return {"listGroups", std::bind_front(gather_groups, std::move(brokers), std::move(request))};
+}
+
+AdminCall<Described<Group>> describe_classic_groups(Destination coordinator, std::vector<std::string> ids) {
+  protocol::DescribeGroupsRequest request;
+  request.groups = std::move(ids);
+  return groups_call<protocol::DescribeGroupsResponse>("describeConsumerGroups", coordinator,
+                                                       std::move(request));
+}
+
+AdminCall<Described<Group>> describe_consumer_groups(Destination coordinator, std::vector<std::string> ids) {
+  protocol::ConsumerGroupDescribeRequest request;
+  request.group_ids = std::move(ids);
+  return groups_call<protocol::ConsumerGroupDescribeResponse>("describeConsumerGroups", coordinator,
+                                                              std::move(request));
+}
+
+AdminCall<Described<Group>> describe_share_groups(Destination coordinator, std::vector<std::string> ids) {
+  protocol::ShareGroupDescribeRequest request;
+  request.group_ids = std::move(ids);
+  return groups_call<protocol::ShareGroupDescribeResponse>("describeShareGroups", coordinator,
+                                                           std::move(request));
+}
+
+AdminCall<Described<StreamsGroup>> describe_streams_groups(Destination coordinator,
+                                                           std::vector<std::string> ids) {
+  protocol::StreamsGroupDescribeRequest request;
+  request.group_ids = std::move(ids);
+  const auto read = [](const auto& response) -> Result<Described<StreamsGroup>, Error> {
+    Described<StreamsGroup> all;
+    for (const StreamsGroup& group : response.groups) all.push_back(outcome_of(group, group));
+    return all;
+  };
+  return admin_call<protocol::StreamsGroupDescribeResponse>("describeStreamsGroups", std::move(coordinator),
+                                                            std::move(request), read);
+}
+
+AdminCall<void> delete_group(const Coordinator& group) {
   using Response = protocol::DeleteGroupsResponse;
   protocol::DeleteGroupsRequest request;
   request.groups_names = {group.key};
-  admin.ask_for<Response>(group, std::move(request), first_error<Response>, std::move(done));
+  return admin_call<Response>("deleteConsumerGroups", group, std::move(request), first_error<Response>);
+}
+
+AdminCall<void> leave_group(const Coordinator& group, const std::string& member) {
+  using Response = protocol::LeaveGroupResponse;
+  constexpr std::int16_t kLastWithOneMember = 2;
+  protocol::LeaveGroupRequest request;
+  request.group_id = group.key;
+  request.member_id = member;
+  return admin_call<Response>("leaveGroup", group, std::move(request), first_error<Response>,
+                              kLastWithOneMember);
+}
+
+AdminCall<void> remove_members(const Coordinator& group, const std::vector<MemberDescription>& members) {
+  protocol::LeaveGroupRequest request;
+  request.group_id = group.key;
+  for (const MemberDescription& member : members) {
+    request.members.emplace_back().member_id = member.member_id;
+    request.members.back().group_instance_id = member.instance_id;
+  }
+  const auto read = [](const auto& response) {
+    Result<void, Error> outcome;
+    response.for_each_error([&outcome](std::int16_t code) {
+      if (outcome && code != 0 && code != protocol::wire(protocol::ErrorCode::kUnknownMemberId))
+        outcome = refusal(code);
+    });
+    return outcome;
+  };
+  return admin_call<protocol::LeaveGroupResponse>("leaveGroup", group, std::move(request), read);
 }
 
 std::vector<TopicPartition> assigned_partitions(ByteView assignment) {
@@ -64,48 +193,6 @@ std::vector<TopicPartition> assigned_partitions(ByteView assignment) {
     for (const std::int32_t number : topic.partitions) partitions.push_back({topic.topic, number});
   std::ranges::sort(partitions);
   return partitions;
-}
-
-void fetch_offsets(const Admin& admin, const Coordinator& group, Callback<CommittedOffsets> done) {
-  constexpr std::int16_t kLastWithOneGroup = 7;
-  protocol::OffsetFetchRequest request;
-  request.group_id = group.key;
-  request.topics.reset();
-  const auto read = [](const protocol::OffsetFetchResponse& response) -> Result<CommittedOffsets, Error> {
-    if (auto fine = first_error(response); !fine) return unexpected(std::move(fine.error()));
-    CommittedOffsets offsets;
-    for (const auto& topic : response.topics) {
-      for (const auto& partition : topic.partitions) {
-        if (partition.committed_offset < 0) continue;
-        offsets[{topic.name, partition.partition_index}] = {
-            partition.committed_offset, partition.committed_leader_epoch, partition.metadata.value_or("")};
-      }
-    }
-    return offsets;
-  };
-  admin.ask_for<protocol::OffsetFetchResponse>(group, std::move(request), read, std::move(done),
-                                               kLastWithOneGroup);
-}
-
-void commit_offsets(const Admin& admin, const Coordinator& group, const CommittedOffsets& offsets,
-                    const Membership& membership, Callback<void> done) {
-  using Response = protocol::OffsetCommitResponse;
-  constexpr std::int16_t kLastWithNames = 9;
-  protocol::OffsetCommitRequest request;
-  request.group_id = group.key;
-  request.member_id = membership.member;
-  request.generation_id_or_member_epoch = membership.generation;
-  request.group_instance_id = membership.instance_id;
-  for (const auto& [partition, committed] : offsets) {
-    if (request.topics.empty() || request.topics.back().name != partition.topic)
-      request.topics.emplace_back().name = partition.topic;
-    auto& added = request.topics.back().partitions.emplace_back();
-    added.partition_index = partition.partition;
-    added.committed_offset = committed.offset;
-    added.committed_leader_epoch = committed.leader_epoch;
-    added.committed_metadata = committed.metadata;
-  }
-  admin.ask_for<Response>(group, std::move(request), first_error<Response>, std::move(done), kLastWithNames);
 }
 
 }  // namespace barnabas::client

@@ -1,15 +1,13 @@
-// Groups and their committed offsets.
+// Groups of all types and their members.
 #pragma once
 
-#include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "client/admin/admin.h"
 #include "common/bytes.h"
-#include "common/topic_partition.h"
+#include "protocol/messages/streams_group_describe_response.h"
 
 namespace barnabas::client {
 
@@ -23,32 +21,53 @@ struct GroupListing {
 
 // The groups that these brokers coordinate, sorted by id. An empty filter selects all. The error of one
 // broker fails the list.
-void list_groups(const Admin& admin, const std::vector<Node>& brokers, const std::vector<std::string>& states,
-                 const std::vector<std::string>& types, Callback<std::vector<GroupListing>> done);
+AdminCall<std::vector<GroupListing>> list_groups(std::vector<Node> brokers,
+                                                 const std::vector<std::string>& states = {},
+                                                 const std::vector<std::string>& types = {});
+
+struct MemberDescription {
+  std::string member_id;
+  std::optional<std::string> instance_id = {};
+  std::string client_id = {};
+  std::string client_host = {};
+  std::vector<TopicPartition> assignment = {};  // sorted
+  // Not known of all groups.
+  std::optional<std::vector<TopicPartition>> target = {};
+  std::optional<std::int32_t> epoch = {};
+  std::optional<bool> upgraded = {};  // uses the consumer protocol (KIP-848)
+};
+
+struct Group {
+  std::string group_id;
+  std::string state = {};          // "Stable", "PreparingRebalance", "Empty", ...
+  std::string type = "classic";    // "classic", "consumer", "share"
+  std::string protocol_type = {};  // "consumer"; empty for a group that only commits offsets
+  std::string assignor = {};
+  std::int32_t coordinator = -1;
+  std::vector<MemberDescription> members = {};
+  std::optional<std::int32_t> epoch = {};  // a classic group has neither
+  std::optional<std::int32_t> target_epoch = {};
+};
+
+// Each function knows only the groups of its type; others get GROUP_ID_NOT_FOUND. Before Kafka 4.0, a classic
+// group that does not exist has the state "Dead" instead.
+template <class T>
+using Described = std::vector<Result<T, Error>>;
+AdminCall<Described<Group>> describe_classic_groups(Destination coordinator, std::vector<std::string> ids);
+AdminCall<Described<Group>> describe_consumer_groups(Destination coordinator, std::vector<std::string> ids);
+AdminCall<Described<Group>> describe_share_groups(Destination coordinator, std::vector<std::string> ids);
+using StreamsGroup = protocol::StreamsGroupDescribeResponse::DescribedGroup;
+AdminCall<Described<StreamsGroup>> describe_streams_groups(Destination coordinator,
+                                                           std::vector<std::string> ids);
 
 // For a group of any type.
-void delete_group(const Admin& admin, const Coordinator& group, Callback<void> done);
+AdminCall<void> delete_group(const Coordinator& group);
+// For a member itself. Works with every version of Kafka.
+AdminCall<void> leave_group(const Coordinator& group, const std::string& member);
+// Succeeds also if members have left already.
+AdminCall<void> remove_members(const Coordinator& group, const std::vector<MemberDescription>& members);
 
 // The sorted partitions in the assignment of a member of a classic group; none if it has another format.
 std::vector<TopicPartition> assigned_partitions(ByteView assignment);
-
-struct CommittedOffset {
-  std::int64_t offset = -1;
-  std::int32_t leader_epoch = -1;  // -1: unknown
-  std::string metadata = {};
-};
-using CommittedOffsets = std::map<TopicPartition, CommittedOffset>;
-
-// For commits of a member of the group.
-struct Membership {
-  std::string member = {};
-  std::int32_t generation = -1;
-  std::optional<std::string> instance_id = std::nullopt;
-};
-
-// Both fail with the first error of a partition.
-void fetch_offsets(const Admin& admin, const Coordinator& group, Callback<CommittedOffsets> done);
-void commit_offsets(const Admin& admin, const Coordinator& group, const CommittedOffsets& offsets,
-                    const Membership& membership, Callback<void> done);
 
 }  // namespace barnabas::client

@@ -2,13 +2,6 @@
 
 #include <algorithm>
 
-#include "client/admin/first_error.h"
-#include "protocol/messages/heartbeat_request.h"
-#include "protocol/messages/heartbeat_response.h"
-#include "protocol/messages/leave_group_request.h"
-#include "protocol/messages/leave_group_response.h"
-#include "protocol/messages/sync_group_response.h"
-
 namespace barnabas::client {
 namespace {
 
@@ -71,18 +64,18 @@ void GroupMember::look() {
   };
   if (!subscription_.matches && watched_.empty()) return decide(false);
   const auto names = subscription_.matches ? std::nullopt : std::optional(names_in(watched_));
-  find_topics(once(cluster_), names, false, later<std::vector<Topic>>([this, decide](const auto& found) {
-                const std::set<std::string> before = subscription_.topics;
-                if (subscription_.matches) {
-                  subscription_.topics.clear();
-                  for (const Topic& topic : found)
-                    if (!topic.internal && subscription_.matches(topic.name))
-                      subscription_.topics.insert(topic.name);
-                }
-                decide(before != subscription_.topics || std::ranges::any_of(watched_, [&](const auto& one) {
-                         return partitions_of(found, one.first) != one.second;
-                       }));
-              }));
+  once(cluster_).run(
+      find_topics(names, false), later<std::vector<Topic>>([this, decide](const auto& found) {
+        const std::set<std::string> before = subscription_.topics;
+        if (subscription_.matches) {
+          subscription_.topics.clear();
+          for (const Topic& topic : found)
+            if (!topic.internal && subscription_.matches(topic.name)) subscription_.topics.insert(topic.name);
+        }
+        decide(before != subscription_.topics || std::ranges::any_of(watched_, [&](const auto& one) {
+                 return partitions_of(found, one.first) != one.second;
+               }));
+      }));
 }
 
 void GroupMember::rejoin() {
@@ -94,11 +87,6 @@ void GroupMember::rejoin() {
 
 void GroupMember::join() {
   watched_.clear();
-  protocol::JoinGroupRequest request = join_request(subscription_.topics);
-  request.group_id = coordinator_.key;
-  request.member_id = membership_.member;
-  request.session_timeout_ms = static_cast<std::int32_t>(kSessionTimeout.count());
-  request.rebalance_timeout_ms = static_cast<std::int32_t>(kRebalanceTimeout.count());
   const auto joined = [this](const protocol::JoinGroupResponse& response) {
     const bool needs_id = response.error_code == protocol::wire(ErrorCode::kMemberIdRequired);
     if (response.error_code != 0 && !needs_id) return recover(refusal(response.error_code).error());
@@ -109,51 +97,41 @@ void GroupMember::join() {
   };
   // Other members may have asked for Kafka's default of five minutes.
   once(joining_, std::chrono::minutes(6))
-      .ask<protocol::JoinGroupResponse>(coordinator_, std::move(request),
-                                        later<protocol::JoinGroupResponse>(joined));
+      .run(join_group(coordinator_, membership_, subscription_.topics, {kSessionTimeout, kRebalanceTimeout}),
+           later<protocol::JoinGroupResponse>(joined));
 }
 
 // Only the leader gets the members, and so has topics to look up.
 void GroupMember::lead(const protocol::JoinGroupResponse& joined) {
   for (const std::string& topic : topics_of_members(joined)) watched_[topic] = 0;
   if (watched_.empty()) return synchronize(joined);
-  find_topics(once(cluster_), names_in(watched_), false,
-              later<std::vector<Topic>>([this, joined](const auto& found) {
-                for (auto& [name, count] : watched_) count = partitions_of(found, name);
-                synchronize(joined);
-              }));
+  once(cluster_).run(find_topics(names_in(watched_), false),
+                     later<std::vector<Topic>>([this, joined](const auto& found) {
+                       for (auto& [name, count] : watched_) count = partitions_of(found, name);
+                       synchronize(joined);
+                     }));
 }
 
 void GroupMember::synchronize(const protocol::JoinGroupResponse& joined) {
-  protocol::SyncGroupRequest request = sync_request(joined, watched_);
-  request.group_id = coordinator_.key;
-  request.generation_id = membership_.generation;
-  request.member_id = membership_.member;
-  const auto synchronized = [this](const protocol::SyncGroupResponse& response) {
-    if (response.error_code != 0) return recover(refusal(response.error_code).error());
+  const auto synchronized = [this](std::vector<TopicPartition> partitions) {
     is_stable_ = true;
     const std::int32_t before = std::exchange(assigned_generation_, membership_.generation);
     pause(kHeartbeatInterval, &GroupMember::beat);
-    listener_.on_assigned(assigned_partitions(response.assignment),
-                          before >= 0 && before + 1 == membership_.generation);
+    listener_.on_assigned(std::move(partitions), before >= 0 && before + 1 == membership_.generation);
   };
   once(joining_, kRebalanceTimeout)
-      .ask<protocol::SyncGroupResponse>(coordinator_, std::move(request),
-                                        later<protocol::SyncGroupResponse>(synchronized));
+      .run(sync_group(coordinator_, membership_, joined, watched_),
+           later<std::vector<TopicPartition>>(synchronized));
 }
 
 void GroupMember::beat() {
-  protocol::HeartbeatRequest request;
-  request.group_id = coordinator_.key;
-  request.generation_id = membership_.generation;
-  request.member_id = membership_.member;
-  const auto answered = [this](const protocol::HeartbeatResponse& response) {
-    if (response.error_code != 0) return recover(refusal(response.error_code).error());
+  const auto answered = [this](const Result<void, Error>& outcome) {
+    if (!outcome) return recover(outcome.error());
     if (++beats_ % kBeatsBetweenLooks == 0) return look();
     pause(kHeartbeatInterval, &GroupMember::beat);
   };
-  once(cluster_).ask<protocol::HeartbeatResponse>(coordinator_, std::move(request),
-                                                  later<protocol::HeartbeatResponse>(answered));
+  once(cluster_).run(send_heartbeat(coordinator_, membership_),
+                     posted<void>(post_, weak_from_this(), answered));
 }
 
 void GroupMember::recover(const Error& error) {
@@ -169,15 +147,9 @@ void GroupMember::recover(const Error& error) {
 }
 
 void GroupMember::leave(Callback<void> done) {
-  using Response = protocol::LeaveGroupResponse;
-  constexpr std::int16_t kLastWithOneMember = 2;
   if (membership_.member.empty()) return done({});
-  protocol::LeaveGroupRequest request;
-  request.group_id = coordinator_.key;
-  request.member_id = membership_.member;
   Admin(cluster_, {.total = milliseconds(5'000), .goes_on = [] { return true; }})
-      .ask_for<Response>(coordinator_, std::move(request), first_error<Response>, std::move(done),
-                         kLastWithOneMember);
+      .run(leave_group(coordinator_, membership_.member), std::move(done));
 }
 
 }  // namespace barnabas::client

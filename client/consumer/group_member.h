@@ -10,7 +10,7 @@
 
 #include "client/admin/groups.h"
 #include "client/admin/topics.h"
-#include "client/consumer/assignment.h"
+#include "client/consumer/membership.h"
 #include "client/consumer/posted.h"
 
 namespace barnabas::client {

@@ -4,11 +4,10 @@
 #include <map>
 #include <utility>
 
+#include "client/admin/offsets.h"
+#include "client/admin/topic_entry.h"
 #include "protocol/messages/fetch_request.h"
-#include "protocol/messages/list_offsets_request.h"
 #include "protocol/messages/list_offsets_response.h"
-#include "protocol/messages/offset_fetch_request.h"
-#include "protocol/messages/offset_fetch_response.h"
 #include "protocol/messages/offset_for_leader_epoch_request.h"
 #include "protocol/messages/offset_for_leader_epoch_response.h"
 
@@ -49,13 +48,6 @@ class AnswerSheet {
   std::map<TopicPartition, std::size_t> places_;
 };
 
-// The entry of a request for this topic; the partitions of a topic follow each other.
-template <class Entry>
-Entry& entry_for(std::vector<Entry>& entries, std::string Entry::* name, const std::string& topic) {
-  if (entries.empty() || entries.back().*name != topic) entries.emplace_back().*name = topic;
-  return entries.back();
-}
-
 }  // namespace
 
 void fetch_records(const Admin& admin, const AskedPartitions& asked, const FetchOptions& options,
@@ -69,7 +61,7 @@ void fetch_records(const Admin& admin, const AskedPartitions& asked, const Fetch
   request.isolation_level = options.committed_only ? 1 : 0;
   std::map<Uuid, std::string> names;
   for (const auto& [partition, leader, position] : asked) {
-    auto& topic = entry_for(request.topics, &Request::FetchTopic::topic, partition.topic);
+    auto& topic = topic_entry(request.topics, partition);
     topic.topic_id = leader.topic_id;
     names[leader.topic_id] = partition.topic;
     auto& added = topic.partitions.emplace_back();
@@ -99,18 +91,12 @@ void fetch_records(const Admin& admin, const AskedPartitions& asked, const Fetch
 
 void find_positions(const Admin& admin, const AskedPartitions& asked, bool committed_only,
                     Callback<Answers<Position>> done) {
-  using Request = protocol::ListOffsetsRequest;
-  Request request;
-  request.replica_id = -1;
-  request.isolation_level = committed_only ? 1 : 0;
-  request.timeout_ms = 30'000;
-  for (const auto& [partition, leader, position] : asked) {
-    auto& added = entry_for(request.topics, &Request::ListOffsetsTopic::name, partition.topic)
-                      .partitions.emplace_back();
-    added.partition_index = partition.partition;
-    added.current_leader_epoch = leader.epoch;
-    added.timestamp = position.offset;
-  }
+  std::vector<OffsetQuestion> questions;
+  questions.reserve(asked.size());
+  for (const auto& [partition, leader, position] : asked)
+    questions.push_back({partition, position.offset, leader.epoch});
+  auto request = offsets_request(
+      questions, committed_only ? OffsetReader::kCommitted : OffsetReader::kUncommitted, admin);
   auto read = [asked,
                done = std::move(done)](const Result<protocol::ListOffsetsResponse, Error>& response) mutable {
     AnswerSheet<Position> sheet(asked, response);
@@ -129,8 +115,7 @@ void validate_positions(const Admin& admin, const AskedPartitions& asked, Callba
   Request request;
   request.replica_id = -1;
   for (const auto& [partition, leader, position] : asked) {
-    auto& added = entry_for(request.topics, &Request::OffsetForLeaderTopic::topic, partition.topic)
-                      .partitions.emplace_back();
+    auto& added = topic_entry(request.topics, partition).partitions.emplace_back();
     added.partition = partition.partition;
     added.current_leader_epoch = leader.epoch;
     added.leader_epoch = position.epoch;
@@ -152,38 +137,6 @@ void validate_positions(const Admin& admin, const AskedPartitions& asked, Callba
     done(std::move(sheet.answers));
   };
   admin.ask<Response>(leader_of(asked), std::move(request), std::move(read));
-}
-
-void fetch_stable_offsets(const Admin& admin, const Coordinator& group,
-                          const std::vector<TopicPartition>& partitions, Callback<CommittedOffsets> done) {
-  using Request = protocol::OffsetFetchRequest;
-  constexpr std::int16_t kLastWithOneGroup = 7;
-  Request request;
-  request.group_id = group.key;
-  request.require_stable = true;
-  request.topics.emplace();
-  for (const TopicPartition& partition : partitions)
-    entry_for(*request.topics, &Request::OffsetFetchRequestTopic::name, partition.topic)
-        .partition_indexes.push_back(partition.partition);
-  auto read = [admin, group,
-               done = std::move(done)](const Result<protocol::OffsetFetchResponse, Error>& response) mutable {
-    if (!response && response.error().kind == Error::Kind::kUnsupportedVersion)  // before Kafka 2.5
-      return fetch_offsets(admin, group, std::move(done));
-    if (!response) return done(unexpected(response.error()));
-    if (response->error_code != 0) return done(refusal(response->error_code));
-    CommittedOffsets offsets;
-    for (const auto& topic : response->topics) {
-      for (const auto& one : topic.partitions) {
-        const ErrorCode code = protocol::error_from_wire(one.error_code);
-        if (code == ErrorCode::kUnknownTopicOrPartition) continue;  // the consumer waits for it
-        if (code != ErrorCode::kNone) return done(refusal(code));
-        if (one.committed_offset >= 0)
-          offsets[{topic.name, one.partition_index}] = {one.committed_offset, one.committed_leader_epoch};
-      }
-    }
-    done(std::move(offsets));
-  };
-  admin.ask<protocol::OffsetFetchResponse>(group, std::move(request), std::move(read), kLastWithOneGroup);
 }
 
 }  // namespace barnabas::client

@@ -6,7 +6,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "client/admin/groups.h"
+#include "client/admin/group_offsets.h"
+#include "client/admin/offsets.h"
 #include "client/consumer/fetched_records.h"
 #include "client/leaders.h"
 
@@ -45,10 +46,5 @@ void find_positions(const Admin& admin, const AskedPartitions& asked, bool commi
 // Compares each position, which must have an epoch, with the leader's log. Returns the lower position at
 // which the logs diverge, or the same one if they do not or if the leader cannot tell.
 void validate_positions(const Admin& admin, const AskedPartitions& asked, Callback<Answers<Position>> done);
-
-// The group's offsets in these partitions. Fails with UNSTABLE_OFFSET_COMMIT while a transaction is about to
-// change one of them (KIP-447).
-void fetch_stable_offsets(const Admin& admin, const Coordinator& group,
-                          const std::vector<TopicPartition>& partitions, Callback<CommittedOffsets> done);
 
 }  // namespace barnabas::client

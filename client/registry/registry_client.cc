@@ -13,7 +13,7 @@ using json::Value;
 constexpr std::size_t kEntryBytes = 1024;  // counted for each entry, beside its texts
 
 std::string subject_path(std::string_view subject) {
-  return "/subjects/" + http::form_encoded(subject);
+  return "/subjects/" + http::percent_encode(subject);
 }
 
 std::string version_path(std::string_view subject, std::int32_t version) {
@@ -23,7 +23,7 @@ std::string version_path(std::string_view subject, std::int32_t version) {
 }
 
 std::string context_query(std::string_view subject) {
-  return serde::context_of(subject) == "." ? "" : "?subject=" + http::form_encoded(subject);
+  return serde::context_of(subject) == "." ? "" : "?subject=" + http::percent_encode(subject);
 }
 
 FromRegistry<Value> parsed(const FromRegistry<std::string>& body) {

@@ -13,16 +13,17 @@ constexpr std::size_t kMostAnswerBytes = std::size_t{32} << 20;
 constexpr std::chrono::seconds kRequestTime(10);
 
 // The request without its method, target and body.
-Result<http::Request, std::string> request_to(std::string url, const security::SettingLookup& settings) {
+Result<http::ClientRequest, std::string> request_to(std::string url,
+                                                    const security::SettingLookup& settings) {
   if (!url.contains("://")) url.insert(0, "http://");
   while (url.ends_with('/')) url.pop_back();
   const auto parts = boost::urls::parse_uri(url);
   if (!parts || parts->encoded_host().empty() || !(url.starts_with("http://") || url.starts_with("https://")))
     return unexpected("An address of the schema registry is not like http://HOST:PORT or https://HOST:PORT");
-  http::Request request{.url = url,
-                        .headers = {{"Content-Type", "application/vnd.schemaregistry.v1+json"}},
-                        .timeout = kRequestTime,
-                        .most_body_bytes = kMostAnswerBytes};
+  http::ClientRequest request{.url = url,
+                              .headers = {{"Content-Type", "application/vnd.schemaregistry.v1+json"}},
+                              .timeout = kRequestTime,
+                              .most_body_bytes = kMostAnswerBytes};
   const std::string user = security::setting_or(
       settings, "basic.auth.user.info",
       security::setting_or(settings, "schema.registry.basic.auth.user.info", parts->userinfo()));
@@ -46,7 +47,7 @@ Result<http::Request, std::string> request_to(std::string url, const security::S
 }  // namespace
 
 Result<RegistryTransport, std::string> registry_transport(const security::SettingLookup& settings) {
-  std::vector<http::Request> servers;
+  std::vector<http::ClientRequest> servers;
   for (const std::string& url : split(security::setting_or(settings, "schema.registry.url"), ',')) {
     auto request = request_to(url, settings);
     if (!request) return unexpected(std::move(request.error()));
@@ -56,7 +57,7 @@ Result<RegistryTransport, std::string> registry_transport(const security::Settin
   return [servers = std::move(servers), first = std::make_shared<std::atomic<std::size_t>>()](
              const std::string& method, const std::string& target, const std::string& body) {
     for (std::size_t tried = 1, at = *first;; ++tried) {
-      http::Request request = servers[at];
+      http::ClientRequest request = servers[at];
       request.url += target;
       request.method = method;
       request.body = body;

@@ -219,7 +219,8 @@ TEST_F(RecordsTest, ACoordinatorIsFoundOnceAndAgainWhenItMoves) {
   for (const std::int32_t coordinator : {1, 1, 2}) {
     cluster->coordinator = coordinator;
     bool deleted = false;
-    delete_group(admin, group, [&](const Result<void, Error>& outcome) { deleted = outcome.has_value(); });
+    admin.run(delete_group(group),
+              [&](const Result<void, Error>& outcome) { deleted = outcome.has_value(); });
     EXPECT_TRUE(cluster->run_until([&] { return deleted; }));
   }
   EXPECT_EQ(cluster->requests[ApiKey::kFindCoordinator], 2);

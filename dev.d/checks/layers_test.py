@@ -7,6 +7,7 @@ A quoted include starts at the project's root; its first part is a folder that t
 allowed to use. Rows with two parts apply to the inner folders of one folder; tests may include any neighbor.
 If such a row allows whole folders, the inner folder is a layer of its own.
 Headers that take seconds to compile must not reach a folder through the headers of another one.
+Among the clients of a cluster, each kind of request is built in one place.
 """
 import re
 import sys
@@ -15,6 +16,9 @@ from pathlib import Path
 INCLUDE = re.compile(r'^\s*#\s*include\s+(?:"([^"]+)"|<([^>]+)>)')
 # These add one to three seconds to every file that includes them.
 HEAVY = re.compile(r"^(regex|iostream|nlohmann/json\.hpp|boost/beast(/|\.hpp).*)$")
+CLIENTS = ("client/", "services/", "tools/", "apps/", "proxy/http/", "node/seed/", "node/test_controls/")
+# A variable, a temporary, an alias or a template argument, but no reference, constant or returned value.
+NEW_REQUEST = re.compile(r"protocol::(\w+Request)(?: \w+[;{]|[;({>])")
 
 
 def read_layers(text):
@@ -104,9 +108,20 @@ def check_heavy(files):
         for header in ours:
             if header in found and header.split("/")[0] != name.split("/")[0]:
                 heavy = heavy_in(header, {header})
-                if heavy:
+                if heavy and heavy not in ours:
                     problems.append(f"{name}: {header} drags in <{heavy}>")
     return problems
+
+
+def check_requests(files):
+    """Returns the requests that the clients of a cluster build in several places."""
+    places = {}
+    for name, text in files.items():
+        if name.startswith(CLIENTS) and not re.search("/(tests|fuzz)/", name):
+            for request in NEW_REQUEST.findall(text):
+                places.setdefault(request, set()).add(name.rsplit(".")[0])
+    return [f"{request} is built in {' and '.join(sorted(names))}; share a function of client/"
+            for request, names in sorted(places.items()) if len(names) > 1]
 
 
 def main(root):
@@ -119,7 +134,7 @@ def main(root):
                 name, text = str(path.relative_to(root)), path.read_text()
                 files[name] = text
                 problems += check_file(name, text, layers) + check_neighbours(name, text, layers)
-    problems += check_heavy(files)
+    problems += check_heavy(files) + check_requests(files)
     print("\n".join(problems))
     print(f"{len(files)} files read, {len(problems)} breaches")
     return 1 if problems or not files else 0

@@ -55,6 +55,14 @@ class Layers(unittest.TestCase):
         self.assertEqual(layers_test.check_heavy(files),
                          ["apps/main.cc: admin/a.h drags in <nlohmann/json.hpp>"])
 
+    def test_request_is_built_in_one_place(self):
+        built = "protocol::CreateTopicsRequest request;"
+        files = {"client/admin/topics.cc": built, "tools/tests/a_test.cc": built, "broker/b.cc": built,
+                 "tools/c.cc": "void show(const protocol::CreateTopicsRequest& request);"}
+        self.assertEqual(layers_test.check_requests(files), [])
+        for again in built, "using R = protocol::CreateTopicsRequest;", "f(protocol::CreateTopicsRequest())":
+            self.assertEqual(len(layers_test.check_requests({**files, "services/d.cc": again})), 1, again)
+
     def test_table_with_a_circle_is_refused(self):
         self.assertEqual(layers_test.check_table(self.layers), [])
         self.assertEqual(len(layers_test.check_table(layers_test.read_layers("a: b\nb: a\n"))), 1)

@@ -13,9 +13,9 @@
 namespace barnabas::http {
 namespace {
 
-namespace beast = boost::beast::http;
+namespace wire = boost::beast::http;
 using Url = boost::urls::url;
-using Message = beast::response<beast::string_body>;
+using Message = wire::response<wire::string_body>;
 
 bool is_secure(const Url& url) {
   return url.scheme_id() == boost::urls::scheme::https;
@@ -35,7 +35,7 @@ Result<Url, std::string> address_of(std::string_view text, const Url* base) {
   std::string escaped;
   for (const char letter : trim(text)) {
     const bool is_allowed = std::string_view(":/?#[]@!$&'()*+,;=%").contains(letter);
-    escaped += is_allowed ? std::string(1, letter) : form_encoded({&letter, 1});
+    escaped += is_allowed ? std::string(1, letter) : percent_encode({&letter, 1});
   }
   const auto parsed = boost::urls::parse_uri_reference(escaped);
   if (!parsed) return unexpected(std::string("the address is malformed"));
@@ -49,32 +49,32 @@ Result<Url, std::string> address_of(std::string_view text, const Url* base) {
   return url;
 }
 
-beast::request<beast::string_body> message_of(const Request& request, const Url& url) {
-  beast::request<beast::string_body> message;
+wire::request<wire::string_body> message_of(const ClientRequest& request, const Url& url) {
+  wire::request<wire::string_body> message;
   message.method_string(request.method);
   const std::string_view target = url.encoded_target();
   message.target(concat(target.starts_with('/') ? "" : "/", target));
-  message.set(beast::field::host, concat(std::string_view(url.encoded_host()), url.port().empty() ? "" : ":",
-                                         std::string_view(url.port())));
-  message.set(beast::field::user_agent, "barnabas");
-  message.set(beast::field::connection, "close");
+  message.set(wire::field::host, concat(std::string_view(url.encoded_host()), url.port().empty() ? "" : ":",
+                                        std::string_view(url.port())));
+  message.set(wire::field::user_agent, "barnabas");
+  message.set(wire::field::connection, "close");
   for (const auto& [name, value] : request.headers) message.set(name, value);
   message.body() = request.body;
   message.prepare_payload();
   return message;
 }
 
-std::string explain(const boost::system::error_code& error, const Request& request) {
-  if (error == beast::error::end_of_stream) return "it has closed the connection without a response";
-  if (error == beast::error::partial_message) return "the response is incomplete";
-  if (error == beast::error::body_limit || error == beast::error::buffer_overflow)
+std::string explain(const boost::system::error_code& error, const ClientRequest& request) {
+  if (error == wire::error::end_of_stream) return "it has closed the connection without a response";
+  if (error == wire::error::partial_message) return "the response is incomplete";
+  if (error == wire::error::body_limit || error == wire::error::buffer_overflow)
     return concat("the response has more than ", request.most_body_bytes, " bytes");
-  if (error == beast::error::header_limit)
+  if (error == wire::error::header_limit)
     return concat("the headers of the response have more than ", kMostHeaderBytes, " bytes");
   return concat("the response is malformed: ", error.message());
 }
 
-Result<Message, std::string> exchange(const Request& request, const Url& url,
+Result<Message, std::string> exchange(const ClientRequest& request, const Url& url,
                                       BlockingStream::Deadline deadline) {
   const std::string host = url.host_address();
   network::TransportFactory secure;
@@ -83,22 +83,22 @@ Result<Message, std::string> exchange(const Request& request, const Url& url,
   auto stream = BlockingStream::connect(host, port_of(url), secure, deadline);
   if (!stream) return unexpected(std::move(stream.error()));
   boost::system::error_code error;
-  beast::write(*stream, message_of(request, url), error);
+  wire::write(*stream, message_of(request, url), error);
   boost::beast::flat_buffer buffer(2 * kMostHeaderBytes);
   while (!error) {
-    beast::response_parser<beast::string_body> parser;
+    wire::response_parser<wire::string_body> parser;
     parser.header_limit(kMostHeaderBytes);
     parser.body_limit(request.most_body_bytes);
     // Read in one step, the parser would go on after a declared length above the limit.
-    beast::read_header(*stream, buffer, parser, error);
-    if (!error) beast::read(*stream, buffer, parser, error);
+    wire::read_header(*stream, buffer, parser, error);
+    if (!error) wire::read(*stream, buffer, parser, error);
     if (!error && parser.get().result_int() >= 200) return parser.release();  // 1xx precedes the response
   }
   return unexpected(stream->failure().empty() ? explain(error, request) : stream->failure());
 }
 
 // Beast throws if one header is longer than 64 KiB.
-Result<Message, std::string> try_exchange(const Request& request, const Url& url,
+Result<Message, std::string> try_exchange(const ClientRequest& request, const Url& url,
                                           BlockingStream::Deadline deadline) {
   try {
     return exchange(request, url, deadline);
@@ -109,7 +109,7 @@ Result<Message, std::string> try_exchange(const Request& request, const Url& url
 
 }  // namespace
 
-Result<Response, std::string> fetch(Request request) {
+Result<Response, std::string> fetch(ClientRequest request) {
   const auto deadline = std::chrono::steady_clock::now() + request.timeout;
   auto url = address_of(request.url, nullptr);
   if (!url) return unexpected(std::move(url.error()));
@@ -120,7 +120,7 @@ Result<Response, std::string> fetch(Request request) {
     auto message = try_exchange(request, *url, deadline);
     if (!message) return failure(message.error());
     const auto status = static_cast<int>(message->result_int());
-    const std::string_view location = (*message)[beast::field::location];
+    const std::string_view location = (*message)[wire::field::location];
     const bool keeps_method = status == 307 || status == 308;
     if (location.empty() || !(keeps_method || (status >= 301 && status <= 303)))
       return Response{status, std::move(message->body())};

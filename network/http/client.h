@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/result.h"
+#include "network/http/message.h"
 #include "network/transport.h"
 
 namespace barnabas::http {
@@ -17,7 +18,7 @@ namespace barnabas::http {
 inline constexpr std::size_t kMostHeaderBytes = std::size_t{384} * 1024;  // as in Java
 inline constexpr int kMostRedirects = 20;
 
-struct Request {
+struct ClientRequest {
   std::string url;  // http: or https:. A user and password in it are left out.
   std::string method = "GET";
   std::vector<std::pair<std::string, std::string>> headers = {};
@@ -28,13 +29,8 @@ struct Request {
   std::function<std::unique_ptr<network::Transport>(int socket, const std::string& host)> secure = {};
 };
 
-struct Response {
-  int status = 0;
-  std::string body;
-};
-
-// Blocks. Follows redirects, but not from https: to http:, and sends the header Authorization only to the
-// first server. The error names the server, without the path or a password.
-Result<Response, std::string> fetch(Request request);
+// Blocks. Returns only status and body. Follows redirects, but not from https: to http:, and sends the header
+// Authorization only to the first server. The error names the server, without the path or a password.
+Result<Response, std::string> fetch(ClientRequest request);
 
 }  // namespace barnabas::http

@@ -6,7 +6,7 @@
 #include "common/json.h"
 #include "common/logging.h"
 #include "common/text.h"
-#include "services/admin/http.h"
+#include "network/http/urls.h"
 
 namespace barnabas::node {
 namespace {
@@ -47,7 +47,7 @@ std::optional<StackUsers::Users> StackUsers::read(const client::zookeeper::Nodes
   for (const std::string& name : names.value_or(std::vector<std::string>())) {
     const auto node = nodes.get(concat("/config/users/", name));
     if (has_failed(node)) return std::nullopt;
-    const auto user = admin::percent_decode(name, false);
+    const auto user = http::percent_decode(name);
     if (!node || !user) continue;
     const auto json = json::parse_or_null(node->data);
     if (!json.contains("config")) continue;

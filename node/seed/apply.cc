@@ -9,8 +9,6 @@
 #include "common/text.h"
 #include "node/seed/records.h"
 #include "node/seed/schemas.h"
-#include "protocol/messages/offset_commit_request.h"
-#include "protocol/messages/offset_commit_response.h"
 #include "services/admin/cluster/configs.h"
 #include "services/admin/cluster/coordinators.h"
 #include "services/admin/cluster/errors.h"
@@ -21,13 +19,13 @@
 namespace barnabas::node {
 namespace {
 
-using admin::BackendError;
+using admin::ClusterError;
+using admin::Outcome;
+using admin::Requester;
 using admin::cluster::is;
-using admin::cluster::Outcome;
 using admin::cluster::refuse;
-using admin::cluster::Requester;
 using protocol::ErrorCode;
-using Step = Outcome<admin::Done>;
+using Step = Outcome<void>;
 
 const Logger seed_logger("apps.Seed");
 
@@ -37,27 +35,28 @@ Step create_or_extend(Requester& requester, const admin::NewTopic& topic) {
   const auto found = admin::cluster::find_topics(requester, {topic.name});
   if (!found) return unexpected(found.error());
   if (found->empty()) {
-    const auto created = create_topic(requester, topic);
+    const auto created = admin::cluster::create_topic(requester, topic);
     return created ? Step() : unexpected(created.error());
   }
   if (topic.partitions_count.value_or(0) > std::ssize(found->front().partitions))
-    if (Step added = create_partitions(requester, topic.name, *topic.partitions_count); !added) return added;
+    if (Step added = admin::cluster::create_partitions(requester, topic.name, *topic.partitions_count);
+        !added)
+      return added;
   // Unchanged settings need no controller.
-  const admin::ConfigResource resource{admin::ConfigResource::Type::kTopic, topic.name};
-  const auto configs = describe_configs(requester, {resource});
+  const admin::ConfigResource resource{admin::ConfigType::kTopic, topic.name};
+  const auto configs = admin::cluster::configs_of(requester, resource);
   if (!configs) return unexpected(configs.error());
   std::vector<admin::ConfigChange> changes;
   for (const auto& [name, value] : topic.configs)
-    if (admin::ConfigChange change{name, value}; !admin::cluster::shows(configs->front(), change))
+    if (admin::ConfigChange change{name, value}; !admin::cluster::shows(resource, *configs, change))
       changes.push_back(std::move(change));
-  return changes.empty() ? Step() : alter_configs(requester, resource, changes, false);
+  return changes.empty() ? Step() : admin::cluster::alter_configs(requester, resource, changes, false);
 }
 
 // Adds the offsets of one topic, except where the group has some.
-Step add_offsets(Requester& requester, const std::vector<SeedOffset>& starts,
-                 const std::vector<admin::GroupOffset>& known,
-                 protocol::OffsetCommitRequest::OffsetCommitRequestTopic& topic) {
-  const auto found = admin::cluster::find_topics(requester, {topic.name});
+Step add_offsets(Requester& requester, const std::string& topic, const std::vector<SeedOffset>& starts,
+                 const std::vector<admin::GroupOffset>& known, client::CommittedOffsets& offsets) {
+  const auto found = admin::cluster::find_topics(requester, {topic});
   if (!found) return unexpected(found.error());
   if (found->empty()) return refuse(ErrorCode::kUnknownTopicOrPartition);
   const auto last = static_cast<std::int32_t>(found->front().partitions.size()) - 1;
@@ -65,51 +64,38 @@ Step add_offsets(Requester& requester, const std::vector<SeedOffset>& starts,
     if (start.partition > last) return refuse(ErrorCode::kUnknownTopicOrPartition);
     for (std::int32_t number = start.partition.value_or(0); number <= start.partition.value_or(last);
          ++number) {
-      const TopicPartition name{topic.name, number};
+      const TopicPartition name{topic, number};
       if (std::ranges::binary_search(known, name, {}, &admin::GroupOffset::partition)) continue;
-      const auto range = offset_range(requester, name);
+      const auto range = admin::cluster::offset_range(requester, name);
       if (!range) return unexpected(range.error());
-      auto& added = topic.partitions.emplace_back();
-      added.partition_index = number;
-      added.committed_offset = start.offset == SeedOffset::kEarliest ? range->earliest_offset
-                               : start.offset == SeedOffset::kLatest ? range->latest_offset
-                                                                     : start.offset;
+      offsets[name].offset = start.offset == SeedOffset::kEarliest ? range->earliest_offset
+                             : start.offset == SeedOffset::kLatest ? range->latest_offset
+                                                                   : start.offset;
     }
   }
   return {};
 }
 
 Step commit_offsets(Requester& requester, const SeedGroup& group) {
-  const auto coordinator = find_coordinator(requester, group.id);
+  const auto coordinator = admin::cluster::find_coordinator(requester, group.id);
   if (!coordinator) return unexpected(coordinator.error());
-  const auto known = committed(requester, group.id);
+  const auto known = admin::cluster::committed(requester, group.id);
   if (!known) return unexpected(known.error());
-  protocol::OffsetCommitRequest request;
-  request.group_id = group.id;
+  client::CommittedOffsets offsets;
   for (const auto& [name, starts] : group.topics) {
-    request.topics.emplace_back().name = name;
-    if (Step added = add_offsets(requester, starts, *known, request.topics.back()); !added) {
+    if (Step added = add_offsets(requester, name, starts, *known, offsets); !added) {
       added.error().message = concat(name, ": ", added.error().message);
       return added;
     }
-    if (request.topics.back().partitions.empty()) request.topics.pop_back();
   }
-  if (request.topics.empty()) return {};
-  constexpr std::int16_t kLastWithNames = 9;
-  const auto response =
-      requester.to_node<protocol::OffsetCommitResponse>(*coordinator, std::move(request), kLastWithNames)
-          .get();
-  if (!response) return unexpected(response.error());
-  for (const auto& topic : response->topics) {
-    for (const auto& partition : topic.partitions) {
-      const ErrorCode error = protocol::error_from_wire(partition.error_code);
-      if (error == ErrorCode::kUnknownMemberId) return {};  // the group has members; the offsets are theirs
-      // The coordinator has not learned of the topic yet.
-      if (error == ErrorCode::kUnknownTopicOrPartition) return refuse(ErrorCode::kCoordinatorLoadInProgress);
-      if (error != ErrorCode::kNone) return refuse(error);
-    }
-  }
-  return {};
+  if (offsets.empty()) return {};
+  const Step done =
+      requester.call(client::commit_offsets(client::Coordinator::at(*coordinator, group.id), offsets));
+  if (done || is(done.error(), ErrorCode::kUnknownMemberId))
+    return {};  // the offsets of a group with members are theirs
+  // The coordinator has not learned of the topic yet.
+  return is(done.error(), ErrorCode::kUnknownTopicOrPartition) ? refuse(ErrorCode::kCoordinatorLoadInProgress)
+                                                               : done;
 }
 
 // The first partition without a leader among those that records and offsets need.
@@ -132,8 +118,8 @@ Result<void, std::string> apply_seed(const Seed& seed, client::Sender& cluster, 
   if (!seed.schemas.empty() && registry == nullptr)
     return unexpected("seed: schemas need barnabas.registry.listeners or admin.schema.registry.url");
   // Another node may have been faster, or may still be starting.
-  const auto may_pass = [expects_brokers](const BackendError& error) {
-    return error.kind == BackendError::Kind::kRetriable || is(error, ErrorCode::kTopicAlreadyExists) ||
+  const auto may_pass = [expects_brokers](const ClusterError& error) {
+    return error.kind == ClusterError::Kind::kRetriable || is(error, ErrorCode::kTopicAlreadyExists) ||
            is(error, ErrorCode::kInvalidPartitions) ||
            (expects_brokers && is(error, ErrorCode::kInvalidReplicationFactor));
   };

@@ -4,10 +4,9 @@
 #include <deque>
 #include <map>
 
+#include "client/admin/transactions.h"
 #include "common/clock.h"
 #include "common/crc32c.h"
-#include "protocol/messages/describe_producers_request.h"
-#include "protocol/messages/describe_producers_response.h"
 #include "records/key_partition.h"
 #include "services/admin/cluster/errors.h"
 #include "services/admin/cluster/offsets.h"
@@ -17,11 +16,11 @@
 namespace barnabas::node {
 namespace {
 
+using admin::Outcome;
+using admin::Requester;
 using admin::cluster::Leaders;
 using admin::cluster::OffsetSearch;
-using admin::cluster::Outcome;
 using admin::cluster::refuse;
-using admin::cluster::Requester;
 using protocol::ErrorCode;
 
 constexpr std::chrono::seconds kRequestTime(30);
@@ -48,23 +47,16 @@ std::int64_t producer_id_of(const SeedTopic& topic, std::int32_t partitions) {
 // The producer's last sequence number in each partition that has one.
 Outcome<std::map<std::int32_t, std::int32_t>> last_sequences(Requester& requester, const Leaders& leaders,
                                                              std::int64_t producer_id) {
-  std::map<std::int32_t, protocol::DescribeProducersRequest> requests;  // by broker
-  for (const auto& [partition, leader] : leaders) {
-    requests[leader].topics.resize(1);
-    requests[leader].topics.front().name = partition.topic;
-    requests[leader].topics.front().partition_indexes.push_back(partition.partition);
-  }
+  std::map<std::int32_t, std::vector<TopicPartition>> led;  // by broker
+  for (const auto& [partition, leader] : leaders) led[leader].push_back(partition);
   std::map<std::int32_t, std::int32_t> found;
-  for (auto& [leader, request] : requests) {
-    const auto response =
-        requester.to_node<protocol::DescribeProducersResponse>(leader, std::move(request)).get();
-    if (!response) return unexpected(response.error());
-    for (const auto& topic : response->topics) {
-      for (const auto& partition : topic.partitions) {
-        if (partition.error_code != 0) return refuse(partition.error_code, partition.error_message);
-        for (const auto& producer : partition.active_producers)
-          if (producer.producer_id == producer_id) found[partition.partition_index] = producer.last_sequence;
-      }
+  for (const auto& [leader, partitions] : led) {
+    const auto described = requester.call(client::describe_producers(leader, partitions));
+    if (!described) return unexpected(described.error());
+    for (const auto& [partition, producers] : *described) {
+      if (!producers) return unexpected(producers.error());
+      for (const client::ActiveProducer& producer : *producers)
+        if (producer.producer_id == producer_id) found[partition.partition] = producer.last_sequence;
     }
   }
   return found;
@@ -78,9 +70,9 @@ struct SeedPartition {
 
 // The first record goes alone, because a partition accepts any number from a producer that it does not know.
 // A number out of order means that another node is ahead; for the last record, that cannot be.
-Outcome<admin::Done> write_from(client::Sender& cluster, const SeedPartition& partition,
-                                std::int64_t producer_id, std::size_t first) {
-  std::deque<admin::cluster::Pending<client::Appended>> sent;
+Outcome<void> write_from(client::Sender& cluster, const SeedPartition& partition, std::int64_t producer_id,
+                         std::size_t first) {
+  std::deque<client::Pending<client::Appended>> sent;
   records::BatchOptions options;
   options.producer_id = producer_id;
   options.producer_epoch = 0;
@@ -91,7 +83,7 @@ Outcome<admin::Done> write_from(client::Sender& cluster, const SeedPartition& pa
       options.base_sequence = static_cast<std::int32_t>(next);
       const admin::NewRecord& record = *partition.records[next];
       Buffer batch = batch_of(record, record.timestamp_ms.value_or(SystemClock().wall_ms()), options);
-      sent.push_back(requester.begin<client::Appended>([&](const auto&, auto done) {
+      sent.push_back(requester.begin<client::Appended>([&](auto done) {
         client::append(cluster, partition.leader,
                        {{{record.topic, partition.number}, SharedBytes::own(std::move(batch))}},
                        {.timeout = kRequestTime}, std::move(done));
@@ -102,24 +94,22 @@ Outcome<admin::Done> write_from(client::Sender& cluster, const SeedPartition& pa
     if (!response) return unexpected(response.error());
     const auto& written = response->front();
     if (written) continue;
-    if (written.error().code != ErrorCode::kOutOfOrderSequenceNumber)
-      return unexpected(admin::cluster::backend_error_of(written.error()));
+    if (written.error().code != ErrorCode::kOutOfOrderSequenceNumber) return unexpected(written.error());
     if (answered + 1 == count) return refuse(ErrorCode::kNotLeaderOrFollower, written.error().message);
   }
-  return admin::Done{};
+  return {};
 }
 
 }  // namespace
 
-Outcome<admin::Done> write_seed_records(client::Sender& cluster, const SeedTopic& topic) {
+Outcome<void> write_seed_records(client::Sender& cluster, const SeedTopic& topic) {
   Requester requester(cluster, kRequestTime);
   const auto found = admin::cluster::find_topics(requester, {topic.topic.name});
   if (!found) return unexpected(found.error());
   if (found->empty()) return refuse(ErrorCode::kUnknownTopicOrPartition);
   if (admin::cluster::first_offline(*found)) return refuse(ErrorCode::kLeaderNotAvailable);
   std::vector<SeedPartition> partitions;
-  for (const admin::PartitionInfo& one : found->front().partitions)
-    partitions.push_back({one.partition, one.leader});
+  for (const admin::Partition& one : found->front().partitions) partitions.push_back({one.index, one.leader});
   const auto count = static_cast<std::int32_t>(partitions.size());
   const std::int64_t producer_id = producer_id_of(topic, count);
 
@@ -130,8 +120,7 @@ Outcome<admin::Done> write_seed_records(client::Sender& cluster, const SeedTopic
   if (!ends) return unexpected(ends.error());
   const auto last = last_sequences(requester, leaders, producer_id);
   if (!last) return unexpected(last.error());
-  if (last->empty() && std::ranges::any_of(*ends, [](const auto& end) { return end.second > 0; }))
-    return admin::Done{};
+  if (last->empty() && std::ranges::any_of(*ends, [](const auto& end) { return end.second > 0; })) return {};
 
   std::int32_t keyless = 0;
   for (const admin::NewRecord& record : topic.records) {
@@ -151,7 +140,7 @@ Outcome<admin::Done> write_seed_records(client::Sender& cluster, const SeedTopic
         write_from(cluster, partition, producer_id, is_written ? partition.records.size() - 1 : 0);
     if (!done) return done;
   }
-  return admin::Done{};
+  return {};
 }
 
 }  // namespace barnabas::node

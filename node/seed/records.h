@@ -5,12 +5,12 @@
 #pragma once
 
 #include "node/seed/seed.h"
-#include "services/admin/cluster/requester.h"
+#include "services/admin/cluster/errors.h"
 
 namespace barnabas::node {
 
 // Returns when all records are committed, or at once if the topic has had other records. Repeat the call
 // after a retriable error.
-admin::cluster::Outcome<admin::Done> write_seed_records(client::Sender& cluster, const SeedTopic& topic);
+admin::Outcome<void> write_seed_records(client::Sender& cluster, const SeedTopic& topic);
 
 }  // namespace barnabas::node

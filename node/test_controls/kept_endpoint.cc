@@ -4,15 +4,15 @@
 
 namespace barnabas::node {
 
-Result<std::vector<std::uint16_t>, std::string> KeptEndpoint::attach(admin::ServerOptions options,
-                                                                     const admin::Router& routes) {
+Result<std::vector<std::string>, std::string> KeptEndpoint::attach(http::ServerOptions options,
+                                                                   const http::Router& routes) {
   {
     const MutexLock lock(mutex_);
     attached_ = &routes;
     check_user_ = options.check_user;
     if (options.tls) tls_ = options.tls();
   }
-  if (server_) return server_->ports();
+  if (server_) return server_->addresses();
   if (options.tls) {
     options.tls = [this] {
       const MutexLock lock(mutex_);
@@ -20,7 +20,7 @@ Result<std::vector<std::uint16_t>, std::string> KeptEndpoint::attach(admin::Serv
     };
   }
   if (options.check_user) {
-    options.check_user = [this](std::string authorization, admin::UserAnswer answer) {
+    options.check_user = [this](std::string authorization, http::UserAnswer answer) {
       const MutexLock lock(mutex_);
       if (!serves()) return answer(unexpected(refusal()));
       check_user_(std::move(authorization), std::move(answer));
@@ -28,44 +28,43 @@ Result<std::vector<std::uint16_t>, std::string> KeptEndpoint::attach(admin::Serv
   }
   token_ = options.token;
   router_ = relayed(routes);
-  auto started = admin::Server::start(std::move(options), router_);
+  auto started = http::Server::start(std::move(options), router_);
   if (!started) return unexpected(std::move(started.error()));
   server_ = std::move(*started);
-  return server_->ports();
+  return server_->addresses();
 }
 
-admin::Router KeptEndpoint::relayed(const admin::Router& routes) {
-  admin::Router router = controls_;
+http::Router KeptEndpoint::relayed(const http::Router& routes) {
+  http::Router router = controls_;
   for (std::size_t index = 0; index < routes.routes().size(); ++index) {
-    admin::Route route = routes.routes()[index];
-    if (admin::is_test_control(route.path)) continue;
+    http::Route route = routes.routes()[index];
+    if (route.audience == http::Audience::kTokenHolders) continue;
     route.handler = std::bind_front(&KeptEndpoint::relay, this, index);
     router.add(std::move(route));
   }
   return router;
 }
 
-void KeptEndpoint::relay(std::size_t route, admin::RequestPtr request, admin::Responder responder) {
+void KeptEndpoint::relay(std::size_t route, http::RequestPtr request, http::Responder responder) {
   const MutexLock lock(mutex_);
   if (!serves()) return responder.send(refusal());
-  admin::Responder guarded(
-      [this, turn = turn_, own = std::move(responder)](admin::Response response) mutable {
-        if (response.more)
-          response.more = std::bind_front(&KeptEndpoint::relay_part, this, turn, std::move(response.more));
-        own.send(std::move(response));
-      });
+  http::Responder guarded([this, turn = turn_, own = std::move(responder)](http::Response response) mutable {
+    if (response.more)
+      response.more = std::bind_front(&KeptEndpoint::relay_part, this, turn, std::move(response.more));
+    own.send(std::move(response));
+  });
   attached_->routes()[route].handler(std::move(request), std::move(guarded));
 }
 
-void KeptEndpoint::relay_part(std::uint64_t turn, const std::function<void(admin::PartSink)>& more,
-                              admin::PartSink sink) {
+void KeptEndpoint::relay_part(std::uint64_t turn, const std::function<void(http::PartSink)>& more,
+                              http::PartSink sink) {
   const MutexLock lock(mutex_);
-  if (turn != turn_) return sink({.then = admin::BodyPart::Then::kAbort});
+  if (turn != turn_) return sink({.then = http::BodyPart::Then::kAbort});
   more(std::move(sink));
 }
 
-admin::Response KeptEndpoint::refusal() const {
-  return admin::error_response(503, 50003, is_paused_ ? "The node is paused." : "The node is stopped.");
+http::Response KeptEndpoint::refusal() const {
+  return http::error_response(503, 50003, is_paused_ ? "The node is paused." : "The node is stopped.");
 }
 
 void KeptEndpoint::detach() {

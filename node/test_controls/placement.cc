@@ -2,14 +2,10 @@
 
 #include <algorithm>
 
-#include "client/admin/first_error.h"
+#include "client/admin/replicas.h"
 #include "common/text.h"
 #include "coordinators/internal_topics.h"
 #include "coordinators/runtime/java_text.h"
-#include "protocol/messages/alter_partition_reassignments_request.h"
-#include "protocol/messages/alter_partition_reassignments_response.h"
-#include "protocol/messages/elect_leaders_request.h"
-#include "protocol/messages/elect_leaders_response.h"
 #include "services/admin/cluster/cluster.h"
 #include "services/admin/cluster/errors.h"
 #include "services/admin/cluster/topics.h"
@@ -17,15 +13,14 @@
 namespace barnabas::node {
 namespace {
 
-using admin::Done;
-using admin::PartitionInfo;
-using admin::cluster::Outcome;
-using admin::cluster::Requester;
+using admin::Outcome;
+using admin::Partition;
+using admin::Requester;
 using protocol::ErrorCode;
 
 constexpr std::chrono::seconds kUntilShown{2};
 
-Outcome<PartitionInfo> find_partition(Requester& requester, const TopicPartition& name) {
+Outcome<Partition> find_partition(Requester& requester, const TopicPartition& name) {
   const auto found = admin::cluster::find_topics(requester, {name.topic});
   if (!found) return unexpected(found.error());
   if (found->empty() || name.partition >= std::ssize(found->front().partitions))
@@ -33,31 +28,15 @@ Outcome<PartitionInfo> find_partition(Requester& requester, const TopicPartition
   return found->front().partitions[static_cast<std::size_t>(name.partition)];
 }
 
-Outcome<Done> reassign(Requester& requester, const TopicPartition& name, std::vector<std::int32_t> replicas) {
-  protocol::AlterPartitionReassignmentsRequest request;
-  auto& topic = request.topics.emplace_back();
-  topic.name = name.topic;
-  auto& partition = topic.partitions.emplace_back();
-  partition.partition_index = name.partition;
-  partition.replicas = std::move(replicas);
-  const auto response =
-      requester.to_controller<protocol::AlterPartitionReassignmentsResponse>(std::move(request)).get();
-  if (!response) return unexpected(response.error());
-  if (const auto fine = client::first_error(*response); !fine)
-    return unexpected(admin::cluster::backend_error_of(fine.error()));
-  return Done{};
+Outcome<void> reassign(Requester& requester, const TopicPartition& name, const client::Brokers& replicas) {
+  auto outcomes = requester.call(client::alter_reassignments({{name, replicas}}));
+  return outcomes ? (*outcomes)[name] : unexpected(outcomes.error());
 }
 
 // Of one partition, or of all. The callers look at the result in the metadata.
 void elect_preferred(Requester& requester, const TopicPartition* only) {
-  protocol::ElectLeadersRequest request;
-  request.topic_partitions.reset();
-  if (only != nullptr) {
-    auto& topic = request.topic_partitions.emplace().emplace_back();
-    topic.topic = only->topic;
-    topic.partitions = {only->partition};
-  }
-  (void)requester.to_controller<protocol::ElectLeadersResponse>(std::move(request)).get();
+  const auto partitions = only != nullptr ? client::PartitionChoice({*only}) : std::nullopt;
+  (void)requester.call(client::elect_leaders(client::Election::kPreferred, partitions));
 }
 
 template <class Holds>
@@ -71,7 +50,7 @@ Outcome<bool> all_partitions(Requester& requester, Holds holds) {
 
 }  // namespace
 
-Outcome<Done> move_leader(Requester& requester, const TopicPartition& partition, std::int32_t broker) {
+Outcome<void> move_leader(Requester& requester, const TopicPartition& partition, std::int32_t broker) {
   const auto before = find_partition(requester, partition);
   if (!before) return unexpected(before.error());
   std::vector<std::int32_t> replicas = before->replicas;
@@ -90,18 +69,14 @@ Outcome<Done> move_leader(Requester& requester, const TopicPartition& partition,
     elect_preferred(requester, &partition);
   }
   admin::cluster::await_change(requester, kUntilShown, has_moved);
-  return Done{};
+  return {};
 }
 
 Outcome<TopicPartition> partition_of(Requester& requester, const client::Coordinator& coordinator) {
   for (;;) {
-    const auto found = requester
-                           .begin<client::Node>([&](const client::Admin& admin, auto done) {
-                             admin.find(coordinator, std::move(done));
-                           })
-                           .get();
+    const Outcome<client::Node> found = requester.call(client::find_coordinator(coordinator));
     if (found) break;
-    if (found.error().kind != admin::BackendError::Kind::kRetriable || !requester.pause())
+    if (found.error().kind != admin::ClusterError::Kind::kRetriable || !requester.pause())
       return unexpected(found.error());
   }
   const std::string name(coordinator.kind == client::Coordinator::Kind::kGroup ? kGroupMetadataTopic
@@ -113,11 +88,10 @@ Outcome<TopicPartition> partition_of(Requester& requester, const client::Coordin
 }
 
 void await_replicas(Requester& requester, const BrokerSet& brokers, bool elects) {
-  const auto is_settled = [&](const PartitionInfo& partition) {
+  const auto is_settled = [&](const Partition& partition) {
     return std::ranges::all_of(partition.replicas,
                                [&](std::int32_t id) {
-                                 return !brokers.contains(id) ||
-                                        std::ranges::count(partition.in_sync_replicas, id) > 0;
+                                 return !brokers.contains(id) || std::ranges::count(partition.isr, id) > 0;
                                }) &&
            (!elects || partition.leader == partition.replicas.front());
   };

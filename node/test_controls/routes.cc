@@ -8,7 +8,7 @@ namespace barnabas::node {
 namespace {
 
 using Json = json::Value;
-using admin::Request;
+using http::Request;
 using NodeState = TestControls::NodeState;
 using Acted = TestControls::Outcome;
 
@@ -18,10 +18,10 @@ struct ControlRow {
   std::string_view id;
   std::string_view summary;
   Acted (*act)(TestControls&, const Request&);
-  std::vector<admin::QueryParameter> query = {};
+  std::vector<http::QueryParameter> query = {};
 };
 
-admin::Response state_of(TestControls& controls) {
+http::Response state_of(TestControls& controls) {
   Json nodes = Json::array(), snapshots = Json::array();
   for (const auto& [id, state] : controls.nodes()) {
     const char* name = state == NodeState::kRunning  ? "running"
@@ -41,13 +41,13 @@ admin::Response state_of(TestControls& controls) {
 template <class Next>
 Acted with_number(std::string_view name, const std::optional<std::string>& text, Next next) {
   const std::int32_t number = parse_number<std::int32_t>(text.value_or("")).value_or(-1);
-  if (number < 0) return unexpected(admin::error_response(400, concat("'", name, "' must be a number.")));
+  if (number < 0) return unexpected(http::error_response(400, concat("'", name, "' must be a number.")));
   return next(number);
 }
 
 Acted set_faults(TestControls& controls, const Request& request) {
   auto rules = dispatch::parse_faults(request.query_values("rule"));
-  if (!rules) return unexpected(admin::error_response(400, rules.error()));
+  if (!rules) return unexpected(http::error_response(400, rules.error()));
   return with_number("seed", request.query_value("seed").value_or("1"), [&](std::int32_t seed) {
     controls.faults().set(std::move(*rules), static_cast<std::uint64_t>(seed));
     return Acted();
@@ -76,7 +76,7 @@ Acted set_coordinator(TestControls& controls, const Request& request) {
 }
 
 std::vector<ControlRow> control_rows() {
-  const admin::QueryParameter target{"node", "integer", "The id of the node.", true};
+  const http::QueryParameter target{"node", "integer", "The id of the node.", true};
   return {
       {"GET", "/barnabas/v1/test", "getTestState",
        "The nodes, snapshots and faults. All controls return this.",
@@ -130,10 +130,10 @@ std::vector<ControlRow> control_rows() {
 
 }  // namespace
 
-admin::Router test_routes(TestControls& controls) {
-  admin::Router router;
+http::Router test_routes(TestControls& controls) {
+  http::Router router;
   for (ControlRow& row : control_rows()) {
-    auto handler = [&controls, act = row.act](admin::RequestPtr request, admin::Responder responder) {
+    auto handler = [&controls, act = row.act](http::RequestPtr request, http::Responder responder) {
       controls.run([&controls, act, asked = std::move(request), own = std::move(responder)]() mutable {
         Acted acted = act(controls, *asked);
         own.send(acted ? state_of(controls) : std::move(acted.error()));
@@ -144,6 +144,7 @@ admin::Router test_routes(TestControls& controls) {
                 .operation_id = row.id,
                 .summary = row.summary,
                 .handler = std::move(handler),
+                .audience = http::Audience::kTokenHolders,
                 .query = std::move(row.query)});
   }
   return router;

@@ -23,19 +23,19 @@ constexpr std::int64_t kProducerIdsOfOneState = 1'000'000'000;
 // elections.
 constexpr std::int32_t kEpochsOfAStop = 100;
 
-std::unexpected<admin::Response> refused(int status, std::string_view message) {
-  return std::unexpected(admin::error_response(status, message));
+std::unexpected<http::Response> refused(int status, std::string_view message) {
+  return std::unexpected(http::error_response(status, message));
 }
 
-std::unexpected<admin::Response> refused(const admin::BackendError& error) {
-  using Kind = admin::BackendError::Kind;
+std::unexpected<http::Response> refused(const admin::ClusterError& error) {
+  using Kind = admin::ClusterError::Kind;
   return refused(error.kind == Kind::kNotFound     ? 404
                  : error.kind == Kind::kBadRequest ? 400
                                                    : 503,
                  error.message);
 }
 
-std::unexpected<admin::Response> no_snapshot(std::string_view name) {
+std::unexpected<http::Response> no_snapshot(std::string_view name) {
   return refused(404, concat("There is no snapshot '", name.substr(0, kSnapshotNameBytes), "'."));
 }
 
@@ -72,7 +72,7 @@ void TestControls::run(Task action) {
   });
 }
 
-Result<std::size_t, admin::Response> TestControls::place_of(std::int32_t id) const {
+Result<std::size_t, http::Response> TestControls::place_of(std::int32_t id) const {
   for (std::size_t place = 1; place <= cluster_.size(); ++place)
     if (cluster_.node_id(place) == id) return place;
   return refused(404, concat("There is no node ", id, "."));
@@ -144,7 +144,7 @@ void TestControls::await_replicas(bool elects) {
   BrokerSet running;
   for (const auto& [id, state] : nodes())
     if (state == NodeState::kRunning) running.insert(id);
-  admin::cluster::Requester requester(*cluster_.node(1).node().own_client(), kUntilMoved);
+  admin::Requester requester(*cluster_.node(1).node().own_client(), kUntilMoved);
   node::await_replicas(requester, running, elects);
 }
 
@@ -239,7 +239,7 @@ TestControls::Outcome TestControls::move_leader(const TopicPartition& partition,
   if (!place) return unexpected(place.error());
   for (const std::size_t needed : {std::size_t{1}, *place})
     if (auto runs = require_running(needed); !runs) return runs;
-  admin::cluster::Requester requester(*cluster_.node(1).node().own_client(), kUntilMoved);
+  admin::Requester requester(*cluster_.node(1).node().own_client(), kUntilMoved);
   if (const auto moved = node::move_leader(requester, partition, id); !moved) return refused(moved.error());
   return {};
 }
@@ -247,7 +247,7 @@ TestControls::Outcome TestControls::move_leader(const TopicPartition& partition,
 TestControls::Outcome TestControls::move_coordinator(const client::Coordinator& coordinator,
                                                      std::int32_t id) {
   if (auto runs = require_running(1); !runs) return runs;
-  admin::cluster::Requester requester(*cluster_.node(1).node().own_client(), kUntilMoved);
+  admin::Requester requester(*cluster_.node(1).node().own_client(), kUntilMoved);
   const auto partition = partition_of(requester, coordinator);
   if (!partition) return refused(partition.error());
   return move_leader(*partition, id);

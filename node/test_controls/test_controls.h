@@ -13,11 +13,11 @@
 #include "common/topic_partition.h"
 #include "dispatch/faults/faults.h"
 #include "network/blocking_pool.h"
+#include "network/http/router.h"
 #include "node/local_cluster.h"
 #include "node/test_controls/kept_endpoint.h"
 #include "node/test_controls/log_files.h"
 #include "node/test_controls/node_pause.h"
-#include "services/admin/router.h"
 
 namespace barnabas::node {
 
@@ -25,7 +25,7 @@ namespace barnabas::node {
 // destructor stops the cluster.
 class TestControls {
  public:
-  using Outcome = Result<void, admin::Response>;
+  using Outcome = Result<void, http::Response>;
   enum class NodeState : std::uint8_t { kRunning, kPaused, kStopped };
 
   explicit TestControls(LocalCluster& cluster);
@@ -54,13 +54,13 @@ class TestControls {
 
  private:
   struct Member {
-    explicit Member(const admin::Router& controls) : endpoint(controls) {}
+    explicit Member(const http::Router& controls) : endpoint(controls) {}
     KeptEndpoint endpoint;
     std::unique_ptr<NodePause> pause;
   };
 
   // A place counts the nodes from 1, as LocalCluster does.
-  Result<std::size_t, admin::Response> place_of(std::int32_t id) const;
+  Result<std::size_t, http::Response> place_of(std::int32_t id) const;
   NodeState state_of(std::size_t place) const;
   Directories directories_of(std::size_t place) const;
   void resume(std::size_t place);
@@ -73,7 +73,7 @@ class TestControls {
 
   LocalCluster& cluster_;
   dispatch::Faults faults_;
-  const admin::Router routes_;
+  const http::Router routes_;
   std::vector<std::unique_ptr<Member>> members_;
   std::map<std::string, std::vector<LogFiles>> snapshots_;  // the files of each node
   std::int64_t returns_ = 0;                                // to an earlier state
@@ -86,6 +86,6 @@ class TestControls {
 };
 
 // Below /barnabas/v1/test.
-admin::Router test_routes(TestControls& controls);
+http::Router test_routes(TestControls& controls);
 
 }  // namespace barnabas::node

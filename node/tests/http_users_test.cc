@@ -146,7 +146,7 @@ class HttpLogins : public ::testing::Test {
   std::string ask(const std::string& authorization) {
     std::string principal;
     users.check(metadata, authorization,
-                [&](Result<std::string, admin::Response> answer) { principal = answer.value_or("refused"); });
+                [&](Result<std::string, http::Response> answer) { principal = answer.value_or("refused"); });
     return principal;
   }
 

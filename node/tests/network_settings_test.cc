@@ -88,8 +88,8 @@ TEST(NodeId, FallsBackOnBrokerId) {
   EXPECT_EQ(node_id(Layers(broker::ConfigTexts{{"node.id", "5"}}).layers), 5);
 }
 
-admin::ServerOptions http_of(broker::ConfigTexts texts, const std::string& host = "127.0.0.2",
-                             const std::string& protocol = "PLAINTEXT") {
+http::ServerOptions http_of(broker::ConfigTexts texts, const std::string& host = "127.0.0.2",
+                            const std::string& protocol = "PLAINTEXT") {
   broker::ListenerSettings listeners;
   listeners.broker = {{"CLIENTS", protocol, host, 9092}};
   listeners.advertised = {{"CLIENTS", protocol, "kafka.example.com", 9092}};
@@ -108,7 +108,7 @@ TEST(AdminOptions, AutoFollowsTheListeners) {
   const auto options = http_of({{"admin.listeners", "auto"}});
   EXPECT_THAT(options.listeners, testing::ElementsAre("http://127.0.0.1:9080", "http://127.0.0.2:9080"));
   EXPECT_THAT(options.allowed_hosts, testing::IsSupersetOf({"<local>", "kafka.example.com"}));
-  EXPECT_EQ(options.readers, admin::Readers::kEverybody);
+  EXPECT_EQ(options.readers, http::Readers::kEverybody);
   EXPECT_FALSE(options.hides_names);
   EXPECT_THAT(http_of({{"admin.listeners", "auto:81"}}, "0.0.0.0").listeners,
               testing::ElementsAre("http://0.0.0.0:81"));
@@ -118,7 +118,7 @@ TEST(AdminOptions, AutoIsNeverMoreOpenThanTheListeners) {
   for (const auto& options : {http_of({{"admin.listeners", "auto"}}, "", "SASL_PLAINTEXT"),
                               http_of({{"admin.listeners", "auto"}, {"authorizer.class.name", "A"}}),
                               http_of({{"admin.listeners", "auto"}, {"max.connections.per.ip", "0"}})}) {
-    EXPECT_NE(options.readers, admin::Readers::kEverybody);
+    EXPECT_NE(options.readers, http::Readers::kEverybody);
     EXPECT_TRUE(options.hides_names);
   }
 }

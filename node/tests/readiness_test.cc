@@ -5,19 +5,13 @@
 
 #include "broker/options/all_options.h"
 #include "network/io_threads.h"
-#include "node/backend.h"
 #include "node/node.h"
+#include "node/own_node.h"
 #include "node/server_config.h"
 #include "storage/simulation/simulated_file_system.h"
 
 namespace barnabas::node {
 namespace {
-
-admin::Readiness readiness_of(admin::BrokerBackend& backend) {
-  admin::Readiness readiness;
-  backend.readiness({}, {}, [&](auto answer) { readiness = *answer; });
-  return readiness;
-}
 
 TEST(ReadinessTest, IsNotReadyAfterMetadataLogWriteFails) {
   storage::SimulatedFileSystem files;
@@ -33,20 +27,15 @@ TEST(ReadinessTest, IsNotReadyAfterMetadataLogWriteFails) {
             broker::parse_listeners(*configs.layers()).value());
   const auto started = node.start();
   ASSERT_TRUE(started) << started.error();
-  network::BlockingPool waiting(1, "admin");
   const dispatch::OpenConnections connections(clock);
-  const auto backend = make_node_backend(node, metrics, connections, waiting);
-  EXPECT_TRUE(readiness_of(*backend).ready);
+  const auto shown = own_node(node, metrics, connections);
+  EXPECT_EQ(shown->trouble(), "");
 
   files.stop_at(files.operations() + 1);
-  std::promise<void> answered;
-  backend->create_topic({.name = "t"}, [&](const auto&) { answered.set_value(); });
-  answered.get_future().wait();
-  const admin::Readiness after = readiness_of(*backend);
-  EXPECT_FALSE(after.ready);
-  EXPECT_TRUE(after.reason.starts_with("The metadata log could not be written")) << after.reason;
+  EXPECT_FALSE(
+      client::Requester(*node.own_client(), std::chrono::seconds(10)).call(client::create_topic({"t"})));
+  EXPECT_TRUE(shown->trouble().starts_with("The metadata log could not be written")) << shown->trouble();
   node.stop();
-  waiting.stop();
   threads.stop();
 }
 

@@ -22,7 +22,7 @@ class StorageLog final : public admin::cluster::ReadableLog {
 
   std::int64_t start_offset() const override { return log_.log_start_offset(); }
   std::int64_t last_stable_offset() const override { return log_.last_stable_offset(); }
-  Result<Part, admin::BackendError> read(std::int64_t offset, std::int64_t bytes) const override {
+  Result<Part, admin::ClusterError> read(std::int64_t offset, std::int64_t bytes) const override {
     const auto found = log_.read(offset, bytes, true, storage::ReadBound::kLastStable).value();
     Part part{found.records.to_buffer(), {}};
     for (const auto& aborted : found.aborted) {
@@ -31,7 +31,7 @@ class StorageLog final : public admin::cluster::ReadableLog {
     }
     return part;
   }
-  Result<std::optional<std::int64_t>, admin::BackendError> offset_at(
+  Result<std::optional<std::int64_t>, admin::ClusterError> offset_at(
       std::int64_t timestamp_ms) const override {
     const auto found = log_.offset_for_timestamp(timestamp_ms).value();
     return found ? std::optional(found->offset) : std::nullopt;
@@ -41,7 +41,7 @@ class StorageLog final : public admin::cluster::ReadableLog {
   const storage::Log& log_;
 };
 
-Result<admin::RecordPage, admin::BackendError> read_page(const std::vector<PartitionLog>& logs,
+Result<admin::RecordPage, admin::ClusterError> read_page(const std::vector<PartitionLog>& logs,
                                                          const admin::RecordQuery& query) {
   std::vector<admin::cluster::ReadablePartition> readable;
   for (const auto& [partition, log] : logs)
@@ -255,7 +255,7 @@ TEST_F(MergedRecordsTest, TailHasTheNewestOfAllPartitions) {
   }
   const auto refused = read_page(logs, {.start = admin::FromTail{10'001}, .limit = 1, .max_bytes = 1});
   ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().kind, admin::BackendError::Kind::kBadRequest);
+  EXPECT_EQ(refused.error().kind, admin::ClusterError::Kind::kBadRequest);
 }
 
 TEST_F(MergedRecordsTest, NewerRecordsWaitUntilAbortedOnesAreSkipped) {

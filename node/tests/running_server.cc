@@ -16,7 +16,7 @@ namespace barnabas::node {
 namespace {
 
 namespace asio = boost::asio;
-namespace http = boost::beast::http;
+namespace beast_http = boost::beast::http;
 
 constexpr std::string_view kHttp = "http://127.0.0.1:";
 constexpr std::string_view kKafka = "PLAINTEXT://127.0.0.1:";
@@ -37,21 +37,21 @@ HttpReply ask_http_as(std::uint16_t port, std::string_view authorization, std::s
   asio::io_context context;
   boost::beast::tcp_stream stream(context);
   stream.connect({asio::ip::address_v4::loopback(), port});
-  http::request<http::string_body> request;
+  beast_http::request<beast_http::string_body> request;
   request.method_string({method.data(), method.size()});
   request.target({target.data(), target.size()});
-  request.set(http::field::host, concat("127.0.0.1:", port));
+  request.set(beast_http::field::host, concat("127.0.0.1:", port));
   request.keep_alive(false);
   if (!authorization.empty())
-    request.set(http::field::authorization, {authorization.data(), authorization.size()});
-  if (!body.empty()) request.set(http::field::content_type, "application/json");
+    request.set(beast_http::field::authorization, {authorization.data(), authorization.size()});
+  if (!body.empty()) request.set(beast_http::field::content_type, "application/json");
   request.body() = body;
   request.prepare_payload();
-  http::write(stream, request);
+  beast_http::write(stream, request);
   boost::beast::flat_buffer buffer;
-  http::response<http::string_body> response;
-  http::read(stream, buffer, response);
-  const auto scheme = response[http::field::www_authenticate];
+  beast_http::response<beast_http::string_body> response;
+  beast_http::read(stream, buffer, response);
+  const auto scheme = response[beast_http::field::www_authenticate];
   std::string authenticate(scheme.data(), scheme.size());
   return {response.result_int(), std::move(response.body()), std::move(authenticate)};
 }
@@ -96,7 +96,7 @@ std::string RunningServer::in_cluster(std::string_view path) const {
 }
 
 HttpReply RunningServer::ask(std::string_view method, std::string_view target, std::string_view body) const {
-  return ask_http(http_port_, server_->admin_token(), method, target, body);
+  return ask_http(http_port_, server_->http().token(), method, target, body);
 }
 
 }  // namespace barnabas::node

@@ -11,6 +11,8 @@
 #include "common/text.h"
 #include "node/seed/apply.h"
 #include "node/tests/running_server.h"
+#include "services/admin/cluster/groups.h"
+#include "services/admin/cluster/offsets.h"
 
 namespace barnabas::node {
 namespace {
@@ -100,18 +102,9 @@ TEST(Seed, IsAppliedOnce) {
     const auto applied = apply_seed(*seed, *running.server().node().own_client(), false);
     ASSERT_TRUE(applied) << applied.error();
   }
-  std::promise<std::int64_t> end;
-  running.server().backend().offsets({"orders", 1},
-                                     [&](Result<admin::OffsetRange, admin::BackendError> range) {
-                                       end.set_value(range ? range->latest_offset : -1);
-                                     });
-  EXPECT_EQ(end.get_future().get(), 2);
-  std::promise<std::vector<admin::GroupOffset>> committed;
-  running.server().backend().group_offsets(
-      "billing", [&](Result<std::vector<admin::GroupOffset>, admin::BackendError> found) {
-        committed.set_value(found ? *found : std::vector<admin::GroupOffset>());
-      });
-  EXPECT_EQ(committed.get_future().get().size(), 3u);
+  client::Requester requester(*running.server().node().own_client(), std::chrono::seconds(10));
+  EXPECT_EQ(admin::cluster::offset_range(requester, {"orders", 1}).value().latest_offset, 2);
+  EXPECT_EQ(admin::cluster::committed(requester, "billing").value().size(), 3u);
 }
 
 TEST(Seed, NodesThatApplyItAtOnceWriteEachRecordOnce) {

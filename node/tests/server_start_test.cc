@@ -47,35 +47,35 @@ TEST(ServerStart, WritesAdminTokenUnlessOneIsConfigured) {
     std::string token;
     std::getline(std::ifstream(path), token);
     EXPECT_EQ(token.size(), 32u);
-    EXPECT_EQ(token, running.server().admin_token());
+    EXPECT_EQ(token, running.server().http().token());
     EXPECT_EQ(std::filesystem::status(path).permissions(),
               std::filesystem::perms::owner_read | std::filesystem::perms::owner_write);
   }
   EXPECT_FALSE(std::filesystem::exists(path)) << "the token is valid for one start";
   {
     const RunningServer configured({{"log.dirs", directory.string()}, {"admin.token", "chosen"}});
-    EXPECT_EQ(configured.server().admin_token(), "chosen");
+    EXPECT_EQ(configured.server().http().token(), "chosen");
     EXPECT_FALSE(std::filesystem::exists(path));
   }
   std::filesystem::remove_all(directory);
 }
 
 TEST(StartingApi, OnlyRoutesWithoutBrokerAnswerDuringStart) {
-  admin::Router api;
+  http::Router api;
   for (const std::string_view path : {"/", "/livez", "/readyz", "/v3/clusters"}) {
     api.add(
         {.method = "GET",
          .path = path,
          .operation_id = path,
          .summary = "",
-         .handler = [](admin::RequestPtr, admin::Responder responder) { responder.send({.status = 200}); }});
+         .handler = [](http::RequestPtr, http::Responder responder) { responder.send({.status = 200}); }});
   }
   std::atomic<bool> serves = false;
-  const admin::Router router = with_start(api, serves);
+  const http::Router router = with_start(api, serves);
   const auto ask = [&](std::string_view path) {
-    admin::Response answer;
-    const auto keep = [&answer](admin::Response response) { answer = std::move(response); };
-    router.match("GET", path).route->handler(std::make_shared<admin::Request>(), admin::Responder(keep));
+    http::Response answer;
+    const auto keep = [&answer](http::Response response) { answer = std::move(response); };
+    router.match("GET", path).route->handler(std::make_shared<http::Request>(), http::Responder(keep));
     return answer;
   };
   EXPECT_EQ(ask("/").status, 200);

@@ -23,7 +23,7 @@ protocol::Writer begin_frame(const Header& header, std::int16_t header_version) 
 
 }  // namespace
 
-// One call of the backend, from its first attempt to its callback. Belongs to the upstream's thread.
+// One call of a route, from its first attempt to its callback. Belongs to the upstream's thread.
 struct FilteredSender::Errand : std::enable_shared_from_this<Errand> {
   Errand(std::shared_ptr<FilteredSender> from, client::Target to, std::unique_ptr<client::Call> wanted)
       : sender(std::move(from)), target(to), call(std::move(wanted)) {}

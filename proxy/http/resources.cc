@@ -15,32 +15,27 @@
 #include "network/io_threads.h"
 #include "proxy/http/filtered_sender.h"
 #include "services/admin/api.h"
-#include "services/admin/cluster/backend.h"
+#include "services/admin/service.h"
 
 namespace barnabas::proxy {
 namespace {
 
-using admin::RequestPtr;
-using admin::Responder;
-using admin::cluster::ListClusters;
+using http::RequestPtr;
+using http::Responder;
+using ListClusters = decltype(admin::ServiceParts::clusters);
 
 // For the answers of all clusters: shorter than for one, because the slowest delays the others.
 constexpr std::chrono::milliseconds kIdentifyTimeout(3'000);
-// Requests that wait for a cluster that does not respond each occupy a thread.
-constexpr std::size_t kWaitingThreads = 8;
-// Of HTTP clients, whose backends are kept.
+// Of HTTP clients, whose services are kept.
 constexpr std::size_t kAddressesMax = 64;
 
-void add_routes(admin::Router& router, admin::BrokerBackend& backend) {
-  admin::add_resource_routes(router, backend);
-  admin::add_readiness_route(router, backend);
-}
-
-// A virtual cluster with the routes of its resources. Any thread, except that of the client.
+// A virtual cluster with its services. Any thread, except that of the client.
 class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
  public:
-  ServedCluster(network::IoThreads& threads, std::shared_ptr<VirtualCluster> cluster, ListClusters clusters)
+  ServedCluster(network::IoThreads& threads, admin::Workers& workers, std::shared_ptr<VirtualCluster> cluster,
+                ListClusters clusters)
       : threads_(threads),
+        workers_(workers),
         cluster_(std::move(cluster)),
         client_(open_client(threads, cluster_->settings())),
         list_clusters_(std::move(clusters)) {}
@@ -60,48 +55,40 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
   }
 
   // Lives until the response is sent, with all its parts.
-  void handle(std::size_t route, RequestPtr request, Responder responder) {
-    const std::shared_ptr<const Routes> routes = routes_for(request->address);
-    Responder keeping([self = shared_from_this(), routes,
-                       responder = std::move(responder)](admin::Response response) mutable {
+  void handle(const admin::Serve& serve, RequestPtr request, Responder responder) {
+    const std::shared_ptr<admin::Service> service = service_for(request->address);
+    Responder keeping([self = shared_from_this(), service,
+                       responder = std::move(responder)](http::Response response) mutable {
       if (response.more)
-        response.more = [self, routes, more = std::move(response.more)](admin::PartSink sink) {
+        response.more = [self, service, more = std::move(response.more)](http::PartSink sink) {
           more(std::move(sink));
         };
       responder.send(std::move(response));
     });
-    routes->router.routes()[route].handler(std::move(request), std::move(keeping));
+    serve(*service, std::move(request), std::move(keeping));
   }
 
  private:
-  struct Routes {
-    std::unique_ptr<admin::BrokerBackend> backend;
-    admin::Router router;
-  };
-
-  // Filters decide by the client's address, so each address then has a backend.
-  std::shared_ptr<const Routes> routes_for(const std::string& address) {
+  // Filters decide by the client's address, so each address then has a service.
+  std::shared_ptr<admin::Service> service_for(const std::string& address) {
     const bool is_filtered = cluster_->filters().is_configured();
     const std::string key = is_filtered ? address : "";
     const MutexLock lock(mutex_);
-    if (const auto found = routes_.find(key); found != routes_.end()) return found->second;
-    if (routes_.size() == kAddressesMax) routes_.erase(routes_.begin());
-    auto routes = std::make_shared<Routes>();
+    if (const auto found = services_.find(key); found != services_.end()) return found->second;
+    if (services_.size() == kAddressesMax) services_.erase(services_.begin());
     const std::string& registry = cluster_->settings().filters.schema_registry;
-    routes->backend = admin::cluster::make_backend(
-        {.sender = is_filtered ? filtered_client(address) : client_,
-         .unfiltered = client_.get(),
-         .run_blocking = [&threads = threads_](Task task) { threads.run_blocking(std::move(task)); },
-         .address_of = [&addresses = cluster_->brokers()](
-                           std::int32_t id,
-                           const client::Address& own) { return addresses.advertise(id, own); },
-         .name = name(),
-         .clusters = list_clusters_,
-         .schemas = registry.empty() ? nullptr
-                                     : std::make_shared<client::RegistryClient>(
-                                           client::registry_transport(registry).value())});
-    add_routes(routes->router, *routes->backend);
-    return routes_[key] = std::move(routes);
+    return services_[key] = std::make_shared<admin::Service>(admin::ServiceParts{
+               .sender = is_filtered ? filtered_client(address) : client_,
+               .unfiltered = client_.get(),
+               .workers = &workers_,
+               .address_of = [&addresses = cluster_->brokers()](
+                                 std::int32_t id,
+                                 const client::Address& own) { return addresses.advertise(id, own); },
+               .name = name(),
+               .clusters = list_clusters_,
+               .schemas = registry.empty() ? nullptr
+                                           : std::make_shared<client::RegistryClient>(
+                                                 client::registry_transport(registry).value())});
   }
 
   std::shared_ptr<client::Sender> filtered_client(const std::string& address) const {
@@ -127,11 +114,12 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
   }
 
   network::IoThreads& threads_;
+  admin::Workers& workers_;
   const std::shared_ptr<VirtualCluster> cluster_;
   const std::shared_ptr<client::Cluster> client_;
   const ListClusters list_clusters_;
   mutable Mutex mutex_;
-  std::map<std::string, std::shared_ptr<const Routes>> routes_ GUARDED_BY(mutex_);  // by address
+  std::map<std::string, std::shared_ptr<admin::Service>> services_ GUARDED_BY(mutex_);  // by address
   std::string id_ GUARDED_BY(mutex_);
 };
 
@@ -139,14 +127,15 @@ using Clusters = std::vector<std::shared_ptr<ServedCluster>>;
 
 struct Identified {
   std::vector<admin::ClusterInfo> clusters;
-  std::optional<admin::BackendError> error;  // of a cluster that does not respond
+  std::optional<admin::ClusterError> error;  // of a cluster that does not respond
 };
 
 // Asks all clusters for their ids. Blocks.
-Identified identify(const Clusters& clusters) {
+Identified identify(const Clusters& clusters, const admin::Workers::StepAside& step_aside = {}) {
   std::vector<std::pair<ServedCluster*, admin::cluster::ClusterSearch>> asked;
   for (const auto& cluster : clusters) {
-    admin::cluster::Requester requester(*cluster->client(), kIdentifyTimeout);
+    admin::Requester requester(*cluster->client(), kIdentifyTimeout);
+    requester.tell_stalls(step_aside);
     asked.emplace_back(cluster.get(), admin::cluster::ClusterSearch(requester));
   }
   Identified all;
@@ -175,86 +164,94 @@ std::shared_ptr<ServedCluster> find(const Clusters& clusters, const std::string&
   return known == clusters.end() ? nullptr : *known;
 }
 
-// Passes each request to the cluster that it names. Belongs to the HTTP server's thread. Clients and threads
+// Passes each request to the cluster that it names. Call it on the HTTP server's thread. Clients and threads
 // start with the first request.
 class ProxyResources {
  public:
   explicit ProxyResources(const Proxy& proxy) : proxy_(proxy) {}
   ~ProxyResources() {
     if (!threads_) return;
-    for (const auto& cluster : clusters_) cluster->client()->stop();
+    for (const auto& cluster : known()) cluster->client()->stop();
+    workers_.stop();
     threads_->stop();
   }
   ProxyResources(const ProxyResources&) = delete;
 
-  void handle(std::size_t route, RequestPtr request, Responder responder) {
-    update();
-    if (clusters_.empty()) return responder.send(admin::error_response(404, "The proxy serves no cluster."));
+  void handle(const admin::Serve& serve, RequestPtr request, Responder responder) {
+    const Clusters clusters = update();
+    if (clusters.empty()) return responder.send(http::error_response(404, "The proxy serves no cluster."));
     const auto in_path = request->parameters.find("cluster_id");
     const auto wanted = in_path == request->parameters.end() ? request->query_value("cluster")
                                                              : std::optional(in_path->second);
-    if (!wanted) return clusters_.front()->handle(route, std::move(request), std::move(responder));
-    if (const auto found = find(clusters_, *wanted))
-      return found->handle(route, std::move(request), std::move(responder));
-    threads_->run_blocking([clusters = clusters_, wanted = *wanted, route, request = std::move(request),
-                            responder = std::move(responder)]() mutable {
-      const Identified all = identify(clusters);
+    if (!wanted) return clusters.front()->handle(serve, std::move(request), std::move(responder));
+    if (const auto found = find(clusters, *wanted))
+      return found->handle(serve, std::move(request), std::move(responder));
+    workers_.run([clusters, wanted = *wanted, serve, request = std::move(request),
+                  responder = std::move(responder)](const admin::Workers::StepAside& step_aside) mutable {
+      const Identified all = identify(clusters, step_aside);
       if (const auto found = find(clusters, wanted))
-        return found->handle(route, std::move(request), std::move(responder));
-      if (all.error) return responder.send(admin::error_response(503, 50003, all.error->message));
-      responder.send(admin::error_response(404, concat("Cluster ", wanted, " cannot be found.")));
+        return found->handle(serve, std::move(request), std::move(responder));
+      if (all.error) return responder.send(http::error_response(503, 50003, all.error->message));
+      responder.send(http::error_response(404, concat("Cluster ", wanted, " cannot be found.")));
     });
   }
 
  private:
   // Follows the proxy, whose clusters change when it reads its settings again.
-  void update() {
+  Clusters update() {
     if (!threads_) {
-      threads_ = std::make_unique<network::IoThreads>(network::IoThreads::Options{
-          .threads = 1, .blocking_threads = kWaitingThreads, .name = "proxy-admin"});
+      threads_ = std::make_unique<network::IoThreads>(
+          network::IoThreads::Options{.threads = 1, .blocking_threads = 2, .name = "proxy-admin"});
     }
+    const Clusters before = known();
     Clusters latest;
     for (const auto& cluster : proxy_.clusters()) {
-      const auto known =
-          std::ranges::find(clusters_, cluster.get(), [](const auto& one) { return one->cluster(); });
-      latest.push_back(known != clusters_.end()
-                           ? *known
-                           : std::make_shared<ServedCluster>(
-                                 *threads_, cluster, [this](auto answer) { list(std::move(answer)); }));
+      const auto same =
+          std::ranges::find(before, cluster.get(), [](const auto& one) { return one->cluster(); });
+      latest.push_back(same != before.end() ? *same
+                                            : std::make_shared<ServedCluster>(*threads_, workers_, cluster,
+                                                                              [this] { return list(); }));
     }
-    clusters_ = std::move(latest);
+    const MutexLock lock(mutex_);
+    return clusters_ = std::move(latest);
   }
 
-  void list(admin::Answer<std::vector<admin::ClusterInfo>> answer) {
-    threads_->run_blocking([clusters = clusters_, answer = std::move(answer)]() mutable {
-      Identified all = identify(clusters);
-      if (all.clusters.empty() && all.error) return answer(unexpected(std::move(*all.error)));
-      answer(std::move(all.clusters));
-    });
+  Clusters known() const {
+    const MutexLock lock(mutex_);
+    return clusters_;
+  }
+
+  // Blocks.
+  admin::Outcome<std::vector<admin::ClusterInfo>> list() const {
+    Identified all = identify(known());
+    if (all.clusters.empty() && all.error) return unexpected(std::move(*all.error));
+    return std::move(all.clusters);
   }
 
   const Proxy& proxy_;
   std::unique_ptr<network::IoThreads> threads_;  // apart from those of the relay, which must not wait
-  Clusters clusters_;
+  admin::Workers workers_;
+  mutable Mutex mutex_;
+  Clusters clusters_ GUARDED_BY(mutex_);
 };
 
 }  // namespace
 
-void add_proxy_resources(admin::Router& router, const Proxy& proxy) {
-  const auto resources = std::make_shared<ProxyResources>(proxy);
-  admin::Router table;  // the same for all clusters; these handlers are not used
-  const auto unused = admin::cluster::make_backend({});
-  add_routes(table, *unused);
-  for (std::size_t index = 0; index < table.routes().size(); ++index) {
-    admin::Route route = table.routes()[index];
-    if (!route.path.starts_with("/v3/clusters") && !route.path.contains("{cluster_id}"))
-      route.query.push_back({"cluster", "string", "Id or name of the cluster; the first one by default."});
-    route.handler = [resources, index](RequestPtr request, Responder responder) {
+void add_proxy_resources(http::Router& router, const Proxy& proxy) {
+  const admin::Bind bind = [resources = std::make_shared<ProxyResources>(proxy)](admin::Serve own) {
+    return [resources, serve = std::move(own)](RequestPtr request, Responder responder) {
       // The proxy itself is ready whatever its clusters do.
       if (request->path == "/readyz" && !request->query_value("topic") && !request->query_value("group"))
         return responder.send({.status = 200, .body = R"({"ready":true,"reason":""})"});
-      resources->handle(index, std::move(request), std::move(responder));
+      resources->handle(serve, std::move(request), std::move(responder));
     };
+  };
+  http::Router table;
+  admin::add_resource_routes(table, bind);
+  admin::add_readiness_route(table, bind);
+  for (http::Route route : table.routes()) {
+    if (!route.path.starts_with("/v3/clusters") && !route.path.contains("{cluster_id}"))
+      route.query.push_back({"cluster", "string", "Id or name of the cluster; the first one by default."});
     router.add(std::move(route));
   }
 }

@@ -10,7 +10,7 @@
 #include "proxy/compare/left_out.h"
 #include "proxy/http/resources.h"
 #include "services/admin/openapi.h"
-#include "services/admin/routes/own_list.h"
+#include "services/admin/own_list.h"
 #include "services/admin/time_text.h"
 #include "services/console/routes.h"
 
@@ -18,8 +18,8 @@ namespace barnabas::proxy {
 namespace {
 
 using Json = json::Value;
-using admin::RequestPtr;
-using admin::Responder;
+using http::RequestPtr;
+using http::Responder;
 
 constexpr std::string_view kDescription =
     "State and changes of a proxy and of the clusters behind it. Paths under /v3 have the names and "
@@ -29,7 +29,7 @@ constexpr std::string_view kDescription =
     "the "
     "token for reading as well, except for health, metrics and this document.";
 
-admin::Response json_response(const Json& json) {
+http::Response json_response(const Json& json) {
   return {.status = 200, .body = json::print(json)};
 }
 
@@ -113,7 +113,7 @@ Items list_of_refusals(const Proxy& proxy) {
   return items;
 }
 
-void add_list(admin::Router& router, std::string_view path, std::string_view operation,
+void add_list(http::Router& router, std::string_view path, std::string_view operation,
               std::string_view summary, const Json& head, std::function<Items()> items) {
   router.add(admin::own_list({.method = "GET",
                               .path = path,
@@ -124,7 +124,7 @@ void add_list(admin::Router& router, std::string_view path, std::string_view ope
                              head, std::move(items)));
 }
 
-void audit_change(VirtualCluster& cluster, const admin::Request& request) {
+void audit_change(VirtualCluster& cluster, const http::Request& request) {
   const std::string query = request.query_without({"cluster"});
   cluster.filters().audit().write({{}, request.address, std::string(kHttpPrincipal)},
                                   {.event = "change",
@@ -132,18 +132,6 @@ void audit_change(VirtualCluster& cluster, const admin::Request& request) {
                                    .resource = "proxy",
                                    .name = request.path,
                                    .detail = std::string_view(query).substr(query.empty() ? 0 : 1)});
-}
-
-// A route whose response is computed without waiting.
-void add(admin::Router& router, std::string_view path, std::string_view operation, std::string_view summary,
-         std::function<Json()> answer) {
-  router.add({.method = "GET",
-              .path = path,
-              .operation_id = operation,
-              .summary = summary,
-              .handler = [answer = std::move(answer)](
-                             RequestPtr, Responder responder) { responder.send(json_response(answer())); },
-              .ignores_unknown_query = true});
 }
 
 // The cluster that the query names; null if there is none.
@@ -158,33 +146,33 @@ std::shared_ptr<VirtualCluster> find_cluster(const Proxy& proxy, const RequestPt
 // Replaces the fault rules of a cluster.
 void set_faults(const Proxy& proxy, const RequestPtr& request, Responder responder) {
   auto rules = dispatch::parse_faults(request->query_values("rule"));
-  if (!rules) return responder.send(admin::error_response(400, rules.error()));
+  if (!rules) return responder.send(http::error_response(400, rules.error()));
   const auto seed = parse_number<std::uint64_t>(request->query_value("seed").value_or("1"));
-  if (!seed) return responder.send(admin::error_response(400, "seed is not a number"));
+  if (!seed) return responder.send(http::error_response(400, "seed is not a number"));
   const auto cluster = find_cluster(proxy, request);
-  if (!cluster) return responder.send(admin::error_response(404, "No such cluster"));
+  if (!cluster) return responder.send(http::error_response(404, "No such cluster"));
   audit_change(*cluster, *request);
   cluster->faults().set(std::move(*rules), *seed);
   responder.send(json_response({{"faults", cluster->faults().rules()}}));
 }
 
 void set_trace(const Proxy& proxy, const RequestPtr& request, Responder responder) {
-  const auto on = admin::parse_flag(request->query_value("on").value_or(""));
-  if (!on) return responder.send(admin::error_response(400, "on is neither true nor false"));
+  const auto on = http::parse_flag(request->query_value("on").value_or(""));
+  if (!on) return responder.send(http::error_response(400, "on is neither true nor false"));
   const auto cluster = find_cluster(proxy, request);
-  if (!cluster) return responder.send(admin::error_response(404, "No such cluster"));
+  if (!cluster) return responder.send(http::error_response(404, "No such cluster"));
   audit_change(*cluster, *request);
   cluster->trace(*on);
   responder.send(json_response({{"trace", *on}}));
 }
 
 void set_compare(const Proxy& proxy, const RequestPtr& request, Responder responder) {
-  const auto on = admin::parse_flag(request->query_value("on").value_or(""));
-  if (!on) return responder.send(admin::error_response(400, "on is neither true nor false"));
+  const auto on = http::parse_flag(request->query_value("on").value_or(""));
+  if (!on) return responder.send(http::error_response(400, "on is neither true nor false"));
   const auto cluster = find_cluster(proxy, request);
-  if (!cluster) return responder.send(admin::error_response(404, "No such cluster"));
+  if (!cluster) return responder.send(http::error_response(404, "No such cluster"));
   if (cluster->comparison() == nullptr)
-    return responder.send(admin::error_response(409, "The settings of this cluster have no compare_with"));
+    return responder.send(http::error_response(409, "The settings of this cluster have no compare_with"));
   audit_change(*cluster, *request);
   cluster->comparison()->turn(*on);
   responder.send(json_response({{"compare", *on}}));
@@ -215,7 +203,7 @@ void show_links(const RequestPtr& request, Responder responder) {
                                 {"console", {{"related", "/console/"}}}}));
 }
 
-void add_lists(admin::Router& router, const Proxy& proxy) {
+void add_lists(http::Router& router, const Proxy& proxy) {
   add_list(router, "/barnabas/v1/proxy/clusters", "listProxyClusters",
            "The virtual clusters and their brokers.", {{"kind", "ProxyClusterList"}},
            [&proxy] { return list_of_clusters(proxy.clusters(), cluster_json); });
@@ -240,17 +228,24 @@ void add_lists(admin::Router& router, const Proxy& proxy) {
 
 }  // namespace
 
-admin::Router make_proxy_api(const Proxy& proxy, Reload reload) {
-  admin::Router router;
+http::Router make_proxy_api(const Proxy& proxy, Reload reload) {
+  http::Router router;
   router.add({.method = "GET",
               .path = "/",
               .operation_id = "getEntryPoint",
               .summary = "Links to the other paths. Leads browsers to the console.",
               .handler = show_links,
+              .audience = http::Audience::kEverybody,
               .ignores_unknown_query = true});
   admin::console::add_routes(router);
-  add(router, "/livez", "getLiveness", "200 as long as the process responds.",
-      [] { return Json{{"alive", true}}; });
+  router.add(
+      {.method = "GET",
+       .path = "/livez",
+       .operation_id = "getLiveness",
+       .summary = "200 as long as the process responds.",
+       .handler = [](RequestPtr, Responder responder) { responder.send(json_response({{"alive", true}})); },
+       .audience = http::Audience::kEverybody,
+       .ignores_unknown_query = true});
   add_lists(router, proxy);
   router.add({.method = "PUT",
               .path = "/barnabas/v1/proxy/faults",
@@ -285,7 +280,7 @@ admin::Router make_proxy_api(const Proxy& proxy, Reload reload) {
        .handler = [&proxy, reload = std::move(reload)](const RequestPtr& request, Responder responder) {
          for (const auto& cluster : proxy.clusters()) audit_change(*cluster, *request);
          const auto report = reload();
-         if (!report) return responder.send(admin::error_response(400, report.error()));
+         if (!report) return responder.send(http::error_response(400, report.error()));
          responder.send(json_response({{"changes", *report}}));
        }});
   router.add({.method = "GET",
@@ -298,8 +293,9 @@ admin::Router make_proxy_api(const Proxy& proxy, Reload reload) {
                                     .body = proxy_metrics(proxy),
                                     .content_type = std::string(MetricsWriter::kContentType)});
                   },
-              .content_type = MetricsWriter::kContentType,
-              .ignores_unknown_query = true});
+              .audience = http::Audience::kMonitors,
+              .ignores_unknown_query = true,
+              .content_type = MetricsWriter::kContentType});
   add_proxy_resources(router, proxy);
   admin::add_openapi_route(router, kDescription);
   return router;

@@ -36,7 +36,7 @@ std::string xml_text(std::string_view document, std::string_view name) {
   return std::string(trim(document.substr(0, document.find('<'))));
 }
 
-Body ask(http::Request request, std::string_view whom, const Surroundings& around) {
+Body ask(http::ClientRequest request, std::string_view whom, const Surroundings& around) {
   constexpr int kOk = 200;
   constexpr std::size_t kMostCodeBytes = 100;
   auto response = around.fetch(std::move(request));
@@ -77,7 +77,7 @@ Found from_sts(Query query, const Keys* keys, const JaasEntry& entry, const Surr
                                     region.starts_with("cn-") ? ".cn" : ""));
   if (url.ends_with('/')) url.pop_back();
   query["Version"] = "2011-06-15";
-  http::Request request{.url = url + "/"};
+  http::ClientRequest request{.url = url + "/"};
   if (keys == nullptr) {
     request.method = "POST";
     request.headers = {{"Content-Type", "application/x-www-form-urlencoded"}};
@@ -142,7 +142,7 @@ Found from_container(std::string url, const Surroundings& around) {
     if (!text) return unexpected(concat("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE: ", text.error()));
     token = trim(*text);
   }
-  http::Request request{.url = std::move(url), .timeout = kLocalTimeout};
+  http::ClientRequest request{.url = std::move(url), .timeout = kLocalTimeout};
   if (!token.empty()) request.headers = {{"Authorization", token}};
   return from_json(ask(std::move(request), kSource, around), kSource, around);
 }
@@ -158,9 +158,9 @@ Found from_instance(const Surroundings& around) {
                           .timeout = kLocalTimeout},
                          kSource, around);
   if (!token) return unexpected(concat("none are set, and ", token.error()));
-  http::Request request{.url = base + "/latest/meta-data/iam/security-credentials/",
-                        .headers = {{"X-aws-ec2-metadata-token", std::string(trim(*token))}},
-                        .timeout = kLocalTimeout};
+  http::ClientRequest request{.url = base + "/latest/meta-data/iam/security-credentials/",
+                              .headers = {{"X-aws-ec2-metadata-token", std::string(trim(*token))}},
+                              .timeout = kLocalTimeout};
   const Body role = ask(request, kSource, around);
   if (!role) return unexpected(concat("the instance has no role: ", role.error()));
   request.url += trim(*role);
@@ -199,7 +199,7 @@ Found own_keys(const JaasEntry& entry, const Surroundings& around) {
 }
 
 // With the authorities of the system.
-Result<http::Response, std::string> fetch_trusting_system(http::Request request) {
+Result<http::Response, std::string> fetch_trusting_system(http::ClientRequest request) {
   const auto tls = RenewedTls::for_client(
       [] { return read_tls_settings([](std::string_view) { return std::optional<std::string>(); }); });
   if (tls)

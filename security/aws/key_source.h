@@ -17,7 +17,7 @@ namespace barnabas::security::aws {
 // What a search for keys uses. Any thread.
 struct Surroundings {
   std::function<std::string(const char* name)> variable;  // of the environment; empty if it is not set
-  std::function<Result<http::Response, std::string>(http::Request)> fetch;
+  std::function<Result<http::Response, std::string>(http::ClientRequest)> fetch;
   std::shared_ptr<const Clock> clock;
 };
 

@@ -27,7 +27,7 @@ std::string time_of(std::int64_t ms) {
 std::string text_of(const Query& query) {
   std::string text;
   for (const auto& [name, value] : query)
-    text += concat(text.empty() ? "" : "&", http::form_encoded(name), "=", http::form_encoded(value));
+    text += concat(text.empty() ? "" : "&", http::percent_encode(name), "=", http::percent_encode(value));
   return text;
 }
 

@@ -27,14 +27,15 @@ Result<TlsSettings, std::string> provider_tls(const SettingLookup& settings, con
 
 }  // namespace
 
-Result<http::Request, std::string> request_to_provider(const std::string& url, const SettingLookup& settings,
-                                                       const JaasEntry& entry) {
+Result<http::ClientRequest, std::string> request_to_provider(const std::string& url,
+                                                             const SettingLookup& settings,
+                                                             const JaasEntry& entry) {
   constexpr const char* kProperty = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
   const auto allowed = split(java_property(kProperty).value_or("*"), ',');
   if (std::ranges::count(allowed, url) == 0 && std::ranges::count(allowed, "*") == 0)
     return unexpected(
         concat("the identity provider's address is not allowed: add it to -D", kProperty, " in KAFKA_OPTS"));
-  http::Request request{.url = url, .headers = {{"Accept", "application/json"}}};
+  http::ClientRequest request{.url = url, .headers = {{"Accept", "application/json"}}};
   if (http::path_of_file_url(url)) return request;
   auto tls = RenewedTls::for_client([read = provider_tls(settings, entry)] { return read; });
   if (!tls) return unexpected(concat("TLS to the identity provider: ", tls.error()));
@@ -44,7 +45,7 @@ Result<http::Request, std::string> request_to_provider(const std::string& url, c
   return request;
 }
 
-Result<std::string, std::string> read_document(const http::Request& request) {
+Result<std::string, std::string> read_document(const http::ClientRequest& request) {
   if (const auto path = http::path_of_file_url(request.url)) return read_file_text(*path);
   auto response = http::fetch(request);
   if (!response) return unexpected(std::move(response.error()));

@@ -15,10 +15,11 @@ namespace barnabas::security {
 //
 // As in Kafka, the options ssl.* of `entry` apply to https:. Without a trust store there, the provider may
 // have a certificate of the system's authorities, or of the trust store in `settings`.
-Result<http::Request, std::string> request_to_provider(const std::string& url, const SettingLookup& settings,
-                                                       const JaasEntry& entry);
+Result<http::ClientRequest, std::string> request_to_provider(const std::string& url,
+                                                             const SettingLookup& settings,
+                                                             const JaasEntry& entry);
 
 // Up to 1 MiB. Blocks. The error names the file or the server, without a password.
-Result<std::string, std::string> read_document(const http::Request& request);
+Result<std::string, std::string> read_document(const http::ClientRequest& request);
 
 }  // namespace barnabas::security

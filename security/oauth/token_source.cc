@@ -24,7 +24,7 @@ constexpr std::int64_t kDefaultSeconds = 300;  // if the provider does not say h
 
 using IssuedToken = Issued<std::string>;
 
-Result<IssuedToken, std::string> ask_for_token(const http::Request& request) {
+Result<IssuedToken, std::string> ask_for_token(const http::ClientRequest& request) {
   const auto document = read_document(request);
   if (!document) return unexpected(concat("cannot get a token: ", document.error()));
   const Json json = json::parse_or_null(*document);
@@ -55,7 +55,7 @@ std::map<std::string, std::string> options_with(const JaasEntry& entry, std::str
   return found;
 }
 
-Result<BeginLogin, std::string> from_provider(http::Request request, Extensions extensions,
+Result<BeginLogin, std::string> from_provider(http::ClientRequest request, Extensions extensions,
                                               const SettingLookup& settings, const JaasEntry& entry) {
   const auto setting = [&](std::string_view name, std::string_view option) {
     const std::string value = setting_or(settings, name);
@@ -67,7 +67,7 @@ Result<BeginLogin, std::string> from_provider(http::Request request, Extensions 
   if (id.empty()) return unexpected(std::string("sasl.oauthbearer.client.credentials.client.id is not set"));
   request.method = "POST";
   request.body = "grant_type=client_credentials";
-  if (!scope.empty()) request.body += concat("&scope=", http::form_encoded(scope));
+  if (!scope.empty()) request.body += concat("&scope=", http::percent_encode(scope));
   request.headers.emplace_back("Content-Type", "application/x-www-form-urlencoded");
   request.headers.emplace_back(
       "Authorization", concat("Basic ", base64_encode(as_bytes(concat(id, ":", secret)), Base64::kStandard)));

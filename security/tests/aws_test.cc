@@ -24,7 +24,7 @@ class MskLoginTest : public ::testing::Test {
   Surroundings around() {
     return {
         [this](const char* name) { return variables.contains(name) ? variables.at(name) : std::string(); },
-        [this](http::Request request) -> Result<http::Response, std::string> {
+        [this](http::ClientRequest request) -> Result<http::Response, std::string> {
           asked.push_back(request);
           const auto page = pages.find(request.url.substr(0, request.url.find('?')));
           if (page == pages.end()) return http::Response{403, "<Error><Code>AccessDenied</Code></Error>"};
@@ -61,7 +61,7 @@ class MskLoginTest : public ::testing::Test {
                                                {"AWS_ENDPOINT_URL_STS", "http://127.0.0.1:4566"},
                                                {"AWS_EC2_METADATA_SERVICE_ENDPOINT", "http://127.0.0.1:1/"}};
   std::map<std::string, std::string> pages;
-  std::vector<http::Request> asked;
+  std::vector<http::ClientRequest> asked;
   const std::string role_keys =
       "<R><AccessKeyId>ROLE</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken>"
       "<Expiration>2023-11-14T23:13:20Z</Expiration></R>";

@@ -1,33 +1,29 @@
 #include "services/admin/api.h"
 
 #include "services/admin/openapi.h"
-#include "services/admin/routes/routes.h"
+#include "services/admin/row.h"
 #include "services/console/routes.h"
 
 namespace barnabas::admin {
 
-void add_resource_routes(Router& router, Backend& backend) {
-  add_cluster_routes(router, backend);
-  add_topic_routes(router, backend);
-  add_partition_routes(router, backend);
-  add_config_routes(router, backend);
-  add_acl_routes(router, backend);
-  add_group_routes(router, backend);
-  add_share_group_routes(router, backend);
-  add_streams_group_routes(router, backend);
-  add_produce_routes(router, backend);
-  add_record_routes(router, backend);
-  add_operation_routes(router, backend);
-  add_tail_route(router, backend);
-  add_wait_routes(router, backend);
+Bind bound_to(Service& service) {
+  return [&service](Serve own) -> Handler { return std::bind_front(std::move(own), std::ref(service)); };
 }
 
-Router make_api(BrokerBackend& backend, const Router& more) {
+void add_resource_routes(Router& router, const Bind& bind) {
+  for (const Row& row : all_rows()) {
+    Route route = route_of(row);
+    route.handler = bind(std::bind_front(serve, std::cref(row)));
+    router.add(std::move(route));
+  }
+}
+
+Router make_api(Service& service, const Router& more) {
   Router router = more;
-  add_entry_point_route(router);
   console::add_routes(router);
-  add_resource_routes(router, backend);
-  add_health_routes(router, backend);
+  add_resource_routes(router, bound_to(service));
+  add_readiness_route(router, bound_to(service));
+  add_own_routes(router, service);
   add_openapi_route(router);
   return router;
 }

@@ -1,23 +1,28 @@
-// All routes of the endpoint over one backend.
+// The routes of the admin API.
 #pragma once
 
-#include "services/admin/router.h"
+#include <functional>
+
+#include "services/http.h"
 
 namespace barnabas::admin {
 
-class Backend;
-class BrokerBackend;
+class Service;
 
-// The routes below /v3 and /barnabas/v1: clusters, brokers, topics, groups, records. The backend must outlive
-// the router.
-void add_resource_routes(Router& router, Backend& backend);
+// Answers a request from one cluster.
+using Serve = std::function<void(Service&, RequestPtr, Responder)>;
+// Makes a handler, which chooses the cluster for each request.
+using Bind = std::function<Handler(Serve)>;
+// Always this one, which outlives the handlers.
+Bind bound_to(Service& service);
 
-// /readyz. The backend must outlive the router.
-void add_readiness_route(Router& router, BrokerBackend& backend);
+// The rows below /v3 and /barnabas/v1: clusters, brokers, topics, groups, records.
+void add_resource_routes(Router& router, const Bind& bind);
+void add_readiness_route(Router& router, const Bind& bind);  // /readyz
+// /livez, /v1/status/ready, /metrics, and "/", which links to the parts of the API.
+void add_own_routes(Router& router, Service& service);
 
-// Confluent REST v3 under /v3, Barnabas's additions under /barnabas/v1, /livez, /readyz, /metrics,
-// /openapi.json, /console/ and "/", which links to them. Also the routes of `more`. The backend must outlive
-// the router.
-Router make_api(BrokerBackend& backend, const Router& more = {});
+// All of these, /openapi.json, /console/, and the routes of `more`.
+Router make_api(Service& service, const Router& more = {});
 
 }  // namespace barnabas::admin

@@ -11,7 +11,7 @@
 #include "common/json.h"
 #include "common/result.h"
 #include "common/text_encoding.h"
-#include "services/admin/http.h"
+#include "services/http.h"
 
 namespace barnabas::admin {
 

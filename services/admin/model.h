@@ -1,5 +1,4 @@
-// The data that the HTTP endpoint shows and changes, as plain structs, independent of Kafka's messages and of
-// JSON.
+// What the routes show and change besides the structs of the admin client.
 #pragma once
 
 #include <cstdint>
@@ -11,14 +10,33 @@
 #include <variant>
 #include <vector>
 
+#include "client/admin/configs.h"
+#include "client/admin/group_offsets.h"
+#include "client/admin/groups.h"
+#include "client/admin/requester.h"
+#include "client/admin/topics.h"
 #include "common/bytes.h"
 #include "common/topic_partition.h"
 
 namespace barnabas::admin {
 
+using client::ConfigChange;
+using client::ConfigEntry;
+using client::ConfigResource;
+using client::ConfigType;
+using client::Group;
+using GroupMember = client::MemberDescription;
+using client::NewTopic;
+using client::Partition;
+using client::Requester;
+using client::ShareOffset;
+using client::Time;
+using client::Topic;
+
 // Why a call failed; `message` is Kafka's own where Kafka has one.
-struct BackendError {
+struct ClusterError {
   enum class Kind : std::uint8_t {
+    kInvalid,                  // rejected by the route itself: 400, code 400
     kBadRequest,               // rejected by Kafka's rules: 400, code 40002
     kUnauthorized,             // 403, code 40301
     kUnknownTopicOrPartition,  // 404, code 40403, always with the same message
@@ -28,10 +46,17 @@ struct BackendError {
     kInternal,                 // 500, code 50002
     kUnsupported               // not possible with this cluster: 501, code 501
   };
-  Kind kind = Kind::kInternal;
-  std::string message = {};
+
+  ClusterError(Kind its_kind, std::string text = {}) : kind(its_kind), message(std::move(text)) {}
+  ClusterError(const client::Error& error);
+
+  Kind kind;
+  std::string message;
   std::int16_t kafka_code = 0;  // of the broker's response; 0 if the error has another source
 };
+
+template <class T>
+using Outcome = Result<T, ClusterError>;
 
 struct ClusterInfo {
   std::string cluster_id;
@@ -39,125 +64,10 @@ struct ClusterInfo {
   std::string name = {};  // stands for the id in URLs, too; empty: only the id does
 };
 
-struct BrokerInfo {
-  std::int32_t broker_id = 0;
-  std::string host;
-  std::int32_t port = 0;
-  std::optional<std::string> rack = {};
-};
-
-struct PartitionInfo {
-  std::int32_t partition = 0;
-  std::int32_t leader = -1;  // -1: none
-  std::vector<std::int32_t> replicas = {};
-  std::vector<std::int32_t> in_sync_replicas = {};
-  std::vector<std::int32_t> adding_replicas = {};
-  std::vector<std::int32_t> removing_replicas = {};
-};
-
-struct TopicInfo {
-  std::string name;
-  std::string topic_id;  // in the form of Uuid::to_string()
-  bool internal = false;
-  std::vector<PartitionInfo> partitions = {};  // by number, from 0
-};
-
-struct NewTopic {
-  std::string name;
-  std::optional<std::int32_t> partitions_count = {};
-  std::optional<std::int32_t> replication_factor = {};
-  // Broker ids of partition 0, 1, ...; empty: the controller places them.
-  std::vector<std::vector<std::int32_t>> replicas_assignments = {};
-  std::vector<std::pair<std::string, std::string>> configs = {};
-  bool validate_only = false;
-};
-
 // The offsets that a read_committed consumer can read: the first one, and the last stable offset (exclusive).
 struct OffsetRange {
   std::int64_t earliest_offset = 0;
   std::int64_t latest_offset = 0;
-};
-
-struct ConfigResource {
-  enum class Type : std::uint8_t { kTopic, kBroker, kBrokerDefaults };
-  Type type = Type::kTopic;
-  std::string name = {};        // topic name, broker id, or empty for the defaults of all brokers
-  bool may_be_deleted = false;  // a topic that does not exist has no configs, instead of being an error
-  auto operator<=>(const ConfigResource&) const = default;
-};
-
-enum class ConfigSource : std::uint8_t {
-  kDynamicTopic,
-  kDynamicBroker,
-  kDynamicBrokerDefault,
-  kStaticBroker,
-  kDefault,
-  kUnknown
-};
-
-struct ConfigSynonym {
-  std::string name;
-  std::optional<std::string> value = {};
-  ConfigSource source = ConfigSource::kUnknown;
-};
-
-struct ConfigEntry {
-  std::string name;
-  std::optional<std::string> value = {};  // empty for sensitive ones
-  bool is_read_only = false;
-  bool is_sensitive = false;
-  ConfigSource source = ConfigSource::kDefault;
-  std::vector<ConfigSynonym> synonyms = {};  // the effective value first
-};
-
-struct ResourceConfigs {
-  ConfigResource resource;
-  std::vector<ConfigEntry> entries = {};
-};
-
-struct ConfigChange {
-  std::string name;
-  std::optional<std::string> value = {};  // none: delete, so that the next lower level applies
-};
-
-// Types and operations by Kafka's names: "TOPIC", "LITERAL", "READ", "ALLOW".
-struct AclEntry {
-  std::string resource_type;
-  std::string resource_name;
-  std::string pattern_type;
-  std::string principal;
-  std::string host;
-  std::string operation;
-  std::string permission;
-};
-
-// Selects entries; fields that are not set match everything.
-struct AclFilter {
-  std::string resource_type = "ANY";
-  std::optional<std::string> resource_name = {};
-  std::string pattern_type = "ANY";
-  std::optional<std::string> principal = {};
-  std::optional<std::string> host = {};
-  std::string operation = "ANY";
-  std::string permission = "ANY";
-};
-
-struct GroupMember {
-  std::string member_id;
-  std::optional<std::string> instance_id = {};
-  std::string client_id = {};
-  std::string client_host = {};
-  std::vector<TopicPartition> assignment = {};
-};
-
-struct GroupInfo {
-  std::string group_id;
-  std::string state;               // Kafka's name: "Stable", "PreparingRebalance", "Empty", ...
-  std::string type = "classic";    // "classic", "consumer", ...
-  std::string protocol_type = {};  // "consumer"; empty for a group that only commits offsets
-  std::string assignor = {};
-  std::int32_t coordinator = -1;  // broker id
-  std::vector<GroupMember> members = {};
 };
 
 struct GroupOffset {
@@ -172,18 +82,8 @@ struct GroupOffset {
   }
 };
 
-struct ShareGroupInfo {
-  std::string group_id;
-  std::string state;  // Kafka's name: "Stable", "Empty", ...
-  std::int32_t coordinator = -1;
-  std::vector<GroupMember> members = {};        // without instance ids
-  std::vector<TopicPartition> partitions = {};  // those for which the group has a state; sorted
-};
-
-struct ShareOffset {
-  TopicPartition partition;
-  std::optional<std::int64_t> start_offset = {};  // none: not read yet
-  std::optional<std::int64_t> lag = {};           // records still to be delivered, if known
+struct ShareGroup : Group {
+  std::vector<ShareOffset> offsets = {};
 };
 
 // Partitions by subtopology, both ascending.
@@ -288,7 +188,6 @@ struct RecordQuery {
   // With a search, the offsets of the page's partitions are the range that is searched, and the position in
   // it.
   std::optional<RecordSearch> search = {};
-  bool is_poll = false;       // repeated by a live tail; may wait behind other polls
   bool with_aborted = false;  // also the records of aborted transactions
   // The logs end before these offsets, in the order of the partitions read. Missing ones: at their ends.
   std::vector<std::int64_t> end_offsets = {};
@@ -296,7 +195,7 @@ struct RecordQuery {
   bool decodes_key = false;
   bool decodes_value = false;
   std::function<bool(std::string_view)> sees_topic = {};  // for the subjects of schemas; empty: all
-  std::function<void(Record&)> decode = {};               // set by the backend
+  std::function<void(Record&)> decode = {};               // set by read_decoded()
 };
 
 struct PartitionOffsets {

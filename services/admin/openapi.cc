@@ -6,7 +6,6 @@
 #include "common/assert.h"
 #include "common/letter_case.h"
 #include "common/text.h"
-#include "services/admin/gate.h"
 #include "services/admin/json.h"
 
 namespace barnabas::admin {
@@ -145,7 +144,7 @@ Json operation_json(const Route& route) {
   }
   responses["default"] = error_json("The request was rejected or failed.");
   operation["responses"] = std::move(responses);
-  if (!is_open_to_all(route.path))
+  if (route.audience == Audience::kReaders || route.audience == Audience::kTokenHolders)
     operation["security"] =
         Json::array({Json::object(), Json{{"token", Json::array()}}, Json{{"user", Json::array()}}});
   return operation;
@@ -185,6 +184,7 @@ void add_openapi_route(Router& router, std::string_view description) {
        .summary = "This document.",
        .handler = [document](RequestPtr,
                              Responder responder) { responder.send({.status = 200, .body = *document}); },
+       .audience = Audience::kEverybody,
        .ignores_unknown_query = true});
   *document = make_openapi(router, description);
 }

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "common/function_ref.h"
-#include "services/admin/router.h"
+#include "services/http.h"
 
 namespace barnabas::admin {
 

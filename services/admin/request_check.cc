@@ -94,30 +94,6 @@ class FieldCheck {
   std::string reason_, path_, hint_;
 };
 
-std::string check_parameter(const Route& route, const Request& request, const std::string& name,
-                            const std::string& value) {
-  const auto declared = std::ranges::find(route.query, name, &QueryParameter::name);
-  if (declared == route.query.end()) {
-    if (route.ignores_unknown_query) return "";
-    std::vector<std::string_view> known;
-    for (const QueryParameter& parameter : route.query) known.push_back(parameter.name);
-    return concat("Unrecognized query parameter: ", shown(name), ". ",
-                  known.empty() ? "This path takes none." : name_hint(name, known, "parameters"));
-  }
-  if (!declared->repeated && request.query_values(name).size() > 1)
-    return concat("The query parameter '", name, "' is given more than once.");
-  if (declared->type == "boolean" && !parse_flag(value)) return concat("'", name, "' must be true or false.");
-  return "";
-}
-
-std::string check_query(const Route& route, const Request& request) {
-  for (const auto& [name, value] : request.query) {
-    std::string error = check_parameter(route, request, name, value);
-    if (!error.empty()) return error;
-  }
-  return "";
-}
-
 Result<std::string, std::string> decoded(std::string&& body) {
   if (body.starts_with("\x1f\x8b"))
     return unexpected(std::string("The body is compressed with gzip; send it uncompressed."));
@@ -127,12 +103,12 @@ Result<std::string, std::string> decoded(std::string&& body) {
 }
 
 // Returns the parsed values, or the reason why parsing failed.
-Result<JsonBody, std::string> read_body(const Route& route, std::string&& sent) {
+Result<JsonBody, std::string> read_body(std::string&& sent, bool is_stream) {
   JsonBody body;
   const auto text = decoded(std::move(sent));
   if (!text) return unexpected(text.error());
   if (trim(*text).empty()) return body;
-  if (route.body_is_stream) {
+  if (is_stream) {
     auto values = parse_json_stream(*text);
     if (!values) return unexpected(std::move(values.error()));
     body.values = std::move(*values);
@@ -147,25 +123,21 @@ Result<JsonBody, std::string> read_body(const Route& route, std::string&& sent) 
 
 }  // namespace
 
-std::optional<Response> check_request(const Route& route, Request& request) {
-  if (const std::string error = check_query(route, request); !error.empty())
-    return error_response(400, error);
-  if (route.request_schema.empty()) return std::nullopt;
-  const SchemaRow* schema = find_schema(route.request_schema);
+Result<JsonBody, Response> checked_body(std::string sent, std::string_view schema_name, bool is_stream) {
+  const SchemaRow* schema = find_schema(schema_name);
   ASSERT(schema != nullptr);
-  auto body = read_body(route, std::exchange(request.body, {}));
-  if (!body) return error_response(400, body.error());
+  auto body = read_body(std::move(sent), is_stream);
+  if (!body) return unexpected(error_response(400, body.error()));
   if (body->values.empty())
-    return error_response(422, "Payload error. Request body is empty. Data is required.");
+    return unexpected(error_response(422, "Payload error. Request body is empty. Data is required."));
   for (std::size_t at = 0; at < body->values.size(); ++at) {
     FieldCheck check;
     if (check.passes(*schema, body->values[at])) continue;
     const std::string which =
         body->values.size() > 1 ? concat(" This is value ", at + 1, " of the body.") : "";
-    return error_response(400, check.message() + which);
+    return unexpected(error_response(400, check.message() + which));
   }
-  request.json = std::make_shared<const JsonBody>(std::move(*body));
-  return std::nullopt;
+  return std::move(*body);
 }
 
 }  // namespace barnabas::admin

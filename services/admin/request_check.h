@@ -1,15 +1,14 @@
-// Checks requests against the declaration of their route, so that handlers need not look for unknown fields.
+// Checks the body of a request against its schema. Include only in .cc files.
 #pragma once
 
-#include <optional>
+#include <string>
 
-#include "services/admin/router.h"
+#include "services/admin/json.h"
 
 namespace barnabas::admin {
 
-// Rejects query parameters that the route does not list, bodies that are not valid JSON, and body fields, at
-// any depth, that the schema does not list. Otherwise stores the parsed body in `request.json`. The handler
+// Rejects a body that is not valid JSON, and fields, at any depth, that the schema does not list. The route
 // checks types and ranges of known fields.
-std::optional<Response> check_request(const Route& route, Request& request);
+Result<JsonBody, Response> checked_body(std::string sent, std::string_view schema_name, bool is_stream);
 
 }  // namespace barnabas::admin

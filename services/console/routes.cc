@@ -45,6 +45,13 @@ Response redirect() {
           .headers = {{"Location", "console/"}, {"Vary", "Accept"}}};
 }
 
+std::string url_of(std::string_view listener) {
+  std::string url = concat(listener, "/console/");
+  for (const std::string_view any : {"//0.0.0.0:", "//[::]:", "//:"})
+    if (const auto at = url.find(any); at != std::string::npos) url.replace(at, any.size(), "//localhost:");
+  return url;
+}
+
 void add_routes(Router& router) {
   const auto add = [&router](std::string_view path, std::string_view id, std::string_view summary,
                              Handler handler, std::string_view type, int status = 200) {
@@ -53,9 +60,10 @@ void add_routes(Router& router) {
                 .operation_id = id,
                 .summary = summary,
                 .handler = std::move(handler),
+                .audience = Audience::kEverybody,
+                .ignores_unknown_query = true,
                 .success_status = status,
-                .content_type = type,
-                .ignores_unknown_query = true});
+                .content_type = type});
   };
   add(
       "/console", "findConsole", "Leads to the console.",

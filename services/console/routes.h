@@ -1,7 +1,7 @@
 // Serves the files of the console.
 #pragma once
 
-#include "services/admin/router.h"
+#include "services/http.h"
 
 namespace barnabas::admin::console {
 
@@ -12,5 +12,7 @@ void add_routes(Router& router);
 bool wants_page(const Request& request);
 // For a request to "/" or "/console". The location is relative, so that a reverse proxy may add a prefix.
 Response redirect();
+// The address of the console for that of a listener; a wildcard address becomes localhost.
+std::string url_of(std::string_view listener);
 
 }  // namespace barnabas::admin::console

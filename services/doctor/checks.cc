@@ -1,29 +1,19 @@
 // The doctor's route: each check collects the facts for its rules.
 #include <algorithm>
 
-#include "client/versions.h"
 #include "common/clock.h"
 #include "common/text.h"
-#include "protocol/messages/api_versions_request.h"
-#include "protocol/messages/api_versions_response.h"
-#include "protocol/messages/describe_configs_request.h"
-#include "protocol/messages/describe_configs_response.h"
-#include "protocol/messages/metadata_request.h"
 #include "services/admin/cluster/records.h"
 #include "services/admin/cluster/survey/disks.h"
 #include "services/admin/cluster/survey/watch.h"
-#include "services/admin/operations/operation.h"
 #include "services/admin/operations/selection.h"
 #include "services/admin/operations/summaries.h"
 #include "services/admin/operations/transactions.h"
+#include "services/admin/row.h"
 #include "services/doctor/rules.h"
 
 namespace barnabas::admin::doctor {
 namespace {
-
-using operations::Job;
-using operations::Operation;
-using operations::ResourceType;
 
 constexpr std::int64_t kPatienceSeconds = 120, kPatienceSecondsMax = 3600;
 constexpr std::size_t kFindingsPerCheck = 20;
@@ -35,7 +25,7 @@ struct Examination {
   std::int64_t now_ms = 0, patience_ms = 0;
   cluster::Trends trends;
   std::vector<ClientEvent> events;  // of this node
-  std::vector<TopicInfo> topics;    // those that the user may describe
+  std::vector<Topic> topics;        // those that the user may describe
 };
 
 void add(Findings& findings, std::optional<Finding> finding) {
@@ -44,47 +34,39 @@ void add(Findings& findings, std::optional<Finding> finding) {
 
 Findings check_addresses(Job& job, const Examination& known) {
   Findings findings;
-  if (job.access.node != nullptr)
-    findings = missed_addresses(known.events, job.access.node->id(), known.now_ms);
-  const auto brokers = job.take(cluster::ask_for_brokers(job.requester).get()).brokers;
-  std::map<std::int32_t, protocol::ApiVersionsRequest> requests;
-  for (const auto& broker : brokers) requests.emplace(broker.node_id, client::versions_request());
-  const auto responses = job.ask_each<protocol::ApiVersionsResponse>(std::move(requests));
-  for (const auto& broker : brokers) {
-    const auto& response = responses.at(broker.node_id);
+  if (job.service.node != nullptr)
+    findings = missed_addresses(known.events, job.service.node->id(), known.now_ms);
+  std::map<std::int32_t, client::Address> brokers;
+  for (const client::Node& broker : job.ask(client::find_brokers()).nodes)
+    brokers[broker.id] = broker.address;
+  const auto describe = [](const auto& own) { return client::describe_versions(client::node(own.first)); };
+  for (const auto& [broker, response] : job.ask_each(brokers, describe)) {
     if (response) continue;
     findings.push_back(
         {.check = "unreached-address",
          .is_error = true,
-         .summary = concat("Broker ", broker.node_id, " does not respond at its advertised address."),
-         .evidence = concat("The cluster sends clients to ", broker.host, ":", broker.port,
-                            ". The doctor's request there failed: ", response.error().message),
+         .summary = concat("Broker ", broker, " does not respond at its advertised address."),
+         .evidence = concat("The cluster sends clients to ", brokers[broker].host, ":", brokers[broker].port,
+                            ". The doctor's request there failed: ", ClusterError(response.error()).message),
          .cure = "Check that the broker runs. If it does, put an address into its advertised.listeners that "
                  "clients can reach.",
-         .broker_id = broker.node_id});
+         .broker_id = broker});
   }
   return findings;
 }
 
 Findings check_replicas(Job& job, const Examination& known) {
-  constexpr std::int8_t kTopicType = 2;
-  protocol::DescribeConfigsRequest request;
-  for (const TopicInfo& topic : known.topics) {
-    auto& wanted = request.resources.emplace_back();
-    wanted.resource_type = kTopicType;
-    wanted.resource_name = topic.name;
-    wanted.configuration_keys = std::vector<std::string>{"min.insync.replicas"};
-  }
+  std::vector<ConfigResource> topics;
+  for (const Topic& topic : known.topics) topics.push_back({ConfigType::kTopic, topic.name});
   std::map<std::string, std::int32_t> least;
-  for (const auto& result :
-       job.ask<protocol::DescribeConfigsResponse>(Job::kAny, std::move(request)).results) {
-    if (result.error_code != protocol::wire(protocol::ErrorCode::kUnknownTopicOrPartition))
-      job.check(result.error_code, result.error_message);
-    for (const auto& config : result.configs)
-      least[result.resource_name] = parse_number<std::int32_t>(config.value.value_or("")).value_or(1);
+  for (auto& [topic, entries] :
+       job.ask(client::describe_configs(topics, {.keys = std::vector<std::string>{"min.insync.replicas"}}))) {
+    if (!entries && entries.error().code == ErrorCode::kUnknownTopicOrPartition) continue;
+    for (const ConfigEntry& entry : job.take(std::move(entries)))
+      least[topic.name] = parse_number<std::int32_t>(entry.value.value_or("")).value_or(1);
   }
   Findings findings;
-  for (const TopicInfo& topic : known.topics)
+  for (const Topic& topic : known.topics)
     if (least.contains(topic.name)) add(findings, missing_replicas(topic, least.at(topic.name)));
   return findings;
 }
@@ -93,33 +75,29 @@ Findings check_replicas(Job& job, const Examination& known) {
 Findings check_damage(Job& job, const Examination& known) {
   Findings findings;
   std::set<std::pair<TopicPartition, std::int32_t>> reported;  // with the broker
-  if (const cluster::Node* node = job.access.node)
+  if (const Node* node = job.service.node.get())
     for (const cluster::DamagedReplica& replica : node->damaged_replicas()) {
       auto finding = damaged_replica(replica, node->id());
       if (!finding) continue;
       findings.push_back(std::move(*finding));
       reported.emplace(replica.partition, node->id());
     }
-  protocol::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  request.topics.emplace();
-  for (const TopicInfo& topic : known.topics)
-    if (std::ranges::any_of(topic.partitions, [](const PartitionInfo& partition) {
-          return partition.leader < 0 || partition.in_sync_replicas.size() < partition.replicas.size();
+  std::vector<std::string> suspects;
+  for (const Topic& topic : known.topics)
+    if (std::ranges::any_of(topic.partitions, [](const Partition& partition) {
+          return partition.leader < 0 || partition.isr.size() < partition.replicas.size();
         }))
-      request.topics->emplace_back().name = topic.name;
-  if (request.topics->empty()) return findings;
+      suspects.push_back(topic.name);
+  if (suspects.empty()) return findings;
   // One response has both lists, so a broker that starts or stops meanwhile causes no finding.
-  const auto metadata = job.ask<protocol::MetadataResponse>(Job::kAny, std::move(request));
-  std::set<std::int32_t> running;
-  for (const auto& broker : metadata.brokers) running.insert(broker.node_id);
-  for (const auto& topic : metadata.topics) {
-    const std::string name = topic.name.value_or("");
+  const auto [running, topics] = job.ask(client::find_brokers_and_topics(suspects));
+  for (const Topic& topic : topics) {
+    const std::string& name = topic.name;
     std::map<std::int32_t, std::vector<std::int32_t>> offline;  // partitions by broker
     for (const auto& partition : topic.partitions)
       for (const std::int32_t broker : partition.offline_replicas)
-        if (running.contains(broker) && !reported.contains({{name, partition.partition_index}, broker}))
-          offline[broker].push_back(partition.partition_index);
+        if (running.find(broker) != nullptr && !reported.contains({{name, partition.index}, broker}))
+          offline[broker].push_back(partition.index);
     for (const auto& [broker, partitions] : offline)
       findings.push_back(offline_replicas(name, partitions, broker));
   }
@@ -151,14 +129,10 @@ Findings check_groups(Job& job, const Examination& known) {
 }
 
 // The coordinator's transaction that includes the partition; null if there is none.
-const operations::Transaction* transaction_in(const std::vector<operations::Transaction>& all,
-                                              const TopicPartition& partition, std::int64_t producer_id) {
-  for (const operations::Transaction& one : all) {
-    if (one.state.producer_id != producer_id) continue;
-    for (const auto& topic : one.state.topics)
-      if (topic.topic == partition.topic && std::ranges::count(topic.partitions, partition.partition) > 0)
-        return &one;
-  }
+const client::Transaction* transaction_in(const std::vector<client::Transaction>& all,
+                                          const TopicPartition& partition, std::int64_t producer_id) {
+  for (const client::Transaction& one : all)
+    if (one.state.producer_id == producer_id && one.partitions().contains(partition)) return &one;
   return nullptr;
 }
 
@@ -172,9 +146,7 @@ Findings check_transactions(Job& job, const Examination& known) {
   if (held.empty()) return {};
   // A transaction counts if the partition has it both before and after the coordinators are asked.
   const operations::ActiveProducers before = operations::active_producers(job, held);
-  protocol::ListTransactionsRequest filter;
-  filter.state_filters = {"Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence"};
-  const auto transactions = operations::all_transactions(job, filter);
+  const auto transactions = operations::all_transactions(job, operations::open_transactions());
   std::map<std::pair<std::int64_t, bool>, OpenTransaction> open;  // by producer, and whether it hangs
   for (const auto& [key, producer] : operations::active_producers(job, held)) {
     const auto& [partition, producer_id] = key;
@@ -203,7 +175,7 @@ Findings check_transactions(Job& job, const Examination& known) {
 std::vector<std::optional<Buffer>> last_keys(const Job& job, const std::string& topic,
                                              std::int32_t partition) {
   constexpr std::int32_t kRecords = 100;
-  Job look(job.request, job.access);
+  Job look(job, job.requester);
   look.require(Operation::kRead, ResourceType::kTopic, topic);
   const RecordQuery query{.topic = topic,
                           .partition = partition,
@@ -218,7 +190,7 @@ std::vector<std::optional<Buffer>> last_keys(const Job& job, const std::string& 
 
 Findings check_partitions(Job& job, const Examination& known) {
   Findings findings;
-  for (const TopicInfo& topic : known.topics) {
+  for (const Topic& topic : known.topics) {
     const auto skew = known.trends.skews.find(topic.name);
     if (skew == known.trends.skews.end() || skew->second.samples < cluster::Skew::kLasting) continue;
     const bool is_shown = findings.size() < kFindingsPerCheck;
@@ -273,11 +245,9 @@ Examination begin_examination(Job& job) {
     job.refuse(concat("'patience_seconds' must be an integer from 1 to ", kPatienceSecondsMax, "."));
     return {};
   }
-  Examination known{SystemClock().wall_ms(), seconds * 1000, job.access.watch->trends(), {}, {}};
-  if (job.access.node != nullptr) known.events = job.access.node->client_events();
-  known.topics = job.call(cluster::describe_topics, std::nullopt, cluster::Reassignments::kOmitted);
-  std::erase_if(known.topics,
-                [&](const TopicInfo& topic) { return !job.sees(ResourceType::kTopic, topic.name); });
+  Examination known{SystemClock().wall_ms(), seconds * 1000, job.service.watch->trends(), {}, {}};
+  if (job.service.node != nullptr) known.events = job.service.node->client_events();
+  known.topics = operations::visible_topics(job, cluster::Reassignments::kOmitted);
   return known;
 }
 
@@ -288,8 +258,8 @@ Json examine(Job& job) {
   Json unchecked = Json::array();
   std::size_t omitted = 0;
   for (const auto& [subject, check] : kChecks) {
-    cluster::Requester brief = job.requester.within(kCheckTimeout);
-    Job own(job.request, {brief, job.access.node, job.access.address_of, job.access.watch});
+    Requester brief = job.requester.within(kCheckTimeout);
+    Job own(job, brief);
     Findings findings = check(own, known);
     if (own.failed()) unchecked.push_back({{"subject", subject}, {"reason", own.error().message}});
     std::erase_if(findings, [&](const Finding& finding) { return !may_see(job, finding); });
@@ -302,7 +272,7 @@ Json examine(Job& job) {
   std::ranges::stable_partition(all, &Finding::is_error);
   Json list = Json::array();
   for (const Finding& finding : all) list.push_back(finding_json(finding));
-  return {{"node_id", job.access.node != nullptr ? Json(job.access.node->id()) : Json()},
+  return {{"node_id", job.service.node != nullptr ? Json(job.service.node->id()) : Json()},
           {"observed_seconds", (known.trends.last_ms - known.trends.first_ms) / 1000},
           {"omitted_count", omitted},
           {"unchecked", std::move(unchecked)},
@@ -312,7 +282,7 @@ Json examine(Job& job) {
 }  // namespace
 }  // namespace barnabas::admin::doctor
 
-namespace barnabas::admin::operations {
+namespace barnabas::admin {
 
 Rows doctor_rows() {
   return {{"GET",
@@ -328,4 +298,4 @@ Rows doctor_rows() {
              "quarter of it."}}}};
 }
 
-}  // namespace barnabas::admin::operations
+}  // namespace barnabas::admin

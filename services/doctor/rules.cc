@@ -92,7 +92,7 @@ Findings missed_addresses(std::span<const ClientEvent> events, std::int32_t brok
 }
 
 // A start, a stop and a rolling restart are no findings: no member returns more than once in them.
-std::optional<Finding> rebalancing(const GroupInfo& group, std::span<const ClientEvent> causes,
+std::optional<Finding> rebalancing(const Group& group, std::span<const ClientEvent> causes,
                                    std::int64_t now_ms) {
   constexpr std::int64_t kWindowMs = 15 * kMinuteMs;
   std::map<std::string_view, HostActivity> hosts;
@@ -179,7 +179,7 @@ Findings stuck_members(const cluster::GroupState& group, const cluster::Trends& 
   return findings;
 }
 
-Finding hot_partition(const TopicInfo& topic, const cluster::Skew& skew, std::int64_t last_ms,
+Finding hot_partition(const Topic& topic, const cluster::Skew& skew, std::int64_t last_ms,
                       std::span<const std::optional<Buffer>> keys) {
   constexpr std::size_t kKeyBytesShown = 100;
   Finding finding{
@@ -227,16 +227,16 @@ bool looks_like_typo(std::string_view name, std::string_view other) {
   return !is_variant && digits_of(word).size() < 2;
 }
 
-Findings misspelled_topics(std::span<const ClientEvent> events, std::span<const TopicInfo> topics) {
+Findings misspelled_topics(std::span<const ClientEvent> events, std::span<const Topic> topics) {
   constexpr std::size_t kComparedMax = 100;
   std::set<std::string_view> newer;
   Findings findings;
   for (auto event = events.rbegin(); event != events.rend() && newer.size() < kComparedMax; ++event) {
     if (event->kind != Kind::kCreatedTopic ||
-        !std::ranges::binary_search(topics, event->subject, {}, &TopicInfo::name) ||
+        !std::ranges::binary_search(topics, event->subject, {}, &Topic::name) ||
         !newer.insert(event->subject).second)
       continue;
-    const auto meant = std::ranges::find_if(topics, [&](const TopicInfo& topic) {
+    const auto meant = std::ranges::find_if(topics, [&](const Topic& topic) {
       return looks_like_typo(event->subject, topic.name) && !newer.contains(topic.name);
     });
     if (meant == topics.end()) continue;
@@ -254,10 +254,10 @@ Findings misspelled_topics(std::span<const ClientEvent> events, std::span<const 
 }
 
 // As in Apache Kafka, min.insync.replicas counts only up to the number of replicas.
-std::optional<Finding> missing_replicas(const TopicInfo& topic, std::int32_t min_in_sync) {
-  std::vector<const PartitionInfo*> offline, refusing, too_few, behind;
-  for (const PartitionInfo& partition : topic.partitions) {
-    const auto replicas = std::ssize(partition.replicas), in_sync = std::ssize(partition.in_sync_replicas);
+std::optional<Finding> missing_replicas(const Topic& topic, std::int32_t min_in_sync) {
+  std::vector<const Partition*> offline, refusing, too_few, behind;
+  for (const Partition& partition : topic.partitions) {
+    const auto replicas = std::ssize(partition.replicas), in_sync = std::ssize(partition.isr);
     if (partition.leader < 0) offline.push_back(&partition);
     if (in_sync < std::min<std::int64_t>(min_in_sync, replicas)) refusing.push_back(&partition);
     // A small cluster gives its internal topics fewer replicas on purpose.
@@ -266,21 +266,21 @@ std::optional<Finding> missing_replicas(const TopicInfo& topic, std::int32_t min
   }
   const auto finding = [&](const auto& partitions, bool is_error, std::string_view summary,
                            std::string cure) {
-    const PartitionInfo& first = *partitions.front();
+    const Partition& first = *partitions.front();
     std::string lacking;
     for (const std::int32_t broker : first.replicas)
-      if (std::ranges::find(first.in_sync_replicas, broker) == first.in_sync_replicas.end())
+      if (std::ranges::find(first.isr, broker) == first.isr.end())
         lacking += concat(lacking.empty() ? " Not in sync: broker " : ", ", broker);
-    return Finding{.check = "missing-replicas",
-                   .is_error = is_error,
-                   .summary = concat("Topic ", topic.name, " ", summary),
-                   .evidence = concat(
-                       "Partition ", first.partition, " has ", counted(std::ssize(first.replicas), "replica"),
-                       ", ", first.in_sync_replicas.size(), " in sync, and min.insync.replicas is ",
-                       min_in_sync, ".", lacking, lacking.empty() ? "" : ".", " This affects ",
-                       partitions.size(), " of ", counted(std::ssize(topic.partitions), "partition"), "."),
-                   .cure = std::move(cure),
-                   .topic = topic.name};
+    return Finding{
+        .check = "missing-replicas",
+        .is_error = is_error,
+        .summary = concat("Topic ", topic.name, " ", summary),
+        .evidence = concat("Partition ", first.index, " has ", counted(std::ssize(first.replicas), "replica"),
+                           ", ", first.isr.size(), " in sync, and min.insync.replicas is ", min_in_sync, ".",
+                           lacking, lacking.empty() ? "" : ".", " This affects ", partitions.size(), " of ",
+                           counted(std::ssize(topic.partitions), "partition"), "."),
+        .cure = std::move(cure),
+        .topic = topic.name};
   };
   const std::string restart =
       "Start the brokers of the missing replicas. If they run, check their logs and their disks.";

@@ -18,7 +18,7 @@ namespace barnabas::admin::doctor {
 Findings missed_addresses(std::span<const ClientEvent> events, std::int32_t broker_id, std::int64_t now_ms);
 
 // `causes`: those of this group, the oldest first.
-std::optional<Finding> rebalancing(const GroupInfo& group, std::span<const ClientEvent> causes,
+std::optional<Finding> rebalancing(const Group& group, std::span<const ClientEvent> causes,
                                    std::int64_t now_ms);
 
 // One finding for each member. `group` is newer than `trends`.
@@ -26,17 +26,17 @@ Findings stuck_members(const cluster::GroupState& group, const cluster::Trends& 
                        std::int64_t patience_ms);
 
 // `keys`: those of the partition's last records, or none if they cannot be read.
-Finding hot_partition(const TopicInfo& topic, const cluster::Skew& skew, std::int64_t last_ms,
+Finding hot_partition(const Topic& topic, const cluster::Skew& skew, std::int64_t last_ms,
                       std::span<const std::optional<Buffer>> keys);
 
 // Whether two names differ by a slip, as opposed to by a number or by a short tag such as "eu".
 bool looks_like_typo(std::string_view name, std::string_view other);
 // The topics of `events` that still exist, with a topic of a similar name that was not created by a later
 // event. `topics` are sorted.
-Findings misspelled_topics(std::span<const ClientEvent> events, std::span<const TopicInfo> topics);
+Findings misspelled_topics(std::span<const ClientEvent> events, std::span<const Topic> topics);
 
 // The worst problem of the topic's replicas.
-std::optional<Finding> missing_replicas(const TopicInfo& topic, std::int32_t min_in_sync);
+std::optional<Finding> missing_replicas(const Topic& topic, std::int32_t min_in_sync);
 
 // None for a replica that is repaired.
 std::optional<Finding> damaged_replica(const cluster::DamagedReplica& replica, std::int32_t broker_id);

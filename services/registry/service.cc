@@ -12,7 +12,7 @@ constexpr std::chrono::seconds kTimeForChange(10);
 constexpr std::chrono::seconds kTimeForCatchingUp(3);  // then a route gets what this instance has, if it may
 
 // Whether a state that lacks the latest changes may answer, if it has the schema.
-bool may_be_late(const Route& route, const admin::Request& request) {
+bool may_be_late(const Route& route, const http::Request& request) {
   if (route.kind != Route::Kind::kByVersion) return route.kind == Route::Kind::kById;
   return !request.parameters.contains("version") || parse_number<std::uint32_t>(request.parameter("version"));
 }
@@ -33,11 +33,11 @@ std::string media_type_for(const std::string& accept) {
   return best;
 }
 
-admin::Response response_for(const admin::Request& request, Outcome<Reply> reply) {
-  admin::Response response =
-      reply ? admin::Response{.status = reply->body.empty() ? 204 : 200, .body = std::move(reply->body)}
-            : admin::error_response(reply.error().status(), static_cast<int>(reply.error().code),
-                                    reply.error().message);
+http::Response response_for(const http::Request& request, Outcome<Reply> reply) {
+  http::Response response =
+      reply ? http::Response{.status = reply->body.empty() ? 204 : 200, .body = std::move(reply->body)}
+            : http::error_response(reply.error().status(), static_cast<int>(reply.error().code),
+                                   reply.error().message);
   response.content_type = media_type_for(request.accept);
   return response;
 }
@@ -46,13 +46,13 @@ admin::Response response_for(const admin::Request& request, Outcome<Reply> reply
 
 Service::Service(client::Sender& sender, Options options)
     : options_(std::move(options)), store_(std::make_unique<Store>(sender, options_)) {
-  const auto add = [this](std::string_view method, std::string_view path, admin::Handler handler) {
+  const auto add = [this](std::string_view method, std::string_view path, http::Handler handler) {
+    const bool is_open = path == "/" || path == "/livez" || path == "/readyz";
     router_.add({.method = method,
                  .path = path,
-                 .operation_id = {},
-                 .summary = {},
                  .handler = std::move(handler),
-                 .checks_itself = true});
+                 .audience = is_open ? http::Audience::kEverybody : http::Audience::kReaders,
+                 .ignores_unknown_query = true});
   };
   for (const Route& route : all_routes()) {
     const auto handler = std::bind_front(&Service::serve, this, std::cref(route));
@@ -60,8 +60,8 @@ Service::Service(client::Sender& sender, Options options)
     add(route.method, paths_.emplace_back(concat("/contexts/{context}", route.path)), handler);
   }
   add("GET", "/livez",
-      [](admin::RequestPtr, admin::Responder responder) { responder.send({.body = R"({"alive":true})"}); });
-  add("GET", "/readyz", [this](admin::RequestPtr, admin::Responder responder) {
+      [](http::RequestPtr, http::Responder responder) { responder.send({.body = R"({"alive":true})"}); });
+  add("GET", "/readyz", [this](http::RequestPtr, http::Responder responder) {
     const std::string why = store_->trouble();
     const bool is_ready = why.empty() && store_->is_loaded();
     responder.send(
@@ -84,7 +84,7 @@ bool Service::wait_until_ready(std::chrono::milliseconds time) {
          store_->is_loaded();
 }
 
-void Service::serve(const Route& route, admin::RequestPtr request, admin::Responder responder) {
+void Service::serve(const Route& route, http::RequestPtr request, http::Responder responder) {
   const auto decide = [this, &route, request](const State& state, std::string_view cluster_id) {
     return answer(route, *request, state, options_, cluster_id);
   };
@@ -117,19 +117,7 @@ void Service::serve(const Route& route, admin::RequestPtr request, admin::Respon
 client::RegistryTransport Service::transport() const {
   return [this](const std::string& method, const std::string& target,
                 const std::string& body) -> Result<http::Response, std::string> {
-    const std::size_t question = std::min(target.find('?'), target.size());
-    auto match = router_.match(method, target.substr(0, question));
-    auto query = admin::parse_query(target.substr(std::min(question + 1, target.size())));
-    if (match.route == nullptr || match.broken_path || !query) return http::Response{404, {}};
-    std::promise<http::Response> promise;
-    auto response = promise.get_future();
-    match.route->handler(
-        std::make_shared<admin::Request>(admin::Request{
-            method, target.substr(0, question), std::move(match.parameters), std::move(*query), body}),
-        admin::Responder([promise = std::move(promise)](admin::Response answer) mutable {
-          promise.set_value({answer.status, std::move(answer.body)});
-        }));
-    return response.get();
+    return router_.ask({.method = method, .path = target, .body = body});
   };
 }
 

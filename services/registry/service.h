@@ -1,4 +1,4 @@
-// A schema registry on a Kafka cluster: its store, and its routes for admin::Server.
+// A schema registry on a Kafka cluster: its store, and its routes for http::Server.
 #pragma once
 
 #include <chrono>
@@ -7,7 +7,7 @@
 #include "client/registry/registry_client.h"
 #include "client/sender.h"
 #include "network/blocking_pool.h"
-#include "services/admin/router.h"
+#include "network/http/router.h"
 #include "services/registry/options.h"
 
 namespace barnabas::registry {
@@ -24,7 +24,7 @@ class Service {
   Service(const Service&) = delete;
 
   // For a server with ServerOptions::foreign_api. Also has /livez and /readyz.
-  const admin::Router& router() const { return router_; }
+  const http::Router& router() const { return router_; }
   // For a RegistryClient in this process, with all rights. Its calls fail after stop().
   client::RegistryTransport transport() const;
   // False if the schemas have not been read within the time.
@@ -33,7 +33,7 @@ class Service {
   void stop();
 
  private:
-  void serve(const Route& route, admin::RequestPtr request, admin::Responder responder);
+  void serve(const Route& route, http::RequestPtr request, http::Responder responder);
 
   const Options options_;
   const std::unique_ptr<Store> store_;
@@ -41,7 +41,7 @@ class Service {
   network::BlockingPool queries_{4, "registry"};
   network::BlockingPool waiting_{8, "registry-wait"};
   std::deque<std::string> paths_;  // of the routes with a context
-  admin::Router router_;
+  http::Router router_;
 };
 
 }  // namespace barnabas::registry

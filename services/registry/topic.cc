@@ -1,66 +1,45 @@
 #include "services/registry/topic.h"
 
 #include <algorithm>
-#include <future>
 
+#include "client/admin/configs.h"
+#include "client/admin/offsets.h"
 #include "client/admin/topics.h"
 #include "client/producer/append.h"
 #include "common/logging.h"
-#include "protocol/messages/create_topics_request.h"
-#include "protocol/messages/create_topics_response.h"
-#include "protocol/messages/describe_configs_request.h"
-#include "protocol/messages/describe_configs_response.h"
 
 namespace barnabas::registry {
 namespace {
 
 using client::Error;
 using client::refusal;
-using client::Target;
 using protocol::ErrorCode;
 
 const Logger topic_logger("registry.Topic");
 
 constexpr std::chrono::seconds kWaitForBrokers(20);
 
-// Calls `begin` with a callback and waits for it. A node's own client has no timeouts.
+// Calls `begin` with an admin client and a callback, and waits for it.
 template <class T, class Begin>
-Result<T, Error> awaited(Begin begin) {
-  std::promise<Result<T, Error>> promise;
-  auto outcome = promise.get_future();
-  begin(client::Callback<T>(
-      [promise = std::move(promise)](Result<T, Error> got) mutable { promise.set_value(std::move(got)); }));
-  if (outcome.wait_for(Topic::kAttemptTime + std::chrono::milliseconds(100)) != std::future_status::ready)
-    return unexpected(Error{Error::Kind::kTimedOut, "no response from the cluster"});
-  return outcome.get();
+Result<T, Error> awaited(const client::Requester& requester, Begin begin) {
+  return requester.begin<T>([&](client::Callback<T> done) { begin(requester.admin(), std::move(done)); })
+      .get();
 }
 
 // The same for a request about one partition.
 template <class T, class Begin>
-Result<T, Error> only_answer(Begin begin) {
-  auto answers = awaited<client::Answers<T>>(begin);
+Result<T, Error> only_answer(const client::Requester& requester, Begin begin) {
+  auto answers = awaited<client::Answers<T>>(requester, begin);
   if (!answers) return unexpected(std::move(answers.error()));
   return std::move(answers->front());
 }
 
-unexpected<Error> incomplete(std::string_view api) {
-  return unexpected(Error{Error::Kind::kMalformedResponse, concat(api, " lacks the topic")});
-}
-
 }  // namespace
 
-template <class Response, class Request>
-Result<Response, Error> Topic::ask(Target target, Request request, std::int16_t max_version) const {
-  return awaited<Response>([&](client::Callback<Response> done) {
-    sender_.send(target, client::make_call<Response>(std::move(request),
-                                                     {.timeout = kAttemptTime, .max_version = max_version},
-                                                     std::move(done)));
-  });
-}
-
 Result<Place, Error> Topic::find() const {
-  const auto found = awaited<client::FoundLeaders>(
-      [&](auto done) { client::find_leaders(admin(), {options_.topic}, false, std::move(done)); });
+  const auto found = awaited<client::FoundLeaders>(attempt(), [&](const client::Admin& admin, auto done) {
+    client::find_leaders(admin, {options_.topic}, false, std::move(done));
+  });
   if (!found) return unexpected(found.error());
   const client::TopicLeaders& topic = found->topics.at(options_.topic);
   if (topic.error == ErrorCode::kUnknownTopicOrPartition) {
@@ -84,38 +63,26 @@ Result<void, Error> Topic::create(std::size_t brokers) const {
   if (brokers == 0 || (may_wait && std::cmp_less(brokers, options_.awaited_brokers)))
     return refusal(ErrorCode::kBrokerNotAvailable,
                    concat("waiting for ", options_.awaited_brokers, " brokers"));
-  protocol::CreateTopicsRequest request;
-  request.timeout_ms = std::chrono::milliseconds(kAttemptTime).count();
-  auto& topic = request.topics.emplace_back();
-  topic.name = options_.topic;
-  topic.num_partitions = 1;
   const auto replicas =
-      static_cast<std::int16_t>(std::min<std::int64_t>(brokers, options_.replication_factor));
-  topic.replication_factor = replicas;
-  topic.configs.emplace_back().name = "cleanup.policy";
-  topic.configs.back().value = "compact";
-  const auto response = ask<protocol::CreateTopicsResponse>({Target::Kind::kController}, std::move(request));
-  if (!response) return unexpected(response.error());
-  if (response->topics.empty()) return incomplete("CreateTopics");
-  const auto& result = response->topics.front();
-  if (protocol::error_from_wire(result.error_code) == ErrorCode::kTopicAlreadyExists) return {};
-  if (result.error_code != 0) return refusal(result.error_code, result.error_message);
+      static_cast<std::int32_t>(std::min<std::int64_t>(brokers, options_.replication_factor));
+  const auto created = attempt().call(client::create_topic({.name = options_.topic,
+                                                            .partitions_count = 1,
+                                                            .replication_factor = replicas,
+                                                            .configs = {{"cleanup.policy", "compact"}}}));
+  if (!created && created.error().code == ErrorCode::kTopicAlreadyExists) return {};
+  if (!created) return unexpected(created.error());
   topic_logger.info("Created the topic ", options_.topic, " for schemas, with replication factor ", replicas);
   return {};
 }
 
 // Passes if the user may not see the policy.
 Result<void, Error> Topic::check_policy() const {
-  constexpr std::int8_t kTopicResource = 2;
-  protocol::DescribeConfigsRequest request;
-  auto& resource = request.resources.emplace_back();
-  resource.resource_type = kTopicResource;
-  resource.resource_name = options_.topic;
-  resource.configuration_keys = {"cleanup.policy"};
-  const auto response = ask<protocol::DescribeConfigsResponse>({}, std::move(request));
-  if (!response) return unexpected(response.error());
-  for (const auto& result : response->results) {
-    for (const auto& config : result.configs) {
+  const auto found = attempt().call(client::describe_configs(
+      {{client::ConfigType::kTopic, options_.topic}}, {.keys = std::vector<std::string>{"cleanup.policy"}}));
+  if (!found) return unexpected(found.error());
+  for (const auto& [resource, configs] : *found) {
+    if (!configs) continue;
+    for (const auto& config : *configs) {
       if (config.name == "cleanup.policy" && config.value.value_or("compact") != "compact")
         return refusal(ErrorCode::kInvalidConfig, concat("its cleanup.policy is ", *config.value,
                                                          ", which loses schemas; set it to compact"));
@@ -125,28 +92,29 @@ Result<void, Error> Topic::check_policy() const {
 }
 
 Result<Fetched, Error> Topic::fetch(const Place& place, std::int64_t offset) const {
-  const auto data = only_answer<client::FetchedPartition>([&](auto done) {
-    client::fetch_records(admin(), {{{options_.topic, 0}, place.leader, {offset}}}, {}, std::move(done));
-  });
+  const auto data =
+      only_answer<client::FetchedPartition>(attempt(), [&](const client::Admin& admin, auto done) {
+        client::fetch_records(admin, {{{options_.topic, 0}, place.leader, {offset}}}, {}, std::move(done));
+      });
   if (!data) return unexpected(data.error());
   return Fetched{data->records ? data->records->to_buffer() : Buffer(), data->high_watermark};
 }
 
 Result<client::Position, Error> Topic::position(const Place& place, std::int64_t time) const {
-  return only_answer<client::Position>([&](auto done) {
-    client::find_positions(admin(), {{{options_.topic, 0}, place.leader, {time}}}, false, std::move(done));
+  return only_answer<client::Position>(attempt(), [&](const client::Admin& admin, auto done) {
+    client::find_positions(admin, {{{options_.topic, 0}, place.leader, {time}}}, false, std::move(done));
   });
 }
 
 Result<client::Position, Error> Topic::validate(const Place& place, client::Position position) const {
   if (position.epoch < 0) return position;
-  return only_answer<client::Position>([&](auto done) {
-    client::validate_positions(admin(), {{{options_.topic, 0}, place.leader, position}}, std::move(done));
+  return only_answer<client::Position>(attempt(), [&](const client::Admin& admin, auto done) {
+    client::validate_positions(admin, {{{options_.topic, 0}, place.leader, position}}, std::move(done));
   });
 }
 
 Result<void, Error> Topic::append(const Place& place, const SharedBytes& batch) const {
-  const auto outcomes = awaited<client::Appended>([&](client::Callback<client::Appended> done) {
+  const auto outcomes = awaited<client::Appended>(attempt(), [&](const client::Admin&, auto done) {
     client::append(sender_, place.leader.id, {{{options_.topic, 0}, batch}}, {.timeout = kAttemptTime},
                    std::move(done));
   });

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <string>
 
+#include "client/admin/requester.h"
 #include "client/consumer/requests.h"
 #include "common/bytes.h"
 #include "services/registry/options.h"
@@ -42,10 +43,7 @@ class Topic {
   Result<void, client::Error> append(const Place& place, const SharedBytes& batch) const;
 
  private:
-  template <class Response, class Request>
-  Result<Response, client::Error> ask(client::Target target, Request request,
-                                      std::int16_t max_version = INT16_MAX) const;
-  client::Admin admin() const { return {sender_, {.total = kAttemptTime, .attempt = kAttemptTime}}; }
+  client::Requester attempt() const { return {sender_, kAttemptTime}; }
   Result<void, client::Error> create(std::size_t brokers) const;
   Result<void, client::Error> check_policy() const;
 

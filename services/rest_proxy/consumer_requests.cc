@@ -6,7 +6,7 @@
 
 #include "common/letter_case.h"
 #include "common/text.h"
-#include "services/admin/cluster/requester.h"
+#include "services/admin/cluster/errors.h"
 
 namespace barnabas::admin::rest {
 namespace {
@@ -26,9 +26,9 @@ void refuse(ConsumerCall& call, std::unexpected<Response> why) {
 
 std::unexpected<Response> refusal_of(const client::Error& error) {
   using protocol::ErrorCode;
-  const BackendError known = cluster::backend_error_of(error);
+  const ClusterError known = ClusterError(error);
   if (error.code == ErrorCode::kRebalanceInProgress) return refusal(Code::kRetriable, known.message);
-  if (known.kind == BackendError::Kind::kBadRequest) return refusal(Code::kWrongState, known.message);
+  if (known.kind == ClusterError::Kind::kBadRequest) return refusal(Code::kWrongState, known.message);
   return refusal(known);
 }
 
@@ -48,7 +48,7 @@ void send_nothing(ConsumerCall call) {
 Checked<void> check_topic(const ConsumerCall& call, const std::string& topic, Operation operation) {
   if (topic.empty() || topic.size() > kTopicBytesMax)
     return invalid(concat("The name of a topic has 1 to ", kTopicBytesMax, " bytes."));
-  return call.rights.require(operation, ResourceType::kTopic, topic);
+  return call.rights.require({operation, ResourceType::kTopic}, topic);
 }
 
 Checked<const Json*> list_in(const ConsumerCall& call, std::string_view name) {
@@ -241,7 +241,7 @@ struct Conversion {
       const std::string& topic = records[sent].partition.topic;
       Checked<void> allowed;
       if (sent == 0 || topic != records[sent - 1].partition.topic)
-        allowed = rights.require(Operation::kRead, ResourceType::kTopic, topic);
+        allowed = rights.require({Operation::kRead, ResourceType::kTopic}, topic);
       const auto text = allowed ? text_of(records[sent]) : unexpected(allowed.error());
       if (!text && sent == 0) response = text.error();
       if (!text) break;
@@ -255,17 +255,17 @@ struct Conversion {
 
 void send_records(ConsumerCall call, Instance::Records records) {
   const Consumer& consumer = call.consumer;
-  consumer.parts.backend.with_access([conversion = Conversion{consumer.parts, consumer.format, call.rights},
-                                      post = consumer.post, weak = call.instance.weak_from_this(),
-                                      all = std::move(records),
-                                      responder = std::move(call.responder)](const auto&) mutable {
-    client::Positions unsent;
-    Response response = conversion.answer(all, unsent);
-    post([weak, back = std::move(unsent)] {
-      if (const auto instance = weak.lock()) instance->delivered(back);
-    });
-    responder.send(std::move(response));
-  });
+  consumer.parts.service.run(
+      kRouteTimeout, [conversion = Conversion{consumer.parts, consumer.format, call.rights},
+                      post = consumer.post, weak = call.instance.weak_from_this(), all = std::move(records),
+                      responder = std::move(call.responder)](const auto&) mutable {
+        client::Positions unsent;
+        Response response = conversion.answer(all, unsent);
+        post([weak, back = std::move(unsent)] {
+          if (const auto instance = weak.lock()) instance->delivered(back);
+        });
+        responder.send(std::move(response));
+      });
 }
 
 void poll(ConsumerCall call) {
@@ -321,8 +321,7 @@ std::span<const ConsumerRoute> consumer_routes() {
 void serve_consumer(const ConsumerRoute& route, Consumer& consumer, const RequestPtr& request,
                     Instance::Time arrived, Responder responder) {
   const UserRights rights(consumer.parts, *request);
-  if (auto allowed = rights.require(Operation::kRead, ResourceType::kGroup, request->parameter("group"));
-      !allowed)
+  if (auto allowed = rights.require(route.right, route.right.resource(*request)); !allowed)
     return responder.send(std::move(allowed.error()));
   auto body = body_of(*request, route.fields);
   if (!body) return responder.send(std::move(body.error()));

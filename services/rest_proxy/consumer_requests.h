@@ -36,6 +36,7 @@ struct ConsumerRoute {
   std::string_view path;
   Serve serve;
   std::string_view fields = {};  // of its body
+  Right right = {Operation::kRead, ResourceType::kGroup};
 };
 std::span<const ConsumerRoute> consumer_routes();
 

@@ -161,7 +161,7 @@ void Instance::begin_reading(const std::vector<TopicPartition>& partitions, Posi
       settle();
     });
   };
-  client::fetch_stable_offsets(admin_, coordinator_, partitions, later<client::CommittedOffsets>(begin));
+  admin_.run(client::fetch_stable_offsets(coordinator_, partitions), later<client::CommittedOffsets>(begin));
 }
 
 // Replaces kEarliest or kLatest now, so that the consumer gets the records that follow the answer. What
@@ -191,11 +191,11 @@ void Instance::resolve(Positions wanted, std::move_only_function<void(Positions)
         if (offset && *offset >= 0) result[partition] = *offset;
       last(std::move(result));
     };
-    client::list_offsets(admin_, leaders, time, settings_.committed_only,
-                         later<client::FoundOffsets>(std::move(fill)));
+    admin_.run(client::list_offsets(leaders, time, settings_.committed_only),
+               later<client::FoundOffsets>(std::move(fill)));
   };
-  client::find_topics(admin_, std::vector(names.begin(), names.end()), false,
-                      later<std::vector<client::Topic>>(std::move(ask)));
+  admin_.run(client::find_topics(std::vector(names.begin(), names.end()), false),
+             later<std::vector<client::Topic>>(std::move(ask)));
 }
 
 void Instance::move_back(const Positions& positions) {
@@ -232,8 +232,8 @@ void Instance::commit(std::optional<client::CommittedOffsets> offsets, Next<void
   for (auto& [partition, one] : *offsets)
     one.leader_epoch = consumer_.to_commit(partition, one.offset).leader_epoch;
   if (offsets->empty()) return next({});
-  client::commit_offsets(
-      admin_, coordinator_, *offsets, member_ ? member_->membership() : client::Membership(),
+  admin_.run(
+      client::commit_offsets(coordinator_, *offsets, member_ ? member_->membership() : client::Membership()),
       later<void>([this, sent = *offsets, then = std::move(next)](Result<void, Error> done) mutable {
         if (done)
           for (const auto& [partition, one] : sent) committed_[partition] = one.offset;
@@ -252,7 +252,7 @@ void Instance::commit_by_itself(Task next) {
 }
 
 void Instance::committed(Next<client::CommittedOffsets> next) {
-  client::fetch_offsets(admin_, coordinator_, later<client::CommittedOffsets>(std::move(next)));
+  admin_.run(client::fetch_offsets(coordinator_), later<client::CommittedOffsets>(std::move(next)));
 }
 
 void Instance::poll(Time deadline, std::size_t bytes_max, Next<Records> next) {

@@ -9,13 +9,8 @@
 #include <string>
 
 #include "client/sender.h"
-#include "security/authorizer.h"
-#include "services/admin/backend.h"
-#include "services/admin/router.h"
-
-namespace barnabas::client {
-class RegistryClient;
-}
+#include "services/admin/service.h"
+#include "services/http.h"
 
 namespace barnabas::admin::rest {
 
@@ -33,19 +28,18 @@ struct Options {
 
 // All outlive the proxy.
 struct Parts {
-  Backend& backend;
-  client::Sender& cluster;
+  Service& service;
+  client::Sender& cluster = *service.sender;
   // Returns a sender with connections of its own, which is destroyed on a thread that may block.
   std::function<std::shared_ptr<client::Sender>()> connect;
-  client::RegistryClient* registry = nullptr;        // null: only the formats without schemas
-  const security::Authorizer* authorizer = nullptr;  // null: every user may do everything
+  client::RegistryClient* registry = service.schemas.get();  // null: only the formats without schemas
   Options options = {};
 };
 
 class Consumers;
 
-// Created and stopped by one thread. Stop the server of its router first, and destroy it after the threads of
-// the backend have ended.
+// Created and stopped by one thread. Stop the server of its router first, and destroy it after the workers of
+// the service have ended.
 class RestProxy {
  public:
   explicit RestProxy(Parts parts);

@@ -5,18 +5,16 @@
 #include "client/admin/gathering.h"
 #include "common/letter_case.h"
 #include "common/text.h"
-#include "services/admin/cluster/access.h"
 #include "services/admin/cluster/configs.h"
 #include "services/admin/cluster/offsets.h"
 #include "services/admin/cluster/topics.h"
+#include "services/admin/service.h"
 #include "services/rest_proxy/formats.h"
 
 namespace barnabas::admin::rest {
 namespace {
 
 using cluster::OffsetSearch;
-using security::Operation;
-using security::ResourceType;
 
 constexpr std::chrono::seconds kUntilCreated{2};
 constexpr std::size_t kProducedRecordsMax = 100'000;
@@ -25,82 +23,73 @@ constexpr std::size_t kProducedRecordsMax = 100'000;
 struct Asked {
   const Parts& parts;
   const Request& request;
-  const cluster::Access& access;
+  Requester& requester;
   UserRights rights;
 
   const std::string& topic_name() const { return request.parameter("topic"); }
 };
 
-Checked<TopicInfo> find_topic(const Asked& asked) {
-  if (auto allowed = asked.rights.require(Operation::kDescribe, ResourceType::kTopic, asked.topic_name());
-      !allowed)
-    return unexpected(std::move(allowed.error()));
-  auto found = cluster::find_topics(asked.access.requester, {asked.topic_name()});
+Checked<Topic> find_topic(const Asked& asked) {
+  auto found = cluster::find_topics(asked.requester, {asked.topic_name()});
   if (!found) return refusal(found.error());
   if (found->empty())
     return refusal(Code::kNoTopic, concat("Topic ", asked.topic_name(), " does not exist."));
   return std::move(found->front());
 }
 
-Checked<PartitionInfo> partition_of(const TopicInfo& topic, std::optional<std::int64_t> number) {
+Checked<Partition> partition_of(const Topic& topic, std::optional<std::int64_t> number) {
   if (!number || *number < 0 || *number >= std::ssize(topic.partitions))
     return refusal(Code::kNoPartition, concat("Topic ", topic.name, " has only the partitions 0 to ",
                                               topic.partitions.size() - 1, "."));
   return topic.partitions[static_cast<std::size_t>(*number)];
 }
 
-Checked<PartitionInfo> partition_in_path(const Asked& asked, const Checked<TopicInfo>& topic) {
+Checked<Partition> partition_in_path(const Asked& asked, const Checked<Topic>& topic) {
   if (!topic) return unexpected(topic.error());
   return partition_of(*topic, parse_number<std::int64_t>(asked.request.parameter("partition")));
 }
 
-Json partition_json(const PartitionInfo& partition) {
+Json partition_json(const Partition& partition) {
   Json replicas = Json::array();
   for (const std::int32_t broker : partition.replicas)
     replicas.push_back({{"broker", broker},
                         {"leader", broker == partition.leader},
-                        {"in_sync", std::ranges::count(partition.in_sync_replicas, broker) > 0}});
-  return {
-      {"partition", partition.partition}, {"leader", partition.leader}, {"replicas", std::move(replicas)}};
+                        {"in_sync", std::ranges::count(partition.isr, broker) > 0}});
+  return {{"partition", partition.index}, {"leader", partition.leader}, {"replicas", std::move(replicas)}};
 }
 
-Json partitions_json(const TopicInfo& topic) {
+Json partitions_json(const Topic& topic) {
   Json list = Json::array();
-  for (const PartitionInfo& partition : topic.partitions) list.push_back(partition_json(partition));
+  for (const Partition& partition : topic.partitions) list.push_back(partition_json(partition));
   return list;
 }
 
 Checked<Json> list_brokers(const Asked& asked) {
-  const auto response = cluster::ask_for_brokers(asked.access.requester).get();
-  if (!response) return refusal(response.error());
-  std::set<std::int32_t> ids;
-  for (const auto& broker : response->brokers) ids.insert(broker.node_id);
-  return Json{{"brokers", ids}};
+  const auto ids = cluster::broker_ids(asked.requester);
+  if (!ids) return refusal(ids.error());
+  return Json{{"brokers", *ids}};
 }
 
 Checked<Json> list_topics(const Asked& asked) {
   const auto topics =
-      cluster::describe_topics(asked.access.requester, std::nullopt, cluster::Reassignments::kOmitted);
+      cluster::describe_topics(asked.requester, std::nullopt, cluster::Reassignments::kOmitted);
   if (!topics) return refusal(topics.error());
   Json names = Json::array();
-  for (const TopicInfo& topic : *topics)
-    if (!topic.internal && asked.rights.allows(Operation::kDescribe, ResourceType::kTopic, topic.name,
-                                               security::Audit::kAllowed))
-      names.push_back(topic.name);
+  for (const Topic& topic : *topics)
+    if (!topic.internal && asked.rights.sees(ResourceType::kTopic, topic.name)) names.push_back(topic.name);
   return names;
 }
 
 Checked<Json> get_topic(const Asked& asked) {
   const auto topic = find_topic(asked);
   if (!topic) return unexpected(topic.error());
-  if (auto allowed = asked.rights.require(Operation::kDescribeConfigs, ResourceType::kTopic, topic->name);
+  if (auto allowed = asked.rights.require({Operation::kDescribeConfigs, ResourceType::kTopic}, topic->name);
       !allowed)
     return unexpected(std::move(allowed.error()));
-  const auto found =
-      cluster::describe_configs(asked.access.requester, {{ConfigResource::Type::kTopic, topic->name}});
+  const auto found = cluster::configs_of(asked.requester, {ConfigType::kTopic, topic->name});
   if (!found) return refusal(found.error());
   Json configs = Json::object();
-  for (const ConfigEntry& entry : found->front().entries) configs[entry.name] = text_or_null(entry.value);
+  for (const ConfigEntry& entry : *found) configs[entry.name] = text_or_null(entry.value);
   return Json{
       {"name", topic->name}, {"configs", std::move(configs)}, {"partitions", partitions_json(*topic)}};
 }
@@ -121,13 +110,13 @@ Checked<Json> get_offsets(const Asked& asked) {
   const auto partition = partition_in_path(asked, find_topic(asked));
   if (!partition) return unexpected(partition.error());
   if (partition->leader < 0) return refusal(Code::kRetriable, "The partition has no leader.");
-  const TopicPartition name{asked.topic_name(), partition->partition};
+  const TopicPartition name{asked.topic_name(), partition->index};
   Json offsets;
   for (const auto& [field, time] : {std::pair("beginning_offset", OffsetSearch::kEarliest),
                                     std::pair("end_offset", OffsetSearch::kLatest)}) {
-    auto found = OffsetSearch(asked.access.requester, {{name, partition->leader}}, time,
-                              cluster::Isolation::kUncommitted)
-                     .get();
+    auto found =
+        OffsetSearch(asked.requester, {{name, partition->leader}}, time, cluster::Isolation::kUncommitted)
+            .get();
     if (!found) return refusal(found.error());
     offsets[field] = (*found)[name];
   }
@@ -135,21 +124,18 @@ Checked<Json> get_offsets(const Asked& asked) {
 }
 
 // Has the brokers create a missing topic, if they do so for producers and the user may.
-Checked<TopicInfo> topic_to_write(const Asked& asked) {
+Checked<Topic> topic_to_write(const Asked& asked) {
   const std::string& name = asked.topic_name();
+  if (auto allowed = asked.rights.require(kDescribeTopic, name); !allowed)
+    return unexpected(std::move(allowed.error()));
   auto topic = find_topic(asked);
   if (topic || topic.error().status != 404) return topic;
-  if (!asked.rights.allows(Operation::kCreate, ResourceType::kCluster, "kafka-cluster",
-                           security::Audit::kAllowed))
-    if (auto allowed = asked.rights.require(Operation::kCreate, ResourceType::kTopic, name); !allowed)
-      return unexpected(std::move(allowed.error()));
-  cluster::Requester& requester = asked.access.requester;
-  (void)requester
-      .begin<std::vector<client::Topic>>([&](const client::Admin& admin, auto done) {
-        client::find_topics(admin, std::vector{name}, true, std::move(done));
-      })
-      .get();
-  cluster::await_change(requester, kUntilCreated, [&](cluster::Requester& at) -> cluster::Outcome<bool> {
+  if (auto allowed = asked.rights.require({Operation::kCreate, ResourceType::kTopic, true}, name); !allowed)
+    return unexpected(std::move(allowed.error()));
+  Requester& requester = asked.requester;
+  if (const auto begun = requester.call(client::find_topics(std::vector{name}, true)); !begun)
+    return refusal(begun.error());
+  cluster::await_change(requester, kUntilCreated, [&](Requester& at) -> Outcome<bool> {
     const auto found = cluster::find_topics(at, {name});
     return found && !found->empty() && !cluster::first_offline(*found);
   });
@@ -213,9 +199,6 @@ Checked<Batch> read_batch(const Asked& asked) {
 
 // Nothing is written unless all records are valid.
 Checked<Batch> checked_batch(const Asked& asked) {
-  if (auto allowed = asked.rights.require(Operation::kWrite, ResourceType::kTopic, asked.topic_name());
-      !allowed)
-    return unexpected(std::move(allowed.error()));
   auto batch = read_batch(asked);
   if (!batch) return batch;
   const auto topic = topic_to_write(asked);
@@ -224,7 +207,7 @@ Checked<Batch> checked_batch(const Asked& asked) {
   if (asked.request.parameters.contains("partition")) {
     const auto partition = partition_in_path(asked, topic);
     if (!partition) return unexpected(partition.error());
-    of_all = partition->partition;
+    of_all = partition->index;
   }
   for (NewRecord& record : batch->records) {
     record.topic = topic->name;
@@ -235,15 +218,15 @@ Checked<Batch> checked_batch(const Asked& asked) {
   return batch;
 }
 
-Json written_json(const Result<ProducedRecord, BackendError>& written) {
+Json written_json(const Result<ProducedRecord, ClusterError>& written) {
   if (written)
     return {{"partition", written->partition},
             {"offset", written->offset},
             {"error_code", nullptr},
             {"error", nullptr}};
-  const BackendError::Kind kind = written.error().kind;
-  const Code code = kind == BackendError::Kind::kUnauthorized ? Code::kForbidden
-                    : kind == BackendError::Kind::kRetriable  ? Code::kRetriable
+  const ClusterError::Kind kind = written.error().kind;
+  const Code code = kind == ClusterError::Kind::kUnauthorized ? Code::kForbidden
+                    : kind == ClusterError::Kind::kRetriable  ? Code::kRetriable
                                                               : Code::kFinal;
   return {{"partition", nullptr},
           {"offset", nullptr},
@@ -267,41 +250,52 @@ void produce(const Asked& asked, const RequestPtr& request, Responder responder)
         own.send(std::move(response));
       });
   for (std::size_t index = 0; index < batch->records.size(); ++index)
-    asked.parts.backend.produce(std::move(batch->records[index]), [all, index](const auto& written) {
+    cluster::produce(*asked.parts.service.producer, batch->records[index], [all, index](const auto& written) {
       all->add([&](Json& offsets) { offsets[index] = written_json(written); });
     });
 }
 
-// Runs `work` on a thread of the backend.
-template <class Work>
-Handler blocking(const Parts& parts, Work work) {
-  return [&parts, work](RequestPtr request, Responder responder) {
-    parts.backend.with_access([&parts, work, kept = std::move(request), own = std::move(responder)](
-                                  Result<const cluster::Access*, BackendError> access) mutable {
-      if (!access) return own.send(refusal(access.error()).error());
-      work(Asked{parts, *kept, **access, UserRights(parts, *kept)}, kept, std::move(own));
-    });
-  };
+template <Checked<Json> (*read)(const Asked&)>
+void show(const Asked& asked, const RequestPtr&, Responder responder) {
+  auto json = read(asked);
+  responder.send(json ? answer_with(asked.request, *json) : std::move(json.error()));
+}
+
+struct TopicRoute {
+  std::string_view method;
+  std::string_view path;
+  Right right;
+  void (*serve)(const Asked&, const RequestPtr&, Responder);
+};
+
+constexpr Right kWriteTopic{Operation::kWrite, ResourceType::kTopic};
+constexpr TopicRoute kTopicRoutes[] = {
+    {"GET", "/brokers", kNoRight, show<list_brokers>},
+    {"GET", "/topics", kRightForEach, show<list_topics>},
+    {"GET", "/topics/{topic}", kDescribeTopic, show<get_topic>},
+    {"GET", "/topics/{topic}/partitions", kDescribeTopic, show<list_partitions>},
+    {"GET", "/topics/{topic}/partitions/{partition}", kDescribeTopic, show<get_partition>},
+    {"GET", "/topics/{topic}/partitions/{partition}/offsets", kDescribeTopic, show<get_offsets>},
+    {"POST", "/topics/{topic}", kWriteTopic, produce},
+    {"POST", "/topics/{topic}/partitions/{partition}", kWriteTopic, produce},
+};
+
+void serve_topic_route(const Parts& parts, const TopicRoute& route, RequestPtr request, Responder responder) {
+  const UserRights rights(parts, *request);
+  if (auto allowed = rights.require(route.right, route.right.resource(*request)); !allowed)
+    return responder.send(std::move(allowed.error()));
+  parts.service.run(kRouteTimeout, [&parts, &route, rights, kept = std::move(request),
+                                    own = std::move(responder)](Requester& requester) mutable {
+    route.serve({parts, *kept, requester, rights}, kept, std::move(own));
+  });
 }
 
 }  // namespace
 
 void add_topic_routes(Router& router, const Parts& parts) {
-  const auto get = [&](std::string_view path, Checked<Json> (*read)(const Asked&)) {
-    add_route(router, "GET", path,
-              blocking(parts, [read](const Asked& asked, const RequestPtr&, Responder responder) {
-                auto json = read(asked);
-                responder.send(json ? answer_with(asked.request, *json) : std::move(json.error()));
-              }));
-  };
-  get("/brokers", list_brokers);
-  get("/topics", list_topics);
-  get("/topics/{topic}", get_topic);
-  get("/topics/{topic}/partitions", list_partitions);
-  get("/topics/{topic}/partitions/{partition}", get_partition);
-  get("/topics/{topic}/partitions/{partition}/offsets", get_offsets);
-  add_route(router, "POST", "/topics/{topic}", blocking(parts, produce));
-  add_route(router, "POST", "/topics/{topic}/partitions/{partition}", blocking(parts, produce));
+  for (const TopicRoute& route : kTopicRoutes)
+    add_route(router, route.method, route.path,
+              std::bind_front(serve_topic_route, std::cref(parts), std::cref(route)));
 }
 
 }  // namespace barnabas::admin::rest

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/text.h"
-#include "services/admin/routes/call.h"
+#include "services/admin/cluster/errors.h"
 
 namespace barnabas::admin::rest {
 namespace {
@@ -21,10 +21,10 @@ std::unexpected<Response> refusal(Code code, std::string_view message) {
   return std::unexpected(error_response(code == Code::kRetriable ? 503 : number / 100, number, message));
 }
 
-std::unexpected<Response> refusal(const BackendError& error) {
-  if (error.kind == BackendError::Kind::kUnknownTopicOrPartition)
+std::unexpected<Response> refusal(const ClusterError& error) {
+  if (error.kind == ClusterError::Kind::kUnknownTopicOrPartition)
     return refusal(Code::kNoTopic, "The topic does not exist.");
-  return std::unexpected(backend_error(error));
+  return std::unexpected(response_of(error));
 }
 
 std::unexpected<Response> invalid(std::string_view message) {
@@ -69,7 +69,8 @@ Checked<Json> body_of(const Request& request, std::string_view names) {
   return std::move(*body);
 }
 
-void add_route(Router& router, std::string_view method, std::string_view path, Handler handler) {
+void add_route(Router& router, std::string_view method, std::string_view path, Handler handler,
+               Audience audience) {
   auto typed = [inner = std::move(handler)](RequestPtr request, Responder responder) {
     Responder with_type(
         [type = media_type_for(*request), own = std::move(responder)](Response response) mutable {
@@ -80,28 +81,16 @@ void add_route(Router& router, std::string_view method, std::string_view path, H
   };
   router.add({.method = method,
               .path = path,
-              .operation_id = {},
-              .summary = {},
               .handler = std::move(typed),
+              .audience = audience,
               .ignores_unknown_query = true});
 }
 
-UserRights::UserRights(const Parts& parts, const Request& request) {
-  if (parts.authorizer != nullptr && !request.user.empty())
-    rights_.emplace(*parts.authorizer, User{request.user, request.address});
-}
-
-bool UserRights::allows(security::Operation operation, security::ResourceType type, std::string_view name,
-                        security::Audit audit) const {
-  return !rights_ || rights_->allows(operation, type, name, audit);
-}
-
-Checked<void> UserRights::require(security::Operation operation, security::ResourceType type,
-                                  std::string_view name) const {
-  if (allows(operation, type, name)) return {};
+Checked<void> UserRights::require(const Right& right, std::string_view name) const {
+  if (allows(right, name)) return {};
   return refusal(Code::kForbidden,
-                 concat("Not authorized to access ",
-                        type == security::ResourceType::kGroup ? "group " : "topic ", name, "."));
+                 concat("Not authorized to access ", right.type == ResourceType::kGroup ? "group " : "topic ",
+                        name, "."));
 }
 
 }  // namespace barnabas::admin::rest

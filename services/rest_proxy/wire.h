@@ -5,9 +5,9 @@
 #include <string>
 #include <string_view>
 
-#include "services/admin/cluster/rights.h"
 #include "services/admin/json.h"
 #include "services/rest_proxy/rest_proxy.h"
+#include "services/rights.h"
 
 namespace barnabas::admin::rest {
 
@@ -33,7 +33,7 @@ enum class Code : std::uint16_t {
 template <class T>
 using Checked = Result<T, Response>;
 std::unexpected<Response> refusal(Code code, std::string_view message);
-std::unexpected<Response> refusal(const BackendError& error);
+std::unexpected<Response> refusal(const ClusterError& error);
 std::unexpected<Response> invalid(std::string_view message);  // 422
 
 // The same error with these words before its message.
@@ -49,20 +49,16 @@ std::optional<std::int64_t> number_in(JsonFields& fields, std::string_view name,
                                       std::int64_t max);
 
 // Errors get the media type of version 2, too. `path` is a literal.
-void add_route(Router& router, std::string_view method, std::string_view path, Handler handler);
+void add_route(Router& router, std::string_view method, std::string_view path, Handler handler,
+               Audience audience = Audience::kReaders);
 
-// What the user of a request may do. Any thread; cheap to copy.
-class UserRights {
+// Any thread.
+class UserRights : public Rights {
  public:
-  UserRights(const Parts& parts, const Request& request);
+  UserRights(const Parts& parts, const Request& request) : Rights(parts.service.authorizer(), request) {}
 
-  bool allows(security::Operation operation, security::ResourceType type, std::string_view name,
-              security::Audit audit = security::Audit::kAll) const;
-  Checked<void> require(security::Operation operation, security::ResourceType type,
-                        std::string_view name) const;
-
- private:
-  std::optional<cluster::Rights> rights_;  // none: everything
+  // The refusal has the words of version 2.
+  Checked<void> require(const Right& right, std::string_view name) const;
 };
 
 }  // namespace barnabas::admin::rest

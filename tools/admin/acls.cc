@@ -2,13 +2,8 @@
 
 #include <algorithm>
 
+#include "client/admin/acls.h"
 #include "protocol/acl_names.h"
-#include "protocol/messages/create_acls_request.h"
-#include "protocol/messages/create_acls_response.h"
-#include "protocol/messages/delete_acls_request.h"
-#include "protocol/messages/delete_acls_response.h"
-#include "protocol/messages/describe_acls_request.h"
-#include "protocol/messages/describe_acls_response.h"
 
 namespace barnabas::tools {
 namespace {
@@ -30,6 +25,20 @@ std::size_t index_in(const std::string_view (&names)[count], std::string_view te
   };
   const auto* found = std::ranges::find(names, letters(text), letters);
   return found == std::end(names) ? 0 : static_cast<std::size_t>(found - std::begin(names));
+}
+
+client::Acl acl_of(const AclResource& resource, const AclEntry& entry) {
+  return {static_cast<std::int8_t>(resource.kind),
+          resource.name,
+          static_cast<std::int8_t>(resource.pattern),
+          entry.principal,
+          entry.host,
+          static_cast<std::int8_t>(entry.operation),
+          static_cast<std::int8_t>(entry.permission)};
+}
+
+client::AclFilter all_acls_of(const AclResource& resource) {
+  return {static_cast<std::int8_t>(resource.kind), resource.name, static_cast<std::int8_t>(resource.pattern)};
 }
 
 class ClusterAcls final : public AclStore {
@@ -75,60 +84,27 @@ std::string AclEntry::to_string() const {
 }
 
 Acls ClusterAcls::describe(const std::optional<AclResource>& resource) {
-  protocol::DescribeAclsRequest request;
-  request.resource_type_filter = static_cast<std::int8_t>(resource ? resource->kind : ResourceKind::kAny);
-  request.resource_name_filter = resource ? std::optional(resource->name) : std::nullopt;
-  request.pattern_type_filter = static_cast<std::int8_t>(resource ? resource->pattern : PatternKind::kAny);
-  request.principal_filter = std::nullopt;
-  request.host_filter = std::nullopt;
-  request.operation = static_cast<std::int8_t>(AclOperation::kAny);
-  request.permission_type = static_cast<std::int8_t>(Permission::kAny);
-  const auto response = admin_.ask<protocol::DescribeAclsResponse>("describeAcls", kAnyNode, request);
-  throw_if_error(response.error_code, response.error_message);
   Acls acls;
-  for (const auto& found : response.resources) {
-    auto& entries = acls[{static_cast<ResourceKind>(found.resource_type), found.resource_name,
-                          static_cast<PatternKind>(found.pattern_type)}];
-    for (const auto& acl : found.acls) {
-      entries.insert({acl.principal, acl.host, static_cast<AclOperation>(acl.operation),
-                      static_cast<Permission>(acl.permission_type)});
-    }
-  }
+  for (const client::Acl& acl :
+       admin_.call(client::describe_acls(resource ? all_acls_of(*resource) : client::AclFilter())))
+    acls[{static_cast<ResourceKind>(acl.resource_type), acl.resource_name,
+          static_cast<PatternKind>(acl.pattern_type)}]
+        .insert({acl.principal, acl.host, static_cast<AclOperation>(acl.operation),
+                 static_cast<Permission>(acl.permission_type)});
   return acls;
 }
 
 void ClusterAcls::create(const AclResource& resource, const std::vector<AclEntry>& entries) {
-  protocol::CreateAclsRequest request;
-  for (const AclEntry& entry : entries) {
-    auto& creation = request.creations.emplace_back();
-    creation.resource_type = static_cast<std::int8_t>(resource.kind);
-    creation.resource_name = resource.name;
-    creation.resource_pattern_type = static_cast<std::int8_t>(resource.pattern);
-    creation.principal = entry.principal;
-    creation.host = entry.host;
-    creation.operation = static_cast<std::int8_t>(entry.operation);
-    creation.permission_type = static_cast<std::int8_t>(entry.permission);
-  }
-  const auto response = admin_.ask<protocol::CreateAclsResponse>("createAcls", kController, request);
-  for (const auto& result : response.results) throw_if_error(result.error_code, result.error_message);
+  std::vector<client::Acl> acls;
+  for (const AclEntry& entry : entries) acls.push_back(acl_of(resource, entry));
+  admin_.call(client::create_acls(acls));
 }
 
 void ClusterAcls::remove(const AclResource& resource, const std::set<AclEntry>& entries) {
-  protocol::DeleteAclsRequest request;
-  const auto add = [&](const AclEntry* entry) {
-    auto& filter = request.filters.emplace_back();
-    filter.resource_type_filter = static_cast<std::int8_t>(resource.kind);
-    filter.resource_name_filter = resource.name;
-    filter.pattern_type_filter = static_cast<std::int8_t>(resource.pattern);
-    filter.principal_filter = entry ? std::optional(entry->principal) : std::nullopt;
-    filter.host_filter = entry ? std::optional(entry->host) : std::nullopt;
-    filter.operation = static_cast<std::int8_t>(entry ? entry->operation : AclOperation::kAny);
-    filter.permission_type = static_cast<std::int8_t>(entry ? entry->permission : Permission::kAny);
-  };
-  for (const AclEntry& entry : entries) add(&entry);
-  if (entries.empty()) add(nullptr);
-  const auto response = admin_.ask<protocol::DeleteAclsResponse>("deleteAcls", kController, request);
-  for (const auto& result : response.filter_results) throw_if_error(result.error_code, result.error_message);
+  std::vector<client::AclFilter> filters;
+  for (const AclEntry& entry : entries) filters.push_back(filter_for(acl_of(resource, entry)));
+  if (entries.empty()) filters.push_back(all_acls_of(resource));
+  admin_.call(client::delete_acls(filters));
 }
 
 }  // namespace barnabas::tools

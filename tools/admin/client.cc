@@ -2,8 +2,7 @@
 
 #include <algorithm>
 
-#include "protocol/messages/describe_cluster_request.h"
-#include "protocol/messages/describe_cluster_response.h"
+#include "client/admin/cluster.h"
 
 namespace barnabas::tools {
 
@@ -58,11 +57,10 @@ client::Admin AdminClient::admin() const {
            [retries = settings_.retries] { return retries && !stop_is_overdue(); }}};
 }
 
-void AdminClient::wait_for(std::future<void> arrival) {
+void AdminClient::wait_for(const std::future<void>& arrival) {
   const auto began = std::chrono::steady_clock::now();
   while (arrival.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready)
     if (stop_is_overdue(began)) stop();
-  arrival.get();
 }
 
 void AdminClient::stop() {
@@ -81,12 +79,8 @@ void AdminClient::fail(std::string_view call, const Error& error) const {
 
 const client::ClusterNodes& AdminClient::nodes() {
   if (!nodes_.nodes.empty()) return nodes_;
-  if (!uses_controllers())
-    return nodes_ = client::nodes_in(
-               ask<protocol::MetadataResponse>("listNodes", kAnyNode, protocol::MetadataRequest()));
-  protocol::DescribeClusterRequest request;
-  request.endpoint_type = kControllerEndpoints;
-  return nodes_ = client::nodes_in(ask<protocol::DescribeClusterResponse>("listNodes", kAnyNode, request));
+  if (!uses_controllers()) return nodes_ = call(client::find_brokers());
+  return nodes_ = client::nodes_in(call(client::describe_cluster({.of_controllers = true})));
 }
 
 void AdminClient::limit_time(std::chrono::milliseconds timeout) {

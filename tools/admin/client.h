@@ -12,6 +12,7 @@
 
 #include "client/admin/admin.h"
 #include "client/admin/controllers.h"
+#include "client/admin/requester.h"
 #include "client/cluster.h"
 #include "network/io_threads.h"
 #include "tools/admin/settings.h"
@@ -21,60 +22,73 @@
 namespace barnabas::tools {
 
 using client::Coordinator;
-using client::kControllerEndpoints;
+using client::kAnyNode;
+using client::kController;
+using client::node;
 using client::Target;
-
-inline constexpr Target kAnyNode{Target::Kind::kAny};
-inline constexpr Target kController{Target::Kind::kController};
-inline Target node(std::int32_t id) {
-  return {Target::Kind::kNode, id};
-}
 
 // The exception of Kafka's clients for this error.
 Failure failure_of(const client::Error& error);
+// Throws that exception.
+template <class T>
+T value_of(Result<T, client::Error> outcome) {
+  if (!outcome) throw failure_of(outcome.error());
+  if constexpr (!std::is_void_v<T>) return std::move(*outcome);
+}
+// The partitions with an error.
+template <class T>
+std::map<TopicPartition, Failure> failures_in(const client::ByPartition<T>& outcomes) {
+  std::map<TopicPartition, Failure> errors;
+  for (const auto& [partition, outcome] : outcomes)
+    if (!outcome) errors.emplace(partition, failure_of(outcome.error()));
+  return errors;
+}
 
 // Single-threaded. Requests are repeated until a server answers or default.api.timeout.ms has passed, so that
 // a tool can wait for a broker that starts. After a stop signal it waits only until stop_is_overdue(), and
-// then calls stop(). `call` is always the name of the method of Kafka's admin client, which appears in its
-// errors.
+// then calls stop().
 class AdminClient {
  public:
   explicit AdminClient(AdminSettings settings);
   ~AdminClient() { stop(); }
   AdminClient(const AdminClient&) = delete;
 
-  // Calls `begin` with a client::Admin and a callback, and returns what that gets. Throws Failure.
-  template <class T, class Begin>
-  T wait(std::string_view call, Begin begin) {
-    Result<T, client::Error> outcome =
-        await<T>([&](client::Callback<T> done) { begin(admin(), std::move(done)); });
-    if (!outcome) fail(call, outcome.error());
-    if constexpr (!std::is_void_v<T>) return std::move(*outcome);
+  // Throws Failure.
+  template <class T>
+  T call(client::AdminCall<T> wanted) {
+    return value_of(attempt(std::move(wanted)));
+  }
+  // The same, but returns the error with which a server refuses.
+  template <class T>
+  Result<T, client::Error> attempt(client::AdminCall<T> wanted) {
+    const std::string_view name = wanted.name;
+    auto outcome =
+        await<T>([&](client::Callback<T> done) { admin().run(std::move(wanted), std::move(done)); });
+    if (!outcome && outcome.error().kind != client::Error::Kind::kRefused) fail(name, outcome.error());
+    return outcome;
   }
 
-  // Returns the response, which may contain error codes other than those of a cluster that is busy with
-  // itself. Throws Failure.
+  // For a request that only one tool sends. The response may contain error codes other than those of a
+  // cluster that is busy with itself. `name` is as in client::AdminCall. Throws Failure.
   template <class Response, class Request>
-  Response ask(std::string_view call, const client::Destination& to, const Request& request,
+  Response ask(std::string_view name, const client::Destination& to, const Request& request,
                std::int16_t max_version = client::kNewestVersion) {
-    return wait<Response>(call, [&](const client::Admin& admin, client::Callback<Response> done) {
+    return wait<Response>(name, [&](const client::Admin& admin, client::Callback<Response> done) {
       admin.ask<Response>(to, request, std::move(done), max_version);
     });
+  }
+  // The same for a function that gets a client::Admin and a callback.
+  template <class T, class Begin>
+  T wait(std::string_view name, Begin begin) {
+    return call(client::AdminCall<T>{name, std::move(begin)});
   }
 
   // Calls `begin` with a callback, and returns what that gets.
   template <class T, class Begin>
   Result<T, client::Error> await(Begin begin) {
-    // A promise for each type of response would be slow to compile.
-    const auto outcome = std::make_shared<std::optional<Result<T, client::Error>>>();
-    std::promise<void> promise;
-    std::future<void> arrival = promise.get_future();
-    begin([outcome, promise = std::move(promise)](Result<T, client::Error> got) mutable {
-      outcome->emplace(std::move(got));
-      promise.set_value();
-    });
-    wait_for(std::move(arrival));
-    return std::move(**outcome);
+    client::Pending<T> pending(std::move(begin));
+    wait_for(pending.arrival());
+    return pending.get();
   }
 
   // Throws the Failure for an error of this client.
@@ -96,7 +110,7 @@ class AdminClient {
  private:
   client::Admin admin() const;
   // Stops the client if a stop signal is overdue meanwhile.
-  void wait_for(std::future<void> arrival);
+  void wait_for(const std::future<void>& arrival);
 
   AdminSettings settings_;
   network::IoThreads threads_{{.threads = 1, .blocking_threads = 1, .name = "admin"}};

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "client/admin/group_offsets.h"
 #include "client/admin/groups.h"
 #include "tools/admin/client.h"
 
@@ -16,9 +17,8 @@ namespace barnabas::tools {
 using client::CommittedOffset;
 using client::CommittedOffsets;
 using client::GroupListing;
+using GroupMember = client::MemberDescription;
 using client::Membership;
-
-client::Node find_coordinator(AdminClient& admin, const Coordinator& coordinator);
 
 // All groups in these states and of these types, sorted by id; all without filters.
 std::vector<GroupListing> list_groups(AdminClient& admin, const std::vector<std::string>& states,
@@ -34,25 +34,8 @@ std::vector<GroupListing> list_consumer_groups(AdminClient& admin,
 // `what`.
 std::vector<std::string> parse_filter(std::string_view text, Names known, std::string_view what);
 
-struct GroupMember {
-  std::string id;
-  std::string instance_id;  // empty: not static
-  std::string client_id;
-  std::string host;
-  std::vector<TopicPartition> assigned;
-  std::optional<std::vector<TopicPartition>> target;  // nullopt: unknown
-  std::optional<std::int32_t> epoch;
-  std::optional<bool> upgraded;  // uses the consumer protocol (KIP-848); nullopt: unknown
-};
-
-struct GroupDescription {
-  std::string id;
-  std::string state;
-  std::string assignor;
-  std::optional<std::int32_t> epoch;
-  std::optional<std::int32_t> target_epoch;
-  client::Node coordinator;
-  std::vector<GroupMember> members;
+struct GroupDescription : client::Group {
+  client::Node coordinator_node;
 };
 
 // "a:0,1;b:0"
@@ -60,14 +43,5 @@ std::string assignment_text(const std::vector<TopicPartition>& assignment);
 
 // Throws Failure with GROUP_ID_NOT_FOUND if the group does not exist.
 GroupDescription describe_consumer_group(AdminClient& admin, const std::string& group);
-
-CommittedOffsets committed_offsets(AdminClient& admin, const std::string& group);
-void commit_offsets(AdminClient& admin, const std::string& group, const CommittedOffsets& offsets,
-                    const Membership& membership = {});
-
-// Both throw the error of the whole group as Failure; delete_offsets() returns those of the partitions.
-void delete_group(AdminClient& admin, const std::string& group);
-std::map<TopicPartition, std::int16_t> delete_offsets(AdminClient& admin, const std::string& group,
-                                                      const std::vector<TopicPartition>& partitions);
 
 }  // namespace barnabas::tools

@@ -10,9 +10,7 @@ std::map<TopicPartition, Result<std::int64_t, Failure>> list_offsets(
   client::Leaders leaders;
   for (const auto& [leader, led] : by_leader(admin, {partitions.begin(), partitions.end()}, errors))
     for (const TopicPartition& partition : led) leaders[partition] = leader;
-  const auto found = admin.wait<client::FoundOffsets>("listOffsets", [&](const auto& asker, auto done) {
-    client::list_offsets(asker, leaders, timestamp, false, std::move(done));
-  });
+  const auto found = admin.call(client::list_offsets(leaders, timestamp));
   std::map<TopicPartition, Result<std::int64_t, Failure>> offsets;
   for (const auto& [partition, offset] : found) {
     if (offset)

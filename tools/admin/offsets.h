@@ -5,7 +5,7 @@
 #include <map>
 #include <vector>
 
-#include "client/admin/topics.h"
+#include "client/admin/offsets.h"
 #include "tools/admin/client.h"
 
 namespace barnabas::tools {

@@ -8,26 +8,12 @@
 #include <set>
 #include <string>
 
+#include "client/admin/replicas.h"
 #include "common/topic_partition.h"
 #include "tools/admin/client.h"
 #include "tools/admin/topics.h"
 
 namespace barnabas::tools {
-
-struct OngoingReassignment {
-  Brokers replicas;  // all, including those that are added and removed
-  Brokers adding;
-  Brokers removing;
-};
-// The reassignments that are not complete, of these partitions or of all.
-std::map<TopicPartition, OngoingReassignment> list_reassignments(
-    AdminClient& admin, const std::optional<std::set<TopicPartition>>& partitions = std::nullopt);
-
-// Starts to move each partition to the brokers, or cancels its reassignment without them. Returns the errors
-// of partitions.
-std::map<TopicPartition, Failure> alter_reassignments(
-    AdminClient& admin, const std::map<TopicPartition, std::optional<Brokers>>& partitions,
-    bool allows_other_replication_factor = true);
 
 struct Replica {
   std::int32_t broker = -1;

@@ -16,14 +16,8 @@ namespace barnabas::tools {
 // Throws Failure with GROUP_ID_NOT_FOUND if the group does not exist.
 GroupDescription describe_share_group(AdminClient& admin, const std::string& group);
 
-struct ShareOffset {
-  std::int64_t start = 0;  // the first record that may still be delivered
-  std::optional<std::int32_t> leader_epoch;
-  std::optional<std::int64_t> lag;  // the number of records that have not been processed
-};
-// The partitions of the group; nullopt for those without an offset yet.
-std::map<TopicPartition, std::optional<ShareOffset>> share_offsets(AdminClient& admin,
-                                                                   const std::string& group);
+// The partitions of the group, without those that have an error.
+std::vector<client::ShareOffset> share_offsets(AdminClient& admin, const std::string& group);
 void alter_share_offsets(AdminClient& admin, const std::string& group,
                          const std::map<TopicPartition, std::int64_t>& offsets);
 // Returns the errors of the topics; throws that of the whole group.

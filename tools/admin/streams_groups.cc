@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "protocol/messages/streams_group_describe_request.h"
-
 namespace barnabas::tools {
 namespace {
 
@@ -21,15 +19,10 @@ bool is_join_topic(std::string_view topic, std::string_view kind) {
 }  // namespace
 
 StreamsGroup describe_streams_group(AdminClient& admin, const std::string& id) {
-  protocol::StreamsGroupDescribeRequest request;
-  request.group_ids = {id};
-  auto response =
-      admin.ask<protocol::StreamsGroupDescribeResponse>("describeStreamsGroups", Coordinator{id}, request);
-  StreamsGroup& group = response.groups.at(0);
-  throw_if_error(group.error_code, std::move(group.error_message));
+  StreamsGroup group = value_of(admin.call(client::describe_streams_groups(Coordinator{id}, {id})).at(0));
   if (!group.topology) throw Failure("java.lang.IllegalStateException", "Topology information is missing");
   if (!group.topology->subtopologies) group.topology->subtopologies.emplace();
-  return std::move(group);
+  return group;
 }
 
 std::set<std::string> source_topics(const Subtopology& subtopology, bool with_repartition) {
@@ -43,7 +36,7 @@ CommittedOffsets source_offsets(AdminClient& admin, const StreamsGroup& group, b
   std::set<std::string> topics;
   for (const Subtopology& subtopology : *group.topology->subtopologies)
     topics.merge(source_topics(subtopology, with_repartition));
-  CommittedOffsets offsets = committed_offsets(admin, group.group_id);
+  CommittedOffsets offsets = admin.call(client::fetch_offsets({group.group_id}));
   std::erase_if(offsets, [&](const auto& entry) { return !topics.contains(entry.first.topic); });
   return offsets;
 }

@@ -4,13 +4,12 @@
 #include <set>
 #include <string>
 
-#include "protocol/messages/streams_group_describe_response.h"
 #include "tools/admin/client.h"
 #include "tools/admin/groups.h"
 
 namespace barnabas::tools {
 
-using StreamsGroup = protocol::StreamsGroupDescribeResponse::DescribedGroup;
+using client::StreamsGroup;
 using Subtopology = protocol::StreamsGroupDescribeResponse::Subtopology;
 
 // A group with a topology. Throws Failure with GROUP_ID_NOT_FOUND if it does not exist.

@@ -9,13 +9,11 @@
 #include <utility>
 #include <vector>
 
+#include "client/admin/configs.h"
 #include "client/admin/topics.h"
-#include "protocol/messages/describe_configs_response.h"
 #include "tools/admin/client.h"
 
 namespace barnabas::tools {
-
-inline constexpr std::int32_t kServerTimeoutMs = 30'000;
 
 using client::Brokers;
 using client::Partition;
@@ -40,39 +38,20 @@ using PartitionsByLeader = std::map<std::int32_t, std::vector<TopicPartition>>;
 PartitionsByLeader by_leader(AdminClient& admin, const std::set<TopicPartition>& partitions,
                              std::map<TopicPartition, Failure>& errors);
 
-enum class ConfigResource : std::int8_t {
-  kTopic = 2,
-  kBroker = 4,
-  kBrokerLogger = 8,
-  kClientMetrics = 16,
-  kGroup = 32
-};
-enum class ConfigSource : std::int8_t {
-  kUnknown = 0,
-  kTopic = 1,
-  kBroker = 2,
-  kDefaultBroker = 3,
-  kStaticBroker = 4,
-  kDefault = 5,
-  kBrokerLogger = 6,
-  kClientMetrics = 7,
-  kGroup = 8
-};
-using ConfigEntry = protocol::DescribeConfigsResponse::DescribeConfigsResourceResult;
-
-// The names of the resources of this type that have a configuration.
-std::set<std::string> list_config_resources(AdminClient& admin, ConfigResource type);
+using client::ConfigEntry;
+using client::ConfigSource;
+using client::ConfigType;
 
 struct ConfigChanges {
   std::map<std::string, std::string> set;
   std::vector<std::string> removed;
 };
 // Throws Failure if the server rejects a change.
-void alter_configs(AdminClient& admin, ConfigResource type, const std::string& name,
+void alter_configs(AdminClient& admin, ConfigType type, const std::string& name,
                    const ConfigChanges& changes);
 
 // The configuration of each resource, in the server's order. Throws Failure if the server rejects one.
-std::map<std::string, std::vector<ConfigEntry>> describe_configs(AdminClient& admin, ConfigResource type,
+std::map<std::string, std::vector<ConfigEntry>> describe_configs(AdminClient& admin, ConfigType type,
                                                                  const std::vector<std::string>& names,
                                                                  bool with_synonyms);
 

@@ -4,11 +4,6 @@
 #include <thread>
 
 #include "common/logging.h"
-#include "protocol/messages/heartbeat_request.h"
-#include "protocol/messages/heartbeat_response.h"
-#include "protocol/messages/leave_group_request.h"
-#include "protocol/messages/leave_group_response.h"
-#include "protocol/messages/sync_group_response.h"
 
 namespace barnabas::tools {
 namespace {
@@ -18,7 +13,6 @@ using std::chrono::steady_clock;
 
 const Logger group_client_logger("org.apache.kafka.clients.consumer.internals.ConsumerCoordinator");
 
-constexpr std::int16_t kLeaveOneMember = 2;  // the newest version of LeaveGroup without a list of members
 constexpr std::chrono::milliseconds kLeaveTimeout{1000};
 constexpr std::chrono::milliseconds kBetweenCounts{10'000};
 
@@ -38,18 +32,15 @@ GroupClient::GroupClient(GroupSettings settings)
 GroupClient::~GroupClient() {
   if (generation_ < 0 || settings_.instance_id) return;
   admin_.limit_time(kLeaveTimeout);
-  protocol::LeaveGroupRequest request;
-  request.group_id = settings_.group;
-  request.member_id = member_;
   try {
-    ask<protocol::LeaveGroupResponse>("leaveGroup", request, kLeaveOneMember);
+    (void)admin_.attempt(client::leave_group(coordinator_, member_));  // a refusal means that it has left
   } catch (const Failure& failure) {
     group_client_logger.warn("Cannot leave group ", settings_.group, ": ", failure.message());
   }
 }
 
-bool GroupClient::still_belongs(std::int16_t code) {
-  switch (const ErrorCode error = protocol::error_from_wire(code)) {
+bool GroupClient::still_belongs(ErrorCode error) {
+  switch (error) {
     case ErrorCode::kNone:
       return true;
     case ErrorCode::kRebalanceInProgress:
@@ -66,17 +57,14 @@ bool GroupClient::still_belongs(std::int16_t code) {
 }
 
 protocol::JoinGroupResponse GroupClient::enter(const std::set<std::string>& topics) {
-  protocol::JoinGroupRequest request = client::join_request(topics, settings_.offered);
-  request.group_id = settings_.group;
-  request.session_timeout_ms = static_cast<std::int32_t>(settings_.session_timeout.count());
-  request.rebalance_timeout_ms = static_cast<std::int32_t>(settings_.rebalance_timeout.count());
-  request.group_instance_id = settings_.instance_id;
+  const client::JoinOptions options{settings_.session_timeout, settings_.rebalance_timeout,
+                                    settings_.offered};
   for (;;) {
-    request.member_id = member_;
-    auto response = ask<protocol::JoinGroupResponse>("joinGroup", request);
-    if (protocol::error_from_wire(response.error_code) == ErrorCode::kMemberIdRequired) {
+    auto response = admin_.call(client::join_group(coordinator_, membership(), topics, options));
+    const ErrorCode error = protocol::error_from_wire(response.error_code);
+    if (error == ErrorCode::kMemberIdRequired) {
       member_ = std::move(response.member_id);
-    } else if (still_belongs(response.error_code)) {
+    } else if (still_belongs(error)) {
       member_ = response.member_id;
       generation_ = response.generation_id;
       return response;
@@ -101,14 +89,9 @@ std::optional<std::vector<TopicPartition>> GroupClient::synchronize(
     const protocol::JoinGroupResponse& joined) {
   watched_ = client::topics_of_members(joined);
   counts_ = count_partitions(watched_);
-  protocol::SyncGroupRequest request = client::sync_request(joined, counts_);
-  request.group_id = settings_.group;
-  request.generation_id = generation_;
-  request.member_id = member_;
-  request.group_instance_id = settings_.instance_id;
-  const auto response = ask<protocol::SyncGroupResponse>("syncGroup", request);
-  if (!still_belongs(response.error_code)) return std::nullopt;
-  return client::assigned_partitions(response.assignment);
+  auto assigned = admin_.attempt(client::sync_group(coordinator_, membership(), joined, counts_));
+  if (!assigned && !still_belongs(assigned.error().code)) return std::nullopt;
+  return std::move(*assigned);
 }
 
 CommittedOffsets GroupClient::join(const std::set<std::string>& topics) {
@@ -121,13 +104,10 @@ CommittedOffsets GroupClient::join(const std::set<std::string>& topics) {
 
 CommittedOffsets GroupClient::begin(const std::vector<TopicPartition>& assigned) {
   committed_.clear();
-  const auto ask = [&](const client::Admin& admin, auto done) {
-    client::fetch_stable_offsets(admin, coordinator_, assigned, std::move(done));
-  };
   std::optional<CommittedOffsets> offsets;
   while (!offsets) {
     try {
-      offsets = admin_.wait<CommittedOffsets>("committed", ask);
+      offsets = admin_.call(client::fetch_stable_offsets(coordinator_, assigned));
     } catch (const Failure& failure) {
       if (failure.code() != ErrorCode::kUnstableOffsetCommit) throw;
       if (stop_signal() != 0) admin_.stop();
@@ -143,12 +123,8 @@ bool GroupClient::heartbeat() {
   const Time now = steady_clock::now();
   if (now < next_heartbeat_) return true;
   next_heartbeat_ = now + settings_.heartbeat_interval;
-  protocol::HeartbeatRequest request;
-  request.group_id = settings_.group;
-  request.generation_id = generation_;
-  request.member_id = member_;
-  request.group_instance_id = settings_.instance_id;
-  return still_belongs(ask<protocol::HeartbeatResponse>("heartbeat", request).error_code) &&
+  const auto beaten = admin_.attempt(client::send_heartbeat(coordinator_, membership()));
+  return (beaten || still_belongs(beaten.error().code)) &&
          (now < next_count_ || count_partitions(watched_) == counts_);
 }
 
@@ -164,7 +140,7 @@ void GroupClient::commit(const Consumer& consumer, bool now) {
   }
   if (changed.empty()) return;
   try {
-    commit_offsets(admin_, settings_.group, changed, {member_, generation_, settings_.instance_id});
+    admin_.call(client::commit_offsets({settings_.group}, changed, membership()));
     for (const auto& [partition, committed] : changed) committed_[partition] = committed;
   } catch (const Failure& failure) {
     group_client_logger.warn("Offset commit failed for group ", settings_.group, ": ", failure.message());
@@ -172,7 +148,7 @@ void GroupClient::commit(const Consumer& consumer, bool now) {
 }
 
 void GroupClient::commit_now(const CommittedOffsets& offsets) {
-  commit_offsets(admin_, settings_.group, offsets, {member_, generation_, settings_.instance_id});
+  admin_.call(client::commit_offsets({settings_.group}, offsets, membership()));
 }
 
 }  // namespace barnabas::tools

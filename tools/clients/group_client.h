@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "client/consumer/assignment.h"
+#include "client/consumer/membership.h"
 #include "common/topic_partition.h"
 #include "tools/admin/client.h"
 #include "tools/admin/groups.h"
@@ -57,8 +57,8 @@ class GroupClient {
 
  protected:
   template <class Response, class Request>
-  Response ask(std::string_view call, const Request& request, std::int16_t max_version = INT16_MAX) {
-    return admin_.ask<Response>(call, coordinator_, request, max_version);
+  Response ask(std::string_view call, const Request& request) {
+    return admin_.ask<Response>(call, coordinator_, request);
   }
   // Begins with new partitions. Returns their committed offsets.
   CommittedOffsets begin(const std::vector<TopicPartition>& assigned);
@@ -71,7 +71,8 @@ class GroupClient {
 
  private:
   // False if the member has to join again. Throws Failure for errors that do not pass.
-  bool still_belongs(std::int16_t code);
+  bool still_belongs(protocol::ErrorCode error);
+  client::Membership membership() const { return {member_, generation_, settings_.instance_id}; }
   protocol::JoinGroupResponse enter(const std::set<std::string>& topics);
   // A topic that is missing or hidden has no partitions.
   client::PartitionCounts count_partitions(const std::set<std::string>& topics);

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <map>
 
-#include "client/versions.h"
+#include "client/admin/cluster.h"
 #include "protocol/api_list.h"
 #include "tools/admin/client.h"
 #include "tools/commands/commands.h"
@@ -68,8 +68,7 @@ int run_broker_api_versions(Arguments arguments) {
     print(concat(broker.address, " (id: ", broker.id, " rack: ", broker.rack.value_or("null"),
                  " isFenced: false) -> "));
     try {
-      const auto response =
-          admin.ask<ApiVersionsResponse>("apiVersions", node(broker.id), client::versions_request());
+      const auto response = admin.call(client::describe_versions(node(broker.id)));
       throw_if_error(response.error_code);
       print_line(text_of(response));
     } catch (const Failure& failure) {

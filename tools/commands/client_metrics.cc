@@ -77,23 +77,23 @@ void alter_metrics(AdminClient& admin, const Options& options) {
   if (options.has("interval")) add("interval.ms", options.value("interval"));
   for (const std::string list : {"metrics", "match"})
     if (options.has(list)) add(list, list_of(options, list));
-  alter_configs(admin, ConfigResource::kClientMetrics, name, changes);
+  alter_configs(admin, ConfigType::kClientMetrics, name, changes);
   print_line("Altered client metrics config for ", name, ".");
 }
 
 std::vector<ConfigEntry> metrics_configs(AdminClient& admin, const std::string& name) {
-  return describe_configs(admin, ConfigResource::kClientMetrics, {name}, false)[name];
+  return describe_configs(admin, ConfigType::kClientMetrics, {name}, false)[name];
 }
 
 void delete_metrics(AdminClient& admin, const std::string& name) {
   ConfigChanges changes;
   for (const ConfigEntry& entry : metrics_configs(admin, name)) changes.removed.push_back(entry.name);
-  alter_configs(admin, ConfigResource::kClientMetrics, name, changes);
+  alter_configs(admin, ConfigType::kClientMetrics, name, changes);
   print_line("Deleted client metrics config for ", name, ".");
 }
 
 void describe_metrics(AdminClient& admin, const std::optional<std::string>& name) {
-  std::set<std::string> names = list_config_resources(admin, ConfigResource::kClientMetrics);
+  std::set<std::string> names = admin.call(client::list_config_resources(ConfigType::kClientMetrics));
   if (name && !names.contains(*name)) {
     return print_line("The client metric resource ", *name,
                       " doesn't exist and doesn't have dynamic config.");
@@ -117,7 +117,7 @@ void act_on_metrics(const Options& options, const Properties& properties) {
   else if (options.has("delete"))
     delete_metrics(admin, options.value("name"));
   else
-    print_line(joined(list_config_resources(admin, ConfigResource::kClientMetrics), "\n"));
+    print_line(joined(admin.call(client::list_config_resources(ConfigType::kClientMetrics)), "\n"));
 }
 
 }  // namespace

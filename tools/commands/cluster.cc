@@ -1,10 +1,7 @@
 // kafka-cluster
 #include <algorithm>
 
-#include "protocol/messages/describe_cluster_request.h"
-#include "protocol/messages/describe_cluster_response.h"
-#include "protocol/messages/unregister_broker_request.h"
-#include "protocol/messages/unregister_broker_response.h"
+#include "client/admin/cluster.h"
 #include "tools/admin/client.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/print.h"
@@ -33,21 +30,12 @@ CommandSyntax cluster_syntax() {
 }
 
 protocol::DescribeClusterResponse describe(AdminClient& admin, bool with_fenced) {
-  protocol::DescribeClusterRequest request;
-  if (admin.uses_controllers()) request.endpoint_type = kControllerEndpoints;
-  request.include_fenced_brokers = with_fenced;
-  auto response = admin.ask<protocol::DescribeClusterResponse>("listNodes", kAnyNode, request);
-  throw_if_error(response.error_code, response.error_message);
-  return response;
+  return admin.call(client::describe_cluster({admin.uses_controllers(), with_fenced}));
 }
 
 void unregister(AdminClient& admin, std::int32_t id) {
-  protocol::UnregisterBrokerRequest request;
-  request.broker_id = id;
   try {
-    const auto response =
-        admin.ask<protocol::UnregisterBrokerResponse>("unregisterBroker", kController, request);
-    throw_if_error(response.error_code, response.error_message);
+    admin.call(client::unregister_broker(id));
   } catch (const Failure& failure) {
     if (failure.code() != ErrorCode::kUnsupportedVersion) throw;
     return print_line("The target cluster does not support the broker unregistration API.");

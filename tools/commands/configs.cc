@@ -14,15 +14,15 @@ namespace {
 
 struct ResourceType {
   std::string_view name;
-  ConfigResource resource;
+  ConfigType resource;
   ConfigSource source;  // of the settings that --describe shows without --all
 };
 constexpr ResourceType kResourceTypes[] = {
-    {"topics", ConfigResource::kTopic, ConfigSource::kTopic},
-    {"brokers", ConfigResource::kBroker, ConfigSource::kBroker},
-    {"broker-loggers", ConfigResource::kBrokerLogger, ConfigSource::kBrokerLogger},
-    {"client-metrics", ConfigResource::kClientMetrics, ConfigSource::kClientMetrics},
-    {"groups", ConfigResource::kGroup, ConfigSource::kGroup}};
+    {"topics", ConfigType::kTopic, ConfigSource::kTopic},
+    {"brokers", ConfigType::kBroker, ConfigSource::kBroker},
+    {"broker-loggers", ConfigType::kBrokerLogger, ConfigSource::kBrokerLogger},
+    {"client-metrics", ConfigType::kClientMetrics, ConfigSource::kClientMetrics},
+    {"groups", ConfigType::kGroup, ConfigSource::kGroup}};
 
 Syntax configs_syntax() {
   return connecting(
@@ -81,20 +81,20 @@ std::string_view source_name(std::int8_t source) {
 
 std::set<std::string> resource_names(AdminClient& admin, const ResourceType& type) {
   std::set<std::string> names;
-  if (type.resource == ConfigResource::kTopic) {
+  if (type.resource == ConfigType::kTopic) {
     for (const Topic& topic : list_topics(admin, true)) names.insert(topic.name);
     return names;
   }
-  if (type.resource == ConfigResource::kBroker || type.resource == ConfigResource::kBrokerLogger) {
+  if (type.resource == ConfigType::kBroker || type.resource == ConfigType::kBrokerLogger) {
     for (const client::Node& broker : admin.nodes().nodes) names.insert(concat(broker.id));
     return names;
   }
-  if (type.resource == ConfigResource::kGroup)
+  if (type.resource == ConfigType::kGroup)
     for (const GroupListing& group : list_groups(admin, {}, {})) names.insert(group.id);
   try {
-    names.merge(list_config_resources(admin, type.resource));
+    names.merge(admin.call(client::list_config_resources(type.resource)));
   } catch (const Failure& failure) {  // servers before Kafka 4.1 do not list groups
-    if (type.resource != ConfigResource::kGroup || failure.code() != protocol::ErrorCode::kUnsupportedVersion)
+    if (type.resource != ConfigType::kGroup || failure.code() != protocol::ErrorCode::kUnsupportedVersion)
       throw;
   }
   return names;
@@ -116,11 +116,11 @@ void print_resource(AdminClient& admin, const ResourceType& type, const std::str
   else
     print_line(all ? "All" : "Dynamic", " configs for ", singular(type.name), " ", name, " are:");
   ConfigSource shown = type.source;
-  if (type.resource == ConfigResource::kBroker && name.empty()) shown = ConfigSource::kDefaultBroker;
+  if (type.resource == ConfigType::kBroker && name.empty()) shown = ConfigSource::kDefaultBroker;
   std::vector<ConfigEntry> entries = describe_configs(admin, type.resource, {name}, true)[name];
   std::ranges::sort(entries, {}, &ConfigEntry::name);
   for (const ConfigEntry& entry : entries) {
-    if (all || type.resource == ConfigResource::kBrokerLogger ||
+    if (all || type.resource == ConfigType::kBrokerLogger ||
         entry.config_source == static_cast<std::int8_t>(shown))
       print_line(text_of(entry));
   }
@@ -146,12 +146,12 @@ void describe(AdminClient& admin, const Options& options, const Entities& entiti
     return print_resource(admin, *type, name, all);
   }
   for (const std::string& name : resource_names(admin, *type)) print_resource(admin, *type, name, all);
-  if (type->resource == ConfigResource::kBroker) print_resource(admin, *type, "", all);
+  if (type->resource == ConfigType::kBroker) print_resource(admin, *type, "", all);
 }
 
 void alter_resource(AdminClient& admin, const ResourceType& type, const std::string& name,
                     const ConfigChanges& changes) {
-  if (type.resource == ConfigResource::kBrokerLogger) {
+  if (type.resource == ConfigType::kBrokerLogger) {
     std::vector<std::string> unknown = changes.removed;
     for (const auto& [logger, level] : changes.set) unknown.push_back(logger);
     const auto known = describe_configs(admin, type.resource, {name}, false);

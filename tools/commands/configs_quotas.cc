@@ -1,22 +1,13 @@
 // The quotas of users, clients and addresses.
 #include <algorithm>
 
+#include "client/admin/users.h"
 #include "common/java_number.h"
-#include "protocol/messages/alter_client_quotas_request.h"
-#include "protocol/messages/alter_client_quotas_response.h"
-#include "protocol/messages/describe_client_quotas_request.h"
-#include "protocol/messages/describe_client_quotas_response.h"
 #include "tools/commands/configs.h"
 #include "tools/framework/print.h"
 
 namespace barnabas::tools {
 namespace {
-
-using protocol::DescribeClientQuotasResponse;
-using Entries = std::vector<DescribeClientQuotasResponse::EntryData>;
-
-// How a component of DescribeClientQuotas matches.
-enum class Match : std::int8_t { kExact = 0, kDefault = 1, kAny = 2 };
 
 struct EntityType {
   std::string_view name;     // of the tool
@@ -33,25 +24,22 @@ std::string wire_type(std::string_view type) {
   return std::string(found->wire);
 }
 
-Entries describe(AdminClient& admin, const Entities& entities) {
-  protocol::DescribeClientQuotasRequest request;
-  request.strict = true;
+// The types that have a name. An empty one stands for the default.
+client::QuotaEntity named_part(const Entities& entities) {
   if (entities.names.size() > entities.types.size())
     throw Failure(std::string(kIllegalArgument), "More entity names specified than entity types");
-  for (std::size_t i = 0; i < entities.types.size(); ++i) {
-    auto& component = request.components.emplace_back();
-    component.entity_type = wire_type(entities.types[i]);
-    component.match = std::nullopt;
-    Match match = Match::kAny;
-    if (i < entities.names.size()) {
-      match = entities.names[i].empty() ? Match::kDefault : Match::kExact;
-      if (match == Match::kExact) component.match = entities.names[i];
-    }
-    component.match_type = static_cast<std::int8_t>(match);
-  }
-  auto response = admin.ask<DescribeClientQuotasResponse>("describeClientQuotas", kAnyNode, request);
-  throw_if_error(response.error_code, response.error_message);
-  return std::move(response.entries).value_or(Entries());
+  client::QuotaEntity entity;
+  for (std::size_t i = 0; i < entities.names.size(); ++i)
+    entity[wire_type(entities.types[i])] =
+        entities.names[i].empty() ? std::nullopt : std::optional(entities.names[i]);
+  return entity;
+}
+
+client::Quotas describe(AdminClient& admin, const Entities& entities) {
+  std::vector<std::string> other_types;
+  for (std::size_t i = entities.names.size(); i < entities.types.size(); ++i)
+    other_types.push_back(wire_type(entities.types[i]));
+  return admin.call(client::describe_quotas(named_part(entities), other_types));
 }
 
 }  // namespace
@@ -82,7 +70,7 @@ void print_quotas(AdminClient& admin, const Entities& entities) {
 }
 
 void alter_quotas(AdminClient& admin, const Entities& entities, const ConfigChanges& changes) {
-  const Entries before = describe(admin, entities);
+  const client::Quotas before = describe(admin, entities);
   std::vector<std::string> unknown;
   for (const std::string& key : changes.removed) {
     const auto has_key = [&key](const auto& value) { return value.key == key; };
@@ -92,31 +80,17 @@ void alter_quotas(AdminClient& admin, const Entities& entities, const ConfigChan
     throw Failure("org.apache.kafka.common.errors.InvalidConfigurationException",
                   concat("Invalid config(s): ", joined(unknown)));
   }
-  protocol::AlterClientQuotasRequest request;
-  auto& entry = request.entries.emplace_back();
-  for (std::size_t i = 0; i < entities.types.size(); ++i) {
-    auto& entity = entry.entity.emplace_back();
-    entity.entity_type = wire_type(entities.types[i]);
-    entity.entity_name = entities.names[i].empty() ? std::nullopt : std::optional(entities.names[i]);
-  }
+  client::QuotaChanges all;
   for (const auto& [key, text] : changes.set) {
     const auto value = parse_number<double>(text);
     if (!value) {
       throw Failure(std::string(kIllegalArgument),
                     concat("Cannot parse quota configuration value for ", key, ": ", text));
     }
-    auto& change = entry.ops.emplace_back();
-    change.key = key;
-    change.value = *value;
+    all.emplace_back(key, value);
   }
-  for (const std::string& key : changes.removed) {
-    auto& change = entry.ops.emplace_back();
-    change.key = key;
-    change.remove = true;
-  }
-  const auto response =
-      admin.ask<protocol::AlterClientQuotasResponse>("alterClientQuotas", kController, request);
-  for (const auto& result : response.entries) throw_if_error(result.error_code, result.error_message);
+  for (const std::string& key : changes.removed) all.emplace_back(key, std::nullopt);
+  admin.call(client::alter_quotas(named_part(entities), all));
 }
 
 }  // namespace barnabas::tools

@@ -1,10 +1,7 @@
 // The SCRAM credentials of users.
 #include <algorithm>
 
-#include "protocol/messages/alter_user_scram_credentials_request.h"
-#include "protocol/messages/alter_user_scram_credentials_response.h"
-#include "protocol/messages/describe_user_scram_credentials_request.h"
-#include "protocol/messages/describe_user_scram_credentials_response.h"
+#include "client/admin/users.h"
 #include "security/sasl/scram.h"
 #include "tools/commands/configs.h"
 #include "tools/framework/print.h"
@@ -12,13 +9,9 @@
 namespace barnabas::tools {
 namespace {
 
-constexpr std::string_view kMechanisms[] = {"SCRAM-SHA-256", "SCRAM-SHA-512"};  // 1 and 2 in requests
+constexpr std::string_view kMechanisms[] = {"SCRAM-SHA-256", "SCRAM-SHA-512"};
 constexpr int kFewestIterations = 4096;
 constexpr int kMostIterations = 16384;
-
-std::int8_t number_of(std::string_view mechanism) {
-  return mechanism == kMechanisms[0] ? 1 : 2;
-}
 
 security::ScramHash hash_of(std::string_view mechanism) {
   return mechanism == kMechanisms[0] ? security::ScramHash::kSha256 : security::ScramHash::kSha512;
@@ -75,46 +68,22 @@ std::string stored_credential(std::string_view mechanism, std::string_view text)
 }
 
 void print_scram_credentials(AdminClient& admin, const std::vector<std::string>& users) {
-  protocol::DescribeUserScramCredentialsRequest request;
-  for (const std::string& user : users) request.users->emplace_back().name = user;
-  const auto response = admin.ask<protocol::DescribeUserScramCredentialsResponse>(
-      "describeUserScramCredentials", kAnyNode, request);
-  throw_if_error(response.error_code, response.error_message);
-  for (const auto& result : response.results) {
-    const auto code = protocol::error_from_wire(result.error_code);
-    if (code == protocol::ErrorCode::kResourceNotFound) continue;  // a user without credentials
-    throw_if_error(result.error_code, result.error_message);
+  for (const client::ScramUser& user : admin.call(client::describe_users(users))) {
     std::vector<std::string> parts;
-    for (const auto& info : result.credential_infos) {
-      const std::string_view mechanism = info.mechanism == 1 || info.mechanism == 2
-                                             ? kMechanisms[static_cast<std::size_t>(info.mechanism) - 1]
-                                             : "UNKNOWN";
-      parts.push_back(concat(mechanism, "=iterations=", info.iterations));
-    }
-    print_line("SCRAM credential configs for user-principal '", result.user, "' are ", joined(parts, ", "));
+    for (const auto& [mechanism, count] : user.iterations)
+      parts.push_back(concat(mechanism, "=iterations=", count));
+    print_line("SCRAM credential configs for user-principal '", user.name, "' are ", joined(parts, ", "));
   }
 }
 
 void alter_scram_credentials(AdminClient& admin, const std::string& user, const ConfigChanges& changes) {
-  protocol::AlterUserScramCredentialsRequest request;
-  for (const std::string& mechanism : changes.removed) {
-    auto& deletion = request.deletions.emplace_back();
-    deletion.name = user;
-    deletion.mechanism = number_of(mechanism);
-  }
+  std::vector<client::CredentialChange> all;
+  for (const std::string& mechanism : changes.removed) all.push_back({hash_of(mechanism)});
   for (const auto& [mechanism, text] : changes.set) {
     const Credential credential = parse_credential(mechanism, text);
-    auto& upsertion = request.upsertions.emplace_back();
-    upsertion.name = user;
-    upsertion.mechanism = number_of(mechanism);
-    upsertion.iterations = credential.iterations;
-    upsertion.salt = security::random_salt();
-    upsertion.salted_password = security::salted_password(hash_of(mechanism), credential.password,
-                                                          upsertion.salt, credential.iterations);
+    all.push_back({hash_of(mechanism), std::string(credential.password), credential.iterations});
   }
-  const auto response = admin.ask<protocol::AlterUserScramCredentialsResponse>("alterUserScramCredentials",
-                                                                               kController, request);
-  for (const auto& result : response.results) throw_if_error(result.error_code, result.error_message);
+  admin.call(client::alter_credentials(user, all));
 }
 
 }  // namespace barnabas::tools

@@ -29,7 +29,7 @@ bool alter_scram_in_zookeeper(const std::string& servers, const Properties& sett
                               const ConfigChanges& changes) {
   const auto session = ZooKeeperSession::open(servers, settings);
   if (!session) return false;
-  const std::string path = concat("/config/users/", http::form_encoded(user));
+  const std::string path = concat("/config/users/", http::percent_encode(user));
   const auto node = session->nodes().get(path);
   if (!node && node.error().kind != zookeeper::Error::Kind::kNoNode) throw zookeeper_failure(node.error());
   const auto written = put_node(session->nodes(), path, with_credentials(node ? node->data : "", changes));

@@ -14,13 +14,13 @@ namespace {
 bool check_state(const GroupDescription& group, std::size_t rows) {
   const std::string& state = group.state;
   if (state == "Dead") {
-    print_group_error(concat("Consumer group '", group.id, "' does not exist."));
+    print_group_error(concat("Consumer group '", group.group_id, "' does not exist."));
     return false;
   }
   if (state == "Empty") {
-    print_error_line("\nConsumer group '", group.id, "' has no active members.");
+    print_error_line("\nConsumer group '", group.group_id, "' has no active members.");
   } else if (state != "Stable" && state != "Unknown") {
-    print_error_line("\nWarning: Consumer group '", group.id, "' is rebalancing.");
+    print_error_line("\nWarning: Consumer group '", group.group_id, "' is rebalancing.");
   } else if (state != "Stable") {
     throw Failure("org.apache.kafka.common.KafkaException",
                   concat("Expected a valid consumer group state, but found '", state, "'."));
@@ -30,17 +30,18 @@ bool check_state(const GroupDescription& group, std::size_t rows) {
 
 // One row for each partition that a member has or that has an offset.
 std::vector<Row> offset_rows(AdminClient& admin, const GroupDescription& group, bool verbose) {
-  const CommittedOffsets committed = wrapping_errors([&] { return committed_offsets(admin, group.id); });
+  const CommittedOffsets committed =
+      wrapping_errors([&] { return admin.call(client::fetch_offsets({group.group_id})); });
   std::set<TopicPartition> unassigned;
   for (const auto& [partition, offset] : committed) unassigned.insert(partition);
   std::vector<TopicPartition> all(unassigned.begin(), unassigned.end());
   std::vector<const GroupMember*> members;
   for (const GroupMember& member : group.members) {
-    all.insert(all.end(), member.assigned.begin(), member.assigned.end());
-    if (!member.assigned.empty()) members.push_back(&member);
+    all.insert(all.end(), member.assignment.begin(), member.assignment.end());
+    if (!member.assignment.empty()) members.push_back(&member);
   }
   std::ranges::stable_sort(members, std::greater(),
-                           [](const auto* member) { return member->assigned.size(); });
+                           [](const auto* member) { return member->assignment.size(); });
   const auto ends = wrapping_errors([&] { return list_offsets(admin, all, kLatest); });
 
   std::vector<Row> rows;
@@ -55,16 +56,16 @@ std::vector<Row> offset_rows(AdminClient& admin, const GroupDescription& group, 
     }
     std::optional<std::int64_t> lag;
     if (end && offset) lag = *end - *offset;
-    Row row{group.id, partition.topic, concat(partition.partition)};
+    Row row{group.group_id, partition.topic, concat(partition.partition)};
     if (verbose) row.push_back(text_or_missing(epoch));
     row.insert(row.end(), {text_or_missing(offset), text_or_missing(end), text_or_missing(lag)});
     row.insert(row.end(), member.begin(), member.end());
     rows.push_back(std::move(row));
   };
   for (const GroupMember* member : members) {
-    const std::set<TopicPartition> sorted(member->assigned.begin(), member->assigned.end());
+    const std::set<TopicPartition> sorted(member->assignment.begin(), member->assignment.end());
     for (const TopicPartition& partition : sorted) {
-      add(partition, {member->id, member->host, member->client_id});
+      add(partition, {member->member_id, member->client_host, member->client_id});
       unassigned.erase(partition);
     }
   }
@@ -95,7 +96,7 @@ std::string assignment_or_missing(const std::vector<TopicPartition>& assignment)
 
 void print_members(const GroupDescription& group, bool verbose) {
   const bool with_instances = std::ranges::any_of(
-      group.members, [](const GroupMember& member) { return !member.instance_id.empty(); });
+      group.members, [](const GroupMember& member) { return !member.instance_id.value_or("").empty(); });
   const auto has = [&group](bool upgraded) {
     return std::ranges::any_of(group.members,
                                [upgraded](const auto& each) { return each.upgraded == upgraded; });
@@ -112,11 +113,12 @@ void print_members(const GroupDescription& group, bool verbose) {
       row_of({"GROUP", "CONSUMER-ID", "GROUP-INSTANCE-ID", "HOST", "CLIENT-ID", "#PARTITIONS",
               "CURRENT-EPOCH", "CURRENT-ASSIGNMENT", "TARGET-EPOCH", "TARGET-ASSIGNMENT", "UPGRADED"})};
   for (const GroupMember& member : group.members) {
-    rows.push_back(row_of({group.id, member.id, member.instance_id, member.host, member.client_id,
-                           concat(member.assigned.size()), text_or_missing(member.epoch),
-                           assignment_or_missing(member.assigned), text_or_missing(group.target_epoch),
-                           assignment_or_missing(member.target.value_or(std::vector<TopicPartition>())),
-                           text_or_missing(member.upgraded)}));
+    rows.push_back(
+        row_of({group.group_id, member.member_id, member.instance_id.value_or(""), member.client_host,
+                member.client_id, concat(member.assignment.size()), text_or_missing(member.epoch),
+                assignment_or_missing(member.assignment), text_or_missing(group.target_epoch),
+                assignment_or_missing(member.target.value_or(std::vector<TopicPartition>())),
+                text_or_missing(member.upgraded)}));
   }
   std::vector<std::size_t> widths{15, 15, 17, 15, 15, 15, 15, 20, 15, 20, 0};
   if (!with_instances) widths.erase(widths.begin() + 2);
@@ -130,11 +132,11 @@ void print_members(const GroupDescription& group, bool verbose) {
 
 void print_state(const GroupDescription& group, bool verbose) {
   if (!check_state(group, 1)) return;
-  const client::Node& node = group.coordinator;
+  const client::Node& node = group.coordinator_node;
   const std::string coordinator = concat(node.address.host, ":", node.address.port, "  (", node.id, ")");
   const std::string assignor = group.assignor.empty() ? std::string(kMissing) : group.assignor;
   std::vector<Row> rows{{"GROUP", "COORDINATOR (ID)", "ASSIGNMENT-STRATEGY", "STATE"},
-                        {group.id, coordinator, assignor, group.state}};
+                        {group.group_id, coordinator, assignor, group.state}};
   std::vector<std::size_t> widths{15, 25, 20, 20};
   if (verbose) {
     rows[0].insert(rows[0].end(), {"GROUP-EPOCH", "TARGET-ASSIGNMENT-EPOCH"});

@@ -10,7 +10,8 @@ namespace {
 Partitions chosen_partitions(AdminClient& admin, const Options& options, const std::string& group) {
   Partitions partitions;
   if (options.has("all-topics")) {
-    for (const auto& [partition, offset] : wrapping_errors([&] { return committed_offsets(admin, group); }))
+    for (const auto& [partition, offset] :
+         wrapping_errors([&] { return admin.call(client::fetch_offsets({group})); }))
       partitions.push_back(partition);
   } else if (options.has("topic")) {
     return named_partitions(admin, options.values("topic"));
@@ -23,8 +24,9 @@ Partitions chosen_partitions(AdminClient& admin, const Options& options, const s
 NewOffsets new_offsets(AdminClient& admin, const Options& options, const std::string& group) {
   const Partitions partitions = chosen_partitions(admin, options, group);
   check_partitions(admin, partitions);
-  return chosen_offsets(admin, options, group, partitions,
-                        [&] { return wrapping_errors([&] { return committed_offsets(admin, group); }); });
+  return chosen_offsets(admin, options, group, partitions, [&] {
+    return wrapping_errors([&] { return admin.call(client::fetch_offsets({group})); });
+  });
 }
 
 // Whether the offsets may change. Groups without any offsets do not exist yet.
@@ -52,7 +54,7 @@ void reset_offsets(AdminClient& admin, const Options& options) {
     if (options.has("dry-run") || !options.has("execute") || offsets.empty()) continue;
     CommittedOffsets changes;
     for (const auto& [partition, offset] : offsets) changes[partition] = {.offset = offset};
-    unwrapping_errors([&] { commit_offsets(admin, group, changes); });
+    unwrapping_errors([&] { admin.call(client::commit_offsets({group}, changes)); });
   }
   if (options.has("export"))
     export_new_offsets(groups, options.values("group").size() != 1);

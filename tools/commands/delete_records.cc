@@ -1,6 +1,5 @@
 // kafka-delete-records
-#include "protocol/messages/delete_records_request.h"
-#include "protocol/messages/delete_records_response.h"
+#include "client/admin/offsets.h"
 #include "tools/admin/topics.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/partition_list.h"
@@ -39,26 +38,12 @@ int run_delete_records(Arguments arguments) {
   std::map<TopicPartition, Failure> errors;
   std::map<TopicPartition, std::string> lines;
   for (const auto& [leader, led] : by_leader(admin, partitions, errors)) {
-    protocol::DeleteRecordsRequest request;
-    request.timeout_ms = 30'000;
-    for (const TopicPartition& partition : led) {
-      if (request.topics.empty() || request.topics.back().name != partition.topic)
-        request.topics.emplace_back().name = partition.topic;
-      auto& added = request.topics.back().partitions.emplace_back();
-      added.partition_index = partition.partition;
-      added.offset = offsets.at(partition);
-    }
-    const auto response = admin.ask<protocol::DeleteRecordsResponse>("deleteRecords", node(leader), request);
-    for (const auto& topic : response.topics) {
-      for (const auto& result : topic.partitions) {
-        const TopicPartition partition{topic.name, result.partition_index};
-        const auto code = protocol::error_from_wire(result.error_code);
-        if (code == protocol::ErrorCode::kNone)
-          lines[partition] = concat("low_watermark: ", result.low_watermark);
-        else
-          errors.emplace(partition, Failure(code));
-      }
-    }
+    std::map<TopicPartition, std::int64_t> before;
+    for (const TopicPartition& partition : led) before[partition] = offsets.at(partition);
+    const client::FoundOffsets starts = admin.call(client::delete_records(leader, before));
+    for (const auto& [partition, start] : starts)
+      if (start) lines[partition] = concat("low_watermark: ", *start);
+    errors.merge(failures_in(starts));
   }
   print_line("Records delete operation completed:");
   for (const auto& [partition, error] : errors) lines[partition] = concat("error: ", error.to_string());

@@ -4,8 +4,6 @@
 
 #include "common/java_number.h"
 #include "common/random.h"
-#include "protocol/messages/create_topics_request.h"
-#include "protocol/messages/create_topics_response.h"
 #include "tools/admin/offsets.h"
 #include "tools/admin/topics.h"
 #include "tools/clients/consumer_settings.h"
@@ -103,16 +101,10 @@ OutgoingRecord random_record(const RecordShape& shape, Random& random) {
 void create_for_latency(AdminClient& admin, const std::string& name) {
   print_line("Topic \"", name,
              "\" does not exist. Will create topic with 1 partition(s) and replication factor = 1");
-  protocol::CreateTopicsRequest request;
-  auto& topic = request.topics.emplace_back();
-  topic.name = name;
-  topic.num_partitions = 1;
-  topic.replication_factor = 1;
-  const auto response = admin.ask<protocol::CreateTopicsResponse>("createTopics", kController, request);
-  const auto code = protocol::error_from_wire(response.topics.at(0).error_code);
-  if (code == protocol::ErrorCode::kNone) return;
+  const auto created = admin.attempt(client::create_topic({name, 1, 1}));
+  if (created) return;
   print_line("Creation of topic ", name, " failed");
-  const Failure failure(code, response.topics.at(0).error_message);
+  const Failure failure = failure_of(created.error());
   throw Failure(std::string(kRuntimeException),
                 concat("java.util.concurrent.ExecutionException: ", failure.to_string()));
 }

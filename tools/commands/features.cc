@@ -2,9 +2,7 @@
 #include <algorithm>
 #include <map>
 
-#include "client/versions.h"
-#include "protocol/messages/update_features_request.h"
-#include "protocol/messages/update_features_response.h"
+#include "client/admin/cluster.h"
 #include "tools/admin/client.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/feature_levels.h"
@@ -18,7 +16,7 @@ using protocol::ApiVersionsResponse;
 using Updates = std::map<std::string, std::int16_t>;
 
 // The kinds of a change in UpdateFeatures.
-enum class Change : std::int8_t { kUpgrade = 1, kSafeDowngrade = 2, kUnsafeDowngrade = 3 };
+using Change = client::FeatureChange;
 
 CommandSyntax features_syntax() {
   const Flag dry_run{"--dry-run", 0, {}, "Only check the change."};
@@ -48,8 +46,7 @@ std::string level_text(std::string_view feature, std::int16_t level) {
 }
 
 void print_features(AdminClient& admin, std::optional<std::int32_t> id) {
-  const auto response = admin.ask<ApiVersionsResponse>("describeFeatures", id ? node(*id) : kAnyNode,
-                                                       client::versions_request());
+  const auto response = admin.call(client::describe_versions(id ? node(*id) : kAnyNode));
   throw_if_error(response.error_code);
   auto supported = response.supported_features;
   std::ranges::sort(supported, {}, &ApiVersionsResponse::SupportedFeatureKey::name);
@@ -125,29 +122,16 @@ void update_features(AdminClient& admin, const CommandLine& line) {
   const bool dry_run = line.has("--dry-run");
   Change change = Change::kUpgrade;
   if (command != "upgrade") change = line.has("--unsafe") ? Change::kUnsafeDowngrade : Change::kSafeDowngrade;
-  protocol::UpdateFeaturesRequest request;
-  request.validate_only = dry_run;
-  for (const auto& [name, level] : updates) {
-    auto& update = request.feature_updates.emplace_back();
-    update.feature = name;
-    update.max_version_level = level;
-    update.upgrade_type = static_cast<std::int8_t>(change);
-  }
-  const auto response = admin.ask<protocol::UpdateFeaturesResponse>("updateFeatures", kController, request);
+  const auto outcomes = admin.call(client::update_features(updates, change, dry_run));
   std::size_t failures = 0;
   for (const auto& [name, level] : updates) {
     const std::string to_level = command == "disable" ? "" : concat(" to ", level);
-    const auto own = std::ranges::find(response.results, name,
-                                       &protocol::UpdateFeaturesResponse::UpdatableFeatureResult::feature);
-    const bool has_own = own != response.results.end() && own->error_code != 0;
-    const std::int16_t code = has_own ? own->error_code : response.error_code;
-    if (protocol::error_from_wire(code) == protocol::ErrorCode::kNone) {
+    if (outcomes.at(name)) {
       print_line(name, dry_run ? " can be " : " was ", command, "d", to_level, ".");
       continue;
     }
     ++failures;
-    const Failure failure(protocol::error_from_wire(code),
-                          has_own ? own->error_message : response.error_message);
+    const Failure failure = failure_of(outcomes.at(name).error());
     print_line(dry_run ? "Can not " : "Could not ", command, " ", name, to_level, ". ", failure.message());
   }
   if (failures > 0) {

@@ -174,7 +174,7 @@ Deletion begin_deletion(AdminClient& admin, const Options& options, std::string_
 void delete_chosen(AdminClient& admin, Deletion& deletion) {
   for (const std::string& group : deletion.chosen) {
     try {
-      delete_group(admin, group);
+      admin.call(client::delete_group({group}));
       deletion.deleted.push_back(group);
     } catch (const Failure& failure) {
       deletion.failed.emplace(group, failure);
@@ -333,14 +333,10 @@ void delete_offsets_of(AdminClient& admin, const std::string& group, const std::
 void delete_offsets_of(AdminClient& admin, const std::string& group,
                        const std::set<TopicPartition>& partitions, std::map<TopicPartition, Failure> errors) {
   try {
-    bool failed = false;
-    for (const auto& [partition, code] :
-         delete_offsets(admin, group, {partitions.begin(), partitions.end()})) {
-      const ErrorCode error = protocol::error_from_wire(code);
-      if (error == ErrorCode::kNone) continue;
-      errors.emplace(partition, Failure(error));
-      failed = true;
-    }
+    auto refused =
+        failures_in(admin.call(client::delete_offsets({group}, {partitions.begin(), partitions.end()})));
+    const bool failed = !refused.empty();
+    errors.merge(refused);
     if (!failed)
       print_line("Request succeeded for deleting offsets from group ", group, ".");
     else

@@ -1,7 +1,6 @@
 // kafka-leader-election
+#include "client/admin/replicas.h"
 #include "common/letter_case.h"
-#include "protocol/messages/elect_leaders_request.h"
-#include "protocol/messages/elect_leaders_response.h"
 #include "tools/admin/client.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/partition_list.h"
@@ -69,23 +68,18 @@ std::optional<std::vector<ListedPartition>> listed_partitions(const Options& opt
   return std::vector<ListedPartition>{{{options.value("topic"), *options.number<std::int32_t>("partition")}}};
 }
 
-void print_results(const protocol::ElectLeadersResponse& response, std::string_view type) {
+void print_results(const client::ByPartition<void>& outcomes, std::string_view type) {
   std::vector<TopicPartition> elected;
   std::vector<TopicPartition> unchanged;
   std::vector<std::string> failed;
-  for (const auto& topic : response.replica_election_results) {
-    for (const auto& result : topic.partition_result) {
-      const TopicPartition partition{topic.topic, result.partition_id};
-      const auto code = protocol::error_from_wire(result.error_code);
-      if (code == ErrorCode::kNone) {
-        elected.push_back(partition);
-      } else if (code == ErrorCode::kElectionNotNeeded) {
-        unchanged.push_back(partition);
-      } else {
-        failed.push_back(concat("Error completing leader election (", type, ") for partition: ", partition,
-                                ": ", Failure(code, result.error_message).to_string()));
-      }
-    }
+  for (const auto& [partition, outcome] : outcomes) {
+    if (outcome)
+      elected.push_back(partition);
+    else if (outcome.error().code == ErrorCode::kElectionNotNeeded)
+      unchanged.push_back(partition);
+    else
+      failed.push_back(concat("Error completing leader election (", type, ") for partition: ", partition,
+                              ": ", failure_of(outcome.error()).to_string()));
   }
   if (!elected.empty()) {
     print_line("Successfully completed leader election (", type, ") for partitions ", joined(elected, ", "));
@@ -102,17 +96,11 @@ void print_results(const protocol::ElectLeadersResponse& response, std::string_v
 int run_leader_election(Arguments arguments) {
   const Options options(election_syntax(), arguments);
   check_election(options);
-  protocol::ElectLeadersRequest request;
-  request.timeout_ms = 15'000;
-  request.election_type = election_type(options.value("election-type"));
-  request.topic_partitions = std::nullopt;
+  const std::int8_t type = election_type(options.value("election-type"));
+  client::PartitionChoice chosen;
   if (const auto partitions = listed_partitions(options)) {
-    request.topic_partitions.emplace();
-    for (const ListedPartition& each : *partitions) {
-      auto& topic = request.topic_partitions->emplace_back();
-      topic.topic = each.partition.topic;
-      topic.partitions = {each.partition.partition};
-    }
+    chosen.emplace();
+    for (const ListedPartition& each : *partitions) chosen->insert(each.partition);
   }
   if (options.has("admin.config")) {
     print_line("Option --admin.config has been deprecated and will be removed in a future version. ",
@@ -121,9 +109,8 @@ int run_leader_election(Arguments arguments) {
   const auto file = options.optional(options.has("admin.config") ? "admin.config" : "command-config");
   AdminClient admin(admin_settings(read_command_config(file), bootstrap_servers(options)));
   admin.limit_time(std::chrono::seconds(30));
-  const auto response = admin.ask<protocol::ElectLeadersResponse>("electLeaders", kController, request);
-  throw_if_error(response.error_code);
-  print_results(response, kElectionTypes[static_cast<std::size_t>(request.election_type)]);
+  print_results(admin.call(client::elect_leaders(static_cast<client::Election>(type), chosen)),
+                kElectionTypes[static_cast<std::size_t>(type)]);
   return 0;
 }
 

@@ -3,9 +3,8 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "client/admin/replicas.h"
 #include "common/json.h"
-#include "protocol/messages/describe_log_dirs_request.h"
-#include "protocol/messages/describe_log_dirs_response.h"
 #include "tools/admin/client.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/print.h"
@@ -26,13 +25,8 @@ Syntax log_dirs_syntax() {
 }
 
 Json describe_log_dirs(AdminClient& admin, std::int32_t broker, const std::set<std::string>& topics) {
-  protocol::DescribeLogDirsRequest request;
-  request.topics = std::nullopt;
-  const auto response =
-      admin.ask<protocol::DescribeLogDirsResponse>("describeLogDirs", node(broker), request);
-  throw_if_error(response.error_code);
   Json dirs = Json::array();
-  for (const auto& dir : response.results) {
+  for (const client::LogDir& dir : admin.call(client::describe_log_dirs(broker))) {
     Json partitions = Json::array();
     for (const auto& topic : dir.topics) {
       if (!topics.empty() && !topics.contains(topic.name)) continue;

@@ -2,8 +2,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "protocol/messages/describe_quorum_request.h"
-#include "protocol/messages/describe_quorum_response.h"
+#include "client/admin/cluster.h"
 #include "tools/admin/client.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/quorum_voters.h"
@@ -39,21 +38,6 @@ CommandSyntax quorum_syntax() {
           0};
 }
 
-DescribeQuorumResponse describe_quorum(AdminClient& admin) {
-  protocol::DescribeQuorumRequest request;
-  auto& topic = request.topics.emplace_back();
-  topic.topic_name = "__cluster_metadata";
-  topic.partitions.emplace_back();
-  auto response = admin.ask<DescribeQuorumResponse>("describeMetadataQuorum", kAnyNode, request);
-  throw_if_error(response.error_code, response.error_message);
-  if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1)
-    throw Failure("org.apache.kafka.common.KafkaException",
-                  "The response does not describe the metadata log");
-  const auto& partition = response.topics[0].partitions[0];
-  throw_if_error(partition.error_code, partition.error_message);
-  return response;
-}
-
 const QuorumReplica& leader_of(const DescribeQuorumResponse::PartitionData& partition) {
   const auto found =
       std::ranges::find(partition.current_voters, partition.leader_id, &QuorumReplica::replica_id);
@@ -69,7 +53,7 @@ std::string text_of(std::int64_t timestamp_ms, bool as_distance) {
 }
 
 void print_replication(AdminClient& admin, bool human_readable) {
-  const auto response = describe_quorum(admin);
+  const auto response = admin.call(client::describe_quorum());
   const auto& partition = response.topics[0].partitions[0];
   const QuorumReplica& leader = leader_of(partition);
   std::vector<Row> rows{{"NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp",
@@ -111,7 +95,7 @@ std::string text_of(const std::vector<QuorumReplica>& replicas,
 }
 
 void print_status(AdminClient& admin) {
-  const auto response = describe_quorum(admin);
+  const auto response = admin.call(client::describe_quorum());
   const auto& partition = response.topics[0].partitions[0];
   const QuorumReplica& leader = leader_of(partition);
   const QuorumReplica& last =

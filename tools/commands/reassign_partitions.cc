@@ -117,7 +117,7 @@ Assignment current_assignment(AdminClient& admin, const std::set<TopicPartition>
 
 // Prints the states and returns whether any reassignment is under way, also of other partitions.
 bool verify_partitions(AdminClient& admin, const ReassignmentFile& file) {
-  const auto ongoing = list_reassignments(admin);
+  const auto ongoing = admin.call(client::list_reassignments());
   Assignment current = current_assignment(admin, file.names());
   print_line("Status of partition reassignment:");
   for (const auto& [partition, target] : file.assignment()) {
@@ -273,7 +273,7 @@ std::string error_lines(const std::map<TopicPartition, Failure>& errors) {
 
 void execute_reassignment(AdminClient& admin, const ReassignmentFile& file, const Options& options) {
   file.check();
-  const auto ongoing = list_reassignments(admin);
+  const auto ongoing = admin.call(client::list_reassignments());
   if (!options.has("additional") && !ongoing.empty()) {
     throw Failure(
         std::string(kTerseException),
@@ -294,8 +294,8 @@ void execute_reassignment(AdminClient& admin, const ReassignmentFile& file, cons
   }
   if (throttle >= 0) set_throttles(admin, moves_of(ongoing, proposed, current), throttle);
   if (log_dir_throttle >= 0) set_log_dir_throttle(admin, replicas_of(file.log_dirs), log_dir_throttle);
-  const auto errors = alter_reassignments(admin, {proposed.begin(), proposed.end()},
-                                          !options.has("disallow-replication-factor-change"));
+  const auto errors = failures_in(admin.call(client::alter_reassignments(
+      {proposed.begin(), proposed.end()}, !options.has("disallow-replication-factor-change"))));
   if (!errors.empty())
     throw Failure(std::string(kTerseException),
                   concat("Error reassigning partition(s):\n", error_lines(errors)));
@@ -307,14 +307,14 @@ void execute_reassignment(AdminClient& admin, const ReassignmentFile& file, cons
 void cancel_reassignment(AdminClient& admin, const ReassignmentFile& file, const Options& options) {
   std::map<TopicPartition, std::optional<Brokers>> ongoing;
   std::set<TopicPartition> names;
-  for (const auto& [partition, reassignment] : list_reassignments(admin, file.names())) {
+  for (const auto& [partition, reassignment] : admin.call(client::list_reassignments(file.names()))) {
     ongoing[partition] = std::nullopt;
     names.insert(partition);
   }
   if (ongoing.empty()) {
     print_line("None of the specified partition reassignments are active.");
   } else {
-    const auto errors = alter_reassignments(admin, ongoing);
+    const auto errors = failures_in(admin.call(client::alter_reassignments(ongoing)));
     if (!errors.empty()) {
       throw Failure(std::string(kTerseException),
                     concat("Error cancelling partition reassignment", plural(errors.size()), " for:\n",
@@ -334,7 +334,7 @@ void cancel_reassignment(AdminClient& admin, const ReassignmentFile& file, const
 }
 
 void print_reassignments(AdminClient& admin) {
-  const auto ongoing = list_reassignments(admin);
+  const auto ongoing = admin.call(client::list_reassignments());
   print_line(ongoing.empty() ? "No partition reassignments found." : "Current partition reassignments:");
   for (const auto& [partition, each] : ongoing) {
     print_line(partition, ": replicas: ", joined(each.replicas), ".",

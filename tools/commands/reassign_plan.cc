@@ -185,7 +185,7 @@ Assignment propose_assignment(const Assignment& current, const std::vector<clien
   return proposed;
 }
 
-PartitionMoves moves_of(const std::map<TopicPartition, OngoingReassignment>& ongoing,
+PartitionMoves moves_of(const std::map<TopicPartition, client::Reassignment>& ongoing,
                         const Assignment& proposed, const Assignment& current) {
   PartitionMoves moves;
   for (const auto& [partition, reassignment] : ongoing) {

@@ -46,7 +46,7 @@ struct PartitionMove {
 };
 using PartitionMoves = std::map<TopicPartition, PartitionMove>;
 // Of the reassignments under way and the proposed ones.
-PartitionMoves moves_of(const std::map<TopicPartition, OngoingReassignment>& ongoing,
+PartitionMoves moves_of(const std::map<TopicPartition, client::Reassignment>& ongoing,
                         const Assignment& proposed, const Assignment& current);
 // The throttled replicas of each topic: "0:1,0:2" for the replicas of partition 0 on the brokers 1 and 2.
 struct ThrottledReplicas {

@@ -26,16 +26,16 @@ void clear_throttles(AdminClient& admin, const Assignment& assignment) {
   const ConfigChanges rates{
       .set = {}, .removed = {std::string(kLeaderRate), std::string(kFollowerRate), std::string(kLogDirRate)}};
   for (const std::int32_t broker : brokers)
-    alter_configs(admin, ConfigResource::kBroker, std::to_string(broker), rates);
+    alter_configs(admin, ConfigType::kBroker, std::to_string(broker), rates);
   print_line("Clearing topic-level throttles on topic", topics.size() == 1 ? " " : "s ", joined(topics));
   const ConfigChanges replicas{.set = {},
                                .removed = {std::string(kLeaderReplicas), std::string(kFollowerReplicas)}};
-  for (const std::string& topic : topics) alter_configs(admin, ConfigResource::kTopic, topic, replicas);
+  for (const std::string& topic : topics) alter_configs(admin, ConfigType::kTopic, topic, replicas);
 }
 
 void set_throttles(AdminClient& admin, const PartitionMoves& moves, std::int64_t rate) {
   for (const auto& [topic, replicas] : throttled_replicas(moves)) {
-    alter_configs(admin, ConfigResource::kTopic, topic,
+    alter_configs(admin, ConfigType::kTopic, topic,
                   {.set = {{std::string(kLeaderReplicas), replicas.leaders},
                            {std::string(kFollowerReplicas), replicas.followers}},
                    .removed = {}});
@@ -48,7 +48,7 @@ void set_throttles(AdminClient& admin, const PartitionMoves& moves, std::int64_t
   const std::string text = std::to_string(rate);
   for (const std::int32_t broker : brokers) {
     alter_configs(
-        admin, ConfigResource::kBroker, std::to_string(broker),
+        admin, ConfigType::kBroker, std::to_string(broker),
         {.set = {{std::string(kLeaderRate), text}, {std::string(kFollowerRate), text}}, .removed = {}});
   }
   print_line("The inter-broker throttle limit was set to ", rate, " B/s");
@@ -58,7 +58,7 @@ void set_log_dir_throttle(AdminClient& admin, const std::set<Replica>& replicas,
   std::set<std::int32_t> brokers;
   for (const Replica& replica : replicas) brokers.insert(replica.broker);
   for (const std::int32_t broker : brokers) {
-    alter_configs(admin, ConfigResource::kBroker, std::to_string(broker),
+    alter_configs(admin, ConfigType::kBroker, std::to_string(broker),
                   {.set = {{std::string(kLogDirRate), std::to_string(rate)}}, .removed = {}});
   }
   print_line("The replica-alter-dir throttle limit was set to ", rate, " B/s");

@@ -91,15 +91,14 @@ void list_share_groups(AdminClient& admin, const Options& options) {
   for (const std::string& id : list_group_ids(admin, kShareType)) print_line(id);
 }
 
-void print_share_offsets(const std::string& group,
-                         const std::map<TopicPartition, std::optional<ShareOffset>>& offsets, bool verbose) {
+void print_share_offsets(const std::string& group, const std::vector<client::ShareOffset>& offsets,
+                         bool verbose) {
   if (offsets.empty()) return print_line("\nShare group '", group, "' has no offset information.");
   std::vector<Row> rows{{"GROUP", "TOPIC", "PARTITION", "LEADER-EPOCH", "START-OFFSET", "LAG"}};
-  for (const auto& [partition, offset] : offsets) {
-    const ShareOffset known = offset.value_or(ShareOffset());
-    rows.push_back({group, partition.topic, concat(partition.partition), text_or_missing(known.leader_epoch),
-                    offset ? concat(known.start) : std::string(kMissing), text_or_missing(known.lag)});
-  }
+  for (const client::ShareOffset& one : offsets)
+    rows.push_back({group, one.partition.topic, concat(one.partition.partition),
+                    text_or_missing(one.leader_epoch), text_or_missing(one.start_offset),
+                    text_or_missing(one.lag)});
   std::vector<std::size_t> widths{15, 15, 10, 13, 13, 0};
   if (!verbose) {
     for (Row& row : rows) row.erase(row.begin() + 3);
@@ -110,8 +109,8 @@ void print_share_offsets(const std::string& group,
 
 // Says that a group has no members; false if it does not exist.
 bool report_share_state(const GroupDescription& group) {
-  if (group.state == "Dead") print_group_error(concat("Share group '", group.id, "' does not exist."));
-  if (group.state == "Empty") print_error_line("\nShare group '", group.id, "' has no active members.");
+  if (group.state == "Dead") print_group_error(concat("Share group '", group.group_id, "' does not exist."));
+  if (group.state == "Empty") print_error_line("\nShare group '", group.group_id, "' has no active members.");
   return group.state != "Dead";
 }
 
@@ -119,8 +118,9 @@ void print_share_members(const GroupDescription& group, bool verbose) {
   if (!report_share_state(group) || group.members.empty()) return;
   std::vector<Row> rows;
   for (const GroupMember& member : group.members) {
-    rows.push_back({group.id, member.id, member.host, member.client_id, concat(member.assigned.size()),
-                    text_or_missing(member.epoch), assignment_text(member.assigned)});
+    rows.push_back({group.group_id, member.member_id, member.client_host, member.client_id,
+                    concat(member.assignment.size()), text_or_missing(member.epoch),
+                    assignment_text(member.assignment)});
   }
   std::ranges::sort(rows, {}, [](const Row& row) { return row[1]; });
   rows.insert(rows.begin(),
@@ -135,10 +135,10 @@ void print_share_members(const GroupDescription& group, bool verbose) {
 
 void print_share_state(const GroupDescription& group, bool verbose) {
   report_share_state(group);
-  const client::Node& node = group.coordinator;
+  const client::Node& node = group.coordinator_node;
   const std::string coordinator = concat(node.address.host, ":", node.address.port, "  (", node.id, ")");
   std::vector<Row> rows{{"GROUP", "COORDINATOR (ID)", "STATE", "GROUP-EPOCH", "ASSIGNMENT-EPOCH", "#MEMBERS"},
-                        {group.id, coordinator, group.state, text_or_missing(group.epoch),
+                        {group.group_id, coordinator, group.state, text_or_missing(group.epoch),
                          text_or_missing(group.target_epoch), concat(group.members.size())}};
   std::vector<std::size_t> widths{15, 25, 15, 12, 17, 0};
   if (!verbose) {
@@ -159,7 +159,7 @@ void describe_share_groups(AdminClient& admin, const Options& options) {
       options.has("members") ? print_share_members(group, verbose) : print_share_state(group, verbose);
     return;
   }
-  std::map<std::string, std::map<TopicPartition, std::optional<ShareOffset>>> offsets;
+  std::map<std::string, std::vector<client::ShareOffset>> offsets;
   for (const auto& [id, group] : groups)
     offsets[id] = wrapping_errors([&] { return share_offsets(admin, id); });
   for (const auto& [id, of_group] : offsets) print_share_offsets(id, of_group, verbose);
@@ -217,8 +217,8 @@ void reset_share_offsets(AdminClient& admin, const Options& options) {
   if (options.has("topic")) {
     partitions = named_partitions(admin, options.values("topic"));
   } else {
-    for (const auto& [partition, offset] : unwrapping_errors([&] { return share_offsets(admin, group); }))
-      partitions.push_back(partition);
+    for (const client::ShareOffset& offset : unwrapping_errors([&] { return share_offsets(admin, group); }))
+      partitions.push_back(offset.partition);
   }
   check_partitions(admin, partitions);
   NewOffsets offsets;

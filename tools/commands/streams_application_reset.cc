@@ -1,8 +1,6 @@
 // kafka-streams-application-reset
 #include <algorithm>
 
-#include "protocol/messages/leave_group_request.h"
-#include "protocol/messages/leave_group_response.h"
 #include "tools/admin/offsets.h"
 #include "tools/admin/streams_groups.h"
 #include "tools/admin/topics.h"
@@ -51,19 +49,15 @@ std::string bracketed(const TopicNames& names) {
 }
 
 void require_no_members(AdminClient& admin, const Options& options, const std::string& group) {
-  protocol::LeaveGroupRequest request;
-  request.group_id = group;
-  TopicNames ids;
+  std::vector<GroupMember> members;
   try {
-    for (const GroupMember& member : describe_consumer_group(admin, group).members) {
-      ids.push_back(member.id);
-      request.members.emplace_back().member_id = member.id;
-      if (!member.instance_id.empty()) request.members.back().group_instance_id = member.instance_id;
-    }
+    members = describe_consumer_group(admin, group).members;
   } catch (const Failure& failure) {
     if (failure.code() != protocol::ErrorCode::kGroupIdNotFound) throw;
   }
-  if (ids.empty()) return;
+  if (members.empty()) return;
+  TopicNames ids;
+  for (const GroupMember& member : members) ids.push_back(member.member_id);
   if (!options.has("force")) {
     throw Failure(
         "java.lang.IllegalStateException",
@@ -71,18 +65,14 @@ void require_no_members(AdminClient& admin, const Options& options, const std::s
                ". Stop all instances of the application, or remove the members with --force."));
   }
   print_line("Force deleting all active members in the group: ", group);
-  if (options.has("dry-run")) return;
-  const auto response = admin.ask<protocol::LeaveGroupResponse>("leaveGroup", Coordinator{group}, request);
-  response.for_each_error([](std::int16_t code) {
-    if (protocol::error_from_wire(code) != protocol::ErrorCode::kUnknownMemberId) throw_if_error(code);
-  });
+  if (!options.has("dry-run")) admin.call(client::remove_members({group}, members));
 }
 
 NewOffsets input_offsets(AdminClient& admin, const Options& options, const std::string& group,
                          const Partitions& partitions) {
   if (!options.has_any(kResetTargets)) return offsets_at(admin, partitions, kEarliest);
   const NewOffsets chosen = chosen_offsets(admin, options, group, partitions, [&] {
-    CommittedOffsets current = committed_offsets(admin, group);
+    CommittedOffsets current = admin.call(client::fetch_offsets({group}));
     for (const auto& [partition, end] : offsets_at(admin, partitions, kLatest))
       current.try_emplace(partition, CommittedOffset{end});
     return current;
@@ -134,7 +124,7 @@ bool reset_application_offsets(AdminClient& admin, const Options& options, const
       if (changes.try_emplace(partition, CommittedOffset{offset}).second)
         print_line("Topic: ", partition.topic);
   }
-  if (!options.has("dry-run")) commit_offsets(admin, group, changes);
+  if (!options.has("dry-run")) admin.call(client::commit_offsets({group}, changes));
   print_line("Done.");
   return has_all;
 }

@@ -127,7 +127,7 @@ void print_streams_members(const StreamsGroup& group, bool verbose) {
 
 void print_streams_state(AdminClient& admin, const StreamsGroup& group, bool verbose) {
   report_streams_state(group);
-  const client::Node node = find_coordinator(admin, {group.group_id});
+  const client::Node node = admin.call(client::find_coordinator({group.group_id}));
   const std::string coordinator = concat(node.address.host, ":", node.address.port, " (", node.id, ")");
   std::vector<Row> rows{
       {"GROUP", "COORDINATOR (ID)", "STATE", "GROUP-EPOCH", "TARGET-ASSIGNMENT-EPOCH", "#MEMBERS"},

@@ -24,7 +24,8 @@ Partitions input_partitions(AdminClient& admin, const Options& options, const st
   } else if (options.has("input-topic")) {
     partitions = named_partitions(admin, options.values("input-topic"));
     check_partitions(admin, partitions);
-    const CommittedOffsets known = wrapping_errors([&] { return committed_offsets(admin, group); });
+    const CommittedOffsets known =
+        wrapping_errors([&] { return admin.call(client::fetch_offsets({group})); });
     if (!std::ranges::all_of(partitions, [&](const auto& partition) { return known.contains(partition); })) {
       print_group_error(concat("One or more topics are not part of the group '", group, "'."));
       partitions.clear();
@@ -43,7 +44,7 @@ NewOffsets reset_inactive(AdminClient& admin, const Options& options, const std:
   if (options.has("dry-run") || offsets.empty()) return offsets;
   CommittedOffsets changes;
   for (const auto& [partition, offset] : offsets) changes[partition] = {.offset = offset};
-  unwrapping_errors([&] { commit_offsets(admin, group, changes); });
+  unwrapping_errors([&] { admin.call(client::commit_offsets({group}, changes)); });
   return offsets;
 }
 

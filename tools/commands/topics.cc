@@ -3,10 +3,6 @@
 #include <set>
 
 #include "common/logging.h"
-#include "protocol/messages/create_partitions_request.h"
-#include "protocol/messages/create_partitions_response.h"
-#include "protocol/messages/create_topics_request.h"
-#include "protocol/messages/create_topics_response.h"
 #include "tools/admin/topics.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/print.h"
@@ -142,41 +138,27 @@ std::map<std::string, std::string> parse_configs(const std::vector<std::string>&
 }
 
 void create_topic(AdminClient& admin, const Options& options) {
-  protocol::CreateTopicsRequest request;
-  request.timeout_ms = kServerTimeoutMs;
-  auto& topic = request.topics.emplace_back();
-  topic.name = options.value("topic");
   const auto partitions = options.number<std::int32_t>("partitions");
   const auto replicas = options.number<std::int32_t>("replication-factor");
-  const auto assignment = parse_assignment(options.value("replica-assignment"));
-  for (const auto& [name, value] : parse_configs(options.values("config"))) {
-    auto& config = topic.configs.emplace_back();
-    config.name = name;
-    config.value = value;
-  }
+  client::NewTopic topic{options.value("topic"), partitions, replicas,
+                         parse_assignment(options.value("replica-assignment"))};
+  for (const auto& [name, value] : parse_configs(options.values("config")))
+    topic.configs.emplace_back(name, value);
   if (replicas && (*replicas < 1 || *replicas > INT16_MAX)) {
     throw Failure(std::string(kIllegalArgument),
                   concat("The replication factor must be between 1 and ", INT16_MAX, " inclusive"));
   }
   if (partitions && *partitions < 1)
     throw Failure(std::string(kIllegalArgument), "The partitions must be greater than 0");
-  topic.num_partitions = partitions.value_or(-1);
-  topic.replication_factor = static_cast<std::int16_t>(replicas.value_or(-1));
-  for (const Brokers& brokers : assignment) {
-    auto& partition = topic.assignments.emplace_back();
-    partition.partition_index = static_cast<std::int32_t>(topic.assignments.size()) - 1;
-    partition.broker_ids = brokers;
-  }
-  const auto response = admin.ask<protocol::CreateTopicsResponse>("createTopics", kController, request);
-  const auto& result = response.topics.at(0);
-  const auto code = protocol::error_from_wire(result.error_code);
+  const auto created = admin.attempt(client::create_topic(topic));
+  const auto code = created ? protocol::ErrorCode::kNone : created.error().code;
   // Kafka's tool checks the settings itself, before this warning.
   if (code != protocol::ErrorCode::kInvalidConfig && topic.name.find_first_of("._") != std::string::npos) {
     print_line("WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') ",
                "could collide. To avoid issues it is best to use either, but not both.");
   }
   if (code == protocol::ErrorCode::kTopicAlreadyExists && options.has("if-not-exists")) return;
-  throw_if_error(result.error_code, result.error_message);
+  value_of(created);
   print_line("Created topic ", topic.name, ".");
 }
 
@@ -185,21 +167,14 @@ void alter_topics(AdminClient& admin, const Options& options) {
   const auto assignment = parse_assignment(options.value("replica-assignment"));
   const auto names = chosen_topics(admin, options, true);
   if (names.empty()) return;
-  protocol::CreatePartitionsRequest request;
-  request.timeout_ms = kServerTimeoutMs;
+  std::vector<client::NewPartitions> wanted;
   for (const Topic& topic : describe_topics(admin, names)) {
-    auto& change = request.topics.emplace_back();
-    change.name = topic.name;
-    change.count = count.value_or(0);
-    change.assignments = std::nullopt;
+    wanted.push_back({topic.name, count.value_or(0)});
     if (assignment.empty()) continue;
-    change.assignments.emplace();
-    for (std::size_t i = topic.partitions.size(); i < assignment.size(); ++i)
-      change.assignments->emplace_back().broker_ids = assignment[i];
+    const auto existing = std::min(std::ssize(topic.partitions), std::ssize(assignment));
+    wanted.back().assignments.emplace(assignment.begin() + existing, assignment.end());
   }
-  const auto response =
-      admin.ask<protocol::CreatePartitionsResponse>("createPartitions", kController, request);
-  for (const auto& result : response.results) throw_if_error(result.error_code, result.error_message);
+  admin.call(client::create_partitions(wanted));
 }
 
 void delete_topics(AdminClient& admin, const Options& options) {

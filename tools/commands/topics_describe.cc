@@ -1,9 +1,8 @@
 #include <algorithm>
 #include <set>
 
+#include "client/admin/replicas.h"
 #include "common/topic_partition.h"
-#include "protocol/messages/list_partition_reassignments_request.h"
-#include "protocol/messages/list_partition_reassignments_response.h"
 #include "tools/admin/topics.h"
 #include "tools/commands/topics.h"
 #include "tools/framework/print.h"
@@ -11,44 +10,32 @@
 namespace barnabas::tools {
 namespace {
 
-using Reassignment = protocol::ListPartitionReassignmentsResponse::OngoingPartitionReassignment;
-using Reassignments = std::map<TopicPartition, Reassignment>;
+using client::Reassignment;
+using client::Reassignments;
 
 Reassignments list_reassignments(AdminClient& admin, const std::vector<Topic>& topics) {
-  Reassignments out;
-  if (topics.empty()) return out;
-  protocol::ListPartitionReassignmentsRequest request;
-  request.timeout_ms = 30'000;
-  request.topics.emplace();
-  for (const Topic& topic : topics) {
-    auto& wanted = request.topics->emplace_back();
-    wanted.name = topic.name;
-    for (const Partition& partition : topic.partitions) wanted.partition_indexes.push_back(partition.index);
-  }
+  std::set<TopicPartition> partitions;
+  for (const Topic& topic : topics)
+    for (const Partition& partition : topic.partitions) partitions.insert({topic.name, partition.index});
   try {
-    auto response = admin.ask<protocol::ListPartitionReassignmentsResponse>("listPartitionReassignments",
-                                                                            kController, request);
-    throw_if_error(response.error_code, response.error_message);
-    for (auto& topic : response.topics)
-      for (auto& partition : topic.partitions)
-        out.emplace(TopicPartition{topic.name, partition.partition_index}, std::move(partition));
+    if (!topics.empty()) return admin.call(client::list_reassignments(partitions));
   } catch (const Failure& failure) {
     if (failure.code() != protocol::ErrorCode::kUnsupportedVersion &&
         failure.code() != protocol::ErrorCode::kClusterAuthorizationFailed)
       throw;
   }
-  return out;
+  return {};
 }
 
 // The replicas without those that a reassignment is adding.
 std::size_t replication_factor(const Partition& partition, const Reassignment* reassignment) {
   const auto changes = [reassignment](std::int32_t id) {
-    return std::ranges::count(reassignment->adding_replicas, id) > 0 ||
-           std::ranges::count(reassignment->removing_replicas, id) > 0;
+    return std::ranges::count(reassignment->adding, id) > 0 ||
+           std::ranges::count(reassignment->removing, id) > 0;
   };
   if (reassignment == nullptr || std::ranges::none_of(partition.replicas, changes))
     return partition.replicas.size();
-  return reassignment->replicas.size() - reassignment->adding_replicas.size();
+  return reassignment->replicas.size() - reassignment->adding.size();
 }
 
 bool is_default(const ConfigEntry& entry) {
@@ -68,8 +55,8 @@ std::string text_of(const Topic& topic, const Partition& partition, const Reassi
   const auto list = [](const std::optional<Brokers>& ids) { return ids ? joined(*ids) : "N/A"; };
   std::string changes;
   if (reassignment != nullptr) {
-    changes = concat("\tAdding Replicas: ", joined(reassignment->adding_replicas),
-                     "\tRemoving Replicas: ", joined(reassignment->removing_replicas));
+    changes = concat("\tAdding Replicas: ", joined(reassignment->adding),
+                     "\tRemoving Replicas: ", joined(reassignment->removing));
   }
   return concat("\tTopic: ", topic.name, "\tPartition: ", partition.index,
                 "\tLeader: ", partition.leader < 0 ? "none" : concat(partition.leader),
@@ -136,7 +123,7 @@ void print_topic_descriptions(AdminClient& admin, const Options& options) {
   const std::vector<Topic> topics = topics_to_describe(admin, options);
   std::vector<std::string> names;
   for (const Topic& topic : topics) names.push_back(topic.name);
-  const auto configs = describe_configs(admin, ConfigResource::kTopic, names, false);
+  const auto configs = describe_configs(admin, ConfigType::kTopic, names, false);
   const Reassignments reassignments = list_reassignments(admin, topics);
   const Reports reports(admin, options);
   const bool only_overrides = options.has("topics-with-overrides");

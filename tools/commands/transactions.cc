@@ -2,16 +2,9 @@
 #include <algorithm>
 #include <chrono>
 
+#include "client/admin/transactions.h"
 #include "client/producer/transactions.h"
 #include "common/clock.h"
-#include "protocol/messages/describe_producers_request.h"
-#include "protocol/messages/describe_producers_response.h"
-#include "protocol/messages/describe_transactions_request.h"
-#include "protocol/messages/describe_transactions_response.h"
-#include "protocol/messages/list_transactions_request.h"
-#include "protocol/messages/list_transactions_response.h"
-#include "protocol/messages/write_txn_markers_request.h"
-#include "protocol/messages/write_txn_markers_response.h"
 #include "tools/admin/groups.h"
 #include "tools/admin/topics.h"
 #include "tools/commands/commands.h"
@@ -58,8 +51,8 @@ CommandSyntax transactions_syntax() {
           0};
 }
 
-using ListedTransaction = protocol::ListTransactionsResponse::TransactionState;
-using ActiveProducer = protocol::DescribeProducersResponse::ProducerState;
+using client::ActiveProducer;
+using client::ListedTransaction;
 
 [[noreturn]] void end_with(std::string_view message) {
   print_error_line(message);
@@ -79,51 +72,30 @@ auto try_to(std::string_view what, Step step) {
 
 // The transactions of all brokers, each after the id of its coordinator.
 std::vector<std::pair<std::int32_t, ListedTransaction>> listed_transactions(
-    AdminClient& admin, const protocol::ListTransactionsRequest& request) {
+    AdminClient& admin, const client::TransactionFilter& filter) {
   std::vector<std::pair<std::int32_t, ListedTransaction>> listed;
-  for (const client::Node& broker : admin.nodes().nodes) {
-    const auto response =
-        admin.ask<protocol::ListTransactionsResponse>("listTransactions", node(broker.id), request);
-    throw_if_error(response.error_code);
-    for (const auto& each : response.transaction_states) listed.emplace_back(broker.id, each);
-  }
+  for (const client::Node& broker : admin.nodes().nodes)
+    for (const auto& each : admin.call(client::list_transactions(broker.id, filter)))
+      listed.emplace_back(broker.id, each);
   return listed;
 }
 
 void list_transactions(AdminClient& admin, const CommandLine& line) {
-  protocol::ListTransactionsRequest request;
-  request.duration_filter = line.number<std::int64_t>("--duration-filter").value_or(-1);
-  request.transactional_id_pattern = line.value("--transactional-id-pattern");
+  client::TransactionFilter filter;
+  filter.longer_than_ms = line.number<std::int64_t>("--duration-filter").value_or(-1);
+  filter.id_pattern = line.value("--transactional-id-pattern");
   std::vector<Row> rows{{"TransactionalId", "Coordinator", "ProducerId", "TransactionState"}};
-  for (const auto& [coordinator, each] : listed_transactions(admin, request))
+  for (const auto& [coordinator, each] : listed_transactions(admin, filter))
     rows.push_back(
         {each.transactional_id, concat(coordinator), concat(each.producer_id), each.transaction_state});
   print(tabbed_table(rows));
 }
 
-struct DescribedTransaction {
-  std::int32_t coordinator = -1;
-  protocol::DescribeTransactionsResponse::TransactionState state;
-  std::vector<TopicPartition> partitions;
-};
-
 // Nullopt for an unknown id.
-std::optional<DescribedTransaction> find_transaction(AdminClient& admin, const std::string& id) {
-  DescribedTransaction found;
-  protocol::DescribeTransactionsRequest request;
-  request.transactional_ids = {id};
-  const Coordinator coordinator{id, Coordinator::Kind::kTransaction};
-  found.state =
-      admin.ask<protocol::DescribeTransactionsResponse>("describeTransactions", coordinator, request)
-          .transaction_states.at(0);
-  found.coordinator = *coordinator.node;
-  if (protocol::error_from_wire(found.state.error_code) == protocol::ErrorCode::kTransactionalIdNotFound)
-    return std::nullopt;
-  throw_if_error(found.state.error_code);
-  for (const auto& topic : found.state.topics)
-    for (const std::int32_t partition : topic.partitions)
-      found.partitions.push_back({topic.topic, partition});
-  return found;
+std::optional<client::Transaction> find_transaction(AdminClient& admin, const std::string& id) {
+  const auto found =
+      admin.call(client::describe_transactions(Coordinator{id, Coordinator::Kind::kTransaction}, {id}));
+  return found.empty() ? std::nullopt : std::optional(found.front());
 }
 
 void describe_transaction(AdminClient& admin, const std::string& id) {
@@ -141,7 +113,7 @@ void describe_transaction(AdminClient& admin, const std::string& id) {
        {concat(found->coordinator), id, concat(state.producer_id), concat(state.producer_epoch),
         state.transaction_state, concat(state.transaction_timeout_ms),
         start_ms < 0 ? "None" : concat(start_ms),
-        start_ms < 0 ? "None" : concat(SystemClock().wall_ms() - start_ms), joined(found->partitions)}}));
+        start_ms < 0 ? "None" : concat(SystemClock().wall_ms() - start_ms), joined(found->partitions())}}));
 }
 
 // The partitions by the broker to ask: `broker`, or else their leaders.
@@ -158,23 +130,9 @@ std::multimap<TopicPartition, ActiveProducer> active_producers(AdminClient& admi
                                                                const std::set<TopicPartition>& partitions,
                                                                std::optional<std::int32_t> broker) {
   std::multimap<TopicPartition, ActiveProducer> producers;
-  for (const auto& [id, held] : by_broker(admin, partitions, broker)) {
-    protocol::DescribeProducersRequest request;
-    for (const TopicPartition& each : held) {
-      if (request.topics.empty() || request.topics.back().name != each.topic)
-        request.topics.emplace_back().name = each.topic;
-      request.topics.back().partition_indexes.push_back(each.partition);
-    }
-    const auto response =
-        admin.ask<protocol::DescribeProducersResponse>("describeProducers", node(id), request);
-    for (const auto& topic : response.topics) {
-      for (const auto& partition : topic.partitions) {
-        throw_if_error(partition.error_code, partition.error_message);
-        for (const ActiveProducer& producer : partition.active_producers)
-          producers.emplace(TopicPartition{topic.name, partition.partition_index}, producer);
-      }
-    }
-  }
+  for (const auto& [id, held] : by_broker(admin, partitions, broker))
+    for (const auto& [partition, found] : admin.call(client::describe_producers(id, held)))
+      for (const ActiveProducer& producer : value_of(found)) producers.emplace(partition, producer);
   return producers;
 }
 
@@ -227,22 +185,12 @@ ActiveProducer producer_to_abort(AdminClient& admin, const CommandLine& line,
 void abort_transaction(AdminClient& admin, const CommandLine& line) {
   const TopicPartition partition = named_partition(line);
   const ActiveProducer producer = producer_to_abort(admin, line, partition);
-  protocol::WriteTxnMarkersRequest request;
-  auto& marker = request.markers.emplace_back();
-  marker.producer_id = producer.producer_id;
-  marker.producer_epoch = static_cast<std::int16_t>(producer.producer_epoch);
-  marker.coordinator_epoch =
-      std::max(producer.coordinator_epoch, 0);  // -1 before the producer's first marker
-  marker.topics.emplace_back().name = partition.topic;
-  marker.topics.back().partition_indexes = {partition.partition};
-  const auto leader = [&] { return node(by_broker(admin, {partition}, std::nullopt).begin()->first); };
-  try_to(concat("abort transaction AbortTransactionSpec(topicPartition=", partition,
-                ", producerId=", marker.producer_id, ", producerEpoch=", marker.producer_epoch,
-                ", coordinatorEpoch=", marker.coordinator_epoch, ")"),
+  try_to(concat("abort transaction AbortTransactionSpec(topicPartition=", partition, ", producerId=",
+                producer.producer_id, ", producerEpoch=", static_cast<std::int16_t>(producer.producer_epoch),
+                ", coordinatorEpoch=", std::max(producer.coordinator_epoch, 0), ")"),
          [&] {
-           const auto response =
-               admin.ask<protocol::WriteTxnMarkersResponse>("abortTransaction", leader(), request);
-           throw_if_error(response.markers.at(0).topics.at(0).partitions.at(0).error_code);
+           const std::int32_t leader = by_broker(admin, {partition}, std::nullopt).begin()->first;
+           admin.call(client::abort_in_partition(leader, partition, producer));
          });
 }
 
@@ -279,14 +227,14 @@ void find_hanging(AdminClient& admin, const CommandLine& line) {
   std::erase_if(open, [&](const auto& each) {
     return each.second.current_txn_start_offset < 0 || each.second.last_timestamp >= now_ms - timeout_ms;
   });
-  protocol::ListTransactionsRequest request;
-  for (const auto& [partition, producer] : open) request.producer_id_filters.push_back(producer.producer_id);
+  client::TransactionFilter filter;
+  for (const auto& [partition, producer] : open) filter.producer_ids.push_back(producer.producer_id);
   std::set<std::pair<std::int64_t, TopicPartition>> coordinated;  // with the id of the producer
   try_to("describe transactions", [&] {
     if (open.empty()) return;  // an empty filter lists all
-    for (const auto& [coordinator, listed] : listed_transactions(admin, request))
+    for (const auto& [coordinator, listed] : listed_transactions(admin, filter))
       if (const auto found = find_transaction(admin, listed.transactional_id))
-        for (const TopicPartition& partition : found->partitions)
+        for (const TopicPartition& partition : found->partitions())
           coordinated.emplace(listed.producer_id, partition);
   });
   std::vector<Row> rows{{"Topic", "Partition", "ProducerId", "ProducerEpoch", "CoordinatorEpoch",

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <thread>
 
-#include "protocol/messages/describe_cluster_request.h"
+#include "client/admin/cluster.h"
 #include "tools/admin/topics.h"
 #include "tools/framework/print.h"
 #include "tools/rpk/call.h"
@@ -13,10 +13,7 @@ namespace {
 
 // Prints the overview, and returns whether the cluster is healthy.
 bool print_health(AdminClient& admin) {
-  protocol::DescribeClusterRequest request;
-  request.include_fenced_brokers = true;
-  const auto cluster = admin.ask<protocol::DescribeClusterResponse>("listNodes", kAnyNode, request);
-  throw_if_error(cluster.error_code, cluster.error_message);
+  const auto cluster = admin.call(client::describe_cluster({.with_fenced = true}));
   std::set<std::int32_t> all, down;
   for (const auto& broker : cluster.brokers) {
     all.insert(broker.broker_id);
@@ -89,9 +86,9 @@ int set_property(const Call& call) {
   AdminClient admin(call.admin());
   // Kafka cannot change some settings while it runs, but stacks often set them to what they are.
   const std::string id = concat(admin.nodes().nodes.at(0).id);
-  if (std::ranges::none_of(describe_configs(admin, ConfigResource::kBroker, {id}, false).at(id),
+  if (std::ranges::none_of(describe_configs(admin, ConfigType::kBroker, {id}, false).at(id),
                            [&](const ConfigEntry& one) { return one.name == setting && one.value == value; }))
-    alter_configs(admin, ConfigResource::kBroker, "", {.set = {{setting, value}}, .removed = {}});
+    alter_configs(admin, ConfigType::kBroker, "", {.set = {{setting, value}}, .removed = {}});
   print_line("Successfully updated configuration.");
   return 0;
 }

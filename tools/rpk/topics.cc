@@ -1,8 +1,6 @@
 // rpk topic, without produce and consume
 #include "tools/admin/topics.h"
 
-#include "protocol/messages/create_topics_request.h"
-#include "protocol/messages/create_topics_response.h"
 #include "tools/framework/print.h"
 #include "tools/rpk/call.h"
 
@@ -47,24 +45,17 @@ std::string replicas_of(const Topic& topic) {
 }  // namespace
 
 int topic_create(const Call& call) {
-  protocol::CreateTopicsRequest request;
-  request.timeout_ms = 15'000;
-  request.validate_only = call.is_on("dry");
-  auto& topic = request.topics.emplace_back();
-  topic.num_partitions = call.number<std::int32_t>("partitions", -1);
-  topic.replication_factor = call.number<std::int16_t>("replicas", -1);
-  for (const auto& [name, value] : pairs_of(call, {"topic-config", "config"})) {
-    auto& config = topic.configs.emplace_back();
-    config.name = name;
-    config.value = value;
-  }
+  client::NewTopic topic{.name = {},
+                         .partitions_count = call.number<std::int32_t>("partitions", -1),
+                         .replication_factor = call.number<std::int16_t>("replicas", -1),
+                         .validate_only = call.is_on("dry")};
+  for (const auto& [name, value] : pairs_of(call, {"topic-config", "config"}))
+    topic.configs.emplace_back(name, value);
   return change_each(call, [&](AdminClient& admin, const std::string& name) {
     topic.name = name;
-    const auto result =
-        admin.ask<protocol::CreateTopicsResponse>("createTopics", kController, request).topics.at(0);
-    const bool exists =
-        protocol::error_from_wire(result.error_code) == protocol::ErrorCode::kTopicAlreadyExists;
-    if (!exists || !call.is_on("if-not-exists")) throw_if_error(result.error_code, result.error_message);
+    const auto created = admin.attempt(client::create_topic(topic));
+    const bool exists = !created && created.error().code == protocol::ErrorCode::kTopicAlreadyExists;
+    if (!exists || !call.is_on("if-not-exists")) value_of(created);
   });
 }
 
@@ -78,7 +69,7 @@ int topic_delete(const Call& call) {
 int topic_alter_config(const Call& call) {
   const ConfigChanges changes{.set = pairs_of(call, {"set"}), .removed = call.values("delete")};
   return change_each(call, [&changes](AdminClient& admin, const std::string& name) {
-    alter_configs(admin, ConfigResource::kTopic, name, changes);
+    alter_configs(admin, ConfigType::kTopic, name, changes);
   });
 }
 
@@ -101,7 +92,7 @@ int topic_describe(const Call& call) {
                    {"REPLICAS", replicas_of(topic)}});
     print("\nCONFIGS\n=======\n");
     std::vector<Row> rows{{"KEY", "VALUE", "SOURCE"}};
-    const auto configs = describe_configs(admin, ConfigResource::kTopic, {topic.name}, false);
+    const auto configs = describe_configs(admin, ConfigType::kTopic, {topic.name}, false);
     for (const ConfigEntry& entry : configs.at(topic.name)) {
       const bool is_own = static_cast<ConfigSource>(entry.config_source) == ConfigSource::kTopic;
       rows.push_back(

@@ -98,7 +98,7 @@ TEST_F(ProposedAssignment, NeedsABrokerForEachReplica) {
 }
 
 TEST(ThrottledReplicas, AreThoseThatAreCopiedFromAndTo) {
-  const std::map<TopicPartition, OngoingReassignment> ongoing{{{"a", 1}, {{1, 2, 3}, {3}, {1}}}};
+  const std::map<TopicPartition, client::Reassignment> ongoing{{{"a", 1}, {{1, 2, 3}, {3}, {1}}}};
   const Assignment proposed{{{"a", 0}, {2, 3}}, {{"a", 1}, {2, 4}}};
   const Assignment current{{{"a", 0}, {1, 2}}, {{"a", 1}, {1, 2, 3}}};
   const auto replicas = throttled_replicas(moves_of(ongoing, proposed, current));

@@ -1,4 +1,4 @@
-"""The routes of services/admin/operations give the same answers at every endpoint, and follow their schemas."""
+"""The routes of services/admin/operations answer alike at every endpoint, and follow their schemas."""
 import itertools
 import re
 
@@ -219,11 +219,20 @@ def test_with_a_stopped_broker(new_service, name):
     for method, path in (("GET", "producers"), ("DELETE", "records")):
         assert api.refused(method, f"/topics/{name}/{path}").startswith(f"503 Partition {name}-1: ")
     assert call("GET", f"{api.v3}/topics/{name}/partitions/0/offset")["earliest_offset"] == 0
+    partitions = call("GET", f"{api.v3}/topics/{name}/partitions")["data"]
+    assert ["leader" in partition for partition in partitions] == [True, False, True]
+    copies = call("GET", f"{api.v3}/topics/copied/partitions/0/replicas")["data"]
+    assert columns(copies, "broker_id", "is_leader", "is_in_sync") == [(1, True, True), (3, False, False)]
 
     move = {"partitions": [{"topic_name": name, "partition_id": 2, "replicas": [3]}]}
     started = api("POST", "/reassignments", move)["data"]
     assert columns(started, "adding_replicas", "removing_replicas") == [([3], [2])]
     assert api.same("/reassignments") == started
+    for path in f"{name}/partitions/-", "-/partitions/-":
+        moving = call("GET", f"{api.v3}/topics/{path}/reassignment")["data"]
+        assert columns(moving, "partition_id", "adding_replicas", "removing_replicas") == [(2, [3], [2])]
+    assert call("GET", f"{api.v3}/topics/{name}/partitions/2/reassignment") == moving[0]
+    assert ask("GET", f"{api.v3}/topics/{name}/partitions/0/reassignment")[0] == 404
     assert columns(api("POST", "/reassignments:cancel", {}), "replicas", "adding_replicas") == [([2], [])]
     assert api.same("/reassignments") == []
 

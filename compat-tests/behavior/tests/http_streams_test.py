@@ -188,6 +188,20 @@ def test_a_tail_survives_the_loss_of_a_leader(new_service):
     assert tail.take(2) == ["before", "after"]
 
 
+@pytest.mark.parametrize("layout", ["separate"])
+def test_a_tail_waits_while_its_partition_has_no_leader(new_service):
+    made = new_service({})
+    assert calls.create(made.address, "t", [2]) == 0
+    wait("the topic is ready", lambda: ask("GET", f"{made.endpoints[0]}/readyz?topic=t")[0] == 200)
+    tail = Tail(made.endpoints[0], "t")
+    made.brokers[1].stop()
+    assert tail.wait_for("waiting")["message"]
+    made.brokers[1].start()
+    assert tail.wait_for("records")["lag"] == 0
+    write(f"{cluster_url(made.endpoints[0])}/topics/t", "after")
+    assert tail.take(1) == ["after"]
+
+
 @pytest.mark.parametrize("layout", ["one", "tenant"])
 def test_tails_have_a_limit_and_delay_neither_requests_nor_the_stop(new_service):
     made = new_service({})
@@ -227,6 +241,7 @@ def test_chunks_and_events_over_https(tmp_path, monkeypatch):
     monkeypatch.setattr(urllib.request, "_opener", None)  # may have loaded the authorities
     endpoint = f"https://localhost:{free_ports(1)[0]}"
     with Broker(tmp_path / "broker", {**pki.settings(), "admin.listeners": endpoint, "admin.token": TOKEN}):
+        wait("it is ready", lambda: ask("GET", f"{endpoint}/readyz")[0] == 200, despite=(OSError,))
         topics = f"{cluster_url(endpoint)}/topics"
         call("POST", topics, {"topic_name": "wide", "partitions_count": 200})
         with get(f"{topics}/wide/partitions") as response:

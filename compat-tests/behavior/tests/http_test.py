@@ -1,4 +1,7 @@
 """Every HTTP endpoint of a layout tells the truth about the whole cluster."""
+import time
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
@@ -121,6 +124,26 @@ def test_what_a_stopped_broker_has_is_unknown(new_service, lost):
         assert (lag["current_offset"], lag["log_end_offset"], lag["lag"]) == (1, None, None)
     else:
         assert ask("GET", f"{url}/consumer-groups")[0] == 503
+
+
+@pytest.mark.parametrize("layout", ["separate"])
+def test_a_frozen_broker_holds_up_only_the_requests_that_need_it(new_service):
+    made = new_service({"broker.session.timeout.ms": 60_000})
+    url = cluster_url(made.endpoints[0])
+    for topic, broker in ("near", 1), ("far", 3):
+        call("POST", f"{url}/topics", {"topic_name": topic, "replicas_assignments": {"0": [broker]}})
+    with ThreadPoolExecutor(40) as pool:
+        made.brokers[2].pause()
+        try:
+            stuck = [pool.submit(ask, "GET", f"{url}/topics/far/partitions/0/offset") for _ in range(40)]
+            end = time.monotonic() + 2
+            while time.monotonic() < end:
+                call("GET", f"{url}/topics/near/partitions/0/offset")
+                call("GET", f"{url}/topics")
+            assert not any(request.done() for request in stuck), "the other requests have waited for these"
+        finally:
+            made.brokers[2].resume()
+    assert {request.result()[0] for request in stuck} == {200}
 
 
 @pytest.mark.parametrize("layout", ["separate"], scope="module")

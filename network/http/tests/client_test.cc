@@ -63,7 +63,7 @@ class ScriptedServer {
   std::jthread thread_;
 };
 
-std::string outcome_of(Request request) {
+std::string outcome_of(ClientRequest request) {
   const auto response = fetch(std::move(request));
   return response ? concat(response->status, " ", response->body) : response.error();
 }
@@ -144,7 +144,7 @@ TEST(Urls, FileAddressesAreDecoded) {
   for (const char* url : {"file:/a b", "file:///a%20b", "FILE://localhost/a b"})
     EXPECT_EQ(path_of_file_url(url), "/a b");
   EXPECT_EQ(path_of_file_url("/a"), std::nullopt);
-  EXPECT_EQ(form_encoded("a b/é~"), "a%20b%2F%C3%A9~");
+  EXPECT_EQ(percent_encode("a b/é~"), "a%20b%2F%C3%A9~");
 }
 
 }  // namespace

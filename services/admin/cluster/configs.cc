@@ -1,90 +1,26 @@
 #include "services/admin/cluster/configs.h"
 
 #include <algorithm>
-#include <map>
-#include <optional>
-#include <set>
-#include <string>
-#include <utility>
 
 #include "common/letter_case.h"
 #include "common/text.h"
-#include "protocol/messages/describe_configs_request.h"
-#include "protocol/messages/describe_configs_response.h"
-#include "protocol/messages/incremental_alter_configs_request.h"
-#include "protocol/messages/incremental_alter_configs_response.h"
 #include "services/admin/cluster/cluster.h"
-#include "services/admin/cluster/errors.h"
 
 namespace barnabas::admin::cluster {
 namespace {
 
 using protocol::ErrorCode;
-using Type = ConfigResource::Type;
 
-// Kafka's ConfigResource.Type.
-constexpr std::int8_t kTopicType = 2, kBrokerType = 4;
-// Kafka's AlterConfigOp.OpType.
-constexpr std::int8_t kSet = 0, kDelete = 1;
-
-std::int8_t type_of(const ConfigResource& resource) {
-  return resource.type == Type::kTopic ? kTopicType : kBrokerType;
-}
-
-// By the codes of DescribeConfigs.
-ConfigSource source_of(std::int8_t code) {
-  switch (code) {
-    case 1:
-      return ConfigSource::kDynamicTopic;
-    case 2:
-      return ConfigSource::kDynamicBroker;
-    case 3:
-      return ConfigSource::kDynamicBrokerDefault;
-    case 4:
-      return ConfigSource::kStaticBroker;
-    case 5:
-      return ConfigSource::kDefault;
-    default:
-      return ConfigSource::kUnknown;
+Outcome<void> check_brokers(Requester& requester, const std::vector<ConfigResource>& resources) {
+  Outcome<std::set<std::int32_t>> ids;
+  for (const ConfigResource& resource : resources) {
+    if (resource.type != ConfigType::kBroker || resource.name.empty()) continue;
+    if (ids->empty()) ids = broker_ids(requester);
+    if (!ids) return unexpected(ids.error());
+    if (!ids->contains(resource.broker().value_or(-1)))
+      return not_found(concat("Broker ", resource.name, " cannot be found."));
   }
-}
-
-ConfigEntry entry_of(protocol::DescribeConfigsResponse::DescribeConfigsResourceResult&& config) {
-  ConfigEntry entry;
-  entry.name = std::move(config.name);
-  entry.value = std::move(config.value);
-  entry.is_read_only = config.read_only;
-  entry.is_sensitive = config.is_sensitive;
-  entry.source = source_of(config.config_source);
-  for (auto& synonym : config.synonyms)
-    entry.synonyms.push_back({std::move(synonym.name), std::move(synonym.value), source_of(synonym.source)});
-  return entry;
-}
-
-// The broker that must get requests for a resource; -1: any. The error names a broker that does not exist.
-Outcome<std::int32_t> broker_for(const ConfigResource& resource, const std::set<std::int32_t>& brokers) {
-  if (resource.type != Type::kBroker) return -1;
-  const auto id = parse_number<std::int32_t>(resource.name);
-  if (!id || !brokers.contains(*id)) return not_found(concat("Broker ", resource.name, " cannot be found."));
-  return *id;
-}
-
-// The ids of the brokers, if one of the resources is a broker.
-Outcome<std::set<std::int32_t>> brokers_for(Requester& requester,
-                                            const std::vector<ConfigResource>& resources) {
-  std::set<std::int32_t> ids;
-  if (std::ranges::find(resources, Type::kBroker, &ConfigResource::type) == resources.end()) return ids;
-  const auto response = ask_for_brokers(requester).get();
-  if (!response) return unexpected(response.error());
-  for (const auto& broker : response->brokers) ids.insert(broker.node_id);
-  return ids;
-}
-
-BackendError error_of(std::int16_t code, const std::optional<std::string>& message) {
-  ErrorCode error = protocol::error_from_wire(code);
-  // No topic has an invalid name.
-  if (error == ErrorCode::kInvalidTopicException) error = ErrorCode::kUnknownTopicOrPartition;
-  return backend_error(error, message.value_or(""));
+  return {};
 }
 
 // Brokers show values in a normal form: booleans in lower case, lists without blanks.
@@ -96,90 +32,62 @@ bool is_same_value(std::string one, std::string other) {
 
 }  // namespace
 
-bool shows(const ResourceConfigs& configs, const ConfigChange& change) {
-  const ConfigSource own = configs.resource.type == Type::kTopic    ? ConfigSource::kDynamicTopic
-                           : configs.resource.type == Type::kBroker ? ConfigSource::kDynamicBroker
-                                                                    : ConfigSource::kDynamicBrokerDefault;
-  const auto entry = std::ranges::find(configs.entries, change.name, &ConfigEntry::name);
-  if (entry == configs.entries.end() || entry->source != own) return !change.value;
+bool shows(const ConfigResource& resource, const std::vector<ConfigEntry>& entries,
+           const ConfigChange& change) {
+  using enum client::ConfigSource;
+  const auto own = resource.type == ConfigType::kTopic ? kTopic
+                   : resource.name.empty()             ? kDefaultBroker
+                                                       : kBroker;
+  const auto entry = std::ranges::find(entries, change.name, &ConfigEntry::name);
+  if (entry == entries.end() || client::source_of(*entry) != own) return !change.value;
   return change.value && (!entry->value || is_same_value(*entry->value, *change.value));
 }
 
-Outcome<std::vector<ResourceConfigs>> describe_configs(Requester& requester,
-                                                       std::vector<ConfigResource> resources) {
-  const auto brokers = brokers_for(requester, resources);
-  if (!brokers) return unexpected(brokers.error());
-  std::map<std::int32_t, protocol::DescribeConfigsRequest> requests;  // by broker
+Outcome<Configs> describe_configs(Requester& requester, const std::vector<ConfigResource>& resources,
+                                  MissingTopics missing) {
+  if (auto known = check_brokers(requester, resources); !known) return unexpected(std::move(known.error()));
+  Configs all;
+  std::map<std::int32_t, std::vector<ConfigResource>> by_broker;  // -1: any
   for (const ConfigResource& resource : resources) {
-    const auto broker = broker_for(resource, *brokers);
-    if (!broker) return unexpected(broker.error());
-    protocol::DescribeConfigsRequest& request = requests[*broker];
-    request.include_synonyms = true;
-    auto& wanted = request.resources.emplace_back();
-    wanted.resource_type = type_of(resource);
-    wanted.resource_name = resource.name;
-    wanted.configuration_keys.reset();
+    all[resource];
+    by_broker[resource.broker().value_or(-1)].push_back(resource);
   }
-  std::vector<Pending<protocol::DescribeConfigsResponse>> responses;
-  for (auto& [broker, request] : requests) {
-    responses.push_back(
-        broker < 0 ? requester.to_any<protocol::DescribeConfigsResponse>(std::move(request))
-                   : requester.to_node<protocol::DescribeConfigsResponse>(broker, std::move(request)));
-  }
-  std::map<std::pair<std::int8_t, std::string>, std::vector<ConfigEntry>> found;
-  for (auto& pending : responses) {
-    auto response = pending.get();
-    if (!response) return unexpected(std::move(response.error()));
-    for (auto& result : response->results) {
-      if (result.error_code != 0) {
-        BackendError error = error_of(result.error_code, result.error_message);
-        const ConfigResource deleted{.name = result.resource_name, .may_be_deleted = true};
-        if (!is(error, ErrorCode::kUnknownTopicOrPartition) || std::ranges::count(resources, deleted) == 0)
-          return unexpected(std::move(error));
-      }
-      auto& entries = found[{result.resource_type, result.resource_name}];
-      for (auto& config : result.configs) entries.push_back(entry_of(std::move(config)));
+  const auto describe = [](const auto& own) {
+    return client::describe_configs(own.second, {.with_synonyms = true});
+  };
+  for (auto& [broker, found] : requester.call_each(by_broker, describe)) {
+    if (!found) return unexpected(found.error());
+    for (auto& [resource, entries] : *found) {
+      const ErrorCode code = entries ? ErrorCode::kNone : entries.error().code;
+      // No topic has an invalid name.
+      const bool is_missing =
+          code == ErrorCode::kUnknownTopicOrPartition || code == ErrorCode::kInvalidTopicException;
+      if (is_missing && missing == MissingTopics::kHaveNoConfigs) continue;
+      if (is_missing) return refuse(ErrorCode::kUnknownTopicOrPartition, entries.error().message);
+      if (!entries) return unexpected(entries.error());
+      all[resource] = std::move(*entries);
     }
-  }
-  std::vector<ResourceConfigs> all;
-  for (ConfigResource& resource : resources) {
-    auto& entries = found[{type_of(resource), resource.name}];
-    all.push_back({std::move(resource), entries});
   }
   return all;
 }
 
-Outcome<Done> alter_configs(Requester& requester, const ConfigResource& resource,
+Outcome<std::vector<ConfigEntry>> configs_of(Requester& requester, const ConfigResource& resource) {
+  auto found = describe_configs(requester, {resource}, MissingTopics::kFail);
+  if (!found) return unexpected(std::move(found.error()));
+  return std::move(found->at(resource));
+}
+
+Outcome<void> alter_configs(Requester& requester, const ConfigResource& resource,
                             const std::vector<ConfigChange>& changes, bool validate_only) {
-  const auto brokers = brokers_for(requester, {resource});
-  if (!brokers) return unexpected(brokers.error());
-  const auto broker = broker_for(resource, *brokers);
-  if (!broker) return unexpected(broker.error());
-  protocol::IncrementalAlterConfigsRequest request;
-  request.validate_only = validate_only;
-  auto& wanted = request.resources.emplace_back();
-  wanted.resource_type = type_of(resource);
-  wanted.resource_name = resource.name;
-  for (const ConfigChange& change : changes) {
-    auto& config = wanted.configs.emplace_back();
-    config.name = change.name;
-    config.config_operation = change.value ? kSet : kDelete;
-    config.value = change.value;
-  }
-  using Response = protocol::IncrementalAlterConfigsResponse;
-  const auto response = (*broker < 0 ? requester.to_controller<Response>(std::move(request))
-                                     : requester.to_node<Response>(*broker, std::move(request)))
-                            .get();
-  if (!response) return unexpected(response.error());
-  for (const auto& result : response->responses)
-    if (result.error_code != 0) return refuse(result.error_code, result.error_message);
-  if (validate_only) return Done{};
+  Outcome<void> done = check_brokers(requester, {resource});
+  if (done) done = requester.call(client::alter_configs(resource, changes, validate_only));
+  if (!done || validate_only) return done;
   await_change(requester, std::chrono::seconds(1), [&](Requester& at) -> Outcome<bool> {
-    const auto found = describe_configs(at, {resource});
+    const auto found = configs_of(at, resource);
     if (!found) return unexpected(found.error());
-    return std::ranges::all_of(changes, [&](const auto& change) { return shows(found->front(), change); });
+    return std::ranges::all_of(changes, [&](const auto& change) { return shows(resource, *found, change); });
   });
-  return Done{};
+  return {};
 }
 
 }  // namespace barnabas::admin::cluster

@@ -29,19 +29,14 @@ auto find_storage(const Requester& requester) {
 Outcome<GroupsByType> list_groups(Requester& requester) {
   // No broker lists the groups of a partition without a leader. A proxy's user may not see the topic.
   const auto storage = find_storage(requester);
-  if (!storage && storage.error().kind != BackendError::Kind::kUnauthorized)
+  if (!storage && storage.error().kind != ClusterError::Kind::kUnauthorized)
     return unexpected(storage.error());
   if (const auto offline = storage ? first_offline(*storage) : std::nullopt)
     return refuse(ErrorCode::kLeaderNotAvailable,
                   concat("Not all groups are known: partition ", *offline, " has no leader."));
-  const auto brokers = ask_for_brokers(requester).get();
+  const auto brokers = requester.call(client::find_brokers());
   if (!brokers) return unexpected(brokers.error());
-  const auto listed =
-      requester
-          .begin<std::vector<client::GroupListing>>([&](const auto& admin, auto done) {
-            client::list_groups(admin, client::nodes_in(*brokers).nodes, {}, {}, std::move(done));
-          })
-          .get();
+  const auto listed = requester.call(client::list_groups(brokers->nodes));
   if (!listed) return unexpected(listed.error());
   GroupsByType groups;
   for (const client::GroupListing& group : *listed)
@@ -56,20 +51,16 @@ Outcome<std::int32_t> coordinator_of(Requester& requester, const std::string& gr
 }
 
 Outcome<std::int32_t> find_coordinator(Requester& requester, const std::string& group_id) {
-  const auto found =
-      requester
-          .begin<client::Node>([&](const auto& admin, auto done) { admin.find({group_id}, std::move(done)); })
-          .get();
+  const auto found = requester.call(client::find_coordinator({group_id}));
   if (!found) return unexpected(found.error());
   return found->id;
 }
 
-bool is_left_out(std::int16_t code) {
-  const BackendError::Kind kind = backend_error(protocol::error_from_wire(code)).kind;
-  return kind == BackendError::Kind::kNotFound || kind == BackendError::Kind::kUnauthorized;
+bool is_left_out(const ClusterError& error) {
+  return error.kind == ClusterError::Kind::kNotFound || error.kind == ClusterError::Kind::kUnauthorized;
 }
 
-std::unexpected<BackendError> no_such_group(std::string_view group_id) {
+std::unexpected<ClusterError> no_such_group(std::string_view group_id) {
   return not_found(concat("Group ", group_id, " not found."));
 }
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "services/admin/cluster/requester.h"
+#include "services/admin/cluster/errors.h"
 
 namespace barnabas::admin::cluster {
 
@@ -24,8 +24,8 @@ Outcome<std::int32_t> coordinator_of(Requester& requester, const std::string& gr
 
 // Whether a list omits a group with this error: it was deleted meanwhile, or may not be described. Other
 // errors fail the list.
-bool is_left_out(std::int16_t code);
+bool is_left_out(const ClusterError& error);
 
-std::unexpected<BackendError> no_such_group(std::string_view group_id);
+std::unexpected<ClusterError> no_such_group(std::string_view group_id);
 
 }  // namespace barnabas::admin::cluster

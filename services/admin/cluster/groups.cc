@@ -1,167 +1,184 @@
 #include "services/admin/cluster/groups.h"
 
 #include <algorithm>
-#include <optional>
-#include <utility>
 
-#include "client/admin/groups.h"
-#include "protocol/messages/consumer_group_describe_request.h"
-#include "protocol/messages/consumer_group_describe_response.h"
-#include "protocol/messages/describe_groups_request.h"
-#include "protocol/messages/describe_groups_response.h"
 #include "services/admin/cluster/coordinators.h"
-#include "services/admin/cluster/errors.h"
 #include "services/admin/cluster/offsets.h"
 #include "services/admin/cluster/topics.h"
 
 namespace barnabas::admin::cluster {
 namespace {
 
-using protocol::ConsumerGroupDescribeResponse;
-using protocol::DescribeGroupsResponse;
-using protocol::ErrorCode;
+using ByCoordinator = std::map<std::int32_t, GroupIds>;
 
-// Before version 6, this state stands for a group that does not exist.
-constexpr std::string_view kDead = "Dead";
-constexpr std::string_view kConsumerProtocol = "consumer";
+// The groups of a list, or one group, whose error is not left out.
+struct WantedGroups {
+  ByCoordinator ids;
+  const std::string* only = nullptr;
+};
 
-Pending<DescribeGroupsResponse> ask_classic(Requester& requester, std::int32_t coordinator, GroupIds ids) {
-  protocol::DescribeGroupsRequest request;
-  request.groups = std::move(ids);
-  return requester.to_node<DescribeGroupsResponse>(coordinator, std::move(request));
+Outcome<WantedGroups> all_of_type(Requester& requester, const std::string& type) {
+  auto listed = list_groups(requester);
+  if (!listed) return unexpected(std::move(listed.error()));
+  return WantedGroups{std::move((*listed)[type])};
 }
 
-Pending<ConsumerGroupDescribeResponse> ask_consumer(Requester& requester, std::int32_t coordinator,
-                                                    GroupIds ids) {
-  protocol::ConsumerGroupDescribeRequest request;
-  request.group_ids = std::move(ids);
-  return requester.to_node<ConsumerGroupDescribeResponse>(coordinator, std::move(request));
+Outcome<WantedGroups> one_group(Requester& requester, const std::string& group_id) {
+  const auto coordinator = coordinator_of(requester, group_id);
+  if (!coordinator) return unexpected(coordinator.error());
+  return WantedGroups{{{*coordinator, {group_id}}}, &group_id};
 }
 
-// Nullopt if the group does not exist or has another type.
-std::optional<GroupInfo> info_of(DescribeGroupsResponse::DescribedGroup&& group, std::int32_t coordinator) {
-  if (group.error_code != 0 || group.group_state == kDead) return std::nullopt;
-  GroupInfo info;
-  info.group_id = std::move(group.group_id);
-  info.state = std::move(group.group_state);
-  info.protocol_type = std::move(group.protocol_type);
-  info.assignor = std::move(group.protocol_data);
-  info.coordinator = coordinator;
-  const bool is_consumer = info.protocol_type == kConsumerProtocol;
-  for (auto& member : group.members) {
-    GroupMember& shown = info.members.emplace_back();
-    shown.member_id = std::move(member.member_id);
-    shown.instance_id = std::move(member.group_instance_id);
-    shown.client_id = std::move(member.client_id);
-    shown.client_host = std::move(member.client_host);
-    if (is_consumer) shown.assignment = client::assigned_partitions(member.member_assignment);
+StreamsTasks tasks_of(std::vector<protocol::StreamsGroupDescribeResponse::TaskIds>&& tasks) {
+  StreamsTasks out;
+  for (auto& task : tasks) {
+    std::ranges::sort(task.partitions);
+    out.emplace(std::move(task.subtopology_id), std::move(task.partitions));
   }
-  return info;
+  return out;
 }
 
-std::optional<GroupInfo> info_of(ConsumerGroupDescribeResponse::DescribedGroup&& group,
-                                 std::int32_t coordinator) {
-  if (group.error_code != 0) return std::nullopt;
-  GroupInfo info;
+StreamsAssignment assignment_of(protocol::StreamsGroupDescribeResponse::Assignment&& assignment) {
+  return {tasks_of(std::move(assignment.active_tasks)), tasks_of(std::move(assignment.standby_tasks)),
+          tasks_of(std::move(assignment.warmup_tasks))};
+}
+
+StreamsGroupInfo info_of(client::StreamsGroup&& group, std::int32_t coordinator) {
+  StreamsGroupInfo info;
   info.group_id = std::move(group.group_id);
   info.state = std::move(group.group_state);
-  info.type = "consumer";
-  info.protocol_type = kConsumerProtocol;
-  info.assignor = std::move(group.assignor_name);
   info.coordinator = coordinator;
+  info.group_epoch = group.group_epoch;
+  info.target_assignment_epoch = group.assignment_epoch;
+  if (group.topology) {
+    info.topology_epoch = group.topology->epoch;
+    if (group.topology->subtopologies) {
+      for (auto& one : *group.topology->subtopologies)
+        info.subtopologies.push_back({std::move(one.subtopology_id), std::move(one.source_topics)});
+    }
+  }
   for (auto& member : group.members) {
-    GroupMember& shown = info.members.emplace_back();
+    StreamsMember& shown = info.members.emplace_back();
     shown.member_id = std::move(member.member_id);
     shown.instance_id = std::move(member.instance_id);
     shown.client_id = std::move(member.client_id);
     shown.client_host = std::move(member.client_host);
-    for (const auto& topic : member.assignment.topic_partitions)
-      for (const std::int32_t number : topic.partitions)
-        shown.assignment.push_back({topic.topic_name, number});
-    std::ranges::sort(shown.assignment);
+    shown.process_id = std::move(member.process_id);
+    shown.member_epoch = member.member_epoch;
+    shown.topology_epoch = member.topology_epoch;
+    shown.assignment = assignment_of(std::move(member.assignment));
+    shown.target = assignment_of(std::move(member.target_assignment));
   }
   return info;
 }
 
-template <class Response>
-using Asked = std::vector<std::pair<std::int32_t, Pending<Response>>>;  // by coordinator
+Group info_of(Group&& group, std::int32_t) {
+  return std::move(group);
+}
 
-// Adds the groups of the responses; skips those that were deleted meanwhile.
-template <class Response>
-std::optional<BackendError> collect(Asked<Response>& asked, std::vector<GroupInfo>& infos) {
-  for (auto& [coordinator, pending] : asked) {
-    auto response = pending.get();
-    if (!response) return std::move(response.error());
-    for (auto& group : response->groups) {
-      if (group.error_code != 0 && !is_left_out(group.error_code)) return refuse(group.error_code).error();
-      if (auto info = info_of(std::move(group), coordinator)) infos.push_back(std::move(*info));
+template <class Info, class T>
+Outcome<std::vector<Info>> described(Requester& requester, const Outcome<WantedGroups>& wanted,
+                                     client::AdminCall<client::Described<T>> (*describe)(client::Destination,
+                                                                                         GroupIds)) {
+  if (!wanted) return unexpected(wanted.error());
+  std::vector<Info> all;
+  const auto ask = [describe](const auto& own) { return describe(client::node(own.first), own.second); };
+  for (auto& [coordinator, groups] : requester.call_each(wanted->ids, ask)) {
+    if (!groups) return unexpected(groups.error());
+    for (auto& group : *groups) {
+      if (group) all.push_back(Info{info_of(std::move(*group), coordinator)});
+      if (!group && (wanted->only != nullptr || !is_left_out(group.error())))
+        return unexpected(group.error());
     }
   }
-  return std::nullopt;
+  std::erase_if(all, [](const Info& group) { return group.state == "Dead"; });
+  if (wanted->only != nullptr && all.empty()) return no_such_group(*wanted->only);
+  std::ranges::sort(all, {}, &Info::group_id);
+  return all;
+}
+
+template <class Info>
+Outcome<Info> first_of(Outcome<std::vector<Info>> groups) {
+  if (!groups) return unexpected(std::move(groups.error()));
+  return std::move(groups->front());
+}
+
+Outcome<std::vector<ShareGroup>> described_shares(Requester& requester, const Outcome<WantedGroups>& wanted) {
+  auto groups = described<ShareGroup>(requester, wanted, client::describe_share_groups);
+  if (!groups) return groups;
+  const auto ask = [](const auto& own) {
+    return client::describe_share_offsets(client::node(own.first), own.second);
+  };
+  auto found = requester.call_each(wanted->ids, ask);
+  for (ShareGroup& group : *groups) {
+    auto& of_coordinator = found.at(group.coordinator);
+    if (!of_coordinator) return unexpected(of_coordinator.error());
+    auto& offsets = (*of_coordinator)[group.group_id];
+    if (offsets) group.offsets = std::move(*offsets);
+    if (!offsets && !is_left_out(offsets.error())) return unexpected(offsets.error());
+  }
+  return groups;
 }
 
 }  // namespace
 
-Outcome<Done> check_coordinator(Requester& requester, const std::string& group_id) {
+Outcome<std::vector<Group>> groups(Requester& requester) {
+  auto listed = list_groups(requester);
+  if (!listed) return unexpected(std::move(listed.error()));
+  auto all = described<Group>(requester, WantedGroups{(*listed)["classic"]}, client::describe_classic_groups);
+  if (!all) return all;
+  auto more =
+      described<Group>(requester, WantedGroups{(*listed)["consumer"]}, client::describe_consumer_groups);
+  if (!more) return more;
+  std::ranges::move(*more, std::back_inserter(*all));
+  std::ranges::sort(*all, {}, &Group::group_id);
+  return all;
+}
+
+Outcome<Group> group(Requester& requester, const std::string& group_id) {
+  const auto wanted = one_group(requester, group_id);
+  auto classic = first_of(described<Group>(requester, wanted, client::describe_classic_groups));
+  if (classic || !wanted || classic.error().kind != ClusterError::Kind::kNotFound) return classic;
+  auto consumer = first_of(described<Group>(requester, wanted, client::describe_consumer_groups));
+  if (consumer || consumer.error().kind == ClusterError::Kind::kRetriable) return consumer;
+  return classic;  // brokers before Kafka 3.7 do not know the second request
+}
+
+Outcome<std::vector<ShareGroup>> share_groups(Requester& requester) {
+  return described_shares(requester, all_of_type(requester, "share"));
+}
+
+Outcome<ShareGroup> share_group(Requester& requester, const std::string& group_id) {
+  return first_of(described_shares(requester, one_group(requester, group_id)));
+}
+
+Outcome<std::vector<StreamsGroupInfo>> streams_groups(Requester& requester) {
+  return described<StreamsGroupInfo>(requester, all_of_type(requester, "streams"),
+                                     client::describe_streams_groups);
+}
+
+Outcome<StreamsGroupInfo> streams_group(Requester& requester, const std::string& group_id) {
+  return first_of(described<StreamsGroupInfo>(requester, one_group(requester, group_id),
+                                              client::describe_streams_groups));
+}
+
+Outcome<void> check_coordinator(Requester& requester, const std::string& group_id) {
   const auto coordinator = find_coordinator(requester, group_id);
   if (!coordinator) return unexpected(coordinator.error());
-  const auto response = ask_classic(requester, *coordinator, {group_id}).get();
-  if (!response) return unexpected(response.error());
-  for (const auto& group : response->groups)
-    if (group.error_code != 0 && !is_left_out(group.error_code)) return refuse(group.error_code);
-  return Done{};
+  const auto found = described<Group>(requester, WantedGroups{{{*coordinator, {group_id}}}},
+                                      client::describe_classic_groups);
+  if (!found) return unexpected(found.error());
+  return {};
 }
 
 Outcome<std::vector<GroupOffset>> committed(Requester& requester, const std::string& group_id) {
   const auto coordinator = coordinator_of(requester, group_id);
   if (!coordinator) return unexpected(coordinator.error());
-  const auto found =
-      requester
-          .begin<client::CommittedOffsets>([&](const auto& admin, auto done) {
-            client::fetch_offsets(admin, client::Coordinator::at(*coordinator, group_id), std::move(done));
-          })
-          .get();
+  const auto found = requester.call(client::fetch_offsets(client::Coordinator::at(*coordinator, group_id)));
   if (!found) return unexpected(found.error());
   std::vector<GroupOffset> offsets;
   for (const auto& [partition, stored] : *found) offsets.push_back({partition, stored.offset});
   return offsets;
-}
-
-Outcome<std::vector<GroupInfo>> groups(Requester& requester) {
-  auto listed = list_groups(requester);
-  if (!listed) return unexpected(std::move(listed.error()));
-  Asked<DescribeGroupsResponse> classic;
-  for (auto& [broker, ids] : (*listed)["classic"])
-    classic.emplace_back(broker, ask_classic(requester, broker, std::move(ids)));
-  Asked<ConsumerGroupDescribeResponse> consumer;
-  for (auto& [broker, ids] : (*listed)["consumer"])
-    consumer.emplace_back(broker, ask_consumer(requester, broker, std::move(ids)));
-  std::vector<GroupInfo> infos;
-  if (auto error = collect(classic, infos)) return unexpected(std::move(*error));
-  if (auto error = collect(consumer, infos)) return unexpected(std::move(*error));
-  std::ranges::sort(infos, {}, &GroupInfo::group_id);
-  return infos;
-}
-
-Outcome<GroupInfo> group(Requester& requester, const std::string& group_id) {
-  const auto coordinator = coordinator_of(requester, group_id);
-  if (!coordinator) return unexpected(coordinator.error());
-  auto asked_classic = ask_classic(requester, *coordinator, {group_id});
-  auto asked_consumer = ask_consumer(requester, *coordinator, {group_id});
-  auto classic = asked_classic.get();
-  if (!classic) return unexpected(std::move(classic.error()));
-  if (classic->groups.empty()) return no_such_group(group_id);
-  auto& described = classic->groups.front();
-  const std::int16_t error = described.error_code;
-  const std::string message = described.error_message.value_or("");
-  if (auto info = info_of(std::move(described), *coordinator)) return std::move(*info);
-  // Brokers before Kafka 3.7 do not know this request.
-  auto consumer = asked_consumer.get();
-  if (consumer && !consumer->groups.empty()) {
-    if (auto info = info_of(std::move(consumer->groups.front()), *coordinator)) return std::move(*info);
-  }
-  if (error != 0) return refuse(protocol::error_from_wire(error), message);
-  return no_such_group(group_id);
 }
 
 Outcome<std::vector<GroupOffset>> group_offsets(Requester& requester, const std::string& group_id) {
@@ -184,17 +201,10 @@ Outcome<std::vector<GroupOffset>> group_offsets(Requester& requester, const std:
   return offsets;
 }
 
-Outcome<Done> delete_group(Requester& requester, const std::string& group_id) {
+Outcome<void> delete_group(Requester& requester, const std::string& group_id) {
   const auto coordinator = coordinator_of(requester, group_id);
   if (!coordinator) return unexpected(coordinator.error());
-  const auto deleted =
-      requester
-          .begin<void>([&](const auto& admin, auto done) {
-            client::delete_group(admin, client::Coordinator::at(*coordinator, group_id), std::move(done));
-          })
-          .get();
-  if (!deleted) return unexpected(deleted.error());
-  return Done{};
+  return requester.call(client::delete_group(client::Coordinator::at(*coordinator, group_id)));
 }
 
 }  // namespace barnabas::admin::cluster

@@ -12,21 +12,19 @@ using protocol::ErrorCode;
 
 }  // namespace
 
-Leaders leaders_of(const std::vector<TopicInfo>& topics) {
+Leaders leaders_of(const std::vector<Topic>& topics) {
   Leaders leaders;
-  for (const TopicInfo& topic : topics) {
-    for (const PartitionInfo& partition : topic.partitions)
-      if (partition.leader >= 0) leaders[{topic.name, partition.partition}] = partition.leader;
+  for (const Topic& topic : topics) {
+    for (const Partition& partition : topic.partitions)
+      if (partition.leader >= 0) leaders[{topic.name, partition.index}] = partition.leader;
   }
   return leaders;
 }
 
 OffsetSearch::OffsetSearch(Requester& requester, const Leaders& partitions, std::int64_t timestamp_ms,
                            Isolation isolation)
-    : pending_(requester.begin<client::FoundOffsets>([&](const auto& admin, auto done) {
-        client::list_offsets(admin, partitions, timestamp_ms, isolation == Isolation::kCommitted,
-                             std::move(done));
-      })) {}
+    : pending_(requester.start(
+          client::list_offsets(partitions, timestamp_ms, isolation == Isolation::kCommitted))) {}
 
 Outcome<Offsets> OffsetSearch::get() {
   const auto found = pending_.get();
@@ -38,7 +36,7 @@ Outcome<Offsets> OffsetSearch::get() {
     // The leader has not learned of the partition yet, or the topic was just deleted.
     if (offset.error().code == ErrorCode::kUnknownTopicOrPartition)
       return refuse(ErrorCode::kNotLeaderOrFollower);
-    return unexpected(backend_error_of(offset.error()));
+    return unexpected(offset.error());
   }
   return offsets;
 }

@@ -5,8 +5,8 @@
 #include <map>
 #include <vector>
 
-#include "client/admin/topics.h"
-#include "services/admin/cluster/requester.h"
+#include "client/admin/offsets.h"
+#include "services/admin/cluster/errors.h"
 
 namespace barnabas::admin::cluster {
 
@@ -14,7 +14,7 @@ using client::Leaders;
 using Offsets = std::map<TopicPartition, std::int64_t>;
 
 // The partitions of these topics that have a leader.
-Leaders leaders_of(const std::vector<TopicInfo>& topics);
+Leaders leaders_of(const std::vector<Topic>& topics);
 
 enum class Isolation : std::int8_t { kUncommitted = 0, kCommitted = 1 };
 
@@ -31,7 +31,7 @@ class OffsetSearch {
   Outcome<Offsets> get();
 
  private:
-  Pending<client::FoundOffsets> pending_;
+  client::Pending<client::FoundOffsets> pending_;
 };
 
 Outcome<OffsetRange> offset_range(Requester& requester, const TopicPartition& partition);

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "services/admin/cluster/requester.h"
+#include "services/admin/cluster/errors.h"
 
 namespace barnabas::admin::cluster {
 
@@ -30,10 +30,10 @@ client::OutgoingRecord outgoing(const NewRecord& record) {
   return made;
 }
 
-void produce(client::Producer& producer, const NewRecord& record, Answer<ProducedRecord> answer) {
+void produce(client::Producer& producer, const NewRecord& record, Produced answer) {
   producer.send(record.topic, outgoing(record),
                 [answer = std::move(answer)](const Result<client::Written, client::Error>& written) mutable {
-                  if (!written) return answer(unexpected(backend_error_of(written.error())));
+                  if (!written) return answer(unexpected(ClusterError(written.error())));
                   answer(ProducedRecord{written->partition, written->offset, written->timestamp_ms});
                 });
 }

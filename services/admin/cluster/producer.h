@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "client/producer/producer.h"
-#include "services/admin/backend.h"
+#include "services/admin/cluster/errors.h"
 
 namespace barnabas::admin::cluster {
 
@@ -13,6 +13,7 @@ namespace barnabas::admin::cluster {
 std::shared_ptr<client::Producer> make_producer(client::Sender& sender, std::chrono::milliseconds timeout);
 
 client::OutgoingRecord outgoing(const NewRecord& record);
-void produce(client::Producer& producer, const NewRecord& record, Answer<ProducedRecord> answer);
+using Produced = std::move_only_function<void(Outcome<ProducedRecord>)>;  // called once, on any thread
+void produce(client::Producer& producer, const NewRecord& record, Produced answer);
 
 }  // namespace barnabas::admin::cluster

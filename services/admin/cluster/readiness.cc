@@ -18,7 +18,7 @@ std::string missing_of_topic(Requester& requester, const std::string& name) {
   const auto served =
       OffsetSearch(requester, leaders_of(*found), OffsetSearch::kEarliest, Isolation::kUncommitted).get();
   // A leader that refuses this node still serves its clients.
-  if (served || served.error().kind == BackendError::Kind::kUnauthorized) return {};
+  if (served || served.error().kind == ClusterError::Kind::kUnauthorized) return {};
   return concat("Topic ", name, " is not served yet: ", served.error().message);
 }
 

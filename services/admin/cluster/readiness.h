@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "services/admin/cluster/requester.h"
+#include "services/admin/cluster/errors.h"
 
 namespace barnabas::admin::cluster {
 

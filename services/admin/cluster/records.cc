@@ -43,8 +43,8 @@ class FetchedLog final : public ReadableLog {
 
 Outcome<ReadableLog::Part> FetchedLog::read(std::int64_t offset, std::int64_t bytes) const {
   const auto most = static_cast<std::int32_t>(bytes);
-  const auto ask = [&](const client::Admin& admin, auto done) {
-    client::fetch_records(admin, {{partition_, {leader_}, {offset}}},
+  const auto ask = [&](auto done) {
+    client::fetch_records(requester_.admin(), {{partition_, {leader_}, {offset}}},
                           {.committed_only = true, .bytes = most, .partition_bytes = most}, std::move(done));
   };
   auto answers = requester_.begin<client::Answers<client::FetchedPartition>>(ask).get();
@@ -53,7 +53,7 @@ Outcome<ReadableLog::Part> FetchedLog::read(std::int64_t offset, std::int64_t by
     // The offset is in the leader's range, so a former leader has answered, or retention has just moved on.
     const client::Error& error = answers->front().error();
     if (error.code == ErrorCode::kOffsetOutOfRange) return refuse(ErrorCode::kOffsetNotAvailable);
-    return unexpected(backend_error_of(error));
+    return unexpected(error);
   }
   client::FetchedPartition& partition = *answers->front();
   // A new leader may not know yet that the records are committed. Its empty response is no gap in the log.

@@ -1,7 +1,7 @@
 // Reads pages of records.
 #pragma once
 
-#include "services/admin/cluster/requester.h"
+#include "services/admin/cluster/errors.h"
 
 namespace barnabas::admin::cluster {
 

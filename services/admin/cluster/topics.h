@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "services/admin/cluster/requester.h"
+#include "services/admin/cluster/errors.h"
 
 namespace barnabas::admin::cluster {
 
@@ -14,22 +14,22 @@ inline constexpr std::string_view kInternalTopics[] = {kGroupsTopic, "__transact
                                                        "__share_group_state"};
 
 // The first partition that has no leader.
-std::optional<TopicPartition> first_offline(const std::vector<TopicInfo>& topics);
+std::optional<TopicPartition> first_offline(const std::vector<Topic>& topics);
 
-Outcome<std::vector<TopicInfo>> topics(Requester& requester);  // sorted by name
-Outcome<TopicInfo> topic(Requester& requester, const std::string& name);
+// With its reassignments.
+Outcome<Topic> topic(Requester& requester, const std::string& name);
 enum class Reassignments : std::uint8_t { kOmitted, kIncluded };
 // The topics of `names` that exist, or all. Sorted by name.
-Outcome<std::vector<TopicInfo>> describe_topics(Requester& requester,
-                                                const std::optional<std::vector<std::string>>& names,
-                                                Reassignments reassignments);
+Outcome<std::vector<Topic>> describe_topics(Requester& requester,
+                                            const std::optional<std::vector<std::string>>& names,
+                                            Reassignments reassignments);
 // The topics of `names` that exist, without reassignments.
-Outcome<std::vector<TopicInfo>> find_topics(Requester& requester, const std::vector<std::string>& names);
+Outcome<std::vector<Topic>> find_topics(Requester& requester, const std::vector<std::string>& names);
 
 // Changes return when the brokers have them in their metadata, so that a read that follows shows them.
 // The partitions have the broker -1 instead of their replicas.
-Outcome<TopicInfo> create_topic(Requester& requester, const NewTopic& topic);
-Outcome<Done> delete_topic(Requester& requester, const std::string& name);
-Outcome<Done> create_partitions(Requester& requester, const std::string& name, std::int32_t count);
+Outcome<Topic> create_topic(Requester& requester, const NewTopic& topic);
+Outcome<void> delete_topic(Requester& requester, const std::string& name);
+Outcome<void> create_partitions(Requester& requester, const std::string& name, std::int32_t count);
 
 }  // namespace barnabas::admin::cluster

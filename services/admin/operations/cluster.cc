@@ -2,19 +2,12 @@
 // node.
 #include <algorithm>
 
-#include "client/versions.h"
+#include "client/admin/first_error.h"
+#include "client/admin/replicas.h"
 #include "common/text.h"
-#include "protocol/messages/api_versions_request.h"
-#include "protocol/messages/api_versions_response.h"
-#include "protocol/messages/describe_cluster_request.h"
-#include "protocol/messages/describe_cluster_response.h"
-#include "protocol/messages/describe_log_dirs_request.h"
-#include "protocol/messages/describe_log_dirs_response.h"
-#include "protocol/messages/update_features_request.h"
-#include "protocol/messages/update_features_response.h"
 #include "services/admin/cluster/cluster.h"
-#include "services/admin/operations/operation.h"
 #include "services/admin/operations/selection.h"
+#include "services/admin/row.h"
 #include "services/admin/time_text.h"
 
 namespace barnabas::admin::operations {
@@ -38,7 +31,7 @@ Json quorum_members(std::vector<protocol::DescribeQuorumResponse::ReplicaState> 
 }
 
 Json get_quorum(Job& job) {
-  const auto quorum = job.take(cluster::quorum_of(cluster::ask_for_quorum(job.requester).get()));
+  const auto quorum = job.take(cluster::quorum_of(job.requester.call(client::describe_quorum())));
   std::int64_t leader_end = -1;
   for (const auto& voter : quorum.current_voters)
     if (voter.replica_id == quorum.leader_id) leader_end = voter.log_end_offset;
@@ -52,11 +45,8 @@ Json get_quorum(Job& job) {
 // Sorted by id. Brokers before Kafka 4.0 fail with kUnsupported (KIP-1073).
 Outcome<std::vector<protocol::DescribeClusterResponse::DescribeClusterBroker>> registered_brokers(
     Requester& requester) {
-  protocol::DescribeClusterRequest request;
-  request.include_fenced_brokers = true;
-  auto response = requester.to_any<protocol::DescribeClusterResponse>(request).get();
-  if (!response) return unexpected(std::move(response.error()));
-  if (response->error_code != 0) return cluster::refuse(response->error_code, response->error_message);
+  auto response = requester.call(client::describe_cluster({.with_fenced = true}));
+  if (!response) return unexpected(response.error());
   std::ranges::sort(response->brokers, {}, [](const auto& broker) { return broker.broker_id; });
   return std::move(response->brokers);
 }
@@ -65,7 +55,7 @@ Json list_registered_brokers(Job& job) {
   Json list = Json::array();
   for (const auto& broker : job.call(registered_brokers)) {
     const auto address =
-        job.access.address_of(broker.broker_id, {broker.host, static_cast<std::uint16_t>(broker.port)});
+        job.service.address_of(broker.broker_id, {broker.host, static_cast<std::uint16_t>(broker.port)});
     list.push_back({{"broker_id", broker.broker_id},
                     {"host", address ? Json(address->host) : Json()},
                     {"port", address ? Json(address->port) : Json()},
@@ -75,7 +65,7 @@ Json list_registered_brokers(Job& job) {
   return list;
 }
 
-Json directory_json(protocol::DescribeLogDirsResponse::DescribeLogDirsResult& directory) {
+Json directory_json(client::LogDir& directory) {
   Json replicas = Json::array();
   std::int64_t size = 0;
   std::ranges::sort(directory.topics, {}, &protocol::DescribeLogDirsResponse::DescribeLogDirsTopic::name);
@@ -99,23 +89,26 @@ Json directory_json(protocol::DescribeLogDirsResponse::DescribeLogDirsResult& di
 }
 
 Json list_log_dirs(Job& job) {
-  protocol::DescribeLogDirsRequest request;
-  request.topics.reset();
-  auto responses =
-      job.ask_each<protocol::DescribeLogDirsResponse>(for_all_brokers(job, request), std::chrono::seconds(5));
+  std::map<std::int32_t, Outcome<std::vector<client::LogDir>>> found;
+  const auto describe = [](std::int32_t broker) { return client::describe_log_dirs(broker); };
+  for (auto& [broker, own] : job.ask_each(active_brokers(job), describe, std::chrono::seconds(5))) {
+    if (!own && own.error().kind == client::Error::Kind::kRefused) job.fail(own.error());
+    found.emplace(broker, std::move(own));
+  }
   auto registered = registered_brokers(job.requester);
-  if (registered || registered.error().kind != BackendError::Kind::kUnsupported)
+  if (registered || registered.error().kind != ClusterError::Kind::kUnsupported)
     for (const auto& broker : job.take(std::move(registered)))
-      responses.try_emplace(broker.broker_id, unexpected(BackendError{.message = "The broker is fenced."}));
+      found.try_emplace(broker.broker_id,
+                        unexpected(ClusterError(ClusterError::Kind::kRetriable, "The broker is fenced.")));
   Json list = Json::array();
-  for (auto& [broker, response] : responses) {
-    Json directories = response ? Json::array() : Json();
-    if (response && job.check(response->error_code)) {
-      std::ranges::sort(response->results, {}, [](const auto& one) { return one.log_dir; });
-      for (auto& directory : response->results) directories.push_back(directory_json(directory));
+  for (auto& [broker, own] : found) {
+    Json directories = own ? Json::array() : Json();
+    if (own) {
+      std::ranges::sort(*own, {}, &client::LogDir::log_dir);
+      for (client::LogDir& directory : *own) directories.push_back(directory_json(directory));
     }
     list.push_back({{"broker_id", broker},
-                    {"error", response ? Json() : Json(response.error().message)},
+                    {"error", own ? Json() : Json(own.error().message)},
                     {"log_dirs", std::move(directories)}});
   }
   return list;
@@ -130,9 +123,9 @@ std::int16_t level_in(const protocol::ApiVersionsResponse& response, std::string
 // The levels are those of the broker with the newest metadata, the ranges those that all brokers support.
 Json list_features(Job& job) {
   std::vector<protocol::ApiVersionsResponse> brokers;
-  for (auto& [broker, response] :
-       job.ask_each<protocol::ApiVersionsResponse>(for_all_brokers(job, client::versions_request())))
-    job.check(brokers.emplace_back(job.take(std::move(response))).error_code);
+  const auto describe = [](std::int32_t broker) { return client::describe_versions(client::node(broker)); };
+  for (auto& [broker, response] : job.ask_each(active_brokers(job), describe))
+    job.take(client::outcome_of(brokers.emplace_back(job.take(std::move(response)))));
   struct Range {
     std::int16_t min = 0, max = INT16_MAX;
     std::size_t brokers = 0;
@@ -157,38 +150,28 @@ Json list_features(Job& job) {
 }
 
 Json update_feature(Job& job) {
-  constexpr std::int8_t kUpgrade = 1, kSafeDowngrade = 2;
-  const std::string& name = job.request.parameter("feature_name");
+  using enum client::FeatureChange;
+  const std::string& name = job.parameter("feature_name");
   const auto level = static_cast<std::int16_t>(job.required_integer("level", 0, INT16_MAX));
-  protocol::UpdateFeaturesRequest request;
-  request.timeout_ms = job.timeout_ms();
-  request.validate_only = job.is_dry_run();
-  auto& update = request.feature_updates.emplace_back();
-  update.feature = name;
-  update.max_version_level = level;
-  update.upgrade_type = job.body.boolean("downgrade").value_or(false) ? kSafeDowngrade : kUpgrade;
+  const bool is_dry_run = job.is_dry_run(), downgrades = job.body.boolean("downgrade").value_or(false);
   job.begin_change();
-  const auto response = job.ask<protocol::UpdateFeaturesResponse>(Job::kController, request);
-  job.check(response.error_code, response.error_message);
-  for (const auto& result : response.results) job.check(result.error_code, result.error_message);
-  if (!request.validate_only)
-    job.await([&](Job& at) {
-      return level_in(at.ask<protocol::ApiVersionsResponse>(Job::kAny, client::versions_request()), name) ==
-             level;
-    });
+  job.take(job.ask(
+      client::update_features({{name, level}}, downgrades ? kSafeDowngrade : kUpgrade, is_dry_run))[name]);
+  if (!is_dry_run)
+    job.await([&](Job& at) { return level_in(at.ask(client::describe_versions()), name) == level; });
   return list_features(job);
 }
 
 Json list_connections(Job& job) {
-  if (job.access.node == nullptr) {
-    job.fail({BackendError::Kind::kUnsupported,
+  if (job.service.node == nullptr) {
+    job.fail({ClusterError::Kind::kUnsupported,
               "Only a broker knows its connections. Those of the proxy are at "
               "/barnabas/v1/proxy/connections."});
     return {};
   }
-  auto open = job.access.node->connections();
+  auto open = job.service.node->connections();
   if (open.wait_for(job.requester.time_left()) != std::future_status::ready) {
-    job.fail({BackendError::Kind::kRetriable, "A network thread of the node does not respond."});
+    job.fail({ClusterError::Kind::kRetriable, "A network thread of the node does not respond."});
     return {};
   }
   Json list = Json::array();
@@ -204,7 +187,7 @@ Json list_connections(Job& job) {
                     {"software_version", text_or_null(one.software_version)},
                     {"received_bytes", one.received_bytes},
                     {"sent_bytes", one.sent_bytes}});
-  return {{"node_id", job.access.node->id()}, {"data", std::move(list)}};
+  return {{"node_id", job.service.node->id()}, {"data", std::move(list)}};
 }
 
 std::string_view repair_state_name(cluster::DamagedReplica::State state) {
@@ -223,12 +206,12 @@ std::string_view repair_state_name(cluster::DamagedReplica::State state) {
 }
 
 Json list_damaged_replicas(Job& job) {
-  if (job.access.node == nullptr) {
-    job.fail({BackendError::Kind::kUnsupported, "Only a broker knows its damaged replicas."});
+  if (job.service.node == nullptr) {
+    job.fail({ClusterError::Kind::kUnsupported, "Only a broker knows its damaged replicas."});
     return {};
   }
   Json list = Json::array();
-  for (const cluster::DamagedReplica& one : job.access.node->damaged_replicas()) {
+  for (const cluster::DamagedReplica& one : job.service.node->damaged_replicas()) {
     if (!job.sees(ResourceType::kTopic, one.partition.topic)) continue;
     list.push_back({{"topic_name", one.partition.topic},
                     {"partition_id", one.partition.partition},
@@ -237,7 +220,7 @@ Json list_damaged_replicas(Job& job) {
                     {"last_offset", known_number(one.last_offset.value_or(-1))},
                     {"cause", one.cause}});
   }
-  return {{"node_id", job.access.node->id()}, {"data", std::move(list)}};
+  return {{"node_id", job.service.node->id()}, {"data", std::move(list)}};
 }
 
 }  // namespace
@@ -248,13 +231,13 @@ Rows cluster_rows() {
        "The leader, the voters and the observers of the metadata log.", Right{Operation::kDescribe},
        get_quorum, "Quorum"},
       {"GET", "/barnabas/v1/clusters/{cluster_id}/brokers", "listRegisteredBrokers",
-       "All registered brokers, also the fenced ones.", std::nullopt, list_registered_brokers,
+       "All registered brokers, also the fenced ones.", kNoRight, list_registered_brokers,
        "RegisteredBrokerList"},
       {"GET", "/barnabas/v1/clusters/{cluster_id}/log-dirs", "listLogDirs",
        "The log directories of all brokers, with the sizes of their replicas.", Right{Operation::kDescribe},
        list_log_dirs, "BrokerLogDirsList"},
       {"GET", "/barnabas/v1/clusters/{cluster_id}/features", "listFeatures",
-       "The levels of the cluster's features.", std::nullopt, list_features, "FeatureList"},
+       "The levels of the cluster's features.", kNoRight, list_features, "FeatureList"},
       {"PUT", "/barnabas/v1/clusters/{cluster_id}/features/{feature_name}", "updateFeature",
        "Changes the level of a feature. Returns all features.", Right{Operation::kAlter}, update_feature,
        "FeatureList", "UpdateFeatureRequest"},

@@ -1,22 +1,12 @@
 // Resets and deletes the offsets of groups of all types, and deletes groups.
 #include <algorithm>
 
-#include "client/admin/groups.h"
 #include "common/letter_case.h"
 #include "common/text.h"
-#include "protocol/messages/alter_share_group_offsets_request.h"
-#include "protocol/messages/alter_share_group_offsets_response.h"
-#include "protocol/messages/delete_share_group_offsets_request.h"
-#include "protocol/messages/delete_share_group_offsets_response.h"
-#include "protocol/messages/list_groups_request.h"
-#include "protocol/messages/list_groups_response.h"
-#include "protocol/messages/offset_delete_request.h"
-#include "protocol/messages/offset_delete_response.h"
 #include "services/admin/cluster/coordinators.h"
 #include "services/admin/cluster/groups.h"
-#include "services/admin/cluster/share_groups.h"
-#include "services/admin/operations/operation.h"
 #include "services/admin/operations/selection.h"
+#include "services/admin/row.h"
 #include "services/admin/time_text.h"
 
 namespace barnabas::admin::operations {
@@ -33,23 +23,22 @@ struct FoundGroup {
   bool has_members = false;
   Offsets offsets = {};  // of a share group: its start offsets, -1 before the first read
 
+  client::Coordinator known() const { return client::Coordinator::at(coordinator, id); }
   bool is_share() const { return type == "share"; }
 };
 
 FoundGroup find_group(Job& job) {
   FoundGroup group{job.request.parameter("group_id")};
   group.coordinator = job.call(cluster::find_coordinator, group.id);
-  const auto listed = job.ask<protocol::ListGroupsResponse>(group.coordinator, protocol::ListGroupsRequest());
-  job.check(listed.error_code);
-  for (const auto& one : listed.groups) {
-    if (one.group_id != group.id) continue;
-    const std::string state = lower_case(one.group_state);  // empty before Kafka 2.6
+  for (const client::GroupListing& one : job.ask(client::list_groups({{group.coordinator, {}}}))) {
+    if (one.id != group.id) continue;
+    const std::string state = lower_case(one.state);  // empty before Kafka 2.6
     group.exists = true;
-    group.type = lower_case(one.group_type);
+    group.type = lower_case(one.type);
     group.has_members = !state.empty() && state != "empty" && state != "dead";
   }
   if (group.is_share()) {
-    for (const ShareOffset& one : job.call(cluster::share_offsets, group.id))
+    for (const ShareOffset& one : job.call(cluster::share_group, group.id).offsets)
       group.offsets[one.partition] = one.start_offset.value_or(-1);
   } else if (group.exists) {
     for (const GroupOffset& one : job.call(cluster::committed, group.id))
@@ -120,7 +109,7 @@ Offsets new_offsets(Job& job, const FoundGroup& group, const cluster::Leaders& l
   Offsets offsets;
   for (const auto& [name, leader] : leaders) {
     if (!starts.contains(name) || !ends.contains(name)) {
-      job.check(name, protocol::wire(ErrorCode::kOffsetNotAvailable));
+      job.fail_in(name, cluster::cluster_error(ErrorCode::kOffsetNotAvailable));
       break;
     }
     std::int64_t wanted = of_time.contains(name) ? of_time.at(name) : target.offset.value_or(INT64_MAX);
@@ -134,32 +123,11 @@ Offsets new_offsets(Job& job, const FoundGroup& group, const cluster::Leaders& l
   return offsets;
 }
 
-void set_committed(Job& job, const FoundGroup& group, const Offsets& offsets) {
-  if (job.failed()) return;
+void set_offsets(Job& job, const FoundGroup& group, const Offsets& offsets) {
+  if (group.is_share()) return job.check(job.ask(client::alter_share_offsets(group.known(), offsets)));
   client::CommittedOffsets committed;
   for (const auto& [name, offset] : offsets) committed[name].offset = offset;
-  const auto start = [&](const client::Admin& admin, client::Callback<void> done) {
-    client::commit_offsets(admin, client::Coordinator::at(group.coordinator, group.id), committed, {},
-                           std::move(done));
-  };
-  if (const auto done = job.requester.begin<void>(start).get(); !done) job.fail(done.error());
-}
-
-void set_start_offsets(Job& job, const FoundGroup& group, const Offsets& offsets) {
-  using Topic = protocol::AlterShareGroupOffsetsRequest::AlterShareGroupOffsetsRequestTopic;
-  protocol::AlterShareGroupOffsetsRequest request;
-  request.group_id = group.id;
-  for (const auto& [name, offset] : offsets) {
-    auto& wanted = topic_entry(request.topics, &Topic::topic_name, name).partitions.emplace_back();
-    wanted.partition_index = name.partition;
-    wanted.start_offset = offset;
-  }
-  const auto response =
-      job.ask<protocol::AlterShareGroupOffsetsResponse>(group.coordinator, std::move(request));
-  job.check(response.error_code, response.error_message);
-  for (const auto& topic : response.responses)
-    for (const auto& one : topic.partitions)
-      job.check({topic.topic_name, one.partition_index}, one.error_code, one.error_message);
+  job.ask(client::commit_offsets(group.known(), committed));
 }
 
 Json reset_offsets(Job& job) {
@@ -172,31 +140,21 @@ Json reset_offsets(Job& job) {
   const Offsets offsets = new_offsets(job, group, find_leaders(job, partitions), target);
   if (!is_dry_run && !offsets.empty()) {
     job.begin_change();
-    (group.is_share() ? set_start_offsets : set_committed)(job, group, offsets);
+    set_offsets(job, group, offsets);
   }
   return offset_changes(group, offsets, is_dry_run);
 }
 
-void delete_committed(Job& job, const FoundGroup& group, const Offsets& offsets) {
-  protocol::OffsetDeleteRequest request;
-  request.group_id = group.id;
-  for (const auto& [name, offset] : offsets)
-    topic_entry(request.topics, name).partitions.emplace_back().partition_index = name.partition;
-  const auto response = job.ask<protocol::OffsetDeleteResponse>(group.coordinator, std::move(request));
-  job.check(response.error_code);
-  for (const auto& topic : response.topics)
-    for (const auto& one : topic.partitions) job.check({topic.name, one.partition_index}, one.error_code);
-}
-
-void delete_start_offsets(Job& job, const FoundGroup& group, const Offsets& offsets) {
-  using Topic = protocol::DeleteShareGroupOffsetsRequest::DeleteShareGroupOffsetsRequestTopic;
-  protocol::DeleteShareGroupOffsetsRequest request;
-  request.group_id = group.id;
-  for (const auto& [name, offset] : offsets) topic_entry(request.topics, &Topic::topic_name, name);
-  const auto response =
-      job.ask<protocol::DeleteShareGroupOffsetsResponse>(group.coordinator, std::move(request));
-  job.check(response.error_code, response.error_message);
-  for (const auto& topic : response.responses) job.check(topic.error_code, topic.error_message);
+void remove_offsets(Job& job, const FoundGroup& group, const Offsets& offsets) {
+  std::vector<TopicPartition> partitions;
+  std::set<std::string> topics;
+  for (const auto& [name, offset] : offsets) {
+    partitions.push_back(name);
+    topics.insert(name.topic);
+  }
+  if (!group.is_share()) return job.check(job.ask(client::delete_offsets(group.known(), partitions)));
+  for (const auto& [topic, outcome] : job.ask(client::delete_share_offsets(group.known(), topics)))
+    job.take(outcome);
 }
 
 // The coordinator checks this, too, but not in a dry run, and it deletes the offsets of the other topics.
@@ -227,7 +185,7 @@ Json delete_offsets(Job& job) {
   require_unread(job, group, deleted);
   if (!is_dry_run && !deleted.empty()) {
     job.begin_change();
-    (group.is_share() ? delete_start_offsets : delete_committed)(job, group, deleted);
+    remove_offsets(job, group, deleted);
   }
   return offset_changes(group, deleted, is_dry_run);
 }

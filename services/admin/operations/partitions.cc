@@ -1,18 +1,11 @@
 // The lag of replicas, elections, reassignments and the deletion of records.
 #include <algorithm>
 
+#include "client/admin/replicas.h"
 #include "common/letter_case.h"
 #include "common/text.h"
-#include "protocol/messages/alter_partition_reassignments_request.h"
-#include "protocol/messages/alter_partition_reassignments_response.h"
-#include "protocol/messages/delete_records_request.h"
-#include "protocol/messages/delete_records_response.h"
-#include "protocol/messages/elect_leaders_request.h"
-#include "protocol/messages/elect_leaders_response.h"
-#include "protocol/messages/list_offsets_request.h"
-#include "protocol/messages/list_offsets_response.h"
-#include "services/admin/operations/operation.h"
 #include "services/admin/operations/selection.h"
+#include "services/admin/row.h"
 
 namespace barnabas::admin::operations {
 namespace {
@@ -25,28 +18,17 @@ using LogEnds = std::map<TopicPartition, std::map<std::int32_t, std::int64_t>>;
 
 // DescribeLogDirs has a lag, too, but from the replica's own high watermark, so it is 0 for a slow follower.
 LogEnds log_ends(Job& job, const Partitions& partitions) {
-  constexpr std::int32_t kDebuggingReplica = -2;  // followers respond, too, and with the end of their logs
   const std::set<std::int32_t> active = active_brokers(job);
-  std::map<std::int32_t, protocol::ListOffsetsRequest> requests;
-  for (const auto& [name, partition] : partitions) {
-    for (const std::int32_t broker : partition.replicas) {
-      if (!active.contains(broker)) continue;
-      requests[broker].replica_id = kDebuggingReplica;
-      auto& wanted = topic_entry(requests[broker].topics, name).partitions.emplace_back();
-      wanted.partition_index = name.partition;
-      wanted.timestamp = cluster::OffsetSearch::kLatest;
-    }
-  }
+  std::map<std::int32_t, cluster::Leaders> held;
+  for (const auto& [name, partition] : partitions)
+    for (const std::int32_t broker : partition.replicas)
+      if (active.contains(broker)) held[broker][name] = broker;
   LogEnds ends;
-  for (const auto& [broker, response] :
-       job.ask_each<protocol::ListOffsetsResponse>(std::move(requests), std::chrono::seconds(3))) {
-    if (!response) continue;
-    for (const auto& topic : response->topics) {
-      for (const auto& one : topic.partitions) {
-        if (one.error_code == protocol::wire(ErrorCode::kTopicAuthorizationFailed)) job.check(one.error_code);
-        if (one.error_code == 0 && one.offset >= 0)
-          ends[{topic.name, one.partition_index}][broker] = one.offset;
-      }
+  const auto list = [](const auto& own) { return client::list_log_ends(own.second); };
+  for (const auto& [broker, found] : job.ask_each(held, list, std::chrono::seconds(3))) {
+    for (const auto& [name, end] : found.value_or(client::FoundOffsets())) {
+      if (!end && end.error().code == ErrorCode::kTopicAuthorizationFailed) job.fail(end.error());
+      if (end && *end >= 0) ends[name][broker] = *end;
     }
   }
   return ends;
@@ -71,7 +53,7 @@ Json list_replica_lags(Job& job) {
       Json& json = list.emplace_back(partition_fields(name));
       json["broker_id"] = broker;
       json["is_leader"] = broker == partition.leader;
-      json["is_in_sync"] = std::ranges::count(partition.in_sync_replicas, broker) > 0;
+      json["is_in_sync"] = std::ranges::count(partition.isr, broker) > 0;
       json["log_end_offset"] = own == of_brokers.end() ? Json() : Json(own->second);
       // A follower that responds later than its leader can be ahead of the leader's response.
       json["lag"] = own == of_brokers.end() || leader == of_brokers.end()
@@ -88,23 +70,18 @@ Json empty_topic(Job& job) {
     before = parse_number<std::int64_t>(*text).value_or(-1);
     if (before < 0) job.refuse("'before' must be an offset.");
   }
-  std::map<std::int32_t, protocol::DeleteRecordsRequest> requests;
-  for (const auto& [name, leader] : find_leaders(job, find_partitions(job, selection_in_path(job)))) {
-    requests[leader].timeout_ms = job.timeout_ms();
-    auto& wanted = topic_entry(requests[leader].topics, name).partitions.emplace_back();
-    wanted.partition_index = name.partition;
-    wanted.offset = before;
-  }
+  std::map<std::int32_t, cluster::Offsets> wanted;  // by leader
+  for (const auto& [name, leader] : find_leaders(job, find_partitions(job, selection_in_path(job))))
+    wanted[leader][name] = before;
   job.begin_change();
   cluster::Offsets starts;
-  for (auto& [broker, response] : job.ask_each<protocol::DeleteRecordsResponse>(std::move(requests))) {
-    for (const auto& topic : job.take(std::move(response)).topics) {
-      for (const auto& one : topic.partitions) {
-        const TopicPartition name{topic.name, one.partition_index};
-        if (one.error_code == protocol::wire(ErrorCode::kPolicyViolation))
-          job.refuse("Records can be deleted only from topics whose cleanup.policy contains 'delete'.");
-        if (job.check(name, one.error_code)) starts[name] = one.low_watermark;
-      }
+  const auto remove = [](const auto& own) { return client::delete_records(own.first, own.second); };
+  for (auto& [broker, found] : job.ask_each(wanted, remove)) {
+    for (const auto& [name, start] : job.take(std::move(found))) {
+      if (!start && start.error().code == ErrorCode::kPolicyViolation)
+        job.refuse("Records can be deleted only from topics whose cleanup.policy contains 'delete'.");
+      if (!start) job.fail_in(name, start.error());
+      starts[name] = start.value_or(-1);
     }
   }
   Json list = Json::array();
@@ -119,7 +96,7 @@ Json placement_list(const Partitions& partitions) {
     Json& json = list.emplace_back(partition_fields(name));
     json["leader_id"] = known_number(partition.leader);
     json["replicas"] = partition.replicas;
-    json["in_sync_replicas"] = partition.in_sync_replicas;
+    json["in_sync_replicas"] = partition.isr;
     json["adding_replicas"] = partition.adding_replicas;
     json["removing_replicas"] = partition.removing_replicas;
   }
@@ -128,7 +105,7 @@ Json placement_list(const Partitions& partitions) {
 
 // Waits until `shows` is true for each of the changed partitions, and returns them.
 Json changed_placements(Job& job, const Selection& changed,
-                        const std::function<bool(const TopicPartition&, const PartitionInfo&)>& shows) {
+                        const std::function<bool(const TopicPartition&, const Partition&)>& shows) {
   if (changed.empty()) return Json::array();
   job.await([&](Job& at) {
     return std::ranges::all_of(find_partitions(at, changed, Reassignments::kIncluded),
@@ -141,28 +118,20 @@ Json elect_leaders(Job& job) {
   const std::string type = lower_case(job.body.text("type").value_or("preferred"));
   const bool is_unclean = type == "unclean";
   if (!is_unclean && type != "preferred") job.refuse("'type' must be PREFERRED or UNCLEAN.");
-  protocol::ElectLeadersRequest request;
-  request.election_type = is_unclean ? 1 : 0;
-  request.timeout_ms = job.timeout_ms();
-  const Selection selection = selection_in_body(job);
-  if (selection.empty()) {
-    request.topic_partitions.reset();
-  } else {
-    using Topic = protocol::ElectLeadersRequest::TopicPartitions;
-    auto& topics = request.topic_partitions.emplace();
-    for (const auto& [name, partition] : find_partitions(job, selection))
-      topic_entry(topics, &Topic::topic, name).partitions.push_back(name.partition);
+  client::PartitionChoice chosen;
+  if (const Selection selection = selection_in_body(job); !selection.empty()) {
+    chosen.emplace();
+    for (const auto& [name, partition] : find_partitions(job, selection)) chosen->insert(name);
   }
   job.begin_change();
-  const auto response = job.ask<protocol::ElectLeadersResponse>(Job::kController, std::move(request));
-  job.check(response.error_code);
   Selection elected;
-  for (const auto& topic : response.replica_election_results)
-    for (const auto& one : topic.partition_result)
-      if (one.error_code != protocol::wire(ErrorCode::kElectionNotNeeded) &&
-          job.check({topic.topic, one.partition_id}, one.error_code, one.error_message))
-        elected[topic.topic].insert(one.partition_id);
-  return changed_placements(job, elected, [&](const TopicPartition&, const PartitionInfo& partition) {
+  using enum client::Election;
+  for (const auto& [name, outcome] :
+       job.ask(client::elect_leaders(is_unclean ? kUnclean : kPreferred, chosen))) {
+    if (outcome) elected[name.topic].insert(name.partition);
+    if (!outcome && outcome.error().code != ErrorCode::kElectionNotNeeded) job.fail_in(name, outcome.error());
+  }
+  return changed_placements(job, elected, [&](const TopicPartition&, const Partition& partition) {
     return partition.leader >= 0 && (is_unclean || partition.leader == partition.replicas.front());
   });
 }
@@ -187,24 +156,16 @@ BrokerIds without(BrokerIds brokers, const BrokerIds& others) {
 // `targets`: the replicas that the partitions will have. A cancellation does not send them.
 Json alter_reassignments(Job& job, const std::map<TopicPartition, BrokerIds>& targets, bool cancels) {
   if (targets.empty()) return Json::array();
-  protocol::AlterPartitionReassignmentsRequest request;
-  request.timeout_ms = job.timeout_ms();
+  std::map<TopicPartition, std::optional<BrokerIds>> wanted;
   Selection changed;
   for (const auto& [name, replicas] : targets) {
-    auto& wanted = topic_entry(request.topics, name).partitions.emplace_back();
-    wanted.partition_index = name.partition;
-    if (!cancels) wanted.replicas = replicas;
+    wanted[name] = cancels ? std::nullopt : std::optional(replicas);
     changed[name.topic].insert(name.partition);
   }
   find_partitions(job, changed);  // a misspelled name changes nothing
   job.begin_change();
-  const auto response =
-      job.ask<protocol::AlterPartitionReassignmentsResponse>(Job::kController, std::move(request));
-  job.check(response.error_code, response.error_message);
-  for (const auto& topic : response.responses)
-    for (const auto& one : topic.partitions)
-      job.check({topic.name, one.partition_index}, one.error_code, one.error_message);
-  return changed_placements(job, changed, [&](const TopicPartition& name, const PartitionInfo& partition) {
+  job.check(job.ask(client::alter_reassignments(wanted)));
+  return changed_placements(job, changed, [&](const TopicPartition& name, const Partition& partition) {
     return without(partition.replicas, partition.removing_replicas) == targets.at(name);
   });
 }
@@ -245,7 +206,7 @@ Rows partition_rows() {
        "/barnabas/v1/clusters/{cluster_id}/replicas",
        "listReplicaLags",
        "The end of each replica's log, and how far it is behind its leader.",
-       std::nullopt,
+       kRightForEach,
        list_replica_lags,
        "ReplicaLagList",
        "",

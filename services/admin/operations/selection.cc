@@ -44,16 +44,22 @@ Selection selection_in_path(Job& job) {
   return {{job.request.parameter("topic_name"), std::move(numbers)}};
 }
 
+std::vector<Topic> visible_topics(Job& job, cluster::Reassignments reassignments) {
+  std::vector<Topic> topics = job.call(cluster::describe_topics, std::nullopt, reassignments);
+  std::erase_if(topics, [&](const Topic& topic) { return !job.sees(ResourceType::kTopic, topic.name); });
+  return topics;
+}
+
 Partitions find_partitions(Job& job, const Selection& selection, cluster::Reassignments reassignments) {
   std::optional<std::vector<std::string>> names;
   if (!selection.empty()) names.emplace();
   for (const auto& [name, numbers] : selection) names->push_back(name);
   Partitions found;
-  for (TopicInfo& topic : job.call(cluster::describe_topics, names, reassignments)) {
+  for (Topic& topic : job.call(cluster::describe_topics, names, reassignments)) {
     const auto wanted = selection.find(topic.name);
     const bool all = wanted == selection.end() || wanted->second.empty();
-    for (PartitionInfo& partition : topic.partitions) {
-      const TopicPartition name{topic.name, partition.partition};
+    for (Partition& partition : topic.partitions) {
+      const TopicPartition name{topic.name, partition.index};
       if (all || wanted->second.contains(name.partition)) found.emplace(name, std::move(partition));
     }
   }
@@ -69,18 +75,21 @@ Partitions find_partitions(Job& job, const Selection& selection, cluster::Reassi
 cluster::Leaders find_leaders(Job& job, const Partitions& partitions) {
   cluster::Leaders leaders;
   for (const auto& [name, partition] : partitions) {
-    if (partition.leader < 0) job.check(name, protocol::wire(ErrorCode::kLeaderNotAvailable));
+    if (partition.leader < 0) job.fail_in(name, cluster::cluster_error(ErrorCode::kLeaderNotAvailable));
     leaders.emplace(name, partition.leader);
   }
   return job.failed() ? cluster::Leaders() : std::move(leaders);
 }
 
+std::map<std::int32_t, std::vector<TopicPartition>> by_broker(const cluster::Leaders& leaders) {
+  std::map<std::int32_t, std::vector<TopicPartition>> all;
+  for (const auto& [partition, leader] : leaders) all[leader].push_back(partition);
+  return all;
+}
+
 std::set<std::int32_t> active_brokers(Job& job) {
-  std::set<std::int32_t> ids;
-  if (job.failed()) return ids;
-  for (const auto& broker : job.take(cluster::ask_for_brokers(job.requester).get()).brokers)
-    ids.insert(broker.node_id);
-  if (ids.empty()) job.fail({BackendError::Kind::kRetriable, "No broker is active."});
+  std::set<std::int32_t> ids = job.call(cluster::broker_ids);
+  if (ids.empty()) job.fail({ClusterError::Kind::kRetriable, "No broker is active."});
   return ids;
 }
 

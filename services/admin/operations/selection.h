@@ -8,23 +8,27 @@
 
 #include "services/admin/cluster/offsets.h"
 #include "services/admin/cluster/topics.h"
-#include "services/admin/operations/job.h"
+#include "services/admin/job.h"
 
 namespace barnabas::admin::operations {
 
 // Partitions by topic. A topic without partitions stands for all of them, no topic for all topics.
 using Selection = std::map<std::string, std::set<std::int32_t>>;
-using Partitions = std::map<TopicPartition, PartitionInfo>;
+using Partitions = std::map<TopicPartition, Partition>;
 
 // The field `topics` of the body. Empty only if the field is absent, or the job has failed.
 Selection selection_in_body(Job& job);
 // The topic of the path, with the query parameters `partition`.
 Selection selection_in_path(Job& job);
+// The topics that the user may describe, sorted by name.
+std::vector<Topic> visible_topics(Job& job, cluster::Reassignments reassignments);
 // Fails if a selected topic or partition does not exist.
 Partitions find_partitions(Job& job, const Selection& selection,
                            cluster::Reassignments reassignments = cluster::Reassignments::kOmitted);
 // Fails if a partition has no leader.
 cluster::Leaders find_leaders(Job& job, const Partitions& partitions);
+// The partitions of each broker, sorted.
+std::map<std::int32_t, std::vector<TopicPartition>> by_broker(const cluster::Leaders& leaders);
 // The brokers that are not fenced.
 std::set<std::int32_t> active_brokers(Job& job);
 
@@ -32,24 +36,5 @@ std::set<std::int32_t> active_brokers(Job& job);
 std::vector<std::int32_t> ids_in(JsonFields& fields, std::string_view name);
 // The fields `topic_name` and `partition_id`.
 Json partition_fields(const TopicPartition& partition);
-
-// The entry of a topic in a request, whose partitions are added in their order.
-template <class Topic>
-Topic& topic_entry(std::vector<Topic>& topics, std::string Topic::* name, const TopicPartition& partition) {
-  if (topics.empty() || topics.back().*name != partition.topic) topics.emplace_back().*name = partition.topic;
-  return topics.back();
-}
-template <class Topic>
-Topic& topic_entry(std::vector<Topic>& topics, const TopicPartition& partition) {
-  return topic_entry(topics, &Topic::name, partition);
-}
-
-// The same request for each active broker.
-template <class Message>
-std::map<std::int32_t, Message> for_all_brokers(Job& job, const Message& message) {
-  std::map<std::int32_t, Message> messages;
-  for (const std::int32_t broker : active_brokers(job)) messages.emplace(broker, message);
-  return messages;
-}
 
 }  // namespace barnabas::admin::operations

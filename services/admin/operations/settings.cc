@@ -2,23 +2,11 @@
 #include <algorithm>
 #include <cmath>
 
+#include "client/admin/users.h"
 #include "common/letter_case.h"
 #include "common/text.h"
-#include "protocol/messages/alter_client_quotas_request.h"
-#include "protocol/messages/alter_client_quotas_response.h"
-#include "protocol/messages/alter_user_scram_credentials_request.h"
-#include "protocol/messages/alter_user_scram_credentials_response.h"
-#include "protocol/messages/describe_client_quotas_request.h"
-#include "protocol/messages/describe_client_quotas_response.h"
-#include "protocol/messages/describe_configs_request.h"
-#include "protocol/messages/describe_configs_response.h"
-#include "protocol/messages/describe_user_scram_credentials_request.h"
-#include "protocol/messages/describe_user_scram_credentials_response.h"
-#include "protocol/messages/incremental_alter_configs_request.h"
-#include "protocol/messages/incremental_alter_configs_response.h"
-#include "security/sasl/scram_keys.h"
-#include "services/admin/operations/operation.h"
 #include "services/admin/operations/selection.h"
+#include "services/admin/row.h"
 
 namespace barnabas::admin::operations {
 namespace {
@@ -46,12 +34,8 @@ using QuotaValues = std::map<std::string, double>;
 
 // By entity, in which a name of null stands for the default.
 std::map<Texts, QuotaValues> all_quotas(Job& job) {
-  const auto response =
-      job.ask<protocol::DescribeClientQuotasResponse>(Job::kAny, protocol::DescribeClientQuotasRequest());
-  job.check(response.error_code, response.error_message);
   std::map<Texts, QuotaValues> quotas;
-  if (!response.entries) return quotas;
-  for (const auto& entry : *response.entries) {
+  for (const auto& entry : job.ask(client::describe_quotas())) {
     Texts entity;
     for (const auto& part : entry.entity) entity[part.entity_type] = part.entity_name;
     for (const auto& value : entry.values) quotas[entity][value.key] = value.value;
@@ -78,182 +62,118 @@ Json list_quotas(Job& job) {
 
 Json alter_quota(Job& job) {
   const Texts entity = texts_in(job, "entity");
-  protocol::AlterClientQuotasRequest request;
-  auto& entry = request.entries.emplace_back();
-  for (const auto& [type, name] : entity) {
-    auto& part = entry.entity.emplace_back();
-    part.entity_type = type;
-    part.entity_name = name;
-  }
+  client::QuotaChanges changes;
   for (const auto& [key, text] : texts_in(job, "values")) {
-    auto& change = entry.ops.emplace_back();
-    change.key = key;
-    change.remove = !text;
-    change.value = parse_number<double>(text.value_or("0")).value_or(NAN);
-    if (!std::isfinite(change.value)) job.refuse(concat("'", key, "' must be a number or null."));
+    const double value = parse_number<double>(text.value_or("0")).value_or(NAN);
+    if (!std::isfinite(value)) job.refuse(concat("'", key, "' must be a number or null."));
+    changes.emplace_back(key, text ? std::optional(value) : std::nullopt);
   }
   job.begin_change();
-  for (const auto& result : job.ask<protocol::AlterClientQuotasResponse>(Job::kController, request).entries)
-    job.check(result.error_code, result.error_message);
+  job.ask(client::alter_quotas(entity, changes));
   job.await([&](Job& at) {
     const QuotaValues now = all_quotas(at)[entity];
-    return std::ranges::all_of(entry.ops, [&](const auto& change) {
-      return now.contains(change.key) ? !change.remove && now.at(change.key) == change.value : change.remove;
+    return std::ranges::all_of(changes, [&](const auto& change) {
+      return now.contains(change.first) ? now.at(change.first) == change.second : !change.second;
     });
   });
   return quota_json(entity, all_quotas(job)[entity]);
 }
 
-// Iterations by the number of the mechanism: 1 for the first of kScramHashes, 2 for the second.
-using Credentials = std::map<std::int8_t, std::int32_t>;
+using security::ScramHash;
 
-std::map<std::string, Credentials> all_users(Job& job) {
-  protocol::DescribeUserScramCredentialsRequest request;
-  request.users.reset();
-  const auto response = job.ask<protocol::DescribeUserScramCredentialsResponse>(Job::kAny, request);
-  job.check(response.error_code, response.error_message);
-  std::map<std::string, Credentials> users;
-  for (const auto& user : response.results) {
-    job.check(user.error_code, user.error_message);
-    for (const auto& one : user.credential_infos) users[user.user][one.mechanism] = one.iterations;
-  }
-  return users;
+// A user that does not exist has no credentials.
+client::ScramUser find_user(Job& job) {
+  const std::string& name = job.parameter("user_name");
+  const std::vector<client::ScramUser> found = job.ask(client::describe_users({name}));
+  return found.empty() ? client::ScramUser{name, {}} : found.front();
 }
 
-Json user_json(const std::string& name, const Credentials& credentials) {
+// 0 without a credential.
+std::int32_t iterations_of(client::ScramUser user, ScramHash hash) {
+  return user.iterations[std::string(mechanism_of(hash))];
+}
+
+Json user_json(const client::ScramUser& user) {
   Json list = Json::array();
-  for (const auto& [number, iterations] : credentials) {
-    const bool is_known = number >= 1 && number <= std::ssize(security::kScramHashes);
-    list.push_back({{"mechanism", is_known ? mechanism_of(security::kScramHashes[number - 1]) : "UNKNOWN"},
-                    {"iterations", iterations}});
-  }
-  return {{"user_name", name}, {"credentials", std::move(list)}};
+  for (const auto& [mechanism, count] : user.iterations)
+    list.push_back({{"mechanism", mechanism}, {"iterations", count}});
+  return {{"user_name", user.name}, {"credentials", std::move(list)}};
 }
 
 Json list_users(Job& job) {
+  std::vector<client::ScramUser> users = job.ask(client::describe_users());
+  std::ranges::sort(users, {}, &client::ScramUser::name);
   Json list = Json::array();
-  for (const auto& [name, credentials] : all_users(job)) list.push_back(user_json(name, credentials));
+  for (const client::ScramUser& user : users) list.push_back(user_json(user));
   return list;
 }
 
-// The number of the named mechanism, or of all.
-std::vector<std::int8_t> mechanisms_of(Job& job, const std::optional<std::string>& name) {
-  std::vector<std::int8_t> numbers;
-  for (std::int8_t number = 1; number <= std::ssize(security::kScramHashes); ++number)
-    if (!name || upper_case(*name) == mechanism_of(security::kScramHashes[number - 1]))
-      numbers.push_back(number);
-  if (numbers.empty()) job.refuse("'mechanism' must be SCRAM-SHA-256 or SCRAM-SHA-512.");
-  return numbers;
+// The named mechanism, or all.
+std::vector<ScramHash> mechanisms_of(Job& job, const std::optional<std::string>& name) {
+  std::vector<ScramHash> hashes;
+  for (const ScramHash hash : security::kScramHashes)
+    if (!name || upper_case(*name) == mechanism_of(hash)) hashes.push_back(hash);
+  if (hashes.empty()) job.refuse("'mechanism' must be SCRAM-SHA-256 or SCRAM-SHA-512.");
+  return hashes;
 }
 
-// Kafka accepts only one change of a user in a request.
-void alter_credential(Job& job, const protocol::AlterUserScramCredentialsRequest& request) {
+// Without a password, deletes the credentials; `iterations` is 0 then.
+void alter_user(Job& job, const std::vector<ScramHash>& hashes, const std::optional<std::string>& password,
+                std::int32_t iterations) {
   job.begin_change();
-  for (const auto& result :
-       job.ask<protocol::AlterUserScramCredentialsResponse>(Job::kController, request).results)
-    job.check(result.error_code, result.error_message);
+  for (const ScramHash hash : hashes)
+    job.ask(client::alter_credentials(job.parameter("user_name"), {{hash, password, iterations}}));
+  job.await([&](Job& at) {
+    const client::ScramUser now = find_user(at);
+    return std::ranges::all_of(hashes,
+                               [&](ScramHash hash) { return iterations_of(now, hash) == iterations; });
+  });
 }
 
 Json set_password(Job& job) {
   constexpr std::int64_t kMostIterations = 16384;  // Kafka's limit
-  const std::string& name = job.request.parameter("user_name");
   const std::string password = job.body.required_text("password");
   if (password.empty()) job.refuse("'password' must not be empty.");
-  const auto iterations =
-      static_cast<std::int32_t>(job.body.integer("iterations", security::kScramIterations, kMostIterations)
-                                    .value_or(security::kScramIterations));
-  const std::vector<std::int8_t> mechanisms = mechanisms_of(job, job.body.text("mechanism"));
-  for (const std::int8_t number : mechanisms) {
-    protocol::AlterUserScramCredentialsRequest request;
-    auto& credential = request.upsertions.emplace_back();
-    credential.name = name;
-    credential.mechanism = number;
-    credential.iterations = iterations;
-    credential.salt = security::random_salt();
-    credential.salted_password =
-        salted_password(security::kScramHashes[number - 1], password, credential.salt, iterations);
-    alter_credential(job, request);
-  }
-  job.await([&](Job& at) {
-    Credentials now = all_users(at)[name];
-    return std::ranges::all_of(mechanisms, [&](std::int8_t number) { return now[number] == iterations; });
-  });
-  return user_json(name, all_users(job)[name]);
+  const auto iterations = job.body.integer("iterations", security::kScramIterations, kMostIterations);
+  alter_user(job, mechanisms_of(job, job.body.text("mechanism")), password,
+             static_cast<std::int32_t>(iterations.value_or(security::kScramIterations)));
+  return user_json(find_user(job));
 }
 
 Json delete_user(Job& job) {
-  const std::string& name = job.request.parameter("user_name");
-  std::vector<std::int8_t> mechanisms = mechanisms_of(job, job.request.query_value("mechanism"));
-  const Credentials before = all_users(job)[name];
-  std::erase_if(mechanisms, [&](std::int8_t number) { return !before.contains(number); });
-  if (mechanisms.empty()) job.not_found(concat("User ", name, " has no such credential."));
-  for (const std::int8_t number : mechanisms) {
-    protocol::AlterUserScramCredentialsRequest request;
-    auto& credential = request.deletions.emplace_back();
-    credential.name = name;
-    credential.mechanism = number;
-    alter_credential(job, request);
-  }
-  job.await([&](Job& at) {
-    const Credentials now = all_users(at)[name];
-    return std::ranges::none_of(mechanisms, [&](std::int8_t number) { return now.contains(number); });
-  });
+  std::vector<ScramHash> hashes = mechanisms_of(job, job.request.query_value("mechanism"));
+  const client::ScramUser before = find_user(job);
+  std::erase_if(hashes, [&](ScramHash hash) { return iterations_of(before, hash) == 0; });
+  if (hashes.empty()) job.not_found(concat("User ", before.name, " has no such credential."));
+  alter_user(job, hashes, std::nullopt, 0);
   return {};
 }
 
-// A resource of DescribeConfigs that /v3 lacks.
-struct Settings {
-  std::int8_t type;
-  std::string name;
-  std::int32_t broker = Job::kAny;
-};
-using Setting = protocol::DescribeConfigsResponse::DescribeConfigsResourceResult;
-
 // Sorted by name.
-std::vector<Setting> read_settings(Job& job, const Settings& settings) {
-  protocol::DescribeConfigsRequest request;
-  auto& wanted = request.resources.emplace_back();
-  wanted.resource_type = settings.type;
-  wanted.resource_name = settings.name;
-  wanted.configuration_keys.reset();
-  std::vector<Setting> all;
-  for (auto& result : job.ask<protocol::DescribeConfigsResponse>(settings.broker, request).results)
-    if (job.check(result.error_code, result.error_message)) all = std::move(result.configs);
-  std::ranges::sort(all, {}, &Setting::name);
+std::vector<ConfigEntry> read_settings(Job& job, const ConfigResource& resource) {
+  std::vector<ConfigEntry> all = job.take(job.ask(client::describe_configs({resource}))[resource]);
+  std::ranges::sort(all, {}, &ConfigEntry::name);
   return all;
 }
 
-void alter_settings(Job& job, const Settings& settings, const Texts& changes) {
-  constexpr std::int8_t kSet = 0, kDelete = 1;
-  protocol::IncrementalAlterConfigsRequest request;
-  auto& wanted = request.resources.emplace_back();
-  wanted.resource_type = settings.type;
-  wanted.resource_name = settings.name;
-  for (const auto& [name, value] : changes) {
-    auto& change = wanted.configs.emplace_back();
-    change.name = name;
-    change.config_operation = value ? kSet : kDelete;
-    change.value = value;
-  }
+void alter_settings(Job& job, const ConfigResource& resource, const Texts& texts) {
+  std::vector<ConfigChange> changes;
+  for (const auto& [name, value] : texts) changes.push_back({name, value});
   job.begin_change();
-  for (const auto& result :
-       job.ask<protocol::IncrementalAlterConfigsResponse>(settings.broker, request).responses)
-    job.check(result.error_code, result.error_message);
+  job.ask(client::alter_configs(resource, changes));
 }
 
-Settings group_settings(const Job& job) {
-  constexpr std::int8_t kGroupResource = 32;
-  return {kGroupResource, job.request.parameter("group_id")};
+ConfigResource group_settings(const Job& job) {
+  return {ConfigType::kGroup, job.parameter("group_id")};
 }
 
-bool is_of_group(const Setting& setting) {
-  constexpr std::int8_t kDynamicGroupConfig = 8;
-  return setting.config_source == kDynamicGroupConfig;
+bool is_of_group(const ConfigEntry& setting) {
+  return client::source_of(setting) == client::ConfigSource::kGroup;
 }
 
 Json list_group_configs(Job& job) {
   Json list = Json::array();
-  for (const Setting& one : read_settings(job, group_settings(job)))
+  for (const ConfigEntry& one : read_settings(job, group_settings(job)))
     list.push_back(
         {{"name", one.name}, {"value", text_or_null(one.value)}, {"is_default", !is_of_group(one)}});
   return list;
@@ -263,7 +183,7 @@ Json alter_group_configs(Job& job) {
   const Texts changes = texts_in(job, "configs");
   alter_settings(job, group_settings(job), changes);
   job.await([&](Job& at) {
-    return std::ranges::all_of(read_settings(at, group_settings(at)), [&](const Setting& one) {
+    return std::ranges::all_of(read_settings(at, group_settings(at)), [&](const ConfigEntry& one) {
       const auto change = changes.find(one.name);
       return change == changes.end() || change->second == (is_of_group(one) ? one.value : std::nullopt);
     });
@@ -271,16 +191,15 @@ Json alter_group_configs(Job& job) {
   return list_group_configs(job);
 }
 
-Settings logger_settings(Job& job) {
-  constexpr std::int8_t kLoggerResource = 8;
+ConfigResource logger_settings(Job& job) {
   const std::int32_t broker = job.number("broker_id");
   if (!active_brokers(job).contains(broker)) job.not_found(concat("Broker ", broker, " cannot be found."));
-  return {kLoggerResource, std::to_string(broker), broker};
+  return {ConfigType::kBrokerLogger, std::to_string(broker)};
 }
 
 Json list_log_levels(Job& job) {
   Json list = Json::array();
-  for (const Setting& one : read_settings(job, logger_settings(job)))
+  for (const ConfigEntry& one : read_settings(job, logger_settings(job)))
     list.push_back({{"name", one.name}, {"level", text_or_null(one.value)}});
   return list;
 }

@@ -1,18 +1,17 @@
 // Shows the subjects of the schema registry that the endpoint uses.
 #include "client/registry/record_frame.h"
-#include "services/admin/operations/operation.h"
+#include "services/admin/row.h"
 
 namespace barnabas::admin::operations {
 namespace {
 
 // The registry's answer to a GET request; null after a failure.
 Json ask_registry(Job& job, const std::string& target) {
-  if (job.access.schemas == nullptr)
-    job.fail({BackendError::Kind::kUnsupported, std::string(cluster::kNoRegistry)});
+  if (job.service.schemas == nullptr) job.fail({ClusterError::Kind::kUnsupported, std::string(kNoRegistry)});
   if (job.failed()) return {};
-  const auto body = job.access.schemas->ask("GET", target);
+  const auto body = job.service.schemas->ask("GET", target);
   if (!body) {
-    using Kind = BackendError::Kind;
+    using Kind = ClusterError::Kind;
     const client::RegistryError& error = body.error();
     job.fail({error.is_not_found() ? Kind::kNotFound
               : error.may_pass()   ? Kind::kRetriable
@@ -21,7 +20,7 @@ Json ask_registry(Job& job, const std::string& target) {
     return {};
   }
   auto answer = parse_json(*body);
-  if (!answer) job.fail({BackendError::Kind::kInternal, "The schema registry's answer is no JSON."});
+  if (!answer) job.fail({ClusterError::Kind::kInternal, "The schema registry's answer is no JSON."});
   return answer.value_or(Json());
 }
 
@@ -68,11 +67,11 @@ Json get_subject_version(Job& job) {
 Rows subject_rows() {
   return {
       {"GET", "/barnabas/v1/clusters/{cluster_id}/subjects", "listSubjects",
-       "The subjects of the schema registry.", std::nullopt, list_subjects, "SubjectList"},
+       "The subjects of the schema registry.", kRightForEach, list_subjects, "SubjectList"},
       {"GET", "/barnabas/v1/clusters/{cluster_id}/subjects/{subject}", "getSubject",
-       "The versions and the compatibility level of a subject.", std::nullopt, get_subject, "Subject"},
+       "The versions and the compatibility level of a subject.", kRightForEach, get_subject, "Subject"},
       {"GET", "/barnabas/v1/clusters/{cluster_id}/subjects/{subject}/versions/{version}", "getSubjectVersion",
-       "One schema of a subject.", std::nullopt, get_subject_version, "SubjectVersion"}};
+       "One schema of a subject.", kRightForEach, get_subject_version, "SubjectVersion"}};
 }
 
 }  // namespace barnabas::admin::operations

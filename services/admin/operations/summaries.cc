@@ -4,13 +4,12 @@
 #include <algorithm>
 #include <cmath>
 
+#include "client/admin/replicas.h"
 #include "common/text.h"
-#include "protocol/messages/describe_log_dirs_request.h"
-#include "protocol/messages/describe_log_dirs_response.h"
 #include "services/admin/cluster/survey/watch.h"
-#include "services/admin/operations/operation.h"
+#include "services/admin/list.h"
 #include "services/admin/operations/selection.h"
-#include "services/admin/routes/list.h"
+#include "services/admin/row.h"
 #include "services/admin/time_text.h"
 
 namespace barnabas::admin::operations {
@@ -39,19 +38,16 @@ struct PartitionDetails {
   cluster::Offsets starts, stable_ends, ends, bytes;
 };
 
-PartitionDetails partition_details(Job& job, const std::vector<TopicInfo>& topics) {
+PartitionDetails partition_details(Job& job, const std::vector<Topic>& topics) {
   using cluster::Isolation;
   using Search = cluster::OffsetSearch;
   PartitionDetails details;
   if (job.failed()) return details;
   std::map<std::int32_t, cluster::Leaders> led;
-  std::map<std::int32_t, protocol::DescribeLogDirsRequest> requests;
+  std::map<std::int32_t, std::set<TopicPartition>> held;
   for (const auto& [name, leader] : cluster::leaders_of(topics)) {
     led[leader].emplace(name, leader);
-    auto& wanted = requests[leader].topics;
-    if (!wanted) wanted.emplace();
-    using Topic = protocol::DescribeLogDirsRequest::DescribableLogDirTopic;
-    topic_entry(*wanted, &Topic::topic, name).partitions.push_back(name.partition);
+    held[leader].insert(name);
   }
   Requester brief = job.requester.within(kDetailTimeout);
   std::vector<std::pair<cluster::Offsets*, Search>> searches;
@@ -60,10 +56,10 @@ PartitionDetails partition_details(Job& job, const std::vector<TopicInfo>& topic
     searches.emplace_back(&details.stable_ends, Search(brief, own, Search::kLatest, Isolation::kCommitted));
     searches.emplace_back(&details.ends, Search(brief, own, Search::kLatest, Isolation::kUncommitted));
   }
-  for (const auto& [leader, response] :
-       job.ask_each<protocol::DescribeLogDirsResponse>(std::move(requests), kDetailTimeout)) {
-    if (!response) continue;
-    for (const auto& directory : response->results)
+  const auto describe = [](const auto& own) { return client::describe_log_dirs(own.first, own.second); };
+  for (const auto& [leader, found] : job.ask_each(held, describe, kDetailTimeout)) {
+    if (!found) continue;
+    for (const client::LogDir& directory : *found)
       for (const auto& topic : directory.topics)
         for (const auto& one : topic.partitions)
           if (!one.is_future_key) details.bytes[{topic.name, one.partition_index}] = one.partition_size;
@@ -83,11 +79,11 @@ GroupStates with_lags_in(Job& job, GroupStates groups,
 }
 
 // The groups that read each topic, with their lag in it. Null if the groups are not known.
-std::optional<std::map<std::string, Json>> readers_of(const Job& job, const std::vector<TopicInfo>& topics) {
+std::optional<std::map<std::string, Json>> readers_of(const Job& job, const std::vector<Topic>& topics) {
   Requester brief = job.requester.within(kDetailTimeout);
-  Job look(job.request, {brief, job.access.node, job.access.address_of});
+  Job look(job, brief);
   std::map<std::string, Json> readers;
-  for (const TopicInfo& topic : topics) readers[topic.name] = Json::array();
+  for (const Topic& topic : topics) readers[topic.name] = Json::array();
   for (const GroupState& group : with_lags_in(
            look, visible_groups(look), [&](const std::string& name) { return readers.contains(name); })) {
     std::map<std::string, GroupState> by_topic;
@@ -103,18 +99,18 @@ std::optional<std::map<std::string, Json>> readers_of(const Job& job, const std:
   return readers;
 }
 
-Json topic_summary(const TopicInfo& topic, const PartitionDetails& details,
+Json topic_summary(const Topic& topic, const PartitionDetails& details,
                    const std::optional<std::map<std::string, Json>>& readers) {
   Count offsets = 0, bytes = 0;
   std::size_t replicas = 0, offline = 0, under_replicated = 0;
-  for (const PartitionInfo& partition : topic.partitions) {
-    const TopicPartition name{topic.name, partition.partition};
+  for (const Partition& partition : topic.partitions) {
+    const TopicPartition name{topic.name, partition.index};
     const Count start = count_in(details.starts, name), end = count_in(details.ends, name);
     offsets = sum_of(offsets, start && end ? Count(*end - *start) : std::nullopt);
     bytes = sum_of(bytes, count_in(details.bytes, name));
     replicas = std::max(replicas, partition.replicas.size());
     offline += partition.leader < 0 ? 1 : 0;
-    under_replicated += partition.in_sync_replicas.size() < partition.replicas.size() ? 1 : 0;
+    under_replicated += partition.isr.size() < partition.replicas.size() ? 1 : 0;
   }
   return {{"topic_name", topic.name},
           {"is_internal", topic.internal},
@@ -129,33 +125,31 @@ Json topic_summary(const TopicInfo& topic, const PartitionDetails& details,
 
 Json list_topic_summaries(Job& job) {
   const bool has_internal = parse_flag(job.request.query_value("internal").value_or("")).value_or(true);
-  auto topics = job.call(cluster::describe_topics, std::nullopt, cluster::Reassignments::kOmitted);
-  std::erase_if(topics, [&](const TopicInfo& topic) {
-    return (topic.internal && !has_internal) || !job.sees(ResourceType::kTopic, topic.name);
-  });
-  const std::size_t total = keep_page(job.request, topics, &TopicInfo::name);
+  std::vector<Topic> topics = visible_topics(job, cluster::Reassignments::kOmitted);
+  std::erase_if(topics, [&](const Topic& topic) { return topic.internal && !has_internal; });
+  const std::size_t total = keep_page(job.request, topics, &Topic::name);
   const PartitionDetails details = partition_details(job, topics);
   const auto readers = readers_of(job, topics);
   Json list = Json::array();
-  for (const TopicInfo& topic : topics) list.push_back(topic_summary(topic, details, readers));
+  for (const Topic& topic : topics) list.push_back(topic_summary(topic, details, readers));
   return {{"total_count", total}, {"data", std::move(list)}};
 }
 
 Json get_topic_summary(Job& job) {
   const auto topics = job.call(cluster::find_topics, std::vector{job.request.parameter("topic_name")});
   if (topics.empty()) {
-    job.fail({BackendError::Kind::kUnknownTopicOrPartition});
+    job.fail({ClusterError::Kind::kUnknownTopicOrPartition});
     return {};
   }
   const PartitionDetails details = partition_details(job, topics);
   Json json = topic_summary(topics.front(), details, readers_of(job, topics));
   Json& partitions = json["partitions"] = Json::array();
-  for (const PartitionInfo& partition : topics.front().partitions) {
-    const TopicPartition name{topics.front().name, partition.partition};
-    partitions.push_back({{"partition_id", partition.partition},
+  for (const Partition& partition : topics.front().partitions) {
+    const TopicPartition name{topics.front().name, partition.index};
+    partitions.push_back({{"partition_id", partition.index},
                           {"leader_id", known_number(partition.leader)},
                           {"replicas", partition.replicas},
-                          {"in_sync_replicas", partition.in_sync_replicas},
+                          {"in_sync_replicas", partition.isr},
                           {"earliest_offset", integer_or_null(count_in(details.starts, name))},
                           {"last_stable_offset", integer_or_null(count_in(details.stable_ends, name))},
                           {"latest_offset", integer_or_null(count_in(details.ends, name))},
@@ -214,7 +208,7 @@ Json get_group_summary(Job& job) {
     json["latest_offset"] = integer_or_null(position.end);
     json["lag"] = integer_or_null(position.lag);
   }
-  const Rebalances rebalances(job, job.access.watch->trends());
+  const Rebalances rebalances(job, job.service.watch->trends());
   const std::vector<ClientEvent> events = rebalances.of(group.info);
   for (auto event = events.rbegin(); event != events.rend() && causes.size() < kRebalancesShown; ++event)
     causes.push_back({{"time", format_time(event->time_ms)},
@@ -240,18 +234,18 @@ Json get_history(Job& job) {
     return value ? Json(std::round(*value * 100) / 100) : Json();
   };
   Json list = Json::array();
-  for (const cluster::HistoryPoint& point : job.access.watch->points(topic, group))
+  for (const cluster::HistoryPoint& point : job.service.watch->points(topic, group))
     list.push_back({{"time", format_time(point.time_ms)},
                     {"written_per_second", rate(point.written_per_second)},
                     {"read_per_second", rate(point.read_per_second)},
                     {"lag", integer_or_null(point.lag)}});
-  return {{"interval_ms", job.access.watch->interval().count()}, {"data", std::move(list)}};
+  return {{"interval_ms", job.service.watch->interval().count()}, {"data", std::move(list)}};
 }
 
 }  // namespace
 
 GroupStates visible_groups(Job& job, const std::optional<std::string>& only) {
-  if (job.access.authorizer() != nullptr) job.call(cluster::check_rights);
+  if (job.service.authorizer() != nullptr) job.call(cluster::check_rights);
   GroupStates groups = job.call(cluster::describe_groups, only);
   std::erase_if(groups,
                 [&](const GroupState& one) { return !job.sees(ResourceType::kGroup, one.info.group_id); });
@@ -260,13 +254,13 @@ GroupStates visible_groups(Job& job, const std::optional<std::string>& only) {
 
 Rebalances::Rebalances(const Job& job, const cluster::Trends& trends) {
   for (const ClientEvent& event : trends.members) sampled_[event.subject].push_back(event);
-  if (job.access.node == nullptr) return;
-  node_id_ = job.access.node->id();
-  for (ClientEvent& event : job.access.node->client_events())
+  if (job.service.node == nullptr) return;
+  node_id_ = job.service.node->id();
+  for (ClientEvent& event : job.service.node->client_events())
     if (event.is_of_group()) noted_[event.subject].push_back(std::move(event));
 }
 
-std::vector<ClientEvent> Rebalances::of(const GroupInfo& group) const {
+std::vector<ClientEvent> Rebalances::of(const Group& group) const {
   const ByGroup& all = knows_reasons(group) ? noted_ : sampled_;
   const auto found = all.find(group.group_id);
   if (found == all.end()) return {};
@@ -281,24 +275,24 @@ Rows summary_rows() {
        "/barnabas/v1/clusters/{cluster_id}/topics",
        "listTopicSummaries",
        "Topics with their sizes and the groups that read them.",
-       std::nullopt,
+       kRightForEach,
        list_topic_summaries,
        "TopicSummaryList",
        {},
        {{"internal", "boolean", "Whether internal topics are listed; true by default."}}},
       {"GET", "/barnabas/v1/clusters/{cluster_id}/topics/{topic_name}", "getTopicSummary",
-       "A topic with its partitions and the groups that read it.",
-       Right{Operation::kDescribe, ResourceType::kTopic}, get_topic_summary, "TopicDetails"},
+       "A topic with its partitions and the groups that read it.", kDescribeTopic, get_topic_summary,
+       "TopicDetails"},
       {"GET", "/barnabas/v1/clusters/{cluster_id}/groups", "listGroupSummaries",
-       "Groups of all types, with their lags.", std::nullopt, list_group_summaries, "GroupSummaryList"},
+       "Groups of all types, with their lags.", kRightForEach, list_group_summaries, "GroupSummaryList"},
       {"GET", "/barnabas/v1/clusters/{cluster_id}/groups/{group_id}", "getGroupSummary",
        "A group of any type, with its members, its offsets and the causes of its last rebalances.",
-       Right{Operation::kDescribe, ResourceType::kGroup}, get_group_summary, "GroupDetails"},
+       kDescribeGroup, get_group_summary, "GroupDetails"},
       {"GET",
        "/barnabas/v1/clusters/{cluster_id}/history",
        "getHistory",
        "Throughput and lag of the cluster, of a topic or of a group, in the last 360 samples.",
-       std::nullopt,
+       kRightForEach,
        get_history,
        "History",
        {},

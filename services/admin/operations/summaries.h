@@ -6,7 +6,7 @@
 
 #include "services/admin/cluster/survey/group_states.h"
 #include "services/admin/cluster/survey/history.h"
-#include "services/admin/operations/job.h"
+#include "services/admin/job.h"
 
 namespace barnabas::admin::operations {
 
@@ -18,9 +18,9 @@ cluster::GroupStates visible_groups(Job& job, const std::optional<std::string>& 
 class Rebalances {
  public:
   Rebalances(const Job& job, const cluster::Trends& trends);
-  bool knows_reasons(const GroupInfo& group) const { return node_id_ == group.coordinator; }
+  bool knows_reasons(const Group& group) const { return node_id_ == group.coordinator; }
   // The oldest first.
-  std::vector<ClientEvent> of(const GroupInfo& group) const;
+  std::vector<ClientEvent> of(const Group& group) const;
 
  private:
   using ByGroup = std::map<std::string, std::vector<ClientEvent>>;

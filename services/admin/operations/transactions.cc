@@ -3,33 +3,21 @@
 
 #include <algorithm>
 
+#include "client/producer/transactions.h"
 #include "common/text.h"
-#include "protocol/messages/describe_producers_request.h"
-#include "protocol/messages/describe_producers_response.h"
-#include "protocol/messages/describe_transactions_request.h"
-#include "protocol/messages/describe_transactions_response.h"
-#include "protocol/messages/init_producer_id_request.h"
-#include "protocol/messages/init_producer_id_response.h"
-#include "protocol/messages/list_transactions_request.h"
-#include "protocol/messages/list_transactions_response.h"
-#include "protocol/messages/write_txn_markers_request.h"
-#include "protocol/messages/write_txn_markers_response.h"
 #include "services/admin/cluster/cluster.h"
-#include "services/admin/operations/operation.h"
+#include "services/admin/job.h"
 #include "services/admin/operations/selection.h"
-#include "services/admin/routes/call.h"
+#include "services/admin/row.h"
 
 namespace barnabas::admin::operations {
 namespace {
 
 Json transaction_json(const Job& job, const Transaction& transaction) {
   const auto& state = transaction.state;
-  std::set<TopicPartition> sorted;
-  for (const auto& topic : state.topics)
-    if (job.sees(ResourceType::kTopic, topic.topic))
-      for (const std::int32_t number : topic.partitions) sorted.insert({topic.topic, number});
   Json partitions = Json::array();
-  for (const TopicPartition& name : sorted) partitions.push_back(partition_fields(name));
+  for (const TopicPartition& name : transaction.partitions())
+    if (job.sees(ResourceType::kTopic, name.topic)) partitions.push_back(partition_fields(name));
   return {{"transactional_id", state.transactional_id},
           {"state", upper_snake(state.transaction_state)},
           {"coordinator_id", transaction.coordinator},
@@ -41,18 +29,17 @@ Json transaction_json(const Job& job, const Transaction& transaction) {
 }
 
 // Empty until the first transactional producer starts. Nullopt if a proxy's user may not see the topic.
-std::optional<std::vector<TopicInfo>> transaction_storage(Job& job) {
+std::optional<std::vector<Topic>> transaction_storage(Job& job) {
   if (job.failed()) return std::nullopt;
-  cluster::Requester unfiltered = job.requester.unfiltered();
+  Requester unfiltered = job.requester.unfiltered();
   auto found = cluster::find_topics(unfiltered, {"__transaction_state"});
-  if (!found && found.error().kind == BackendError::Kind::kUnauthorized) return std::nullopt;
+  if (!found && found.error().kind == ClusterError::Kind::kUnauthorized) return std::nullopt;
   return job.take(std::move(found));
 }
 
 Json list_transactions(Job& job) {
-  protocol::ListTransactionsRequest filter;
-  if (parse_flag(job.request.query_value("open").value_or("")).value_or(false))
-    filter.state_filters = {"Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence"};
+  const client::TransactionFilter filter =
+      job.flag("open") ? open_transactions() : client::TransactionFilter();
   Json list = Json::array();
   for (const Transaction& one : all_transactions(job, filter))
     if (job.sees(ResourceType::kTransactionalId, one.state.transactional_id))
@@ -64,17 +51,10 @@ Transaction find_transaction(Job& job, const std::string& id) {
   const std::string missing = concat("Transactional id ", id, " not found.");
   // FindCoordinator would create the topic.
   if (const auto storage = transaction_storage(job); storage && storage->empty()) job.not_found(missing);
-  if (job.failed()) return {};
-  const auto find = [&](const client::Admin& admin, client::Callback<client::Node> done) {
-    admin.find({id, client::Coordinator::Kind::kTransaction}, std::move(done));
-  };
-  const std::int32_t coordinator = job.take(job.requester.begin<client::Node>(find).get()).id;
-  protocol::DescribeTransactionsRequest request;
-  request.transactional_ids = {id};
-  for (auto& state : job.ask<protocol::DescribeTransactionsResponse>(coordinator, request).transaction_states)
-    if (state.error_code != protocol::wire(ErrorCode::kTransactionalIdNotFound) &&
-        job.check(state.error_code))
-      return {coordinator, std::move(state)};
+  const client::Node coordinator =
+      job.ask(client::find_coordinator({id, client::Coordinator::Kind::kTransaction}));
+  for (Transaction& found : job.ask(client::describe_transactions(client::node(coordinator.id), {id})))
+    return std::move(found);
   job.not_found(missing);
   return {};
 }
@@ -85,30 +65,29 @@ Json get_transaction(Job& job) {
 
 // InitProducerId makes the coordinator abort the open transaction and fence its producer.
 Json abort_transaction(Job& job) {
-  constexpr std::int16_t kLastWithoutTwoPhases = 5;
   const std::string id = job.body.required_text("transactional_id");
   job.require(Operation::kWrite, ResourceType::kTransactionalId, id);
   Transaction now = find_transaction(job, id);
   if (!now.is_open()) job.refuse(concat("Transactional id ", id, " has no open transaction."));
-  protocol::InitProducerIdRequest request;
-  request.transactional_id = id;
-  request.transaction_timeout_ms = now.state.transaction_timeout_ms;
   const std::int64_t started_ms = now.state.transaction_start_time_ms;
   bool is_first = true;
   job.begin_change();
   while (!job.failed() && now.state.transaction_start_time_ms == started_ms &&
          (now.is_open() || now.is_ending())) {
     if (now.is_open()) {
-      const auto response =
-          job.ask<protocol::InitProducerIdResponse>(now.coordinator, request, kLastWithoutTwoPhases);
-      if (response.error_code != protocol::wire(ErrorCode::kConcurrentTransactions))
-        job.check(response.error_code);
+      const client::Coordinator coordinator{id, client::Coordinator::Kind::kTransaction};
+      const auto fence = [&](client::Callback<client::ProducerId> done) {
+        client::init_producer(job.requester.admin(), coordinator,
+                              std::chrono::milliseconds(now.state.transaction_timeout_ms), std::move(done));
+      };
+      const auto fenced = job.requester.begin<client::ProducerId>(fence).get();
+      if (!fenced && fenced.error().code != ErrorCode::kConcurrentTransactions) job.fail(fenced.error());
       // The first request succeeds only if it finds no open transaction.
-      if (std::exchange(is_first, false) && response.error_code == 0)
+      if (std::exchange(is_first, false) && fenced)
         job.refuse("The producer has ended the transaction meanwhile. It is fenced now.");
     }
     if (!job.requester.pause())
-      job.fail({BackendError::Kind::kRetriable, "The transaction has not ended yet."});
+      job.fail({ClusterError::Kind::kRetriable, "The transaction has not ended yet."});
     now = find_transaction(job, id);
   }
   if (now.state.transaction_state == "CompleteCommit")
@@ -137,12 +116,9 @@ Json list_producers(Job& job) {
 
 // A marker in one partition of a transaction that its coordinator may still commit would break its atomicity.
 void require_hanging(Job& job, const TopicPartition& name, std::int64_t producer_id) {
-  protocol::ListTransactionsRequest filter;
-  filter.producer_id_filters = {producer_id};
-  for (const Transaction& one : all_transactions(job, filter))
-    for (const auto& topic : one.state.topics)
-      if (topic.topic == name.topic && std::ranges::count(topic.partitions, name.partition) > 0)
-        job.refuse("The transaction does not hang: its coordinator knows it. Use transactions:abort.");
+  for (const Transaction& one : all_transactions(job, {.producer_ids = {producer_id}}))
+    if (one.partitions().contains(name))
+      job.refuse("The transaction does not hang: its coordinator knows it. Use transactions:abort.");
 }
 
 // Writes the marker that the coordinator would write.
@@ -162,59 +138,50 @@ Json abort_hanging(Job& job) {
       producer.current_txn_start_offset)
     job.refuse("The transaction has ended meanwhile.");
   if (job.failed()) return {};
-  protocol::WriteTxnMarkersRequest request;
-  auto& marker = request.markers.emplace_back();
-  marker.producer_id = id;
-  marker.producer_epoch = static_cast<std::int16_t>(producer.producer_epoch);
-  marker.coordinator_epoch = std::max(producer.coordinator_epoch, 0);  // -1 before the first marker
-  topic_entry(marker.topics, name).partition_indexes = {name.partition};
   job.begin_change();
-  job.ask<protocol::WriteTxnMarkersResponse>(leaders.at(name), request)
-      .for_each_error([&](std::int16_t code) { job.check(name, code); });
+  if (const auto done = job.requester.call(client::abort_in_partition(leaders.at(name), name, producer));
+      !done)
+    job.fail_in(name, done.error());
   return producer_list(active_producers(job, leaders));
 }
 
 }  // namespace
 
+client::TransactionFilter open_transactions() {
+  return {.states = {"Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence"}};
+}
+
 // Brokers omit without an error what has no coordinator, and what they may not show.
-std::vector<Transaction> all_transactions(Job& job, const protocol::ListTransactionsRequest& filter) {
+std::vector<Transaction> all_transactions(Job& job, const client::TransactionFilter& filter) {
   const auto storage = transaction_storage(job);
   if (const auto offline = storage ? cluster::first_offline(*storage) : std::nullopt)
-    job.check(protocol::wire(ErrorCode::kLeaderNotAvailable),
-              concat("Not all transactions are known: partition ", *offline, " has no leader."));
-  if (job.access.authorizer() != nullptr) job.call(cluster::check_rights);
-  std::map<std::int32_t, protocol::DescribeTransactionsRequest> requests;
-  for (auto& [broker, response] :
-       job.ask_each<protocol::ListTransactionsResponse>(for_all_brokers(job, filter))) {
-    const auto listed = job.take(std::move(response));
-    job.check(listed.error_code);
-    for (const auto& one : listed.transaction_states)
-      requests[broker].transactional_ids.push_back(one.transactional_id);
-  }
+    job.fail(cluster::cluster_error(
+        ErrorCode::kLeaderNotAvailable,
+        concat("Not all transactions are known: partition ", *offline, " has no leader.")));
+  if (job.service.authorizer() != nullptr) job.call(cluster::check_rights);
+  std::map<std::int32_t, std::vector<std::string>> ids;  // by coordinator
+  const auto list = [&filter](std::int32_t broker) { return client::list_transactions(broker, filter); };
+  for (auto& [broker, listed] : job.ask_each(active_brokers(job), list))
+    for (const auto& one : job.take(std::move(listed))) ids[broker].push_back(one.transactional_id);
   std::vector<Transaction> all;
-  for (auto& [broker, response] : job.ask_each<protocol::DescribeTransactionsResponse>(std::move(requests)))
-    for (auto& state : job.take(std::move(response)).transaction_states)
-      if (state.error_code != protocol::wire(ErrorCode::kTransactionalIdNotFound) &&
-          job.check(state.error_code))
-        all.push_back({broker, std::move(state)});
+  const auto describe = [](const auto& own) {
+    return client::describe_transactions(client::node(own.first), own.second);
+  };
+  for (auto& [broker, found] : job.ask_each(ids, describe))
+    std::ranges::move(job.take(std::move(found)), std::back_inserter(all));
   std::ranges::sort(all, {},
                     [](const Transaction& one) -> const auto& { return one.state.transactional_id; });
   return all;
 }
 
 ActiveProducers active_producers(Job& job, const cluster::Leaders& leaders) {
-  std::map<std::int32_t, protocol::DescribeProducersRequest> requests;
-  for (const auto& [name, leader] : leaders)
-    topic_entry(requests[leader].topics, name).partition_indexes.push_back(name.partition);
   ActiveProducers producers;
-  for (auto& [broker, response] : job.ask_each<protocol::DescribeProducersResponse>(std::move(requests))) {
-    for (const auto& topic : job.take(std::move(response)).topics) {
-      for (const auto& one : topic.partitions) {
-        const TopicPartition name{topic.name, one.partition_index};
-        job.check(name, one.error_code, one.error_message);
-        for (const ActiveProducer& producer : one.active_producers)
-          producers[{name, producer.producer_id}] = producer;
-      }
+  const auto describe = [](const auto& own) { return client::describe_producers(own.first, own.second); };
+  for (auto& [broker, found] : job.ask_each(by_broker(leaders), describe)) {
+    for (const auto& [name, own] : job.take(std::move(found))) {
+      if (!own) job.fail_in(name, own.error());
+      for (const ActiveProducer& producer : own.value_or(std::vector<ActiveProducer>()))
+        producers[{name, producer.producer_id}] = producer;
     }
   }
   return producers;
@@ -226,7 +193,7 @@ Rows transaction_rows() {
        "/barnabas/v1/clusters/{cluster_id}/transactions",
        "listTransactions",
        "The transactional ids with their last transactions.",
-       std::nullopt,
+       kRightForEach,
        list_transactions,
        "TransactionList",
        "",
@@ -235,7 +202,7 @@ Rows transaction_rows() {
        "One transactional id.", Right{Operation::kDescribe, ResourceType::kTransactionalId}, get_transaction,
        "Transaction"},
       {"POST", "/barnabas/v1/clusters/{cluster_id}/transactions:abort", "abortTransaction",
-       "Aborts the open transaction of a transactional id and fences its producer.", std::nullopt,
+       "Aborts the open transaction of a transactional id and fences its producer.", kRightForEach,
        abort_transaction, "Transaction", "AbortTransactionRequest"},
       {"GET",
        "/barnabas/v1/clusters/{cluster_id}/topics/{topic_name}/producers",

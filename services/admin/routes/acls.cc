@@ -1,139 +1,156 @@
+#include <array>
+#include <span>
+
+#include "client/admin/acls.h"
 #include "common/letter_case.h"
 #include "common/text.h"
-#include "services/admin/routes/list.h"
-#include "services/admin/routes/routes.h"
+#include "protocol/acl_rules.h"
+#include "services/admin/list.h"
+#include "services/admin/row.h"
 
 namespace barnabas::admin {
 namespace {
 
-using Query = std::vector<std::pair<std::string_view, std::string_view>>;
+using client::Acl;
+using AclNames = std::span<const std::string_view>;
 
-std::string acls_url(const Call& call, const Query& query) {
-  std::string url = call.url({"acls"});
-  char before = '?';
-  for (const auto& [name, value] : query) {
-    url += concat(before, name, "=", percent_encode(value));
-    before = '&';
-  }
-  return url;
-}
-
-std::string url_of(const Call& call, const AclEntry& acl) {
-  return acls_url(call, {{"resource_type", acl.resource_type},
-                         {"resource_name", acl.resource_name},
-                         {"pattern_type", acl.pattern_type},
-                         {"principal", acl.principal},
-                         {"host", acl.host},
-                         {"operation", acl.operation},
-                         {"permission", acl.permission}});
-}
-
-Json acl_json(const Call& call, const AclEntry& acl) {
-  return {{"kind", "KafkaAcl"},
-          {"metadata", {{"self", url_of(call, acl)}}},
-          {"cluster_id", call.cluster.cluster_id},
-          {"resource_type", acl.resource_type},
-          {"resource_name", acl.resource_name},
-          {"pattern_type", acl.pattern_type},
-          {"principal", acl.principal},
-          {"host", acl.host},
-          {"operation", acl.operation},
-          {"permission", acl.permission}};
-}
-
-Json acls_json(const Call& call, const std::vector<AclEntry>& acls) {
-  Json data = Json::array();
-  for (const AclEntry& acl : acls) data.push_back(acl_json(call, acl));
-  return data;
+std::string_view acl_name(AclNames names, std::int8_t code) {
+  return names[code >= 0 && code < std::ssize(names) ? static_cast<std::size_t>(code) : 0];
 }
 
 // Names are accepted in lower case, as in the Confluent REST API.
-AclFilter read_filter(const Request& request) {
-  const auto name = [&](std::string_view parameter) {
-    return upper_case(request.query_value(parameter).value_or("ANY"));
+std::int8_t acl_code(Job& job, AclNames names, std::string_view field, const std::string& text) {
+  const std::string name = upper_case(text);
+  const auto found = std::ranges::find(names, name);
+  if (found != names.end() && found != names.begin()) return static_cast<std::int8_t>(found - names.begin());
+  job.refuse(concat("'", field, "' cannot be ", name, "."));
+  return 0;
+}
+
+std::array<std::pair<const char*, std::string_view>, 7> acl_fields(const Acl& acl) {
+  return {{{"resource_type", acl_name(protocol::kAclResourceTypes, acl.resource_type)},
+           {"resource_name", acl.resource_name},
+           {"pattern_type", acl_name(protocol::kAclPatternTypes, acl.pattern_type)},
+           {"principal", acl.principal},
+           {"host", acl.host},
+           {"operation", acl_name(protocol::kAclOperations, acl.operation)},
+           {"permission", acl_name(protocol::kAclPermissions, acl.permission_type)}}};
+}
+
+std::string acl_url(const Call& call, const Acl& acl) {
+  std::string url = call.url({"acls"});
+  for (char before = '?'; const auto& [name, value] : acl_fields(acl))
+    url += concat(std::exchange(before, '&'), name, "=", percent_encode(value));
+  return url;
+}
+
+Json acl_json(const Call& call, const Acl& acl) {
+  Json json{{"kind", "KafkaAcl"},
+            {"metadata", {{"self", acl_url(call, acl)}}},
+            {"cluster_id", call.cluster.cluster_id}};
+  for (const auto& [name, value] : acl_fields(acl)) json[name] = value;
+  return json;
+}
+
+Json acls_json(const Call& call, const std::vector<Acl>& acls) {
+  Json data = Json::array();
+  for (const Acl& acl : acls) data.push_back(acl_json(call, acl));
+  return data;
+}
+
+std::string acl_key(const Acl& acl) {
+  std::string key;
+  for (const auto& [name, value] : acl_fields(acl)) key += list_key(value);
+  return key;
+}
+
+client::AclFilter read_filter(Job& job) {
+  const auto code = [&](AclNames names, std::string_view parameter) {
+    return acl_code(job, names, parameter, job.request.query_value(parameter).value_or("ANY"));
   };
   const auto text = [&](std::string_view parameter) {
-    auto value = request.query_value(parameter);
+    auto value = job.request.query_value(parameter);
     return value && value->empty() ? std::nullopt : value;
   };
-  return {.resource_type = name("resource_type"),
-          .resource_name = text("resource_name"),
-          .pattern_type = name("pattern_type"),
-          .principal = text("principal"),
-          .host = text("host"),
-          .operation = name("operation"),
-          .permission = name("permission")};
+  return {code(protocol::kAclResourceTypes, "resource_type"),
+          text("resource_name"),
+          code(protocol::kAclPatternTypes, "pattern_type"),
+          text("principal"),
+          text("host"),
+          code(protocol::kAclOperations, "operation"),
+          code(protocol::kAclPermissions, "permission")};
 }
 
-std::string acl_key(const AclEntry& acl) {
-  return list_key(acl.resource_type, acl.resource_name, acl.pattern_type, acl.principal, acl.host,
-                  acl.operation, acl.permission);
-}
-
-void search_acls(Call call) {
-  Backend& backend = call.backend;
-  AclFilter filter = read_filter(*call.request);
-  backend.acls(std::move(filter), then_list<AclEntry>(std::move(call), "KafkaAclList", acl_key, acl_json));
-}
-
-AclEntry read_acl(const Call& call, JsonFields& fields) {
-  AclEntry acl;
-  acl.resource_type = upper_case(fields.required_text("resource_type"));
-  acl.resource_name = fields.required_text("resource_name");
-  acl.pattern_type = upper_case(fields.required_text("pattern_type"));
-  acl.principal = fields.required_text("principal");
-  acl.host = fields.required_text("host");
-  acl.operation = upper_case(fields.required_text("operation"));
-  acl.permission = upper_case(fields.required_text("permission"));
+// `place` precedes the errors of its fields.
+Acl read_acl(Job& job, const Json& given, std::string_view place) {
+  JsonFields fields(given);
+  std::map<std::string_view, std::string> texts;
+  for (const auto& [name, unused] : acl_fields({})) texts[name] = fields.required_text(name);
   // An entry that was read from another cluster has that cluster's id.
-  const std::string& cluster = call.cluster.cluster_id;
+  const std::string& cluster = job.cluster.cluster_id;
   if (fields.text("cluster_id").value_or(cluster) != cluster)
     fields.fail(concat("'cluster_id' must be ", cluster, ", as in the URL."));
   if (fields.text("kind").value_or("KafkaAcl") != "KafkaAcl") fields.fail("'kind' must be KafkaAcl.");
-  return acl;
+  if (!fields.error().empty()) job.bad_request(concat(place, fields.error()));
+  const auto code = [&](AclNames names, std::string_view field) {
+    return acl_code(job, names, field, texts[field]);
+  };
+  return {code(protocol::kAclResourceTypes, "resource_type"),
+          texts["resource_name"],
+          code(protocol::kAclPatternTypes, "pattern_type"),
+          texts["principal"],
+          texts["host"],
+          code(protocol::kAclOperations, "operation"),
+          code(protocol::kAclPermissions, "permission")};
 }
 
-void create_acl(Call call) {
-  JsonFields fields(call.body());
-  const AclEntry acl = read_acl(call, fields);
-  if (!fields.error().empty()) return call.bad_request(fields.error());
-  Backend& backend = call.backend;
-  backend.create_acls({acl}, then<Done>(std::move(call), [acl](Call asked, Done) {
-                        Response response = json_response(201, acl_json(asked, acl));
-                        response.headers.emplace_back("Location", url_of(asked, acl));
-                        asked.responder.send(std::move(response));
-                      }));
+// The entries of one request take effect together, so one of them stands for all.
+void await_acls(Job& job, const std::vector<Acl>& acls, bool exist) {
+  if (acls.empty()) return;
+  job.await([&](Job& at) { return at.ask(client::describe_acls(filter_for(acls.back()))).empty() != exist; },
+            std::chrono::seconds(5));
 }
 
-void create_acls(Call call) {
-  JsonFields fields(call.body());
+// Invalid entries are rejected here, so that the cluster creates all entries or none.
+void create_all(Job& job, const std::vector<Acl>& acls) {
+  // Whether the cluster knows ranges of addresses is left to it, unless it would create only some entries.
+  for (const Acl& acl : acls)
+    if (std::string fault = protocol::acl_fault(acl, acls.size() > 1); !fault.empty())
+      job.refuse(std::move(fault));
+  job.ask(client::create_acls(acls));
+  await_acls(job, acls, true);
+}
+
+Json search_acls(Job& job) {
+  return send_list(job, "KafkaAclList", job.ask(client::describe_acls(read_filter(job))), acl_key, acl_json);
+}
+
+Json create_acl(Job& job) {
+  const Acl acl = read_acl(job, job.document(), "");
+  create_all(job, {acl});
+  Response response = json_response(201, acl_json(job, acl));
+  response.headers.emplace_back("Location", acl_url(job, acl));
+  return job.answer(std::move(response));
+}
+
+Json create_acls(Job& job) {
+  JsonFields fields(job.document());
   const Json* data = fields.array("data");
   if (!data) fields.fail("'data' is missing.");
-  std::vector<AclEntry> acls;
-  for (std::size_t at = 0; data && at < data->size(); ++at) {
-    JsonFields entry((*data)[at]);
-    acls.push_back(read_acl(call, entry));
-    if (!entry.error().empty()) fields.fail(concat("'data[", at, "]': ", entry.error()));
-  }
-  if (!fields.error().empty()) return call.bad_request(fields.error());
-  Backend& backend = call.backend;
-  backend.create_acls(acls, then<Done>(std::move(call), [acls](Call asked, Done) {
-                        asked.send(201, asked.list("KafkaAclList", {"acls"}, acls_json(asked, acls)));
-                      }));
+  if (!fields.error().empty()) return job.bad_request(fields.error());
+  std::vector<Acl> acls;
+  for (const Json& entry : *data) acls.push_back(read_acl(job, entry, concat("'data[", acls.size(), "]': ")));
+  create_all(job, acls);
+  return job.list("KafkaAclList", {"acls"}, acls_json(job, acls));
 }
 
-void delete_acls(Call call) {
+Json delete_acls(Job& job) {
   // Required, so that a forgotten parameter does not delete all entries.
-  for (const std::string_view needed : {"resource_type", "pattern_type", "operation", "permission"}) {
-    if (!call.request->query_value(needed)) return call.bad_request(concat("'", needed, "' is missing."));
-  }
-  Backend& backend = call.backend;
-  AclFilter filter = read_filter(*call.request);
-  backend.delete_acls(
-      std::move(filter),
-      then<std::vector<AclEntry>>(std::move(call), [](Call asked, const std::vector<AclEntry>& acls) {
-        asked.send(200, {{"data", acls_json(asked, acls)}});
-      }));
+  for (const std::string_view needed : {"resource_type", "pattern_type", "operation", "permission"})
+    if (!job.request.query_value(needed)) return job.bad_request(concat("'", needed, "' is missing."));
+  const std::vector<Acl> deleted = job.ask(client::delete_acls({read_filter(job)}));
+  await_acls(job, deleted, false);
+  return {{"data", acls_json(job, deleted)}};
 }
 
 std::vector<QueryParameter> parameters(bool deletes) {
@@ -149,38 +166,35 @@ std::vector<QueryParameter> parameters(bool deletes) {
 
 }  // namespace
 
-void add_acl_routes(Router& router, Backend& backend) {
-  constexpr std::string_view kAcls = "/v3/clusters/{cluster_id}/acls";
-  router.add(paged({.method = "GET",
-                    .path = kAcls,
-                    .operation_id = "getKafkaAcls",
-                    .summary = "The access control entries that match the parameters; all by default.",
-                    .handler = in_cluster(backend, search_acls),
-                    .query = parameters(false),
-                    .response_schema = "AclDataList"}));
-  router.add({.method = "POST",
-              .path = kAcls,
-              .operation_id = "createKafkaAcls",
-              .summary = "Creates an access control entry.",
-              .handler = in_cluster(backend, create_acl),
-              .request_schema = "CreateAclRequestData",
-              .response_schema = "AclData",
-              .success_status = 201});
-  router.add({.method = "POST",
-              .path = "/v3/clusters/{cluster_id}/acls:batch",
-              .operation_id = "batchCreateKafkaAcls",
-              .summary = "Creates several access control entries, all or none.",
-              .handler = in_cluster(backend, create_acls),
-              .request_schema = "CreateAclRequestDataList",
-              .response_schema = "AclDataList",
-              .success_status = 201});
-  router.add({.method = "DELETE",
-              .path = kAcls,
-              .operation_id = "deleteKafkaAcls",
-              .summary = "Deletes the matching access control entries and returns them.",
-              .handler = in_cluster(backend, delete_acls),
-              .query = parameters(true),
-              .response_schema = "DeletedAclDataList"});
+Rows acl_rows() {
+  return {
+      {"GET", "/v3/clusters/{cluster_id}/acls", "getKafkaAcls",
+       "The access control entries that match the parameters; all by default.", Right{Operation::kDescribe},
+       search_acls, "AclDataList", "", parameters(false)},
+      {"POST",
+       "/v3/clusters/{cluster_id}/acls",
+       "createKafkaAcls",
+       "Creates an access control entry.",
+       Right{Operation::kAlter},
+       create_acl,
+       "AclData",
+       "CreateAclRequestData",
+       {},
+       {.status = 201}},
+      {"POST",
+       "/v3/clusters/{cluster_id}/acls:batch",
+       "batchCreateKafkaAcls",
+       "Creates several access control entries, all or none.",
+       Right{Operation::kAlter},
+       create_acls,
+       "AclDataList",
+       "CreateAclRequestDataList",
+       {},
+       {.status = 201}},
+      {"DELETE", "/v3/clusters/{cluster_id}/acls", "deleteKafkaAcls",
+       "Deletes the matching access control entries and returns them.", Right{Operation::kAlter}, delete_acls,
+       "DeletedAclDataList", "", parameters(true)},
+  };
 }
 
 }  // namespace barnabas::admin

@@ -1,49 +1,40 @@
+#include <deque>
+
 #include "common/text.h"
-#include "services/admin/routes/list.h"
-#include "services/admin/routes/routes.h"
+#include "services/admin/cluster/configs.h"
+#include "services/admin/list.h"
+#include "services/admin/operations/selection.h"
+#include "services/admin/row.h"
 
 namespace barnabas::admin {
 namespace {
 
-using Type = ConfigResource::Type;
-
 // A list reads the configs of so many resources at a time.
 constexpr std::size_t kResourcesPerBatch = 100;
 
-std::string_view source_name(ConfigSource source) {
-  switch (source) {
-    case ConfigSource::kDynamicTopic:
-      return "DYNAMIC_TOPIC_CONFIG";
-    case ConfigSource::kDynamicBroker:
-      return "DYNAMIC_BROKER_CONFIG";
-    case ConfigSource::kDynamicBrokerDefault:
-      return "DYNAMIC_DEFAULT_BROKER_CONFIG";
-    case ConfigSource::kStaticBroker:
-      return "STATIC_BROKER_CONFIG";
-    case ConfigSource::kDefault:
-      return "DEFAULT_CONFIG";
-    case ConfigSource::kUnknown:
-      return "UNKNOWN";
-  }
-  return "UNKNOWN";
+// `source` is a client::ConfigSource.
+std::string_view source_name(std::int8_t source) {
+  constexpr std::string_view kNames[] = {"UNKNOWN",
+                                         "DYNAMIC_TOPIC_CONFIG",
+                                         "DYNAMIC_BROKER_CONFIG",
+                                         "DYNAMIC_DEFAULT_BROKER_CONFIG",
+                                         "STATIC_BROKER_CONFIG",
+                                         "DEFAULT_CONFIG"};
+  return kNames[source > 0 && source < std::ssize(kNames) ? source : 0];
 }
 
 Json head_of(const Call& call, const ConfigResource& resource, const std::string& name) {
-  switch (resource.type) {
-    case Type::kTopic: {
-      Json json = call.item("KafkaTopicConfig", {"topics", resource.name, "configs", name},
-                            concat("/topic=", resource.name, "/config=", name));
-      json["topic_name"] = resource.name;
-      return json;
-    }
-    case Type::kBroker: {
-      Json json = call.item("KafkaBrokerConfig", {"brokers", resource.name, "configs", name},
-                            concat("/broker=", resource.name, "/config=", name));
-      json["broker_id"] = parse_number<std::int32_t>(resource.name).value_or(-1);
-      return json;
-    }
-    case Type::kBrokerDefaults:
-      break;
+  if (resource.type == ConfigType::kTopic) {
+    Json json = call.item("KafkaTopicConfig", {"topics", resource.name, "configs", name},
+                          concat("/topic=", resource.name, "/config=", name));
+    json["topic_name"] = resource.name;
+    return json;
+  }
+  if (!resource.name.empty()) {
+    Json json = call.item("KafkaBrokerConfig", {"brokers", resource.name, "configs", name},
+                          concat("/broker=", resource.name, "/config=", name));
+    json["broker_id"] = resource.broker().value_or(-1);
+    return json;
   }
   Json json = call.item("KafkaClusterConfig", {"broker-configs", name}, "/broker-config=" + name);
   json["config_type"] = "BROKER";
@@ -54,12 +45,12 @@ Json config_json(const Call& call, const ConfigResource& resource, const ConfigE
   Json json = head_of(call, resource, entry.name);
   json["name"] = entry.name;
   json["value"] = text_or_null(entry.value);
-  json["is_default"] = entry.source == ConfigSource::kDefault;
-  json["is_read_only"] = entry.is_read_only;
+  json["is_default"] = client::source_of(entry) == client::ConfigSource::kDefault;
+  json["is_read_only"] = entry.read_only;
   json["is_sensitive"] = entry.is_sensitive;
-  json["source"] = source_name(entry.source);
+  json["source"] = source_name(entry.config_source);
   json["synonyms"] = Json::array();
-  for (const ConfigSynonym& synonym : entry.synonyms) {
+  for (const auto& synonym : entry.synonyms) {
     json["synonyms"].push_back({{"name", synonym.name},
                                 {"value", text_or_null(synonym.value)},
                                 {"source", source_name(synonym.source)}});
@@ -67,116 +58,96 @@ Json config_json(const Call& call, const ConfigResource& resource, const ConfigE
   return json;
 }
 
-std::string_view list_kind(Type type) {
-  switch (type) {
-    case Type::kTopic:
-      return "KafkaTopicConfigList";
-    case Type::kBroker:
-      return "KafkaBrokerConfigList";
-    case Type::kBrokerDefaults:
-      return "KafkaClusterConfigList";
-  }
-  return "";
-}
-
-ConfigResource resource_of(const Call& call, Type type) {
-  if (type == Type::kTopic) return {type, call.parameter("topic_name")};
-  if (type == Type::kBroker) return {type, call.parameter("broker_id")};
-  return {type, ""};
+ConfigResource resource_in_path(const Call& call) {
+  if (call.request.parameters.contains("topic_name"))
+    return {ConfigType::kTopic, call.parameter("topic_name")};
+  return {ConfigType::kBroker,
+          call.request.parameters.contains("broker_id") ? call.parameter("broker_id") : ""};
 }
 
 std::string resource_key(const ConfigResource& resource) {
-  if (resource.type != Type::kBroker) return list_key(resource.name);
-  return list_key(parse_number<std::int32_t>(resource.name).value_or(-1));
+  if (resource.type != ConfigType::kBroker) return list_key(resource.name);
+  return list_key(resource.broker().value_or(-1));
 }
 
-ListBatch config_batch(std::vector<ResourceConfigs> all) {
+// The resources of a list that have not been read yet, in the order of their keys.
+struct ConfigsLeft {
+  std::deque<ConfigResource> resources;
+  cluster::MissingTopics missing = cluster::MissingTopics::kFail;
+};
+
+ListBatch next_configs(Job& job, ConfigsLeft& left) {
   using Item = std::pair<ConfigResource, ConfigEntry>;
+  std::vector<ConfigResource> wanted;
+  for (; !left.resources.empty() && wanted.size() < kResourcesPerBatch; left.resources.pop_front()) {
+    wanted.push_back(std::move(left.resources.front()));
+    if (left.missing == cluster::MissingTopics::kHaveNoConfigs)
+      job.require(Operation::kDescribeConfigs, ResourceType::kTopic, wanted.back().name);
+  }
+  cluster::Configs found = job.call(cluster::describe_configs, wanted, left.missing);
   std::vector<Item> items;
-  for (ResourceConfigs& one : all)
-    for (ConfigEntry& entry : one.entries) items.emplace_back(one.resource, std::move(entry));
-  return list_batch(
+  for (const ConfigResource& resource : wanted)
+    for (ConfigEntry& entry : found[resource]) items.emplace_back(resource, std::move(entry));
+  ListBatch batch = list_batch(
       std::move(items),
       [](const Item& item) { return resource_key(item.first) + list_key(item.second.name); },
-      [](const Call& call, const Item& item) { return config_json(call, item.first, item.second); });
+      [call = Call(job)](const Item& item) { return config_json(call, item.first, item.second); });
+  batch.is_last = left.resources.empty();
+  return batch;
 }
 
-// `resources` are in the order of their keys.
-void send_configs(Call call, Type type, std::vector<ConfigResource> resources) {
-  send_batches(std::move(call), {{"kind", list_kind(type)}},
-               [resources = std::move(resources), at = std::size_t{0}](
-                   Backend& backend, const std::string& after, Answer<ListBatch> answer) mutable {
-                 std::vector<ConfigResource> wanted;
-                 for (; at < resources.size() && wanted.size() < kResourcesPerBatch; ++at) {
-                   const std::string key = resource_key(resources[at]);
-                   if (key > after || after.starts_with(key)) wanted.push_back(resources[at]);
-                 }
-                 backend.configs(std::move(wanted),
-                                 [is_last = at == resources.size(), answer = std::move(answer)](
-                                     Result<std::vector<ResourceConfigs>, BackendError> all) mutable {
-                                   if (!all) return answer(unexpected(std::move(all.error())));
-                                   ListBatch batch = config_batch(std::move(*all));
-                                   batch.is_last = is_last;
-                                   answer(std::move(batch));
-                                 });
-               });
+Json send_configs(Job& job, std::string_view kind, ConfigsLeft all) {
+  std::erase_if(all.resources, [after = page_start(job.request)](const ConfigResource& resource) {
+    const std::string key = resource_key(resource);
+    return key <= after && !after.starts_with(key);
+  });
+  const auto left = std::make_shared<ConfigsLeft>(std::move(all));
+  const auto next = [call = Call(job), left](std::move_only_function<void(Outcome<ListBatch>)> done) {
+    call.service.run(kRouteTimeout, [call, left, own = std::move(done)](Requester& requester) mutable {
+      Job later(call, requester);
+      ListBatch batch = next_configs(later, *left);
+      own(later.failed() ? unexpected(later.error()) : Outcome<ListBatch>(std::move(batch)));
+    });
+  };
+  return job.answer(list_response(job.kept, {{"kind", kind}}, next_configs(job, *left), next));
 }
 
-void list_all_topic_configs(Call call) {
-  Backend& backend = call.backend;
-  backend.topics(
-      then<std::vector<TopicInfo>>(std::move(call), [](Call asked, const std::vector<TopicInfo>& topics) {
-        std::vector<ConfigResource> resources;
-        for (const TopicInfo& topic : topics)
-          resources.push_back({.type = Type::kTopic, .name = topic.name, .may_be_deleted = true});
-        send_configs(std::move(asked), Type::kTopic, std::move(resources));
-      }));
+Json list_configs(Job& job) {
+  const ConfigResource resource = resource_in_path(job);
+  const std::string_view kind = resource.type == ConfigType::kTopic ? "KafkaTopicConfigList"
+                                : resource.name.empty()             ? "KafkaClusterConfigList"
+                                                                    : "KafkaBrokerConfigList";
+  return send_configs(job, kind, {{resource}});
 }
 
-void list_all_broker_configs(Call call) {
-  Backend& backend = call.backend;
-  backend.brokers(
-      then<std::vector<BrokerInfo>>(std::move(call), [](Call asked, const std::vector<BrokerInfo>& brokers) {
-        std::vector<ConfigResource> resources;
-        for (const BrokerInfo& broker : brokers)
-          resources.push_back({Type::kBroker, std::to_string(broker.broker_id)});
-        send_configs(std::move(asked), Type::kBroker, std::move(resources));
-      }));
+Json list_all_topic_configs(Job& job) {
+  ConfigsLeft all{{}, cluster::MissingTopics::kHaveNoConfigs};
+  for (const Topic& topic : operations::visible_topics(job, cluster::Reassignments::kOmitted))
+    all.resources.push_back({ConfigType::kTopic, topic.name});
+  return send_configs(job, "KafkaTopicConfigList", std::move(all));
 }
 
-void get_config(Call call, Type type) {
-  Backend& backend = call.backend;
-  const ConfigResource resource = resource_of(call, type);
-  backend.configs({resource}, then<std::vector<ResourceConfigs>>(
-                                  std::move(call), [](Call asked, const std::vector<ResourceConfigs>& all) {
-                                    const std::string& name = asked.parameter("name");
-                                    for (const ResourceConfigs& one : all)
-                                      for (const ConfigEntry& entry : one.entries)
-                                        if (entry.name == name)
-                                          return asked.send(200, config_json(asked, one.resource, entry));
-                                    asked.not_found(concat("Config ", name, " cannot be found."));
-                                  }));
+Json list_all_broker_configs(Job& job) {
+  ConfigsLeft all;
+  for (const client::Node& broker : job.call(cluster::brokers, job.service.address_of))
+    all.resources.push_back({ConfigType::kBroker, std::to_string(broker.id)});
+  return send_configs(job, "KafkaBrokerConfigList", std::move(all));
 }
 
-void alter(Call call, Type type, std::vector<ConfigChange> changes, bool validate_only) {
-  Backend& backend = call.backend;
-  ConfigResource resource = resource_of(call, type);
-  backend.alter_configs(std::move(resource), std::move(changes), validate_only,
-                        then<Done>(std::move(call), [](Call asked, Done) { asked.send_nothing(); }));
+Json get_config(Job& job) {
+  const ConfigResource resource = resource_in_path(job);
+  return config_json(
+      job, resource,
+      job.find(job.call(cluster::configs_of, resource), job.parameter("name"), &ConfigEntry::name, "Config"));
 }
 
-void put_config(Call call, Type type) {
-  JsonFields fields(call.body());
-  auto value = fields.scalar("value");
-  if (!fields.error().empty()) return call.bad_request(fields.error());
-  // An absent or null value restores the default, as DELETE does.
-  std::vector<ConfigChange> changes{{call.parameter("name"), std::move(value)}};
-  alter(std::move(call), type, std::move(changes), false);
-}
-
-void delete_config(Call call, Type type) {
-  std::vector<ConfigChange> changes{{call.parameter("name"), std::nullopt}};
-  alter(std::move(call), type, std::move(changes), false);
+// An absent or null value restores the default, so this also serves DELETE.
+Json put_config(Job& job) {
+  JsonFields fields(job.document());
+  const std::vector<ConfigChange> changes{{job.parameter("name"), fields.scalar("value")}};
+  if (!fields.error().empty()) return job.bad_request(fields.error());
+  job.call(cluster::alter_configs, resource_in_path(job), changes, false);
+  return {};
 }
 
 std::optional<ConfigChange> read_change(const Json& json, std::string& error) {
@@ -195,8 +166,8 @@ std::optional<ConfigChange> read_change(const Json& json, std::string& error) {
   return change;
 }
 
-void alter_configs(Call call, Type type) {
-  JsonFields fields(call.body());
+Json alter_configs(Job& job) {
+  JsonFields fields(job.document());
   const Json* data = fields.array("data");
   if (!data) fields.fail("'data' is missing.");
   const bool validate_only = fields.boolean("validate_only").value_or(false);
@@ -209,90 +180,59 @@ void alter_configs(Call call, Type type) {
       fields.fail(concat("'data': ", error));
     }
   }
-  if (!fields.error().empty()) return call.bad_request(fields.error());
-  alter(std::move(call), type, std::move(changes), validate_only);
-}
-
-struct Paths {
-  Type type;
-  std::string_view list, one, alter;
-  std::string_view data_schema, list_schema;
-  std::string_view list_id, get_id, put_id, delete_id, alter_id;
-};
-
-void add_routes_of(Router& router, Backend& backend, const Paths& paths) {
-  const Type type = paths.type;
-  router.add(paged({.method = "GET",
-                    .path = paths.list,
-                    .operation_id = paths.list_id,
-                    .summary = "All configs.",
-                    .handler = in_cluster(backend,
-                                          [type](Call call) {
-                                            std::vector<ConfigResource> resources{resource_of(call, type)};
-                                            send_configs(std::move(call), type, std::move(resources));
-                                          }),
-                    .response_schema = paths.list_schema}));
-  router.add({.method = "GET",
-              .path = paths.one,
-              .operation_id = paths.get_id,
-              .summary = "One config.",
-              .handler = in_cluster(backend, [type](Call call) { get_config(std::move(call), type); }),
-              .response_schema = paths.data_schema});
-  router.add({.method = "PUT",
-              .path = paths.one,
-              .operation_id = paths.put_id,
-              .summary = "Sets one config.",
-              .handler = in_cluster(backend, [type](Call call) { put_config(std::move(call), type); }),
-              .request_schema = "UpdateConfigRequestData",
-              .success_status = 204});
-  router.add({.method = "DELETE",
-              .path = paths.one,
-              .operation_id = paths.delete_id,
-              .summary = "Deletes one config, so that the next lower level applies.",
-              .handler = in_cluster(backend, [type](Call call) { delete_config(std::move(call), type); }),
-              .success_status = 204});
-  router.add({.method = "POST",
-              .path = paths.alter,
-              .operation_id = paths.alter_id,
-              .summary = "Sets and deletes several configs, all or none.",
-              .handler = in_cluster(backend, [type](Call call) { alter_configs(std::move(call), type); }),
-              .request_schema = "AlterConfigBatchRequestData",
-              .success_status = 204});
+  if (!fields.error().empty()) return job.bad_request(fields.error());
+  job.call(cluster::alter_configs, resource_in_path(job), changes, validate_only);
+  return {};
 }
 
 }  // namespace
 
-void add_config_routes(Router& router, Backend& backend) {
-  add_routes_of(router, backend,
-                {Type::kTopic, "/v3/clusters/{cluster_id}/topics/{topic_name}/configs",
-                 "/v3/clusters/{cluster_id}/topics/{topic_name}/configs/{name}",
-                 "/v3/clusters/{cluster_id}/topics/{topic_name}/configs:alter", "TopicConfigData",
-                 "TopicConfigDataList", "listTopicConfigs", "getTopicConfig", "updateTopicConfig",
-                 "deleteTopicConfig", "alterTopicConfigs"});
-  add_routes_of(router, backend,
-                {Type::kBroker, "/v3/clusters/{cluster_id}/brokers/{broker_id}/configs",
-                 "/v3/clusters/{cluster_id}/brokers/{broker_id}/configs/{name}",
-                 "/v3/clusters/{cluster_id}/brokers/{broker_id}/configs:alter", "BrokerConfigData",
-                 "BrokerConfigDataList", "listBrokerConfigs", "getBrokerConfig", "updateBrokerConfig",
-                 "deleteBrokerConfig", "alterBrokerConfigs"});
-  add_routes_of(
-      router, backend,
-      {Type::kBrokerDefaults, "/v3/clusters/{cluster_id}/broker-configs",
-       "/v3/clusters/{cluster_id}/broker-configs/{name}", "/v3/clusters/{cluster_id}/broker-configs:alter",
-       "ClusterConfigData", "ClusterConfigDataList", "listClusterConfigs", "getClusterConfig",
-       "updateClusterConfig", "deleteClusterConfig", "alterClusterConfigs"});
-  router.add(paged({.method = "GET",
-                    .path = "/v3/clusters/{cluster_id}/topics/-/configs",
-                    .operation_id = "listAllTopicConfigs",
-                    .summary = "The configs of all topics.",
-                    .handler = in_cluster(backend, list_all_topic_configs),
-                    .response_schema = "TopicConfigDataList"}));
-  router.add(paged({.method = "GET",
-                    .path = "/v3/clusters/{cluster_id}/brokers/-/configs",
-                    .operation_id = "listAllBrokerConfigs",
-                    .summary = "The configs of all brokers.",
-                    .handler = in_cluster(backend, list_all_broker_configs),
-                    .response_schema = "BrokerConfigDataList"}));
+Rows config_rows() {
+  return {
+      {"GET", "/v3/clusters/{cluster_id}/topics/{topic_name}/configs", "listTopicConfigs", "All configs.",
+       Right{Operation::kDescribeConfigs, ResourceType::kTopic}, list_configs, "TopicConfigDataList"},
+      {"GET", "/v3/clusters/{cluster_id}/topics/{topic_name}/configs/{name}", "getTopicConfig", "One config.",
+       Right{Operation::kDescribeConfigs, ResourceType::kTopic}, get_config, "TopicConfigData"},
+      {"PUT", "/v3/clusters/{cluster_id}/topics/{topic_name}/configs/{name}", "updateTopicConfig",
+       "Sets one config.", Right{Operation::kAlterConfigs, ResourceType::kTopic}, put_config, "",
+       "UpdateConfigRequestData"},
+      {"DELETE", "/v3/clusters/{cluster_id}/topics/{topic_name}/configs/{name}", "deleteTopicConfig",
+       "Deletes one config, so that the next lower level applies.",
+       Right{Operation::kAlterConfigs, ResourceType::kTopic}, put_config, ""},
+      {"POST", "/v3/clusters/{cluster_id}/topics/{topic_name}/configs:alter", "alterTopicConfigs",
+       "Sets and deletes several configs, all or none.",
+       Right{Operation::kAlterConfigs, ResourceType::kTopic}, alter_configs, "",
+       "AlterConfigBatchRequestData"},
+      {"GET", "/v3/clusters/{cluster_id}/brokers/{broker_id}/configs", "listBrokerConfigs", "All configs.",
+       Right{Operation::kDescribeConfigs}, list_configs, "BrokerConfigDataList"},
+      {"GET", "/v3/clusters/{cluster_id}/brokers/{broker_id}/configs/{name}", "getBrokerConfig",
+       "One config.", Right{Operation::kDescribeConfigs}, get_config, "BrokerConfigData"},
+      {"PUT", "/v3/clusters/{cluster_id}/brokers/{broker_id}/configs/{name}", "updateBrokerConfig",
+       "Sets one config.", Right{Operation::kAlterConfigs}, put_config, "", "UpdateConfigRequestData"},
+      {"DELETE", "/v3/clusters/{cluster_id}/brokers/{broker_id}/configs/{name}", "deleteBrokerConfig",
+       "Deletes one config, so that the next lower level applies.", Right{Operation::kAlterConfigs},
+       put_config, ""},
+      {"POST", "/v3/clusters/{cluster_id}/brokers/{broker_id}/configs:alter", "alterBrokerConfigs",
+       "Sets and deletes several configs, all or none.", Right{Operation::kAlterConfigs}, alter_configs, "",
+       "AlterConfigBatchRequestData"},
+      {"GET", "/v3/clusters/{cluster_id}/broker-configs", "listClusterConfigs", "All configs.",
+       Right{Operation::kDescribeConfigs}, list_configs, "ClusterConfigDataList"},
+      {"GET", "/v3/clusters/{cluster_id}/broker-configs/{name}", "getClusterConfig", "One config.",
+       Right{Operation::kDescribeConfigs}, get_config, "ClusterConfigData"},
+      {"PUT", "/v3/clusters/{cluster_id}/broker-configs/{name}", "updateClusterConfig", "Sets one config.",
+       Right{Operation::kAlterConfigs}, put_config, "", "UpdateConfigRequestData"},
+      {"DELETE", "/v3/clusters/{cluster_id}/broker-configs/{name}", "deleteClusterConfig",
+       "Deletes one config, so that the next lower level applies.", Right{Operation::kAlterConfigs},
+       put_config, ""},
+      {"POST", "/v3/clusters/{cluster_id}/broker-configs:alter", "alterClusterConfigs",
+       "Sets and deletes several configs, all or none.", Right{Operation::kAlterConfigs}, alter_configs, "",
+       "AlterConfigBatchRequestData"},
+      {"GET", "/v3/clusters/{cluster_id}/topics/-/configs", "listAllTopicConfigs",
+       "The configs of all topics.", kRightForEach, list_all_topic_configs, "TopicConfigDataList"},
+      {"GET", "/v3/clusters/{cluster_id}/brokers/-/configs", "listAllBrokerConfigs",
+       "The configs of all brokers.", Right{Operation::kDescribeConfigs}, list_all_broker_configs,
+       "BrokerConfigDataList"},
+  };
 }
 
 }  // namespace barnabas::admin

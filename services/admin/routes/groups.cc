@@ -2,15 +2,16 @@
 #include <map>
 
 #include "common/text.h"
-#include "services/admin/routes/list.h"
-#include "services/admin/routes/routes.h"
+#include "services/admin/list.h"
+#include "services/admin/routes/visible_groups.h"
+#include "services/admin/row.h"
 
 namespace barnabas::admin {
 namespace {
 
 constexpr std::string_view kGroups = "consumer-groups";
 
-Json group_json(const Call& call, const GroupInfo& group) {
+Json group_json(const Call& call, const Group& group) {
   Json json = call.item("KafkaConsumerGroup", {kGroups, group.group_id}, "/consumer-group=" + group.group_id);
   json["consumer_group_id"] = group.group_id;
   json["is_simple"] = group.protocol_type.empty();
@@ -24,7 +25,8 @@ Json group_json(const Call& call, const GroupInfo& group) {
   return json;
 }
 
-Json consumer_json(const Call& call, const std::string& group, const GroupMember& member) {
+Json consumer_json(const Call& call, const GroupMember& member) {
+  const std::string& group = call.parameter("consumer_group_id");
   Json json = call.item("KafkaConsumer", {kGroups, group, "consumers", member.member_id},
                         concat("/consumer-group=", group, "/consumer=", member.member_id));
   json["consumer_group_id"] = group;
@@ -35,8 +37,9 @@ Json consumer_json(const Call& call, const std::string& group, const GroupMember
   return json;
 }
 
-Json assignment_json(const Call& call, const std::string& group, const std::string& member,
-                     const TopicPartition& partition) {
+Json assignment_json(const Call& call, const TopicPartition& partition) {
+  const std::string& group = call.parameter("consumer_group_id");
+  const std::string& member = call.parameter("consumer_id");
   const std::string number = std::to_string(partition.partition);
   Json json =
       call.item("KafkaConsumerAssignment",
@@ -58,7 +61,8 @@ struct Lag {
   GroupMember member;  // without an id if no member reads it
 };
 
-Json lag_json(const Call& call, const std::string& group, const Lag& lag) {
+Json lag_json(const Call& call, const Lag& lag) {
+  const std::string& group = call.parameter("consumer_group_id");
   const TopicPartition& partition = lag.offset.partition;
   const std::string number = std::to_string(partition.partition);
   Json json = call.item("KafkaConsumerLag", {kGroups, group, "lags", partition.topic, "partitions", number},
@@ -75,178 +79,129 @@ Json lag_json(const Call& call, const std::string& group, const Lag& lag) {
   return json;
 }
 
-std::vector<Lag> join_lags(GroupInfo group, std::vector<GroupOffset> offsets) {
+std::vector<Lag> lags_of_group(Job& job) {
+  Group group = of_group_in_path(job, cluster::group);
   std::map<TopicPartition, const GroupMember*> readers;
   // Without their assignments, which every lag would repeat.
   for (GroupMember& member : group.members)
     for (const TopicPartition& partition : std::exchange(member.assignment, {})) readers[partition] = &member;
   std::vector<Lag> lags;
-  for (GroupOffset& offset : offsets) {
+  for (GroupOffset& offset : of_group_in_path(job, cluster::group_offsets)) {
     const auto reader = readers.find(offset.partition);
     lags.push_back({std::move(offset), reader == readers.end() ? GroupMember() : *reader->second});
   }
   return lags;
 }
 
-template <class Next>
-void with_group(Call call, Next next) {
-  Backend& backend = call.backend;
-  const std::string id = call.parameter("consumer_group_id");
-  backend.group(id, then<GroupInfo>(std::move(call), std::move(next)));
+GroupMember consumer_in_path(Job& job) {
+  return job.find(of_group_in_path(job, cluster::group).members, job.parameter("consumer_id"),
+                  &GroupMember::member_id, "Consumer");
 }
 
-template <class Next>
-void with_member(Call call, Next next) {
-  with_group(std::move(call), [next](Call asked, const GroupInfo& group) {
-    const std::string& id = asked.parameter("consumer_id");
-    for (const GroupMember& member : group.members)
-      if (member.member_id == id) return next(std::move(asked), group.group_id, member);
-    asked.not_found(concat("Consumer ", id, " cannot be found."));
-  });
+Json list_groups(Job& job) {
+  return send_list(job, "KafkaConsumerGroupList", listed_groups(job, cluster::groups), &Group::group_id,
+                   group_json);
 }
 
-template <class Next>
-void with_lags(Call call, Next next) {
-  with_group(std::move(call), [next](Call asked, GroupInfo group) {
-    Backend& backend = asked.backend;
-    const std::string id = group.group_id;
-    backend.group_offsets(
-        id,
-        then<std::vector<GroupOffset>>(
-            std::move(asked), [next, group = std::move(group)](Call last, std::vector<GroupOffset> offsets) {
-              next(std::move(last), group.group_id, join_lags(group, std::move(offsets)));
-            }));
-  });
+Json get_group(Job& job) {
+  return group_json(job, of_group_in_path(job, cluster::group));
 }
 
-void list_groups(Call call) {
-  Backend& backend = call.backend;
-  backend.groups(
-      then_list<GroupInfo>(std::move(call), "KafkaConsumerGroupList", &GroupInfo::group_id, group_json));
+Json list_consumers(Job& job) {
+  return send_list(job, "KafkaConsumerList", of_group_in_path(job, cluster::group).members,
+                   &GroupMember::member_id, consumer_json);
 }
 
-void list_consumers(Call call) {
-  with_group(std::move(call), [](Call asked, const GroupInfo& group) {
-    send_list(std::move(asked), "KafkaConsumerList", group.members, &GroupMember::member_id,
-              [id = group.group_id](const Call& last, const GroupMember& member) {
-                return consumer_json(last, id, member);
-              });
-  });
+Json get_consumer(Job& job) {
+  return consumer_json(job, consumer_in_path(job));
 }
 
-void list_assignments(Call call) {
-  with_member(std::move(call), [](Call asked, const std::string& group, const GroupMember& member) {
-    send_list(std::move(asked), "KafkaConsumerAssignmentList", member.assignment, std::identity(),
-              [group, id = member.member_id](const Call& last, const TopicPartition& partition) {
-                return assignment_json(last, group, id, partition);
-              });
-  });
+Json list_assignments(Job& job) {
+  return send_list(job, "KafkaConsumerAssignmentList", consumer_in_path(job).assignment, std::identity(),
+                   assignment_json);
 }
 
-void get_assignment(Call call) {
-  const auto number = call.number("partition_id");
-  if (!number) return;
-  with_member(std::move(call), [number](Call asked, const std::string& group, const GroupMember& member) {
-    const TopicPartition wanted{asked.parameter("topic_name"), *number};
-    if (std::find(member.assignment.begin(), member.assignment.end(), wanted) == member.assignment.end())
-      return asked.not_found(concat("Assignment ", wanted, " cannot be found."));
-    asked.send(200, assignment_json(asked, group, member.member_id, wanted));
-  });
+Json get_assignment(Job& job) {
+  const TopicPartition wanted{job.parameter("topic_name"), job.number("partition_id")};
+  return assignment_json(job,
+                         job.find(consumer_in_path(job).assignment, wanted, std::identity(), "Assignment"));
 }
 
-void list_lags(Call call) {
-  with_lags(std::move(call), [](Call asked, const std::string& group, std::vector<Lag> lags) {
-    send_list(
-        std::move(asked), "KafkaConsumerLagList", std::move(lags),
-        [](const Lag& lag) { return lag.offset.partition; },
-        [group](const Call& last, const Lag& lag) { return lag_json(last, group, lag); });
-  });
+Json list_lags(Job& job) {
+  return send_list(
+      job, "KafkaConsumerLagList", lags_of_group(job), [](const Lag& lag) { return lag.offset.partition; },
+      lag_json);
 }
 
-void get_lag(Call call) {
-  const auto number = call.number("partition_id");
-  if (!number) return;
-  with_lags(std::move(call), [number](Call asked, const std::string& group, const std::vector<Lag>& lags) {
-    const TopicPartition wanted{asked.parameter("topic_name"), *number};
-    for (const Lag& lag : lags)
-      if (lag.offset.partition == wanted) return asked.send(200, lag_json(asked, group, lag));
-    asked.not_found(concat("The group has no offset for ", wanted, "."));
-  });
+Json get_lag(Job& job) {
+  const TopicPartition wanted{job.parameter("topic_name"), job.number("partition_id")};
+  for (const Lag& lag : lags_of_group(job))
+    if (lag.offset.partition == wanted) return lag_json(job, lag);
+  return job.not_found(concat("The group has no offset for ", wanted, "."));
 }
 
-void get_lag_summary(Call call) {
-  with_lags(std::move(call), [](Call asked, const std::string& group, const std::vector<Lag>& lags) {
-    Json json = asked.item("KafkaConsumerGroupLagSummary", {kGroups, group, "lag-summary"},
-                           concat("/consumer-group=", group, "/lag-summary"));
-    Lag none;
-    const Lag* most = lags.empty() ? &none : &lags.front();
-    std::int64_t total = 0;
-    for (const Lag& lag : lags) {
-      const auto count = lag.offset.lag();
-      if (!count)
-        return asked.fail({BackendError::Kind::kRetriable, concat("The lag is unknown: partition ",
-                                                                  lag.offset.partition, " has no leader.")});
-      total += *count;
-      if (count > most->offset.lag()) most = &lag;
-    }
-    const TopicPartition& partition = most->offset.partition;
-    json["consumer_group_id"] = group;
-    json["max_lag_consumer_id"] = most->member.member_id;
-    json["max_lag_instance_id"] = text_or_null(most->member.instance_id);
-    json["max_lag_client_id"] = most->member.client_id;
-    json["max_lag_topic_name"] = partition.topic;
-    json["max_lag_partition_id"] = partition.partition;
-    json["max_lag"] = most->offset.lag().value_or(0);
-    json["total_lag"] = total;
-    json["max_lag_consumer"] = asked.related({kGroups, group, "consumers", most->member.member_id});
-    json["max_lag_partition"] =
-        asked.related({"topics", partition.topic, "partitions", std::to_string(partition.partition)});
-    asked.send(200, json);
-  });
+Json get_lag_summary(Job& job) {
+  const std::string& group = job.parameter("consumer_group_id");
+  const std::vector<Lag> lags = lags_of_group(job);
+  Json json = job.item("KafkaConsumerGroupLagSummary", {kGroups, group, "lag-summary"},
+                       concat("/consumer-group=", group, "/lag-summary"));
+  Lag none;
+  const Lag* most = lags.empty() ? &none : &lags.front();
+  std::int64_t total = 0;
+  for (const Lag& lag : lags) {
+    const auto count = lag.offset.lag();
+    if (!count)
+      return job.fail({ClusterError::Kind::kRetriable,
+                       concat("The lag is unknown: partition ", lag.offset.partition, " has no leader.")});
+    total += *count;
+    if (count > most->offset.lag()) most = &lag;
+  }
+  const TopicPartition& partition = most->offset.partition;
+  json["consumer_group_id"] = group;
+  json["max_lag_consumer_id"] = most->member.member_id;
+  json["max_lag_instance_id"] = text_or_null(most->member.instance_id);
+  json["max_lag_client_id"] = most->member.client_id;
+  json["max_lag_topic_name"] = partition.topic;
+  json["max_lag_partition_id"] = partition.partition;
+  json["max_lag"] = most->offset.lag().value_or(0);
+  json["total_lag"] = total;
+  json["max_lag_consumer"] = job.related({kGroups, group, "consumers", most->member.member_id});
+  json["max_lag_partition"] =
+      job.related({"topics", partition.topic, "partitions", std::to_string(partition.partition)});
+  return json;
 }
 
 }  // namespace
 
-void add_group_routes(Router& router, Backend& backend) {
-  const auto get = [&](std::string_view path, std::string_view id, std::string_view summary,
-                       std::string_view schema, std::function<void(Call)> handler) {
-    router.add(paged({.method = "GET",
-                      .path = path,
-                      .operation_id = id,
-                      .summary = summary,
-                      .handler = in_cluster(backend, std::move(handler)),
-                      .response_schema = schema}));
+Rows consumer_group_rows() {
+  return {
+      {"GET", "/v3/clusters/{cluster_id}/consumer-groups", "listConsumerGroups", "All consumer groups.",
+       kRightForEach, list_groups, "ConsumerGroupDataList"},
+      {"GET", "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}", "getConsumerGroup",
+       "One consumer group.", kDescribeGroup, get_group, "ConsumerGroupData"},
+      {"GET", "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/consumers", "listConsumers",
+       "The members of a group.", kDescribeGroup, list_consumers, "ConsumerDataList"},
+      {"GET", "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/consumers/{consumer_id}",
+       "getConsumer", "One member.", kDescribeGroup, get_consumer, "ConsumerData"},
+      {"GET",
+       "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/consumers/{consumer_id}/assignments",
+       "listConsumerAssignments", "The partitions of a member.", kDescribeGroup, list_assignments,
+       "ConsumerAssignmentDataList"},
+      {"GET",
+       "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/consumers/{consumer_id}"
+       "/assignments/{topic_name}/partitions/{partition_id}",
+       "getConsumerAssignment", "One partition of a member.", kDescribeGroup, get_assignment,
+       "ConsumerAssignmentData"},
+      {"GET", "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/lags", "listConsumerLags",
+       "Committed offsets and lags.", kDescribeGroup, list_lags, "ConsumerLagDataList"},
+      {"GET",
+       "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/lags/{topic_name}/partitions"
+       "/{partition_id}",
+       "getConsumerLag", "The lag of one partition.", kDescribeGroup, get_lag, "ConsumerLagData"},
+      {"GET", "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/lag-summary",
+       "getConsumerGroupLagSummary", "The largest lag and the sum of all lags.", kDescribeGroup,
+       get_lag_summary, "ConsumerGroupLagSummaryData"},
   };
-  get("/v3/clusters/{cluster_id}/consumer-groups", "listConsumerGroups", "All consumer groups.",
-      "ConsumerGroupDataList", list_groups);
-  get("/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}", "getConsumerGroup",
-      "One consumer group.", "ConsumerGroupData", [](Call call) {
-        with_group(std::move(call),
-                   [](Call asked, const GroupInfo& group) { asked.send(200, group_json(asked, group)); });
-      });
-  get("/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/consumers", "listConsumers",
-      "The members of a group.", "ConsumerDataList", list_consumers);
-  get("/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/consumers/{consumer_id}", "getConsumer",
-      "One member.", "ConsumerData", [](Call call) {
-        with_member(std::move(call), [](Call asked, const std::string& group, const GroupMember& member) {
-          asked.send(200, consumer_json(asked, group, member));
-        });
-      });
-  get("/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/consumers/{consumer_id}/assignments",
-      "listConsumerAssignments", "The partitions of a member.", "ConsumerAssignmentDataList",
-      list_assignments);
-  get("/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/consumers/{consumer_id}/assignments/"
-      "{topic_name}"
-      "/partitions/{partition_id}",
-      "getConsumerAssignment", "One partition of a member.", "ConsumerAssignmentData", get_assignment);
-  get("/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/lags", "listConsumerLags",
-      "Committed offsets and lags.", "ConsumerLagDataList", list_lags);
-  get("/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/lags/{topic_name}/partitions/"
-      "{partition_id}",
-      "getConsumerLag", "The lag of one partition.", "ConsumerLagData", get_lag);
-  get("/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/lag-summary",
-      "getConsumerGroupLagSummary", "The largest lag and the sum of all lags.", "ConsumerGroupLagSummaryData",
-      get_lag_summary);
 }
 
 }  // namespace barnabas::admin

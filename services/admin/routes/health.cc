@@ -1,84 +1,113 @@
+// Health, metrics and the entry point. They need no right, and do not wait behind other requests.
 #include "common/metrics.h"
+#include "common/text.h"
 #include "services/admin/api.h"
-#include "services/admin/routes/call.h"
-#include "services/admin/routes/routes.h"
+#include "services/admin/cluster/readiness.h"
+#include "services/admin/json.h"
+#include "services/admin/service.h"
+#include "services/console/routes.h"
 
 namespace barnabas::admin {
 namespace {
 
-void get_readiness(BrokerBackend& backend, RequestPtr request, Responder responder) {
-  auto topics = request->query_values("topic");
-  auto groups = request->query_values("group");
-  Call call{std::move(request), std::move(responder), backend};
-  backend.readiness(std::move(topics), std::move(groups),
-                    then<Readiness>(std::move(call), [](Call asked, const Readiness& readiness) {
-                      asked.send(readiness.ready ? 200 : 503,
-                                 {{"ready", readiness.ready}, {"reason", readiness.reason}});
-                    }));
+constexpr std::pair<const char*, std::string_view> kLinks[] = {{"openapi", "/openapi.json"},
+                                                               {"clusters", "/v3/clusters"},
+                                                               {"metrics", "/metrics"},
+                                                               {"readiness", "/readyz"},
+                                                               {"console", "/console/"}};
+
+void show_entry_point(const RequestPtr& request, Responder responder) {
+  if (console::wants_page(*request)) return responder.send(console::redirect());
+  Json json{{"kind", "BarnabasEntryPoint"},
+            {"metadata", {{"self", request->base_url + "/"}, {"resource_name", nullptr}}}};
+  for (const auto& [name, path] : kLinks) json[name] = {{"related", concat(request->base_url, path)}};
+  Response response = json_response(200, json);
+  response.headers.emplace_back("Vary", "Accept");
+  responder.send(std::move(response));
 }
 
-void get_status(BrokerBackend& backend, RequestPtr request, Responder responder) {
-  Call call{std::move(request), std::move(responder), backend};
-  backend.readiness({}, {}, then<Readiness>(std::move(call), [](Call asked, const Readiness& readiness) {
-                      asked.send(readiness.ready ? 200 : 503,
-                                 {{"status", readiness.ready ? "ready" : "booting"}});
-                    }));
+Response readiness_response(const Readiness& readiness) {
+  return json_response(readiness.ready ? 200 : 503,
+                       {{"ready", readiness.ready}, {"reason", readiness.reason}});
 }
 
-void get_metrics(BrokerBackend& backend, RequestPtr request, Responder responder) {
-  Call call{std::move(request), std::move(responder), backend};
-  backend.metrics(then<std::string>(std::move(call), [](Call asked, std::string text) {
-    asked.responder.send(
-        {.status = 200, .body = std::move(text), .content_type = std::string(MetricsWriter::kContentType)});
-  }));
+// Needs no thread without topics and groups, so that slow requests do not delay a health check.
+void get_readiness(Service& service, RequestPtr request, Responder responder) {
+  const std::string trouble = service.node ? service.node->trouble() : "";
+  if (!trouble.empty() || (!request->query_value("topic") && !request->query_value("group")))
+    return responder.send(readiness_response({trouble.empty(), trouble}));
+  service.run(
+      kRouteTimeout, [asked = std::move(request), own = std::move(responder)](Requester& requester) mutable {
+        Requester brief = requester.within(std::chrono::seconds(2));
+        own.send(readiness_response(
+            cluster::readiness_of(brief, asked->query_values("topic"), asked->query_values("group"))));
+      });
+}
+
+void get_status(Service& service, const RequestPtr&, Responder responder) {
+  const bool is_ready = !service.node || service.node->trouble().empty();
+  responder.send(json_response(is_ready ? 200 : 503, {{"status", is_ready ? "ready" : "booting"}}));
+}
+
+void get_metrics(Service& service, const RequestPtr&, Responder responder) {
+  auto send = [own = std::move(responder)](std::string text) mutable {
+    own.send({.body = std::move(text), .content_type = std::string(MetricsWriter::kContentType)});
+  };
+  if (!service.node) return send("");
+  service.node->metrics(std::move(send));
 }
 
 }  // namespace
 
-void add_readiness_route(Router& router, BrokerBackend& backend) {
+void add_readiness_route(Router& router, const Bind& bind) {
   router.add(
       {.method = "GET",
        .path = "/readyz",
        .operation_id = "getReadiness",
        .summary = "200 when clients can be served, 503 with the reason before that.",
-       .handler =
-           [&backend](RequestPtr request, Responder responder) {
-             get_readiness(backend, std::move(request), std::move(responder));
-           },
+       .handler = bind(get_readiness),
+       .audience = Audience::kProbes,
        .query = {{"topic", "string", "Also: this topic exists and has leaders.", false, true},
                  {"group", "string", "Also: the coordinator of this group has loaded it.", false, true}},
        .response_schema = "Readiness"});
 }
 
-void add_health_routes(Router& router, BrokerBackend& backend) {
+void add_own_routes(Router& router, Service& service) {
+  const Bind bind = bound_to(service);
+  router.add(
+      {.method = "GET",
+       .path = "/",
+       .operation_id = "getEntryPoint",
+       .summary =
+           "Links to this document, the clusters, metrics and readiness. Leads browsers to the console.",
+       .handler = show_entry_point,
+       .audience = Audience::kEverybody,
+       .ignores_unknown_query = true,
+       .response_schema = "EntryPoint"});
   router.add({.method = "GET",
               .path = "/livez",
               .operation_id = "getLiveness",
               .summary = "200 as long as the process responds.",
               .handler = [](RequestPtr,
                             Responder responder) { responder.send(json_response(200, {{"alive", true}})); },
-              .response_schema = "Liveness",
-              .ignores_unknown_query = true});
-  add_readiness_route(router, backend);
+              .audience = Audience::kEverybody,
+              .ignores_unknown_query = true,
+              .response_schema = "Liveness"});
   router.add({.method = "GET",
               .path = "/v1/status/ready",
               .operation_id = "getStatus",
               .summary = "As /readyz, for health checks that were written for Redpanda.",
-              .handler =
-                  [&backend](RequestPtr request, Responder responder) {
-                    get_status(backend, std::move(request), std::move(responder));
-                  },
+              .handler = bind(get_status),
+              .audience = Audience::kEverybody,
               .response_schema = "Status"});
   router.add({.method = "GET",
               .path = "/metrics",
               .operation_id = "getMetrics",
               .summary = "All metrics in Prometheus' text format.",
-              .handler =
-                  [&backend](RequestPtr request, Responder responder) {
-                    get_metrics(backend, std::move(request), std::move(responder));
-                  },
-              .content_type = MetricsWriter::kContentType,
-              .ignores_unknown_query = true});
+              .handler = bind(get_metrics),
+              .audience = Audience::kMonitors,
+              .ignores_unknown_query = true,
+              .content_type = MetricsWriter::kContentType});
 }
 
 }  // namespace barnabas::admin

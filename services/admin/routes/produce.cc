@@ -3,9 +3,9 @@
 #include "common/base64.h"
 #include "common/mutex.h"
 #include "common/text.h"
-#include "services/admin/routes/call.h"
-#include "services/admin/routes/routes.h"
+#include "services/admin/job.h"
 #include "services/admin/routes/schema_content.h"
+#include "services/admin/row.h"
 #include "services/admin/time_text.h"
 
 namespace barnabas::admin {
@@ -108,8 +108,8 @@ Json content_json(const std::string& type, std::size_t bytes) {
 // response.
 class Collector {
  public:
-  Collector(Call call, std::size_t count, bool batch)
-      : call_(std::move(call)), results_(count), left_(count + 1), batch_(batch) {}
+  Collector(Responder responder, std::size_t count, bool batch)
+      : responder_(std::move(responder)), results_(count), left_(count + 1), batch_(batch) {}
 
   void set(std::size_t index, Json result) {
     {
@@ -123,8 +123,6 @@ class Collector {
     if (--left_ == 0) send();
   }
 
-  const ClusterInfo& cluster() const { return call_.cluster; }
-
  private:
   void send() {
     const MutexLock lock(mutex_);
@@ -135,7 +133,8 @@ class Collector {
       if (good) result.erase("error_code");
       (good ? successes : failures).push_back(std::move(result));
     }
-    call_.send(207, {{"successes", std::move(successes)}, {"failures", std::move(failures)}});
+    responder_.send(
+        json_response(207, {{"successes", std::move(successes)}, {"failures", std::move(failures)}}));
   }
 
   void send_stream() REQUIRES(mutex_) {
@@ -149,10 +148,10 @@ class Collector {
       response.status = results_.front()["error_code"].get<int>() >= 40000
                             ? results_.front()["error_code"].get<int>() / 100
                             : results_.front()["error_code"].get<int>();
-    call_.responder.send(std::move(response));
+    responder_.send(std::move(response));
   }
 
-  Call call_;
+  Responder responder_;
   Mutex mutex_;
   std::vector<Json> results_ GUARDED_BY(mutex_);
   std::atomic<std::size_t> left_;
@@ -179,44 +178,49 @@ Json failure(const std::string& id, int code, const std::string& message) {
   return json;
 }
 
-// Passes all entries to the backend in order, without waiting for results in between.
-void produce_all(Call call, std::vector<Entry> entries, bool batch) {
-  Backend& backend = call.backend;
-  const auto collector = std::make_shared<Collector>(std::move(call), entries.size(), batch);
+Json failure(const std::string& id, const ClusterError& error) {
+  const Json body = json::parse_or_null(response_of(error).body);
+  return failure(id, body["error_code"].get<int>(), body["message"].get<std::string>());
+}
+
+// Passes all entries to the producer in order, without waiting for results in between.
+void produce_all(const Call& call, std::vector<Entry> entries, bool batch, Responder responder) {
+  const auto collector = std::make_shared<Collector>(std::move(responder), entries.size(), batch);
+  const bool may_write =
+      call.rights.allows(Operation::kWrite, ResourceType::kTopic, call.parameter("topic_name"));
   for (std::size_t index = 0; index < entries.size(); ++index) {
     Entry& entry = entries[index];
-    if (!entry.error.empty()) {
-      collector->set(index, failure(entry.id, entry.error_code,
-                                    (entry.error_code == 400 ? "Bad Request: " : "") + entry.error));
+    if (!entry.error.empty() || !may_write) {
+      collector->set(index,
+                     entry.error.empty()
+                         ? failure(entry.id, cluster::cluster_error(ErrorCode::kTopicAuthorizationFailed))
+                         : failure(entry.id, entry.error_code,
+                                   (entry.error_code == 400 ? "Bad Request: " : "") + entry.error));
       continue;
     }
-    NewRecord record = std::move(entry.record);
+    const NewRecord record = std::move(entry.record);
     entry.record.topic = record.topic;
     Json key, value;
     if (record.key) key = content_json(entry.key_type, record.key->size());
     if (record.value) value = content_json(entry.value_type, record.value->size());
-    backend.produce(std::move(record),
-                    [collector, index, entry = std::move(entry), key = std::move(key),
-                     value = std::move(value)](Result<ProducedRecord, BackendError> made) mutable {
-                      if (!made) {
-                        const Json error = json::parse_or_null(backend_error(made.error()).body);
-                        return collector->set(index, failure(entry.id, error["error_code"].get<int>(),
-                                                             error["message"].get<std::string>()));
-                      }
-                      Json json = report(entry, collector->cluster().cluster_id, *made);
-                      if (!key.is_null()) json["key"] = std::move(key);
-                      if (!value.is_null()) json["value"] = std::move(value);
-                      collector->set(index, std::move(json));
-                    });
+    cluster::produce(*call.service.producer, record,
+                     [collector, index, cluster_id = call.cluster.cluster_id, entry = std::move(entry),
+                      key = std::move(key), value = std::move(value)](Outcome<ProducedRecord> made) mutable {
+                       if (!made) return collector->set(index, failure(entry.id, made.error()));
+                       Json json = report(entry, cluster_id, *made);
+                       if (!key.is_null()) json["key"] = std::move(key);
+                       if (!value.is_null()) json["value"] = std::move(value);
+                       collector->set(index, std::move(json));
+                     });
   }
   collector->arrived();
 }
 
-void encode_entry(const cluster::Access& access, const Request& request, Entry& entry) {
+void encode_entry(const Call& call, Entry& entry) {
   for (const bool is_key : {true, false}) {
     const Json* content = is_key ? entry.key_to_encode : entry.value_to_encode;
     if (content == nullptr || !entry.error.empty()) continue;
-    auto encoded = encode_content(access, request, entry.record.topic, *content, is_key);
+    auto encoded = encode_content(call, entry.record.topic, *content, is_key);
     if (!encoded) {
       entry.error = concat(is_key ? "key: " : "value: ", encoded.error().message);
       entry.error_code = encoded.error().code;
@@ -227,28 +231,22 @@ void encode_entry(const cluster::Access& access, const Request& request, Entry& 
   }
 }
 
-// Schemas need a thread that may wait for the registry. `all` is the backend without the user's limits.
-void encode_and_produce(Backend& all, Call call, std::vector<Entry> entries, bool batch) {
-  if (std::ranges::none_of(entries,
-                           [](const Entry& one) { return one.key_to_encode || one.value_to_encode; }))
-    return produce_all(std::move(call), std::move(entries), batch);
-  all.with_access(then<const cluster::Access*>(
-      std::move(call),
-      [entries = std::move(entries), batch](Call asked, const cluster::Access* access) mutable {
-        for (Entry& entry : entries) encode_entry(*access, *asked.request, entry);
-        produce_all(std::move(asked), std::move(entries), batch);
-      }));
+Json encode_and_produce(Job& job, std::vector<Entry> entries, bool batch) {
+  for (Entry& entry : entries) encode_entry(job, entry);
+  return job.answer_later([call = Call(job), all = std::move(entries), batch](Responder responder) mutable {
+    produce_all(call, std::move(all), batch, std::move(responder));
+  });
 }
 
-void produce_stream(Backend& all, Call call) {
+Json produce_stream(Job& job) {
   std::vector<Entry> entries;
-  for (const Json& value : call.request->json->values)
-    entries.push_back(read_entry(call.parameter("topic_name"), value));
-  encode_and_produce(all, std::move(call), std::move(entries), false);
+  for (const Json& value : job.json->values)
+    entries.push_back(read_entry(job.parameter("topic_name"), value));
+  return encode_and_produce(job, std::move(entries), false);
 }
 
-void produce_batch(Backend& all, Call call) {
-  JsonFields fields(call.body());
+Json produce_batch(Job& job) {
+  JsonFields fields(job.document());
   const Json* given = fields.array("entries");
   if (!given || given->empty()) fields.fail("Payload error. Empty batch.");
   if (given && given->size() > kBatchEntriesMax) fields.fail("Payload error. Too many entries in batch.");
@@ -258,33 +256,38 @@ void produce_batch(Backend& all, Call call) {
     std::string id = item.required_text("id");
     if (id.empty() || id.size() > 80) item.fail("Payload error. 'id' must have 1 to 80 characters.");
     fields.fail(item.error());
-    entries.push_back(read_entry(call.parameter("topic_name"), (*given)[at]));
+    entries.push_back(read_entry(job.parameter("topic_name"), (*given)[at]));
     entries.back().id = std::move(id);
   }
-  if (!fields.error().empty()) return call.responder.send(error_response(422, 42208, fields.error()));
-  encode_and_produce(all, std::move(call), std::move(entries), true);
+  if (!fields.error().empty()) return job.answer(error_response(422, 42208, fields.error()));
+  return encode_and_produce(job, std::move(entries), true);
 }
 
 }  // namespace
 
-void add_produce_routes(Router& router, Backend& backend) {
-  router.add(
-      {.method = "POST",
-       .path = "/v3/clusters/{cluster_id}/topics/{topic_name}/records",
-       .operation_id = "produceRecord",
-       .summary = "Appends records: one JSON object, or several in a row, each with a result of its own.",
-       .handler = in_cluster(backend, std::bind_front(produce_stream, std::ref(backend))),
-       .request_schema = "ProduceRequest",
-       .response_schema = "ProduceResponse",
-       .body_is_stream = true});
-  router.add({.method = "POST",
-              .path = "/v3/clusters/{cluster_id}/topics/{topic_name}/records:batch",
-              .operation_id = "produceRecordsBatch",
-              .summary = "Appends the records of a list.",
-              .handler = in_cluster(backend, std::bind_front(produce_batch, std::ref(backend))),
-              .request_schema = "ProduceBatchRequest",
-              .response_schema = "ProduceBatchResponse",
-              .success_status = 207});
+Rows produce_rows() {
+  return {
+      {"POST",
+       "/v3/clusters/{cluster_id}/topics/{topic_name}/records",
+       "produceRecord",
+       "Appends records: one JSON object, or several in a row, each with a result of its own.",
+       kRightForEach,
+       produce_stream,
+       "ProduceResponse",
+       "ProduceRequest",
+       {},
+       {.body_is_stream = true}},
+      {"POST",
+       "/v3/clusters/{cluster_id}/topics/{topic_name}/records:batch",
+       "produceRecordsBatch",
+       "Appends the records of a list.",
+       kRightForEach,
+       produce_batch,
+       "ProduceBatchResponse",
+       "ProduceBatchRequest",
+       {},
+       {.status = 207}},
+  };
 }
 
 }  // namespace barnabas::admin

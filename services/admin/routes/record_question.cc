@@ -2,6 +2,8 @@
 
 #include "common/base64.h"
 #include "common/text.h"
+#include "services/admin/cluster/record_schemas.h"
+#include "services/admin/cluster/records.h"
 #include "services/admin/time_text.h"
 
 namespace barnabas::admin {
@@ -185,6 +187,16 @@ std::optional<FromOffsets> parse_offsets(std::string_view text) {
     if (from.offsets.back() < 0) return std::nullopt;
   }
   return from;
+}
+
+Outcome<RecordPage> read_decoded(Job& job, RecordQuery query) {
+  if (job.service.schemas == nullptr || !(query.decodes_key || query.decodes_value))
+    return cluster::read_records(job.requester, query);
+  if (job.rights.are_limited())
+    query.sees_topic = [&job](std::string_view topic) { return job.sees(ResourceType::kTopic, topic); };
+  cluster::RecordDecoder decoder(*job.service.schemas, query);
+  query.decode = [&decoder](Record& record) { decoder.decode(record); };
+  return cluster::read_records(job.requester, query);
 }
 
 Json records_json(const RecordQuestion& question, std::span<const Record> records) {

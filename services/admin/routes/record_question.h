@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "services/admin/routes/call.h"
+#include "services/admin/job.h"
 
 namespace barnabas::admin {
 
@@ -34,6 +34,10 @@ struct RecordQuestion {
 RecordQuestion read_record_question(const Request& request);
 // "3,17": an offset for each partition.
 std::optional<FromOffsets> parse_offsets(std::string_view text);
+
+// Blocks. Decodes keys and values as far as the query asks for that. The caller checks the right to the
+// topic.
+Outcome<RecordPage> read_decoded(Job& job, RecordQuery query);
 
 Json records_json(const RecordQuestion& question, std::span<const Record> records);
 

@@ -1,6 +1,7 @@
 #include "common/text.h"
+#include "services/admin/cluster/topics.h"
 #include "services/admin/routes/record_question.h"
-#include "services/admin/routes/routes.h"
+#include "services/admin/row.h"
 
 namespace barnabas::admin {
 namespace {
@@ -39,32 +40,18 @@ Json page_json(const Request& request, const RecordQuestion& question, const Rec
   return json;
 }
 
-void read_page(Call call, RecordQuestion question) {
-  Backend& backend = call.backend;
-  RecordQuery query = question.query;
-  backend.read_records(
-      std::move(query),
-      then<RecordPage>(std::move(call), [question = std::move(question)](Call asked, const RecordPage& page) {
-        asked.send(200, page_json(*asked.request, question, page));
-      }));
-}
-
-void read_records(Call call) {
-  RecordQuestion question = read_record_question(*call.request);
-  Backend& backend = call.backend;
-  if (!question.error.empty()) return call.bad_request(question.error);
-  if (question.query.partition || !call.request->query_value("offset"))
-    return read_page(std::move(call), std::move(question));
+Json read_records(Job& job) {
+  RecordQuestion question = read_record_question(job.request);
+  if (!question.error.empty()) return job.bad_request(question.error);
   // An offset refers to one partition, which need not be named if it is the only one.
-  const std::string topic = question.query.topic;
-  backend.topic(topic, then<TopicInfo>(std::move(call), [question = std::move(question)](
-                                                            Call asked, const TopicInfo& info) mutable {
-                  if (info.partitions.size() > 1)
-                    return asked.bad_request(concat("The topic has ", info.partitions.size(),
-                                                    " partitions: 'offset' also needs 'partition'."));
-                  question.query.partition = 0;
-                  read_page(std::move(asked), std::move(question));
-                }));
+  if (!question.query.partition && job.request.query_value("offset")) {
+    const std::size_t count = job.call(cluster::topic, question.query.topic).partitions.size();
+    if (count > 1)
+      job.bad_request(concat("The topic has ", count, " partitions: 'offset' also needs 'partition'."));
+    if (job.failed()) return {};
+    question.query.partition = 0;
+  }
+  return page_json(job.request, question, job.take(read_decoded(job, question.query)));
 }
 
 // Progress counts offsets, which include transaction markers and records that compaction has removed.
@@ -89,71 +76,64 @@ Json search_json(const Request& request, const RecordQuestion& question, const R
           {"data", records_json(question, page.records)}};
 }
 
-void search_records(Call call) {
-  RecordQuestion question = read_record_question(*call.request);
-  if (!question.error.empty()) return call.bad_request(question.error);
+Json search_records(Job& job) {
+  const RecordQuestion question = read_record_question(job.request);
+  if (!question.error.empty()) return job.bad_request(question.error);
   RecordQuery query = question.query;
   query.search = question.search;
-  Backend& backend = call.backend;
-  backend.read_records(
-      std::move(query),
-      then<RecordPage>(std::move(call), [question = std::move(question)](Call asked, const RecordPage& page) {
-        asked.send(200, search_json(*asked.request, question, page));
-      }));
+  return search_json(job.request, question, job.take(read_decoded(job, std::move(query))));
 }
 
 }  // namespace
 
-void add_record_routes(Router& router, Backend& backend) {
-  router.add(
-      {.method = "GET",
-       .path = "/barnabas/v1/topics/{topic_name}/records",
-       .operation_id = "readRecords",
-       .summary =
-           "Records of one partition, or of all merged by time. Starts at the first record, at an offset, at "
-           "a time, or with the newest records.",
-       .handler =
-           [&backend](RequestPtr request, Responder responder) {
-             read_records(begin_call(backend, std::move(request), std::move(responder)));
-           },
-       .query = {{"partition", "integer", "The partition; all by default, merged by time."},
-                 {"offset", "integer", "Start at this offset. Needs 'partition' if the topic has several."},
-                 {"offsets", "string",
-                  "Start at these offsets of partitions 0, 1, ..., separated by commas; used by the 'next' "
-                  "link."},
-                 {"time", "string",
-                  "Start each partition at the first record that is not older; ISO 8601 or milliseconds."},
-                 {"tail", "integer",
-                  "Start this many records before the end; at most 10000 for several partitions."},
-                 {"end_offsets", "string",
-                  "End before these offsets, one for each partition read. With 'tail', pages backwards."},
-                 {"limit", "integer", "The maximum number of records: 100 by default, at most 10000."},
-                 kWithAborted,
-                 kKeyFormat,
-                 kValueFormat},
-       .response_schema = "RecordDataList"});
-  router.add(
-      {.method = "GET",
-       .path = "/barnabas/v1/topics/{topic_name}/records/search",
-       .operation_id = "searchRecords",
-       .summary = "Searches a part of a topic for records that contain a text. The 'next' link continues.",
-       .handler =
-           [&backend](RequestPtr request, Responder responder) {
-             search_records(begin_call(backend, std::move(request), std::move(responder)));
-           },
-       .query = {kFilterText,
-                 kFilterParts,
-                 kFilterIgnoresCase,
-                 {"partition", "integer", "The partition; by default all, one after the other."},
-                 {"time", "string", "Start each partition at the first record that is not older."},
-                 {"end_time", "string", "End each partition before the first record that is not older."},
-                 {"cursor", "string", "Continue here; from the previous response."},
-                 {"scan_bytes", "integer", "Answer after so many bytes: 16 MiB by default, at most 256 MiB."},
-                 {"limit", "integer", "Answer after so many matches: 100 by default, at most 10000."},
-                 kWithAborted,
-                 kKeyFormat,
-                 kValueFormat},
-       .response_schema = "RecordSearchData"});
+Rows record_rows() {
+  return {
+      {"GET",
+       "/barnabas/v1/topics/{topic_name}/records",
+       "readRecords",
+       "Records of one partition, or of all merged by time. Starts at the first record, at an offset, at "
+       "a time, or with the newest records.",
+       Right{Operation::kRead, ResourceType::kTopic},
+       read_records,
+       "RecordDataList",
+       "",
+       {{"partition", "integer", "The partition; all by default, merged by time."},
+        {"offset", "integer", "Start at this offset. Needs 'partition' if the topic has several."},
+        {"offsets", "string",
+         "Start at these offsets of partitions 0, 1, ..., separated by commas; used by the 'next' "
+         "link."},
+        {"time", "string",
+         "Start each partition at the first record that is not older; ISO 8601 or milliseconds."},
+        {"tail", "integer", "Start this many records before the end; at most 10000 for several partitions."},
+        {"end_offsets", "string",
+         "End before these offsets, one for each partition read. With 'tail', pages backwards."},
+        {"limit", "integer", "The maximum number of records: 100 by default, at most 10000."},
+        kWithAborted,
+        kKeyFormat,
+        kValueFormat},
+       {.timeout = kRecordsTimeout}},
+      {"GET",
+       "/barnabas/v1/topics/{topic_name}/records/search",
+       "searchRecords",
+       "Searches a part of a topic for records that contain a text. The 'next' link continues.",
+       Right{Operation::kRead, ResourceType::kTopic},
+       search_records,
+       "RecordSearchData",
+       "",
+       {kFilterText,
+        kFilterParts,
+        kFilterIgnoresCase,
+        {"partition", "integer", "The partition; by default all, one after the other."},
+        {"time", "string", "Start each partition at the first record that is not older."},
+        {"end_time", "string", "End each partition before the first record that is not older."},
+        {"cursor", "string", "Continue here; from the previous response."},
+        {"scan_bytes", "integer", "Answer after so many bytes: 16 MiB by default, at most 256 MiB."},
+        {"limit", "integer", "Answer after so many matches: 100 by default, at most 10000."},
+        kWithAborted,
+        kKeyFormat,
+        kValueFormat},
+       {.timeout = kRecordsTimeout}},
+  };
 }
 
 }  // namespace barnabas::admin

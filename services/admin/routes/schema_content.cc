@@ -4,7 +4,7 @@
 
 #include "client/registry/record_frame.h"
 #include "services/admin/cluster/record_schemas.h"
-#include "services/admin/cluster/rights.h"
+#include "services/rights.h"
 
 namespace barnabas::admin {
 namespace {
@@ -27,9 +27,8 @@ unexpected<EncodingError> no_right(std::string_view what) {
 }
 
 Result<client::KnownSchema, EncodingError> chosen_schema(client::RegistryClient& registry,
-                                                         const std::optional<cluster::Rights>& rights,
-                                                         const std::string& topic, JsonFields& fields,
-                                                         bool is_key) {
+                                                         const Rights& rights, const std::string& topic,
+                                                         JsonFields& fields, bool is_key) {
   const auto format = format_of_type(fields.text("type").value_or(""));
   const auto text = fields.text("schema");
   const auto id = fields.integer("schema_id", 1, INT32_MAX),
@@ -50,14 +49,14 @@ Result<client::KnownSchema, EncodingError> chosen_schema(client::RegistryClient&
     if (!parsed) return registry_refusal(parsed.error());
     subject = concat(strategy == "RECORD_NAME" ? "" : topic + "-", (*parsed)->name());
   }
-  if (rights && id) {
-    const auto visible =
-        cluster::is_visible(registry, {static_cast<std::int32_t>(*id)}, subject,
-                            [&rights](std::string_view one) { return rights->sees_topic(one); });
+  if (rights.are_limited() && id) {
+    const auto visible = cluster::is_visible(
+        registry, {static_cast<std::int32_t>(*id)}, subject,
+        [&rights](std::string_view one) { return rights.sees(ResourceType::kTopic, one); });
     if (!visible) return registry_refusal(visible.error());
     if (!*visible) return no_right(concat("the schema ", *id));
-  } else if (rights && !rights->topic(text ? security::Operation::kWrite : security::Operation::kDescribe,
-                                      client::topic_of(subject))) {
+  } else if (!rights.allows(text ? security::Operation::kWrite : security::Operation::kDescribe,
+                            ResourceType::kTopic, client::topic_of(subject))) {
     return no_right("the subject " + subject);
   }
   auto known = id     ? registry.by_id(static_cast<std::int32_t>(*id), subject)
@@ -78,20 +77,17 @@ bool names_schema(const Json& content) {
              [&fields](const char* name) { return fields.any(name) != nullptr; });
 }
 
-Result<Encoded, EncodingError> encode_content(const cluster::Access& access, const Request& request,
-                                              const std::string& topic, const Json& content, bool is_key) {
-  if (access.schemas == nullptr)
-    return unexpected(EncodingError{.message = std::string(cluster::kNoRegistry)});
-  std::optional<cluster::Rights> rights;
-  if (!request.user.empty() && access.authorizer() != nullptr)
-    rights.emplace(*access.authorizer(), User{request.user, request.address});
-  if (rights && !rights->topic(security::Operation::kWrite, topic)) return no_right("the topic " + topic);
+Result<Encoded, EncodingError> encode_content(const Call& call, const std::string& topic, const Json& content,
+                                              bool is_key) {
+  if (call.service.schemas == nullptr) return unexpected(EncodingError{.message = std::string(kNoRegistry)});
+  if (!call.rights.allows(Operation::kWrite, ResourceType::kTopic, topic))
+    return no_right("the topic " + topic);
   JsonFields fields(content);
   const std::string type = fields.text("type").value_or("JSON");
   if (type != "JSON" && type != "STRING" && !format_of_type(type))
     fields.fail(concat("The type ", type, " cannot have a schema."));
   const std::string data = type == "STRING" ? fields.required_text("data") : to_text(content.at("data"));
-  const auto known = chosen_schema(*access.schemas, rights, topic, fields, is_key);
+  const auto known = chosen_schema(*call.service.schemas, call.rights, topic, fields, is_key);
   if (!known) return unexpected(known.error());
   const auto payload = known->schema->encode(data);
   if (!payload) return unexpected(EncodingError{.message = payload.error()});

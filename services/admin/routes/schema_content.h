@@ -1,8 +1,7 @@
 // Keys and values that a request to produce wants encoded with a schema. Include only in .cc files.
 #pragma once
 
-#include "services/admin/cluster/access.h"
-#include "services/admin/json.h"
+#include "services/admin/call.h"
 
 namespace barnabas::admin {
 
@@ -19,7 +18,7 @@ struct Encoded {
 };
 
 // Blocks. Checks the rights of the request's user to the subject.
-Result<Encoded, EncodingError> encode_content(const cluster::Access& access, const Request& request,
-                                              const std::string& topic, const Json& content, bool is_key);
+Result<Encoded, EncodingError> encode_content(const Call& call, const std::string& topic, const Json& content,
+                                              bool is_key);
 
 }  // namespace barnabas::admin

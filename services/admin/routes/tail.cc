@@ -4,7 +4,7 @@
 
 #include "common/text.h"
 #include "services/admin/routes/record_question.h"
-#include "services/admin/routes/routes.h"
+#include "services/admin/row.h"
 
 namespace barnabas::admin {
 namespace {
@@ -16,50 +16,51 @@ constexpr std::chrono::seconds kLongestSilence(10);
 constexpr std::int32_t kRecordsPerEvent = 1000;
 
 // Errors that end when a partition has a working leader again.
-bool is_temporary(const BackendError& error) {
-  return error.kind == BackendError::Kind::kRetriable || error.kind == BackendError::Kind::kInternal;
+bool is_temporary(const ClusterError& error) {
+  return error.kind == ClusterError::Kind::kRetriable || error.kind == ClusterError::Kind::kInternal;
 }
 
 // Polls pages of records, because a Fetch that waits would delay the other requests on its connection. Each
 // poll finds the leaders and checks the user's rights again. Used by one thread at a time: the server's, or
-// that of the backend's answer. The response keeps it alive.
+// that of a poll. The response keeps it alive.
 class LiveTail : public std::enable_shared_from_this<LiveTail> {
  public:
-  LiveTail(Call call, RecordQuestion question) : call_(std::move(call)), question_(std::move(question)) {}
+  LiveTail(const Call& call, RecordQuestion question) : call_(call), question_(std::move(question)) {}
 
-  void start() {
-    call_.backend.read_records(question_.query, [self = shared_from_this()](Page page) {
-      // A browser does not reconnect after an error status, so a tail that resumes waits instead.
-      if (!page && (self->call_.request->last_event_id.empty() || !is_temporary(page.error())))
-        return self->call_.fail(page.error());
-      self->question_.query.is_poll = true;
-      self->call_.responder.send({.body = "retry: 1000\n" + self->part_of(std::move(page)).bytes,
-                                  .content_type = "text/event-stream",
-                                  .headers = {{"X-Accel-Buffering", "no"}},  // for nginx
-                                  .more = [self](PartSink sink) { self->poll(std::move(sink)); },
-                                  .is_endless = true});
-    });
+  Json start(Job& job) {
+    Page page = read_decoded(job, question_.query);
+    // A browser does not reconnect after an error status, so a tail that resumes waits instead.
+    if (!page && (call_.request.last_event_id.empty() || !is_temporary(page.error())))
+      return job.fail(page.error());
+    return job.answer({.body = "retry: 1000\n" + part_of(std::move(page)).bytes,
+                       .content_type = "text/event-stream",
+                       .headers = {{"X-Accel-Buffering", "no"}},  // for nginx
+                       .more = [self = shared_from_this()](PartSink sink) { self->poll(std::move(sink)); },
+                       .is_endless = true});
   }
 
  private:
-  using Page = Result<RecordPage, BackendError>;
+  using Page = Result<RecordPage, ClusterError>;
   enum class State : std::uint8_t { kNew, kLive, kWaiting };
 
   void poll(PartSink sink) {
-    call_.backend.read_records(question_.query,
-                               [self = shared_from_this(), sink = std::move(sink)](Page page) mutable {
-                                 sink(self->part_of(std::move(page)));
-                               });
+    call_.service.run(
+        kRouteTimeout, [self = shared_from_this(), sink = std::move(sink)](Requester& requester) mutable {
+          Job job(self->call_, requester);
+          const RecordQuery& query = self->question_.query;
+          job.require(Operation::kRead, ResourceType::kTopic, query.topic);
+          sink(self->part_of(job.failed() ? unexpected(job.error()) : read_decoded(job, query)));
+        });
   }
 
   BodyPart part_of(Page page) {
     if (!page && !is_temporary(page.error()))
-      return {event("failure", backend_error(page.error()).body), BodyPart::Then::kEnd};
+      return {event("failure", response_of(page.error()).body), BodyPart::Then::kEnd};
     BodyPart part;
     if (page) {
       part = advance(std::move(*page));
     } else {
-      if (state_ != State::kWaiting) part.bytes = event("waiting", backend_error(page.error()).body);
+      if (state_ != State::kWaiting) part.bytes = event("waiting", response_of(page.error()).body);
       state_ = State::kWaiting;
       part.pause = kLongestPoll;
     }
@@ -103,57 +104,55 @@ class LiveTail : public std::enable_shared_from_this<LiveTail> {
     return concat("id: ", id_, "\nevent: ", name, "\ndata: ", json, "\n\n");
   }
 
-  Call call_;
+  const Call call_;
   RecordQuestion question_;
-  std::string id_ = call_.request->last_event_id;  // the next offset of each partition
+  std::string id_ = call_.request.last_event_id;  // the next offset of each partition
   State state_ = State::kNew;
   std::int64_t shown_lag_ = 0;  // in the last event
   std::chrono::milliseconds pause_ = kShortestPoll;
   std::chrono::steady_clock::time_point sent_at_;
 };
 
-void follow_records(Call call) {
-  const Request& request = *call.request;
+Json follow_records(Job& job) {
+  const Request& request = job.request;
   RecordQuestion question = read_record_question(request);
-  if (!question.error.empty()) return call.bad_request(question.error);
+  if (!question.error.empty()) return job.bad_request(question.error);
   question.query.limit = kRecordsPerEvent;
   if (!request.last_event_id.empty()) {
     auto from = parse_offsets(request.last_event_id);
-    if (!from) return call.bad_request("Last-Event-ID must be the id of an event of this tail.");
+    if (!from) return job.bad_request("Last-Event-ID must be the id of an event of this tail.");
     question.query.start = std::move(*from);
   } else if (std::holds_alternative<FromOffsets>(question.query.start) && !request.query_value("offsets")) {
     question.query.start = FromTail{0};
   }
-  std::make_shared<LiveTail>(std::move(call), std::move(question))->start();
+  return std::make_shared<LiveTail>(job, std::move(question))->start(job);
 }
 
 }  // namespace
 
-void add_tail_route(Router& router, Backend& backend) {
-  router.add(
-      {.method = "GET",
-       .path = "/barnabas/v1/topics/{topic_name}/records/live",
-       .operation_id = "followRecords",
-       .summary =
-           "New records as server-sent events: 'records', and 'waiting' and 'failure' with an Error. The "
-           "header Last-Event-ID resumes after an event.",
-       .handler =
-           [&backend](RequestPtr request, Responder responder) {
-             follow_records(begin_call(backend, std::move(request), std::move(responder)));
-           },
-       .query = {{"partition", "integer", "The partition; all by default."},
-                 {"offsets", "string",
-                  "Start at these offsets of partitions 0, 1, ..., separated by commas."},
-                 {"time", "string", "Start each partition at the first record that is not older."},
-                 {"tail", "integer", "Start this many records before the end; 0 by default."},
-                 kFilterText,
-                 kFilterParts,
-                 kFilterIgnoresCase,
-                 kWithAborted,
-                 kKeyFormat,
-                 kValueFormat},
-       .response_schema = "RecordEventData",
-       .content_type = "text/event-stream"});
+Rows tail_rows() {
+  return {
+      {"GET",
+       "/barnabas/v1/topics/{topic_name}/records/live",
+       "followRecords",
+       "New records as server-sent events: 'records', and 'waiting' and 'failure' with an Error. The "
+       "header Last-Event-ID resumes after an event.",
+       Right{Operation::kRead, ResourceType::kTopic},
+       follow_records,
+       "RecordEventData",
+       "",
+       {{"partition", "integer", "The partition; all by default."},
+        {"offsets", "string", "Start at these offsets of partitions 0, 1, ..., separated by commas."},
+        {"time", "string", "Start each partition at the first record that is not older."},
+        {"tail", "integer", "Start this many records before the end; 0 by default."},
+        kFilterText,
+        kFilterParts,
+        kFilterIgnoresCase,
+        kWithAborted,
+        kKeyFormat,
+        kValueFormat},
+       {.content_type = "text/event-stream", .timeout = kRecordsTimeout}},
+  };
 }
 
 }  // namespace barnabas::admin

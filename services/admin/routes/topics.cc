@@ -1,6 +1,9 @@
+#include "services/admin/cluster/topics.h"
 #include "common/text.h"
-#include "services/admin/routes/list.h"
-#include "services/admin/routes/routes.h"
+#include "protocol/acl_names.h"
+#include "services/admin/list.h"
+#include "services/admin/operations/selection.h"
+#include "services/admin/row.h"
 
 namespace barnabas::admin {
 namespace {
@@ -11,12 +14,17 @@ constexpr QueryParameter kWithOperations{
 
 // Empty unless requested, as in Confluent's responses.
 Json operations_asked_for(const Call& call, const std::string& topic) {
-  const auto asked = call.request->query_value(kWithOperations.name);
-  if (!asked || !parse_flag(*asked).value_or(false)) return Json::array();
-  return call.backend.topic_operations(topic);
+  using enum Operation;
+  Json names = Json::array();
+  if (!call.flag(kWithOperations.name)) return names;
+  for (const Operation operation :
+       {kRead, kWrite, kCreate, kDelete, kAlter, kDescribe, kDescribeConfigs, kAlterConfigs})
+    if (call.rights.allows(operation, ResourceType::kTopic, topic, Audit::kNone))
+      names.push_back(protocol::kAclOperations[static_cast<std::size_t>(operation)]);
+  return names;
 }
 
-Json topic_json(const Call& call, const TopicInfo& topic, Json operations = Json::array()) {
+Json topic_json(const Call& call, const Topic& topic) {
   Json json = call.item("KafkaTopic", {"topics", topic.name}, "/topic=" + topic.name);
   json["topic_name"] = topic.name;
   json["is_internal"] = topic.internal;
@@ -25,24 +33,17 @@ Json topic_json(const Call& call, const TopicInfo& topic, Json operations = Json
   json["partitions"] = call.related({"topics", topic.name, "partitions"});
   json["configs"] = call.related({"topics", topic.name, "configs"});
   json["partition_reassignments"] = call.related({"topics", topic.name, "partitions", "-", "reassignment"});
-  json["authorized_operations"] = std::move(operations);
+  json["authorized_operations"] = operations_asked_for(call, topic.name);
   return json;
 }
 
-void list_topics(Call call) {
-  Backend& backend = call.backend;
-  backend.topics(then_list<TopicInfo>(
-      std::move(call), "KafkaTopicList", &TopicInfo::name, [](const Call& asked, const TopicInfo& topic) {
-        return topic_json(asked, topic, operations_asked_for(asked, topic.name));
-      }));
+Json list_topics(Job& job) {
+  return send_list(job, "KafkaTopicList", operations::visible_topics(job, cluster::Reassignments::kOmitted),
+                   &Topic::name, topic_json);
 }
 
-void get_topic(Call call) {
-  Backend& backend = call.backend;
-  const std::string name = call.parameter("topic_name");
-  backend.topic(name, then<TopicInfo>(std::move(call), [](Call asked, const TopicInfo& topic) {
-                  asked.send(200, topic_json(asked, topic, operations_asked_for(asked, topic.name)));
-                }));
+Json get_topic(Job& job) {
+  return topic_json(job, job.call(cluster::topic, job.parameter("topic_name")));
 }
 
 // {"0": [1, 2], "1": [2, 3]}: a list of brokers for every partition, from 0 on.
@@ -82,78 +83,72 @@ NewTopic read_new_topic(JsonFields& fields) {
   return topic;
 }
 
-void create_topic(Call call) {
-  JsonFields fields(call.body());
-  NewTopic topic = read_new_topic(fields);
-  if (!fields.error().empty()) return call.bad_request(fields.error());
-  Backend& backend = call.backend;
-  const bool validate_only = topic.validate_only;
-  backend.create_topic(
-      std::move(topic), then<TopicInfo>(std::move(call), [validate_only](Call asked, const TopicInfo& made) {
-        Response response = json_response(validate_only ? 200 : 201, topic_json(asked, made));
-        if (!validate_only) response.headers.emplace_back("Location", asked.url({"topics", made.name}));
-        asked.responder.send(std::move(response));
-      }));
+Json create_topic(Job& job) {
+  JsonFields fields(job.document());
+  const NewTopic topic = read_new_topic(fields);
+  if (!fields.error().empty()) return job.bad_request(fields.error());
+  job.require({Operation::kCreate, ResourceType::kTopic, true}, topic.name);
+  Response response =
+      json_response(topic.validate_only ? 200 : 201, topic_json(job, job.call(cluster::create_topic, topic)));
+  if (!topic.validate_only) response.headers.emplace_back("Location", job.url({"topics", topic.name}));
+  return job.answer(std::move(response));
 }
 
-void delete_topic(Call call) {
-  Backend& backend = call.backend;
-  const std::string name = call.parameter("topic_name");
-  backend.delete_topic(name, then<Done>(std::move(call), [](Call asked, Done) { asked.send_nothing(); }));
+Json delete_topic(Job& job) {
+  job.call(cluster::delete_topic, job.parameter("topic_name"));
+  return {};
 }
 
-void update_topic(Call call) {
-  JsonFields fields(call.body());
+Json update_topic(Job& job) {
+  JsonFields fields(job.document());
   const auto count = fields.integer("partitions_count", INT32_MIN, INT32_MAX);
   if (!count) fields.fail("'partitions_count' is missing.");
-  if (!fields.error().empty()) return call.bad_request(fields.error());
-  Backend& backend = call.backend;
-  const std::string name = call.parameter("topic_name");
-  backend.create_partitions(
-      name, static_cast<std::int32_t>(*count),
-      then<Done>(std::move(call), [](Call asked, Done) { get_topic(std::move(asked)); }));
+  if (!fields.error().empty()) return job.bad_request(fields.error());
+  job.begin_change();
+  job.call(cluster::create_partitions, job.parameter("topic_name"), static_cast<std::int32_t>(*count));
+  job.require(Operation::kDescribe, ResourceType::kTopic, job.parameter("topic_name"));
+  return get_topic(job);
 }
 
 }  // namespace
 
-void add_topic_routes(Router& router, Backend& backend) {
-  constexpr std::string_view kTopics = "/v3/clusters/{cluster_id}/topics";
-  constexpr std::string_view kTopic = "/v3/clusters/{cluster_id}/topics/{topic_name}";
-  router.add(paged({.method = "GET",
-                    .path = kTopics,
-                    .operation_id = "listTopics",
-                    .summary = "All topics.",
-                    .handler = in_cluster(backend, list_topics),
-                    .query = {kWithOperations},
-                    .response_schema = "TopicDataList"}));
-  router.add({.method = "POST",
-              .path = kTopics,
-              .operation_id = "createTopic",
-              .summary = "Creates a topic; validate_only checks whether it could be created.",
-              .handler = in_cluster(backend, create_topic),
-              .request_schema = "CreateTopicRequestData",
-              .response_schema = "TopicData",
-              .success_status = 201});
-  router.add({.method = "GET",
-              .path = kTopic,
-              .operation_id = "getTopic",
-              .summary = "One topic.",
-              .handler = in_cluster(backend, get_topic),
-              .query = {kWithOperations},
-              .response_schema = "TopicData"});
-  router.add({.method = "PATCH",
-              .path = kTopic,
-              .operation_id = "updatePartitionCount",
-              .summary = "Raises the number of partitions.",
-              .handler = in_cluster(backend, update_topic),
-              .request_schema = "UpdatePartitionCountRequestData",
-              .response_schema = "TopicData"});
-  router.add({.method = "DELETE",
-              .path = kTopic,
-              .operation_id = "deleteTopic",
-              .summary = "Deletes the topic and its records.",
-              .handler = in_cluster(backend, delete_topic),
-              .success_status = 204});
+Rows topic_rows() {
+  return {
+      {"GET",
+       "/v3/clusters/{cluster_id}/topics",
+       "listTopics",
+       "All topics.",
+       kRightForEach,
+       list_topics,
+       "TopicDataList",
+       "",
+       {kWithOperations}},
+      {"POST",
+       "/v3/clusters/{cluster_id}/topics",
+       "createTopic",
+       "Creates a topic; validate_only checks whether it could be created.",
+       kRightForEach,
+       create_topic,
+       "TopicData",
+       "CreateTopicRequestData",
+       {},
+       {.status = 201}},
+      {"GET",
+       "/v3/clusters/{cluster_id}/topics/{topic_name}",
+       "getTopic",
+       "One topic.",
+       kDescribeTopic,
+       get_topic,
+       "TopicData",
+       "",
+       {kWithOperations}},
+      {"PATCH", "/v3/clusters/{cluster_id}/topics/{topic_name}", "updatePartitionCount",
+       "Raises the number of partitions.", Right{Operation::kAlter, ResourceType::kTopic}, update_topic,
+       "TopicData", "UpdatePartitionCountRequestData"},
+      {"DELETE", "/v3/clusters/{cluster_id}/topics/{topic_name}", "deleteTopic",
+       "Deletes the topic and its records.", Right{Operation::kDelete, ResourceType::kTopic, true},
+       delete_topic, ""},
+  };
 }
 
 }  // namespace barnabas::admin

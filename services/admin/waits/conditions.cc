@@ -7,17 +7,12 @@
 #include "services/admin/cluster/groups.h"
 #include "services/admin/cluster/offsets.h"
 #include "services/admin/cluster/records.h"
-#include "services/admin/cluster/share_groups.h"
-#include "services/admin/cluster/streams_groups.h"
 #include "services/admin/cluster/topics.h"
 
 namespace barnabas::admin::waits {
 namespace {
 
 using cluster::OffsetSearch;
-using operations::Job;
-using security::Operation;
-using security::ResourceType;
 
 constexpr std::int64_t kPageBytes = 4 << 20;
 
@@ -30,9 +25,8 @@ struct Readers {
   std::set<std::string> topics = {};
 };
 
-template <class Group>
-Readers readers_of(const Group& group, bool is_share) {
-  Readers readers{group.state, group.members.size(), is_share};
+Readers readers_of(const Group& group) {
+  Readers readers{group.state, group.members.size(), group.type == "share"};
   for (const GroupMember& member : group.members) {
     for (const TopicPartition& partition : member.assignment) {
       readers.assigned.insert(partition);
@@ -63,16 +57,16 @@ Readers find_readers(Job& job) {
     job.require(Operation::kDescribe, ResourceType::kTopic, topic);
   if (job.failed()) return {};
   auto group = cluster::group(job.requester, id);
-  if (group || group.error().kind != BackendError::Kind::kNotFound)
-    return readers_of(job.take(std::move(group)), false);
-  if (const auto share = cluster::share_group(job.requester, id)) return readers_of(*share, true);
+  if (group || group.error().kind != ClusterError::Kind::kNotFound)
+    return readers_of(job.take(std::move(group)));
+  if (const auto share = cluster::share_group(job.requester, id)) return readers_of(*share);
   if (const auto streams = cluster::streams_group(job.requester, id)) return readers_of(*streams);
   job.not_found(concat("Group ", id, " does not exist."));
   return {};
 }
 
 // The topics of the query or, without any, those of `own` that the user may see.
-std::vector<TopicInfo> wanted_topics(Job& job, const std::set<std::string>& own, Missing& missing) {
+std::vector<Topic> wanted_topics(Job& job, const std::set<std::string>& own, Missing& missing) {
   std::vector<std::string> names = job.request.query_values("topic");
   const bool are_given = !names.empty();
   for (const std::string& name : own)
@@ -81,9 +75,9 @@ std::vector<TopicInfo> wanted_topics(Job& job, const std::set<std::string>& own,
     missing.emplace_back("The group has no partitions.");
     return {};
   }
-  std::vector<TopicInfo> topics = job.call(cluster::find_topics, names);
+  std::vector<Topic> topics = job.call(cluster::find_topics, names);
   for (const std::string& name : names)
-    if (std::ranges::count(topics, name, &TopicInfo::name) == 0)
+    if (std::ranges::count(topics, name, &Topic::name) == 0)
       missing.push_back(concat("Topic ", name, " does not exist."));
   return topics;
 }
@@ -113,7 +107,7 @@ cluster::Offsets positions_of(Job& job, Readers& readers) {
   const std::string& id = job.request.parameter("group_id");
   cluster::Offsets positions;
   if (readers.is_share) {
-    for (const ShareOffset& one : job.call(cluster::share_offsets, id))
+    for (const ShareOffset& one : job.call(cluster::share_group, id).offsets)
       if (one.start_offset) positions[one.partition] = one.lag == 0 ? INT64_MAX : *one.start_offset;
   } else {
     for (const GroupOffset& one : job.call(cluster::committed, id))
@@ -132,9 +126,9 @@ Missing missing_assignments(Job& job, Progress&) {
     return {concat("The group has ", readers.members, " of ", members, " members.")};
   if (readers.state != "Stable") return {concat("The group is in the state ", readers.state, ".")};
   Missing missing;
-  for (const TopicInfo& topic : wanted_topics(job, readers.topics, missing))
-    for (const PartitionInfo& partition : topic.partitions)
-      if (const TopicPartition name{topic.name, partition.partition}; !readers.assigned.contains(name))
+  for (const Topic& topic : wanted_topics(job, readers.topics, missing))
+    for (const Partition& partition : topic.partitions)
+      if (const TopicPartition name{topic.name, partition.index}; !readers.assigned.contains(name))
         missing.push_back(concat("No member has partition ", name, "."));
   return missing;
 }
@@ -144,7 +138,7 @@ Missing missing_reads(Job& job, Progress&) {
   Readers readers = find_readers(job);
   const cluster::Offsets positions = positions_of(job, readers);
   Missing missing;
-  const std::vector<TopicInfo> topics = wanted_topics(job, readers.topics, missing);
+  const std::vector<Topic> topics = wanted_topics(job, readers.topics, missing);
   if (const auto offline = cluster::first_offline(topics))
     return {concat("Partition ", *offline, " has no leader.")};
   if (job.failed()) return {};
@@ -182,7 +176,7 @@ Missing missing_records(Job& job, Progress& progress) {
                                                           .start = FromOffsets{progress.next_offsets},
                                                           .limit = kPageRecords,
                                                           .max_bytes = kPageBytes});
-  if (!page && page.error().kind == BackendError::Kind::kUnknownTopicOrPartition) {
+  if (!page && page.error().kind == ClusterError::Kind::kUnknownTopicOrPartition) {
     progress = {};
     return {concat("Topic ", topic, " does not exist.")};
   }

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "services/admin/operations/job.h"
+#include "services/admin/job.h"
 
 namespace barnabas::admin::waits {
 
@@ -20,8 +20,8 @@ struct Progress {
   bool has_more = false;                   // the next look needs no pause
 };
 
-Missing missing_assignments(operations::Job& job, Progress& progress);
-Missing missing_reads(operations::Job& job, Progress& progress);
-Missing missing_records(operations::Job& job, Progress& progress);
+Missing missing_assignments(Job& job, Progress& progress);
+Missing missing_reads(Job& job, Progress& progress);
+Missing missing_records(Job& job, Progress& progress);
 
 }  // namespace barnabas::admin::waits

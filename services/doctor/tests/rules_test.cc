@@ -41,14 +41,14 @@ TEST(Typos, OnlyTheLaterOfTwoCreatedTopicsIsReported) {
                                         {Kind::kCreatedTopic, kNow, "ordres"},
                                         {Kind::kCreatedTopic, kNow, "ordres"},
                                         {Kind::kCreatedTopic, kNow, "oders"}};
-  const Findings findings = misspelled_topics(events, std::vector<TopicInfo>{{"orders", ""}, {"ordres", ""}});
+  const Findings findings = misspelled_topics(events, std::vector<Topic>{{"orders"}, {"ordres"}});
   ASSERT_EQ(findings.size(), 1u);
   EXPECT_EQ(findings.front().topic, "ordres");
 }
 
 // `causes` has j for a join, l for a departure and c for a change.
 bool keeps_rebalancing(std::string_view causes, std::size_t members, std::int64_t time_ms = kNow) {
-  GroupInfo group{"g", "Stable"};
+  Group group{.group_id = "g", .state = "Stable"};
   group.members.assign(members, {.member_id = "m", .client_host = "/host"});
   std::vector<ClientEvent> events;
   for (const char cause : causes)
@@ -160,15 +160,16 @@ TEST(Disks, AreAlmostFullBelowFivePercentAndOneGiB) {
 }
 
 TEST(Replicas, TheWorstProblemOfATopicIsReported) {
-  const auto summary = [](PartitionInfo partition, std::int32_t least, bool internal = false) {
-    const auto finding = missing_replicas({"t", "id", internal, {std::move(partition)}}, least);
+  const auto summary = [](Partition partition, std::int32_t least, bool internal = false) {
+    const auto finding = missing_replicas({"t", {}, internal, {std::move(partition)}}, least);
     return finding ? finding->summary : "";
   };
   EXPECT_THAT(summary({0, -1, {1, 2}, {1}}, 2), HasSubstr("without a leader"));
   EXPECT_THAT(summary({0, 1, {1, 2}, {1}}, 2), HasSubstr("refuses"));
   EXPECT_THAT(summary({0, 1, {1}, {1}}, 2), HasSubstr("fewer replicas"));
   EXPECT_THAT(summary({0, 1, {1, 2}, {1}}, 1), HasSubstr("not in sync"));
-  EXPECT_EQ(summary({0, 1, {1, 2}, {1}, {2}}, 1), "") << "it is being moved";
+  EXPECT_EQ(summary({.leader = 1, .replicas = {1, 2}, .isr = {1}, .adding_replicas = {2}}, 1), "")
+      << "it is being moved";
   EXPECT_EQ(summary({0, 1, {1}, {1}}, 2, true), "");
 }
 

@@ -26,7 +26,7 @@ unexpected<Failure> forbidden(std::string_view user, std::string_view scope) {
 }  // namespace
 
 bool Call::flag(std::string_view name) const {
-  return admin::parse_flag(request.query_value(name).value_or("")).value_or(false);
+  return http::parse_flag(request.query_value(name).value_or("")).value_or(false);
 }
 
 Shown Call::shown() const {
@@ -40,7 +40,7 @@ std::string Call::qualified(std::string_view name) const {
   return serde::in_context(context.starts_with('.') ? context : "." + context, name);
 }
 
-Outcome<std::string> Call::scope(Operation operation) const {
+Outcome<std::string> Call::scope() const {
   const auto given = request.parameters.find("subject");
   std::string name = qualified(given != request.parameters.end() ? given->second : "");
   const std::string_view own = serde::without_context(name);
@@ -49,17 +49,17 @@ Outcome<std::string> Call::scope(Operation operation) const {
       std::ranges::any_of(name, [](unsigned char one) { return one < 0x20 || one == 0x7f; }))
     return failure(Code::kInvalidSubject, "A subject has up to ", kMostSubjectBytes,
                    " bytes of UTF-8 without control characters, and is neither __GLOBAL nor __EMPTY.");
-  if (!may(operation, name, security::Audit::kAll)) return forbidden(request.user, name);
+  if (!may(right, name, security::Audit::kAll)) return forbidden(request.user, name);
   return name;
 }
 
-Outcome<std::string> Call::subject(Operation operation) const {
-  auto name = scope(operation);
+Outcome<std::string> Call::subject() const {
+  auto name = scope();
   if (!name) return name;
   if (const std::string* alias = json::text_member(state.own(Scoped::kSettings, *name), "alias");
       alias != nullptr && !alias->empty()) {
     name = serde::in_context(serde::context_of(*name), *alias);
-    if (!may(operation, *name, security::Audit::kAll)) return forbidden(request.user, *name);
+    if (!may(right, *name, security::Audit::kAll)) return forbidden(request.user, *name);
   }
   if (serde::without_context(*name).empty() || name->starts_with(kEverywhere))
     return failure(Code::kInvalidSubject, "'", *name, "' is no subject.");
@@ -67,7 +67,7 @@ Outcome<std::string> Call::subject(Operation operation) const {
 }
 
 Outcome<std::string> Call::subject_to_read() const {
-  auto name = subject(Operation::kDescribe);
+  auto name = subject();
   if (!name || !state.versions(*name).empty() || serde::context_of(*name) != ".") return name;
   for (const auto& [context, unused] : state.contexts()) {
     std::string other = serde::in_context(context, *name);

@@ -18,10 +18,11 @@ using Numbered = Versions::value_type;
 // Valid while the state is locked.
 class Call {
  public:
-  const admin::Request& request;
+  const http::Request& request;
   const State& state;
   const Options& options;
   const std::string_view cluster_id;
+  const Operation right;  // of the route
   // The request had Protobuf in base64. Such clients cache the answer, and cannot read a text later.
   bool wants_serialized = false;
 
@@ -30,12 +31,12 @@ class Call {
   Shown shown() const;
   // A name from the request with the context of the path.
   std::string qualified(std::string_view name) const;
-  // The subject in the path, or the one that it is an alias of, if the user may do that with it.
-  Outcome<std::string> subject(Operation operation) const;
+  // The subject in the path, or the one that it is an alias of, if the user has the route's right to it.
+  Outcome<std::string> subject() const;
   // To describe. If the default context lacks it, the subject of that name in another context.
   Outcome<std::string> subject_to_read() const;
   // As subject(), for settings and modes: without aliases, and "" if the path has no subject.
-  Outcome<std::string> scope(Operation operation) const;
+  Outcome<std::string> scope() const;
   // Whether the parameter subjectPrefix selects the subject, and the user may see it. `of_all_contexts`
   // applies without the parameter.
   bool lists(std::string_view subject, bool of_all_contexts) const;

@@ -49,7 +49,7 @@ Records removal_of(const State& state, const ByName<std::set<std::int32_t>>& ver
 }
 
 Outcome<Reply> delete_subject(Call& call) {
-  const auto subject = call.subject(Operation::kDelete);
+  const auto subject = call.subject();
   if (!subject) return unexpected(subject.error());
   const Versions& versions = call.state.versions(*subject);
   if (versions.empty()) return no_subject(*subject);
@@ -71,7 +71,7 @@ Outcome<Reply> delete_subject(Call& call) {
 }
 
 Outcome<Reply> delete_version(Call& call) {
-  const auto subject = call.subject(Operation::kDelete);
+  const auto subject = call.subject();
   if (!subject) return unexpected(subject.error());
   const auto found = call.version(*subject, Shown::kAll);
   if (!found) return unexpected(found.error());
@@ -93,7 +93,7 @@ Outcome<Reply> delete_context(Call& call) {
   std::string name = call.request.parameter("name");
   std::erase(name, ':');
   if (!name.starts_with('.')) name.insert(0, ".");
-  if (const auto allowed = call.scope(Operation::kAlterConfigs); !allowed) return unexpected(allowed.error());
+  if (const auto allowed = call.scope(); !allowed) return unexpected(allowed.error());
   if (!call.state.context(name).entries.empty())
     return failure(Code::kContextInUse, "The context '", name,
                    "' has subjects. Delete them permanently first.");

@@ -291,7 +291,7 @@ Outcome<Reply> add_version(const Call& call, Offer& offer, bool imports) {
 }  // namespace
 
 Outcome<Reply> register_schema(Call& call) {
-  auto offer = read_offer(call, call.subject(Operation::kWrite));
+  auto offer = read_offer(call, call.subject());
   if (!offer) return unexpected(std::move(offer.error()));
   const bool imports = call.mode(offer->subject) == "IMPORT";
   // New defaults for metadata or rules make a new version of a known schema.
@@ -331,7 +331,7 @@ Outcome<Reply> look_up_schema(Call& call) {
 }
 
 Outcome<Reply> test_compatibility(Call& call) {
-  auto offer = read_offer(call, call.subject(Operation::kDescribe));
+  auto offer = read_offer(call, call.subject());
   if (const auto valid = offer ? check_as_new(call, *offer) : unexpected(offer.error()); !valid) {
     if (valid.error().code != Code::kInvalidSchema || !call.flag("verbose")) return unexpected(valid.error());
     return reply({{"is_compatible", false}, {"messages", Value::array({valid.error().message})}});

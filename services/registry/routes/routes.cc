@@ -49,30 +49,30 @@ constexpr Route kRoutes[] = {
     {"GET", "/schemas/guids/{guid}/ids", kQuery, list_ids_of_guid},
     {"GET", "/subjects", kQuery, list_subjects},
     {"POST", "/subjects/{subject}", kByVersion, look_up_schema},
-    {"DELETE", "/subjects/{subject}", kChange, delete_subject},
+    {"DELETE", "/subjects/{subject}", kChange, delete_subject, Operation::kDelete},
     {"GET", "/subjects/{subject}/metadata", kQuery, find_by_metadata},
     {"GET", "/subjects/{subject}/versions", kQuery, list_versions},
-    {"POST", "/subjects/{subject}/versions", kChange, register_schema},
+    {"POST", "/subjects/{subject}/versions", kChange, register_schema, Operation::kWrite},
     {"GET", "/subjects/{subject}/versions/{version}", kByVersion, get_version},
-    {"DELETE", "/subjects/{subject}/versions/{version}", kChange, delete_version},
+    {"DELETE", "/subjects/{subject}/versions/{version}", kChange, delete_version, Operation::kDelete},
     {"GET", "/subjects/{subject}/versions/{version}/schema", kByVersion, get_version_text},
     {"GET", "/subjects/{subject}/versions/{version}/referencedby", kQuery, list_referrers},
     {"POST", "/compatibility/subjects/{subject}/versions", kQuery, test_compatibility},
     {"POST", "/compatibility/subjects/{subject}/versions/{version}", kQuery, test_compatibility},
     {"GET", "/config", kQuery, get_settings},
-    {"PUT", "/config", kChange, put_settings},
-    {"DELETE", "/config", kChange, delete_settings},
+    {"PUT", "/config", kChange, put_settings, Operation::kAlterConfigs},
+    {"DELETE", "/config", kChange, delete_settings, Operation::kAlterConfigs},
     {"GET", "/config/{subject}", kQuery, get_settings},
-    {"PUT", "/config/{subject}", kChange, put_settings},
-    {"DELETE", "/config/{subject}", kChange, delete_settings},
+    {"PUT", "/config/{subject}", kChange, put_settings, Operation::kAlterConfigs},
+    {"DELETE", "/config/{subject}", kChange, delete_settings, Operation::kAlterConfigs},
     {"GET", "/mode", kQuery, get_mode},
-    {"PUT", "/mode", kChange, put_mode},
-    {"DELETE", "/mode", kChange, delete_mode},
+    {"PUT", "/mode", kChange, put_mode, Operation::kAlterConfigs},
+    {"DELETE", "/mode", kChange, delete_mode, Operation::kAlterConfigs},
     {"GET", "/mode/{subject}", kQuery, get_mode},
-    {"PUT", "/mode/{subject}", kChange, put_mode},
-    {"DELETE", "/mode/{subject}", kChange, delete_mode},
+    {"PUT", "/mode/{subject}", kChange, put_mode, Operation::kAlterConfigs},
+    {"DELETE", "/mode/{subject}", kChange, delete_mode, Operation::kAlterConfigs},
     {"GET", "/contexts", kQuery, list_contexts},
-    {"DELETE", "/contexts/{name}", kChange, delete_context},
+    {"DELETE", "/contexts/{name}", kChange, delete_context, Operation::kAlterConfigs},
 };
 
 }  // namespace
@@ -81,9 +81,9 @@ std::span<const Route> all_routes() {
   return kRoutes;
 }
 
-Outcome<Reply> answer(const Route& route, const admin::Request& request, const State& state,
+Outcome<Reply> answer(const Route& route, const http::Request& request, const State& state,
                       const Options& options, std::string_view cluster_id) {
-  Call call{request, state, options, cluster_id};
+  Call call{request, state, options, cluster_id, route.right};
   return route.answer(call);
 }
 

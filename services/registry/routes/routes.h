@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "services/admin/http.h"
+#include "network/http/message.h"
 #include "services/registry/options.h"
 #include "services/registry/state.h"
 
@@ -27,12 +27,14 @@ struct Route {
   std::string_view path;
   Kind kind;
   Outcome<Reply> (*answer)(Call& call);
+  // What the user needs for each subject that the route names or shows.
+  security::Operation right = security::Operation::kDescribe;
 };
 
 // Each path may also follow "/contexts/{context}".
 std::span<const Route> all_routes();
 
-Outcome<Reply> answer(const Route& route, const admin::Request& request, const State& state,
+Outcome<Reply> answer(const Route& route, const http::Request& request, const State& state,
                       const Options& options, std::string_view cluster_id);
 
 }  // namespace barnabas::registry

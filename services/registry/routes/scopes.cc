@@ -29,7 +29,7 @@ Outcome<Value> read_setting(const std::string& name, const Value& value) {
     return failure(Code::kBadRequest, "The member '", name, "' must be a string.");
   }
   if (!is({"normalize", "validateFields", "validateNewSchemas", "validateRules"})) return Value();
-  if (const auto flag = admin::parse_flag(value.is_string() ? value.get<std::string>() : json::print(value)))
+  if (const auto flag = http::parse_flag(value.is_string() ? value.get<std::string>() : json::print(value)))
     return *flag;
   return failure(Code::kBadRequest, "The member '", name, "' must be true or false.");
 }
@@ -47,7 +47,7 @@ Outcome<Reply> delete_scoped(const Call& call, Scoped kind, const std::string& s
 Outcome<std::string> scope_for_new_mode(const Call& call) {
   if (!call.options.modes_change)
     return failure(Code::kNotPermitted, "Modes are fixed by mode.mutability=false.");
-  return call.scope(Operation::kAlterConfigs);
+  return call.scope();
 }
 
 // An import starts with an empty scope, so that its ids are free.
@@ -65,7 +65,7 @@ Outcome<Records> clear_for_import(const Call& call, const std::string& scope) {
 }  // namespace
 
 Outcome<Reply> get_settings(Call& call) {
-  const auto scope = call.scope(Operation::kDescribe);
+  const auto scope = call.scope();
   if (!scope) return unexpected(scope.error());
   if (call.request.parameters.contains("subject") && !scope->empty() && !call.flag("defaultToGlobal") &&
       call.state.own(Scoped::kSettings, *scope).is_null())
@@ -74,7 +74,7 @@ Outcome<Reply> get_settings(Call& call) {
 }
 
 Outcome<Reply> put_settings(Call& call) {
-  const auto scope = call.scope(Operation::kAlterConfigs);
+  const auto scope = call.scope();
   if (!scope) return unexpected(scope.error());
   const auto body = call.body();
   if (!body) return unexpected(body.error());
@@ -99,14 +99,14 @@ Outcome<Reply> put_settings(Call& call) {
 }
 
 Outcome<Reply> delete_settings(Call& call) {
-  const auto scope = call.scope(Operation::kAlterConfigs);
+  const auto scope = call.scope();
   if (!scope) return unexpected(scope.error());
   if (auto writable = call.check_writable(*scope); !writable) return unexpected(writable.error());
   return delete_scoped(call, Scoped::kSettings, *scope, call.settings(*scope));
 }
 
 Outcome<Reply> get_mode(Call& call) {
-  const auto scope = call.scope(Operation::kDescribe);
+  const auto scope = call.scope();
   if (!scope) return unexpected(scope.error());
   if (!call.request.parameters.contains("subject") || scope->empty() || call.flag("defaultToGlobal"))
     return reply({{"mode", call.mode(*scope)}});

@@ -37,7 +37,7 @@ Outcome<Reply> list_subjects(Call& call) {
 }
 
 Outcome<Reply> list_versions(Call& call) {
-  const auto subject = call.subject(Operation::kDescribe);
+  const auto subject = call.subject();
   if (!subject) return unexpected(subject.error());
   const bool is_signed = call.flag("deletedAsNegative");
   const Shown shown = is_signed && call.shown() == Shown::kLive ? Shown::kAll : call.shown();
@@ -63,7 +63,7 @@ Outcome<Reply> get_version_text(Call& call) {
 }
 
 Outcome<Reply> list_referrers(Call& call) {
-  const auto subject = call.subject(Operation::kDescribe);
+  const auto subject = call.subject();
   if (!subject) return unexpected(subject.error());
   const auto version = call.version(*subject, Shown::kAll);
   if (!version) return unexpected(version.error());
@@ -77,7 +77,7 @@ Outcome<Reply> list_referrers(Call& call) {
 }
 
 Outcome<Reply> find_by_metadata(Call& call) {
-  const auto subject = call.subject(Operation::kDescribe);
+  const auto subject = call.subject();
   if (!subject) return unexpected(subject.error());
   const std::vector<std::string> keys = call.request.query_values("key"),
                                  values = call.request.query_values("value");

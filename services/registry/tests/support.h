@@ -1,7 +1,8 @@
 // A registry without a cluster: the records of each reply go straight into its state.
 #pragma once
 
-#include "services/admin/router.h"
+#include "network/http/router.h"
+#include "network/http/urls.h"
 #include "services/registry/routes/routes.h"
 
 namespace barnabas::registry {
@@ -10,7 +11,7 @@ class LocalRegistry {
  public:
   LocalRegistry() {
     for (const Route& route : all_routes())
-      router_.add({route.method, route.path, {}, {}, [](admin::RequestPtr, admin::Responder) {}});
+      router_.add({route.method, route.path, {}, {}, [](http::RequestPtr, http::Responder) {}});
   }
 
   // `line` is "GET /subjects?deleted=true". Returns the body, or the error's code and message.
@@ -19,14 +20,14 @@ class LocalRegistry {
     const std::string_view target = line.substr(std::min(method.size() + 1, line.size()));
     const std::string_view path = target.substr(0, target.find('?'));
     auto match = router_.match(method, path);
-    auto query = admin::parse_query(target.substr(std::min(path.size() + 1, target.size())));
+    auto query = http::parse_query(target.substr(std::min(path.size() + 1, target.size())));
     if (match.route == nullptr || match.broken_path || !query) return "404";
-    const admin::Request request{.method = std::string(method),
-                                 .path = std::string(path),
-                                 .parameters = std::move(match.parameters),
-                                 .query = std::move(*query),
-                                 .body = body,
-                                 .user = user};
+    const http::Request request{.method = std::string(method),
+                                .path = std::string(path),
+                                .parameters = std::move(match.parameters),
+                                .query = std::move(*query),
+                                .body = body,
+                                .user = user};
     const Route& route = all_routes()[static_cast<std::size_t>(match.route - router_.routes().data())];
     const auto reply = answer(route, request, state, options, "cluster");
     if (!reply) return concat(static_cast<int>(reply.error().code), " ", reply.error().message);
@@ -56,7 +57,7 @@ class LocalRegistry {
   std::string skipped;  // the reasons for which records of replies were skipped
 
  private:
-  admin::Router router_;
+  http::Router router_;
 };
 
 }  // namespace barnabas::registry

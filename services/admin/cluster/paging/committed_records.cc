@@ -14,7 +14,7 @@ constexpr std::int64_t kReadBytesMax = 1 << 18;
 
 }  // namespace
 
-Result<std::int64_t, BackendError> walk_committed(const ReadableLog& log, std::int64_t from, std::int64_t end,
+Result<std::int64_t, ClusterError> walk_committed(const ReadableLog& log, std::int64_t from, std::int64_t end,
                                                   std::int64_t& bytes_left,
                                                   const std::function<WalkOn(const CommittedRecord&)>& show) {
   client::Position position{from};

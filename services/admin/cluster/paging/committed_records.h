@@ -27,7 +27,7 @@ enum class WalkOn : std::uint8_t { kNext, kEndHere, kEndBefore };
 // nothing is left, with kEndBefore the offset of the last record shown. Subtracts the bytes it reads from
 // `bytes_left` and stops when they are used up, but always reads once, so that repeated calls make progress.
 // Blocks.
-Result<std::int64_t, BackendError> walk_committed(const ReadableLog& log, std::int64_t from, std::int64_t end,
+Result<std::int64_t, ClusterError> walk_committed(const ReadableLog& log, std::int64_t from, std::int64_t end,
                                                   std::int64_t& bytes_left,
                                                   const std::function<WalkOn(const CommittedRecord&)>& show);
 

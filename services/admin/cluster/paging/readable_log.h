@@ -26,9 +26,9 @@ class ReadableLog {
   virtual bool shows_aborted() const { return false; }  // their records, but no markers
   // Returns at least one batch, and none only if compaction has removed everything up to the last stable
   // offset.
-  virtual Result<Part, BackendError> read(std::int64_t offset, std::int64_t bytes) const = 0;
+  virtual Result<Part, ClusterError> read(std::int64_t offset, std::int64_t bytes) const = 0;
   // The first offset whose record is not older; nullopt if there is none.
-  virtual Result<std::optional<std::int64_t>, BackendError> offset_at(std::int64_t timestamp_ms) const = 0;
+  virtual Result<std::optional<std::int64_t>, ClusterError> offset_at(std::int64_t timestamp_ms) const = 0;
 };
 
 }  // namespace barnabas::admin::cluster

@@ -11,8 +11,8 @@ namespace barnabas::admin::cluster {
 namespace {
 
 using protocol::ErrorCode;
-using PageResult = Result<RecordPage, BackendError>;
-using Failure = std::optional<BackendError>;
+using PageResult = Result<RecordPage, ClusterError>;
+using Failure = std::optional<ClusterError>;
 
 constexpr std::int64_t kScanBytesMax = 64 << 20;  // for one page
 // Each partition is read at least once for a page, and its offset is part of the link to the next page.
@@ -72,13 +72,13 @@ class PageReader {
  private:
   Failure find(const FromOffsets& from) {
     if (from.offsets.size() > ranges_.size())
-      return backend_error(
+      return cluster_error(
           ErrorCode::kInvalidRequest,
           concat("There are ", from.offsets.size(), " offsets for ", ranges_.size(), " partitions."));
     for (std::size_t number = 0; number < ranges_.size(); ++number) {
       auto& [partition, earliest, latest, next] = ranges_[number].offsets;
       const std::int64_t wanted = number < from.offsets.size() ? from.offsets[number] : 0;
-      if (wanted > latest) return backend_error(ErrorCode::kOffsetOutOfRange);
+      if (wanted > latest) return cluster_error(ErrorCode::kOffsetOutOfRange);
       next = std::max(wanted, earliest);
     }
     return std::nullopt;
@@ -96,7 +96,7 @@ class PageReader {
     if (from.count <= kTailMax) {
       if (auto failure = find_tail(ranges_, from.count, bytes_left_)) return failure;
     } else if (ranges_.size() > 1) {
-      return backend_error(ErrorCode::kInvalidRequest,
+      return cluster_error(ErrorCode::kInvalidRequest,
                            concat("'tail' can be at most ", kTailMax,
                                   " for several partitions. Select one with 'partition'."));
     }
@@ -169,7 +169,7 @@ class PageReader {
 
 }  // namespace
 
-Result<RecordPage, BackendError> search_page(std::span<const ReadablePartition> logs,
+Result<RecordPage, ClusterError> search_page(std::span<const ReadablePartition> logs,
                                              const RecordQuery& query) {
   const RecordSearch& search = *query.search;
   RecordPage page;
@@ -200,14 +200,14 @@ Result<RecordPage, BackendError> search_page(std::span<const ReadablePartition> 
   return page;
 }
 
-Result<std::int32_t, BackendError> last_merged_partition(std::size_t partitions) {
+Result<std::int32_t, ClusterError> last_merged_partition(std::size_t partitions) {
   if (partitions <= kMergedPartitionsMax) return static_cast<std::int32_t>(partitions) - 1;
   return refuse(ErrorCode::kInvalidRequest,
                 concat("The topic has ", partitions, " partitions, but at most ", kMergedPartitionsMax,
                        " can be read together. Select one with 'partition'."));
 }
 
-Result<RecordPage, BackendError> read_page(std::span<const ReadablePartition> logs,
+Result<RecordPage, ClusterError> read_page(std::span<const ReadablePartition> logs,
                                            const RecordQuery& query) {
   return PageReader(logs, query).read();
 }

@@ -4,8 +4,8 @@
 #include <memory>
 #include <span>
 
-#include "services/admin/backend.h"
 #include "services/admin/cluster/paging/readable_log.h"
+#include "services/admin/service.h"
 
 namespace barnabas::admin::cluster {
 
@@ -17,14 +17,14 @@ struct ReadablePartition {
 // Reads records as a read_committed consumer does, from logs that are ordered by partition. Ignores the
 // query's topic and partition. Blocks while it reads and decompresses. If many records must be skipped, a
 // page ends early, possibly without records; its next offsets are where to continue.
-Result<RecordPage, BackendError> read_page(std::span<const ReadablePartition> logs, const RecordQuery& query);
+Result<RecordPage, ClusterError> read_page(std::span<const ReadablePartition> logs, const RecordQuery& query);
 
 // The same for a query with a search: reads the logs in their order, each from its start offset to its last
 // stable offset. The last record of a page may exceed `max_bytes`.
-Result<RecordPage, BackendError> search_page(std::span<const ReadablePartition> logs,
+Result<RecordPage, ClusterError> search_page(std::span<const ReadablePartition> logs,
                                              const RecordQuery& query);
 
 // The last of all partitions of a topic, which are merged. The error says that there are too many.
-Result<std::int32_t, BackendError> last_merged_partition(std::size_t partitions);
+Result<std::int32_t, ClusterError> last_merged_partition(std::size_t partitions);
 
 }  // namespace barnabas::admin::cluster

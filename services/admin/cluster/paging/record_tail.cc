@@ -18,7 +18,7 @@ class TailSearch {
   TailSearch(std::int64_t count, std::int64_t& bytes_left)
       : count_(static_cast<std::size_t>(count)), bytes_left_(bytes_left) {}
 
-  std::optional<BackendError> add(const PartitionRange& range, std::size_t number) {
+  std::optional<ClusterError> add(const PartitionRange& range, std::size_t number) {
     const auto begin = first_that_counts(range);
     if (!begin) return begin.error();
     auto last = last_records(range, *begin);
@@ -37,7 +37,7 @@ class TailSearch {
  private:
   // Once enough records are found, finds the first offset that can be newer than the oldest of them, using
   // the time index.
-  Result<std::int64_t, BackendError> first_that_counts(const PartitionRange& range) const {
+  Result<std::int64_t, ClusterError> first_that_counts(const PartitionRange& range) const {
     const std::int64_t earliest = range.offsets.earliest_offset, latest = range.offsets.latest_offset;
     if (newest_.size() < count_) return earliest;
     const auto found = range.log->offset_at(newest_.begin()->time_ms);
@@ -47,7 +47,7 @@ class TailSearch {
 
   // Returns the last records with their own timestamps. A log can only be read forwards, and markers, aborted
   // records and compaction leave gaps of unknown size. So this reads from the end in pieces of growing size.
-  Result<Places, BackendError> last_records(const PartitionRange& range, std::int64_t begin) {
+  Result<Places, ClusterError> last_records(const PartitionRange& range, std::int64_t begin) {
     const std::size_t wanted = count_ + kContextRecords;
     const std::int64_t end = range.offsets.latest_offset;
     Places found;
@@ -77,7 +77,7 @@ class TailSearch {
 
 }  // namespace
 
-std::optional<BackendError> find_tail(std::span<PartitionRange> ranges, std::int64_t count,
+std::optional<ClusterError> find_tail(std::span<PartitionRange> ranges, std::int64_t count,
                                       std::int64_t& bytes_left) {
   for (PartitionRange& range : ranges) range.offsets.next_offset = range.offsets.latest_offset;
   if (count == 0) return std::nullopt;

@@ -15,7 +15,7 @@ inline constexpr std::int64_t kTailMax = 10'000;
 // Sets the next offset of every range so that the last `count` records of all partitions follow; `count` is
 // at most kTailMax. There are fewer if the partitions have fewer, or if `bytes_left` is used up first.
 // Blocks.
-std::optional<BackendError> find_tail(std::span<PartitionRange> ranges, std::int64_t count,
+std::optional<ClusterError> find_tail(std::span<PartitionRange> ranges, std::int64_t count,
                                       std::int64_t& bytes_left);
 
 }  // namespace barnabas::admin::cluster

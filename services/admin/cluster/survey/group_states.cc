@@ -10,8 +10,6 @@
 #include "services/admin/cluster/groups.h"
 #include "services/admin/cluster/offsets.h"
 #include "services/admin/cluster/records.h"
-#include "services/admin/cluster/share_groups.h"
-#include "services/admin/cluster/streams_groups.h"
 #include "services/admin/cluster/topics.h"
 
 namespace barnabas::admin::cluster {
@@ -20,24 +18,16 @@ namespace {
 constexpr std::size_t kProbesMax = 200;
 constexpr std::int64_t kProbedLagMax = 1000;
 
-GroupInfo common_form(GroupInfo group) {
+Group common_form(Group group) {
   return group;
 }
 
-GroupInfo common_form(ShareGroupInfo group) {
-  return {.group_id = std::move(group.group_id),
-          .state = std::move(group.state),
-          .type = "share",
-          .coordinator = group.coordinator,
-          .members = std::move(group.members)};
-}
-
 // A member reads the source topics of its active tasks.
-GroupInfo common_form(StreamsGroupInfo group) {
-  GroupInfo info{.group_id = std::move(group.group_id),
-                 .state = std::move(group.state),
-                 .type = "streams",
-                 .coordinator = group.coordinator};
+Group common_form(StreamsGroupInfo group) {
+  Group info{.group_id = std::move(group.group_id),
+             .state = std::move(group.state),
+             .type = "streams",
+             .coordinator = group.coordinator};
   for (StreamsMember& member : group.members) {
     GroupMember shown{member.member_id, member.instance_id, member.client_id, member.client_host};
     for (const StreamsSubtopology& part : group.subtopologies)
@@ -57,7 +47,7 @@ bool has_group(const GroupsByType& listed, std::string_view type, const std::opt
 }
 
 template <class Info>
-std::optional<BackendError> add_described(GroupStates& states, Requester& requester,
+std::optional<ClusterError> add_described(GroupStates& states, Requester& requester,
                                           const std::optional<std::string>& only,
                                           Outcome<std::vector<Info>> (*all)(Requester&),
                                           Outcome<Info> (*one)(Requester&, const std::string&)) {
@@ -71,11 +61,6 @@ std::optional<BackendError> add_described(GroupStates& states, Requester& reques
   if (!found) return found.error();
   for (Info& info : *found) states.push_back({common_form(std::move(info))});
   return std::nullopt;
-}
-
-// The group was deleted meanwhile, or the proxy's user may not read it.
-bool is_hidden(const BackendError& error) {
-  return error.kind == BackendError::Kind::kNotFound || error.kind == BackendError::Kind::kUnauthorized;
 }
 
 // Without transactions there are no markers. A proxy's user may not see the topic.
@@ -138,7 +123,7 @@ Outcome<GroupStates> describe_groups(Requester& requester, const std::optional<s
   const auto listed = list_groups(requester);
   if (!listed) return unexpected(listed.error());
   GroupStates states;
-  std::optional<BackendError> error;
+  std::optional<ClusterError> error;
   if (has_group(*listed, "classic", only) || has_group(*listed, "consumer", only))
     error = add_described(states, requester, only, groups, group);
   if (!error && has_group(*listed, "share", only))
@@ -152,26 +137,24 @@ Outcome<GroupStates> describe_groups(Requester& requester, const std::optional<s
 }
 
 Outcome<GroupStates> with_offsets(Requester& requester, GroupStates groups) {
-  std::map<const GroupState*, Pending<client::CommittedOffsets>> asked;
+  std::map<const GroupState*, client::Pending<client::CommittedOffsets>> asked;
   for (const GroupState& group : groups) {
     if (group.info.type == "share") continue;
     const auto coordinator = client::Coordinator::at(group.info.coordinator, group.info.group_id);
-    asked.emplace(&group, requester.begin<client::CommittedOffsets>([&](const auto& admin, auto done) {
-      client::fetch_offsets(admin, coordinator, std::move(done));
-    }));
+    asked.emplace(&group, requester.start(client::fetch_offsets(coordinator)));
   }
   for (GroupState& group : groups) {
     std::map<TopicPartition, GroupPosition> positions;
     for (const GroupMember& member : group.info.members)
       for (const TopicPartition& partition : member.assignment) positions[partition] = {partition};
     if (group.info.type == "share") {
-      const auto offsets = share_offsets(requester, group.info.group_id);
-      if (!offsets && !is_hidden(offsets.error())) return unexpected(offsets.error());
-      for (const ShareOffset& one : offsets.value_or(std::vector<ShareOffset>()))
+      const auto share = share_group(requester, group.info.group_id);
+      if (!share && !is_left_out(share.error())) return unexpected(share.error());
+      for (const ShareOffset& one : share ? share->offsets : std::vector<ShareOffset>())
         positions[one.partition] = {.partition = one.partition, .offset = one.start_offset, .lag = one.lag};
     } else {
       const auto offsets = asked.at(&group).get();
-      if (!offsets && !is_hidden(offsets.error())) return unexpected(offsets.error());
+      if (!offsets && !is_left_out(offsets.error())) return unexpected(offsets.error());
       for (const auto& [partition, stored] : offsets.value_or(client::CommittedOffsets()))
         if (stored.offset >= 0) positions[partition] = {partition, stored.offset};
     }

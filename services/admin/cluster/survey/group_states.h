@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "services/admin/cluster/requester.h"
+#include "services/admin/cluster/errors.h"
 
 namespace barnabas::admin::cluster {
 
@@ -21,7 +21,7 @@ struct GroupPosition {
 };
 
 struct GroupState {
-  GroupInfo info;                             // its type may also be "share" or "streams"
+  Group info;                                 // its type may also be "share" or "streams"
   std::vector<GroupPosition> positions = {};  // sorted
 
   // The sum over the partitions with an offset. None if there are none, or if one of the lags is unknown.

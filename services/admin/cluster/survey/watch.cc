@@ -16,15 +16,15 @@ constexpr std::chrono::seconds kSampleTimeout(10);
 Outcome<std::map<std::string, TopicEnds>> topic_ends(Requester& requester) {
   auto topics = describe_topics(requester, std::nullopt, Reassignments::kOmitted);
   if (!topics) return unexpected(topics.error());
-  std::erase_if(*topics, [](const TopicInfo& topic) { return topic.internal; });
+  std::erase_if(*topics, [](const Topic& topic) { return topic.internal; });
   const auto ends =
       OffsetSearch(requester, leaders_of(*topics), OffsetSearch::kLatest, Isolation::kUncommitted).get();
   if (!ends) return unexpected(ends.error());
   std::map<std::string, TopicEnds> all;
-  for (const TopicInfo& topic : *topics) {
-    TopicEnds& own = all[topic.name] = {topic.topic_id};
-    for (const PartitionInfo& partition : topic.partitions) {
-      const auto end = ends->find({topic.name, partition.partition});
+  for (const Topic& topic : *topics) {
+    TopicEnds& own = all[topic.name] = {topic.id.to_string()};
+    for (const Partition& partition : topic.partitions) {
+      const auto end = ends->find({topic.name, partition.index});
       if (end == ends->end()) return refuse(protocol::ErrorCode::kLeaderNotAvailable);
       own.offsets.push_back(end->second);
     }
@@ -71,16 +71,20 @@ void Watch::look() {
 
 // The timer's thread must not own the watch, which may be the last owner of the sender.
 void Watch::wait(std::chrono::milliseconds delay, std::uint64_t round) {
-  parts_.sender->after(delay, [weak = weak_from_this(), run_blocking = parts_.run_blocking,
-                               round](Result<void, client::Error> due) {
-    if (!due) return;
-    run_blocking([weak, round] {
-      if (const auto self = weak.lock()) self->run(round);
-    });
-  });
+  parts_.sender->after(
+      delay, [weak = weak_from_this(), workers = parts_.workers, round](Result<void, client::Error> due) {
+        if (!due) return;
+        workers->run([weak, round](const Workers::StepAside& step_aside) {
+          const auto self = weak.lock();
+          if (!self) return;
+          Requester requester(*self->parts_.sender, kSampleTimeout, self->parts_.unfiltered);
+          requester.tell_stalls(step_aside);
+          self->run(round, requester);
+        });
+      });
 }
 
-void Watch::run(std::uint64_t round) {
+void Watch::run(std::uint64_t round, Requester& requester) {
   const Time began = std::chrono::steady_clock::now();
   const bool is_small = !parts_.node || parts_.node->is_small();
   bool samples = false;
@@ -91,12 +95,11 @@ void Watch::run(std::uint64_t round) {
     if (!samples) history_ = History();  // a gap would falsify the trends
     if (!samples && !is_standing_) return;
   }
-  if (samples) take_sample();
+  if (samples) take_sample(requester);
   wait(interval(), round);
 }
 
-void Watch::take_sample() {
-  Requester requester(*parts_.sender, kSampleTimeout, parts_.unfiltered);
+void Watch::take_sample(Requester& requester) {
   Sample sample{SystemClock().wall_ms()};
   GroupStates earlier;
   {
@@ -113,7 +116,7 @@ void Watch::take_sample() {
   if (disks) sample.disks = std::move(*disks);
   const MutexLock lock(mutex_);
   // Other brokers would log a denial for each sample.
-  if (!disks && disks.error().kind == BackendError::Kind::kUnauthorized) is_standing_ = false;
+  if (!disks && disks.error().kind == ClusterError::Kind::kUnauthorized) is_standing_ = false;
   history_.add(std::move(sample));
 }
 

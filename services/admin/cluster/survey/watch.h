@@ -5,16 +5,16 @@
 #include <memory>
 
 #include "common/mutex.h"
-#include "services/admin/cluster/backend.h"
 #include "services/admin/cluster/survey/history.h"
+#include "services/admin/service.h"
 
 namespace barnabas::admin::cluster {
 
 // Samples from each look at the history until 360 intervals later. Waits on a timer of the sender, and
-// samples on a thread that may block. Any thread. A backend owns it.
+// samples on a thread that may block. Any thread. A service owns it.
 class Watch : public std::enable_shared_from_this<Watch> {
  public:
-  explicit Watch(BackendParts parts) : parts_(std::move(parts)) {}
+  explicit Watch(ServiceParts parts) : parts_(std::move(parts)) {}
 
   // Also samples without a look, in a node only while that finds its cluster small.
   void begin();
@@ -29,10 +29,10 @@ class Watch : public std::enable_shared_from_this<Watch> {
  private:
   void look();
   void wait(std::chrono::milliseconds delay, std::uint64_t round);
-  void run(std::uint64_t round);
-  void take_sample();
+  void run(std::uint64_t round, Requester& requester);
+  void take_sample(Requester& requester);
 
-  const BackendParts parts_;
+  const ServiceParts parts_;
   Mutex mutex_;
   History history_ GUARDED_BY(mutex_);
   Time wanted_until_ GUARDED_BY(mutex_);

@@ -1,0 +1,145 @@
+#include "network/http/gate.h"
+
+#include <arpa/inet.h>
+
+#include <algorithm>
+
+#include "common/letter_case.h"
+#include "common/text.h"
+
+namespace barnabas::http {
+namespace {
+
+bool is_json(std::string_view content_type) {
+  const std::string type = lower_case(trim(content_type.substr(0, content_type.find(';'))));
+  return type == "application/json" || (type.starts_with("application/") && type.ends_with("+json"));
+}
+
+// "http://localhost:9080" against the Host header "localhost:9080".
+bool same_origin(std::string_view origin, std::string_view host) {
+  constexpr std::string_view kHttp = "http://", kHttps = "https://";
+  if (origin.starts_with(kHttp)) {
+    origin.remove_prefix(kHttp.size());
+  } else if (origin.starts_with(kHttps)) {
+    origin.remove_prefix(kHttps.size());
+  } else {
+    return false;  // for example "null"
+  }
+  return lower_case(origin) == lower_case(host);
+}
+
+Response wrong_type(const RequestHead& head) {
+  const std::string sent = head.content_type.empty() ? "is missing" : concat("is '", head.content_type, "'");
+  return error_response(415, concat("The content type must be application/json, but ", sent,
+                                    ". curl sends it with -H 'Content-Type: application/json'."));
+}
+
+}  // namespace
+
+std::string_view host_name_of(std::string_view host) {
+  if (host.starts_with('[')) {
+    const auto end = host.find(']');
+    return end == std::string_view::npos ? std::string_view() : host.substr(1, end - 1);
+  }
+  const auto colon = host.find(':');
+  return host.find(':', colon == std::string_view::npos ? colon : colon + 1) == std::string_view::npos
+             ? host.substr(0, colon)
+             : host;
+}
+
+bool is_ip_address(std::string_view host) {
+  const std::string text(host);
+  unsigned char bytes[16];
+  return ::inet_pton(AF_INET, text.c_str(), bytes) == 1 || ::inet_pton(AF_INET6, text.c_str(), bytes) == 1;
+}
+
+bool is_loopback_address(std::string_view address) {
+  if (address.starts_with("::ffff:")) address.remove_prefix(7);
+  return address.starts_with("127.") || address == "::1";
+}
+
+bool changes_something(std::string_view method) {
+  return method != "GET" && method != "HEAD" && method != "OPTIONS";
+}
+
+bool equal_in_constant_time(std::string_view left, std::string_view right) {
+  // May reveal the length of the token, but not its content.
+  unsigned difference = left.size() == right.size() ? 0 : 1;
+  for (std::size_t at = 0; at < left.size(); ++at) {
+    const auto other = right.empty() ? '\0' : right[at % right.size()];
+    difference |= static_cast<unsigned>(left[at] ^ other);
+  }
+  return difference == 0;
+}
+
+bool Gate::host_allowed(std::string_view host) const {
+  const std::string_view name = host_name_of(host);
+  if (name.empty()) return false;
+  const std::string lowered = lower_case(name);
+  if (lowered == "localhost" || is_ip_address(lowered)) return true;
+  return std::any_of(options_.allowed_hosts.begin(), options_.allowed_hosts.end(),
+                     [&](const std::string& allowed) {
+                       if (allowed == "<local>") return !lowered.contains('.');
+                       if (allowed.starts_with("*.")) return lowered.ends_with(lower_case(allowed.substr(1)));
+                       return allowed == "*" || lower_case(allowed) == lowered;
+                     });
+}
+
+std::optional<Response> Gate::check(const RequestHead& head) const {
+  if (options_.foreign_api) {
+    // Browsers send these types to another site only if its CORS headers allow that.
+    const bool is_bytes = head.content_type.starts_with("application/octet-stream") ||
+                          (head.content_type.empty() && head.origin.empty());
+    const bool has_type =
+        changes_something(head.method) && head.method != "DELETE" && (head.has_body || !head.origin.empty());
+    if (has_type && !is_json(head.content_type) && !is_bytes) return wrong_type(head);
+    return std::nullopt;
+  }
+  if (!host_allowed(head.host)) {
+    return error_response(403,
+                          trim(concat("The host '", head.host, "' is not allowed. ", options_.hosts_hint)));
+  }
+  if (!head.origin.empty() && !same_origin(head.origin, head.host))
+    return error_response(403, concat("Requests from the origin '", head.origin, "' are not allowed."));
+  const bool changes = changes_something(head.method);
+  if (changes && options_.is_read_only) return error_response(403, "This endpoint is read-only.");
+  const bool may_read = options_.readers == Readers::kEverybody ||
+                        (options_.readers == Readers::kThisMachine && head.peer_is_local);
+  const bool is_guarded = !may_read && !is_open(head);
+  if (head.audience == Audience::kTokenHolders || (!options_.check_user && (changes || is_guarded))) {
+    if (auto refusal = check_token(head)) return refusal;
+  }
+  const bool needs_type = head.has_body || !head.content_type.empty();
+  if (changes && needs_type && head.method != "DELETE" && !is_json(head.content_type))
+    return wrong_type(head);
+  return std::nullopt;
+}
+
+bool Gate::needs_user(const RequestHead& head) const {
+  if (options_.foreign_api && head.method == "OPTIONS") return false;  // browsers send it without a login
+  return options_.check_user && (!is_open(head) || changes_something(head.method)) && !has_token(head);
+}
+
+bool Gate::is_open(const RequestHead& head) const {
+  if (head.audience == Audience::kReaders || head.audience == Audience::kTokenHolders) return false;
+  const bool has_names =
+      head.audience == Audience::kMonitors || (head.audience == Audience::kProbes && head.has_query);
+  return !(options_.hides_names && has_names && !head.peer_is_local);
+}
+
+bool Gate::has_token(const RequestHead& head) const {
+  constexpr std::string_view kBearer = "bearer ";
+  return lower_case(head.authorization.substr(0, kBearer.size())) == kBearer && !options_.token.empty() &&
+         equal_in_constant_time(options_.token, trim(head.authorization.substr(kBearer.size())));
+}
+
+std::optional<Response> Gate::check_token(const RequestHead& head) const {
+  if (has_token(head)) return std::nullopt;
+  Response refusal = error_response(
+      401, 40101,
+      trim(concat("This request needs the header 'Authorization: Bearer TOKEN'. ", options_.token_hint)));
+  refusal.headers.emplace_back("WWW-Authenticate", "Bearer");
+  return refusal;
+}
+
+}  // namespace barnabas::http

@@ -1,0 +1,57 @@
+// Access checks that run before any route.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "network/http/router.h"
+#include "network/http/server.h"
+
+namespace barnabas::http {
+
+// The request headers that the checks use; empty if absent.
+struct RequestHead {
+  std::string_view method;
+  Audience audience = Audience::kReaders;  // of the route
+  std::string_view host = {};
+  std::string_view origin = {};
+  std::string_view authorization = {};
+  std::string_view content_type = {};
+  bool has_body = true;
+  bool peer_is_local = false;  // a loopback address
+  bool has_query = false;
+};
+
+// Protects the operator's browser from foreign web pages: they must not reach the endpoint through a host
+// name that resolves to this machine (Host), by a cross-origin request (Origin) or by a form (content type).
+// Also checks the token, which every change needs. Constant; thread-safe.
+class Gate {
+ public:
+  explicit Gate(const ServerOptions& options) : options_(options) {}  // which outlive the gate
+
+  // Returns the error response, or nothing if the request is allowed.
+  std::optional<Response> check(const RequestHead& head) const;
+  // Whether an allowed request must also come from a user.
+  bool needs_user(const RequestHead& head) const;
+
+ private:
+  bool host_allowed(std::string_view host) const;
+  bool is_open(const RequestHead& head) const;
+  bool has_token(const RequestHead& head) const;
+  std::optional<Response> check_token(const RequestHead& head) const;
+
+  const ServerOptions& options_;
+};
+
+// "[::1]:9080" becomes "::1"; "localhost" stays.
+std::string_view host_name_of(std::string_view host_and_port);
+bool is_ip_address(std::string_view host);
+bool is_loopback_address(std::string_view address);
+bool changes_something(std::string_view method);
+// Takes the same time wherever the strings differ.
+bool equal_in_constant_time(std::string_view left, std::string_view right);
+
+}  // namespace barnabas::http

@@ -1,0 +1,81 @@
+#include "network/http/gate.h"
+
+#include <gtest/gtest.h>
+
+namespace barnabas::http {
+namespace {
+
+RequestHead from_elsewhere(Audience audience, std::string_view authorization = "") {
+  return {.method = "GET", .audience = audience, .host = "10.0.0.7:9080", .authorization = authorization};
+}
+
+// 0 if the request is allowed.
+int refusal_of(const ServerOptions& options, const RequestHead& head) {
+  return Gate(options).check(head).value_or(Response{.status = 0}).status;
+}
+
+constexpr Audience kOpenAudiences[] = {Audience::kEverybody, Audience::kMonitors, Audience::kProbes};
+
+TEST(Gate, AllowsNamesThatNoOtherSiteCanHave) {
+  const ServerOptions options{.allowed_hosts = {"<local>", "*.svc"}};
+  for (const char* host : {"kafka:9080", "Kafka", "kafka.default.SVC:9080"})
+    EXPECT_EQ(refusal_of(options, {.method = "GET", .host = host}), 0) << host;
+  for (const char* host : {"example.com:9080", "kafka.", "a.svc.example.com", "example.notsvc", ""})
+    EXPECT_EQ(refusal_of(options, {.method = "GET", .host = host}), 403) << host;
+  EXPECT_EQ(refusal_of({.allowed_hosts = {"*"}}, {.method = "GET", .host = "any.name"}), 0);
+}
+
+TEST(Gate, HidesNamesOfTopicsFromOtherMachines) {
+  ServerOptions options{.token = "secret", .readers = Readers::kNone, .hides_names = true};
+  RequestHead metrics = from_elsewhere(Audience::kMonitors), readiness = from_elsewhere(Audience::kProbes);
+  EXPECT_EQ(refusal_of(options, metrics), 401);
+  EXPECT_EQ(refusal_of(options, from_elsewhere(Audience::kMonitors, "Bearer secret")), 0);
+  EXPECT_EQ(refusal_of(options, readiness), 0);
+  readiness.has_query = true;
+  EXPECT_EQ(refusal_of(options, readiness), 401);
+  options.check_user = [](std::string, UserAnswer) {};
+  EXPECT_TRUE(Gate(options).needs_user(metrics));
+  metrics.peer_is_local = true;
+  EXPECT_FALSE(Gate(options).needs_user(metrics));
+}
+
+TEST(Gate, ReadersDecideWhoNeedsTheToken) {
+  for (const Readers readers : {Readers::kEverybody, Readers::kThisMachine, Readers::kNone}) {
+    const ServerOptions options{.token = "secret", .readers = readers};
+    for (const Audience audience : kOpenAudiences)
+      EXPECT_EQ(refusal_of(options, from_elsewhere(audience)), 0);
+    RequestHead head = from_elsewhere(Audience::kReaders, "Bearer other");
+    EXPECT_EQ(refusal_of(options, head), readers == Readers::kEverybody ? 0 : 401);
+    head.peer_is_local = true;
+    EXPECT_EQ(refusal_of(options, head), readers == Readers::kNone ? 401 : 0);
+    EXPECT_EQ(refusal_of(options, from_elsewhere(Audience::kReaders, "bearer secret")), 0);
+  }
+}
+
+TEST(Gate, ChangesNeedTheTokenFromEverywhere) {
+  for (const bool is_local : {false, true}) {
+    RequestHead head{
+        .method = "DELETE", .audience = Audience::kEverybody, .host = "localhost", .peer_is_local = is_local};
+    EXPECT_EQ(refusal_of({.token = "secret"}, head), 401);
+    head.authorization = "Bearer ";
+    EXPECT_EQ(refusal_of({}, head), 401) << "without a token, changes are not possible";
+  }
+}
+
+TEST(Gate, NoUserReplacesTheTokenOfItsHolders) {
+  const ServerOptions options{.token = "secret", .check_user = [](std::string, UserAnswer) {}};
+  EXPECT_EQ(refusal_of(options, from_elsewhere(Audience::kTokenHolders, "Basic YTpi")), 401);
+  EXPECT_EQ(refusal_of(options, from_elsewhere(Audience::kTokenHolders, "Bearer secret")), 0);
+}
+
+TEST(Gate, ReadsAddresses) {
+  EXPECT_TRUE(is_loopback_address("127.8.8.8"));
+  EXPECT_TRUE(is_loopback_address("::ffff:127.0.0.1"));
+  EXPECT_FALSE(is_loopback_address("128.0.0.1"));
+  EXPECT_EQ(host_name_of("[::1]:9"), "::1");
+  EXPECT_EQ(host_name_of("::1"), "::1");
+  EXPECT_EQ(host_name_of("[::1"), "");
+}
+
+}  // namespace
+}  // namespace barnabas::http

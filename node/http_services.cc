@@ -1,0 +1,265 @@
+#include "node/http_services.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "broker/cluster/peers.h"
+#include "broker/configs/component_settings.h"
+#include "common/logging.h"
+#include "common/text.h"
+#include "node/admin_listeners.h"
+#include "node/listener_security.h"
+#include "node/network_settings.h"
+#include "node/own_node.h"
+#include "node/starting_api.h"
+#include "node/test_controls/kept_endpoint.h"
+#include "services/admin/api.h"
+#include "services/admin/cluster/survey/watch.h"
+#include "services/console/routes.h"
+#include "services/registry/service.h"
+#include "services/rest_proxy/rest_proxy.h"
+
+namespace barnabas::node {
+namespace {
+
+const Logger http_logger("apps.Server");
+
+// The address of the broker's first listener. The node's own requests see those of the inter-broker listener.
+std::optional<client::Address> first_address(const controller::MetadataImage& image, std::int32_t id) {
+  const auto* broker = image.broker(id);
+  if (broker == nullptr || broker->endpoints.empty()) return std::nullopt;
+  return client::Address{broker->endpoints.front().host, broker->endpoints.front().port};
+}
+
+// The services beside a broker must not be more open than its listeners.
+bool needs_login(const broker::ConfigLayers& layers, const broker::ListenerSettings& listeners) {
+  return !layers.text("authorizer.class.name").empty() || layers.text("admin.authentication") == "basic" ||
+         std::ranges::any_of(listeners.broker, [](const auto& one) { return one.protocol != "PLAINTEXT"; });
+}
+
+bool has_service(const broker::ConfigLayers& layers, std::string_view key) {
+  return !layers.list(key).empty() && std::ranges::count(layers.list("process.roles"), "broker") > 0;
+}
+
+registry::Options registry_options(const Node& node, const broker::ConfigLayers& layers) {
+  registry::Options options;
+  options.topic = layers.text("barnabas.registry.topic");
+  options.compatibility = layers.text("barnabas.registry.compatibility");
+  // The other nodes of a new cluster may still be starting.
+  if (node.has_other_controllers() || std::ranges::count(layers.list("process.roles"), "controller") == 0)
+    options.awaited_brokers = static_cast<std::int16_t>(std::min<std::int64_t>(
+        layers.integer("offsets.topic.replication.factor"), options.replication_factor));
+  options.authorizer = node.authorizer();
+  return options;
+}
+
+// The node's own client, but with connections of its own to the other brokers.
+class SeparateConnections final : public client::Sender {
+ public:
+  explicit SeparateConnections(const Node& node)
+      : own_(node.own_client()),
+        own_id_(node.node_id()),
+        peers_(node.parts().environment.scheduler, node.parts().environment.scheduler.shared_loop(0),
+               node.metadata(),
+               {node.parts().listeners.inter_broker_name, node.parts().environment.broker_security}, "rest",
+               own_id_) {}
+
+  void send(client::Target target, std::unique_ptr<client::Call> call) override {
+    if (target.kind == client::Target::Kind::kNode && target.node != own_id_)
+      return peers_.send(target.node, std::move(call));
+    own_->send(target, std::move(call));
+  }
+  void after(std::chrono::milliseconds delay, client::Callback<void> done) override {
+    own_->after(delay, std::move(done));
+  }
+
+ private:
+  const std::shared_ptr<client::Sender> own_;
+  const std::int32_t own_id_;
+  broker::Peers peers_;
+};
+
+}  // namespace
+
+HttpServices::HttpServices(Parts parts) : parts_(parts), workers_(std::make_unique<admin::Workers>()) {}
+
+HttpServices::~HttpServices() = default;
+
+Result<void, std::string> HttpServices::choose_schemas() {
+  const auto layers = parts_.configs.layers();
+  client::RegistryTransport transport;
+  if (const auto url = layers->find("admin.schema.registry.url")) {
+    auto remote = client::registry_transport(std::get<std::string>(*url));
+    if (!remote) return unexpected("admin.schema.registry.url: " + remote.error());
+    transport = std::move(*remote);
+  } else if (has_service(*layers, "barnabas.registry.listeners")) {
+    // Nothing asks before the registry exists.
+    transport = [this](const auto&... request) { return registry_->transport()(request...); };
+  }
+  if (transport) schemas_ = std::make_shared<client::RegistryClient>(std::move(transport));
+  return {};
+}
+
+Result<void, std::string> HttpServices::open_admin() {
+  if (auto chosen = choose_schemas(); !chosen) return chosen;
+  const auto layers = parts_.configs.layers();
+  const Node& node = parts_.node;
+  service_ = std::make_shared<admin::Service>(admin::ServiceParts{
+      .sender = node.own_client(),
+      .workers = workers_.get(),
+      .address_of = [&node](std::int32_t id,
+                            const client::Address&) { return first_address(*node.metadata().get(), id); },
+      .node = own_node(node, node.parts().environment.metrics, parts_.connections),
+      .history_interval = std::chrono::milliseconds(layers->integer("admin.history.interval.ms")),
+      .schemas = schemas_});
+
+  http::ServerOptions options = admin_options(*layers, parts_.listeners);
+  if (options.listeners.empty()) return {};
+  if (auto added = add_certificate(options); !added) return added;
+  KeptEndpoint* const kept = parts_.kept_endpoint;
+  if (options.token.empty()) {
+    const bool has_token = kept != nullptr && !kept->token().empty();
+    options.token =
+        (has_token ? own_token_.emplace(kept->token()) : own_token_.emplace(node.parts().environment.random))
+            .text();
+    const auto logs = broker::log_manager_config(*layers);
+    std::error_code ignored;
+    const std::string file = AdminToken::path_in(std::filesystem::absolute(
+        logs.metadata_directory.empty() ? logs.directories.front() : logs.metadata_directory, ignored));
+    options.token_hint = concat("On the broker's machine, this command prints the token: cat ", file,
+                                " - and for a container: docker compose exec SERVICE cat ", file);
+  }
+  if (layers->text("admin.authentication") == "basic")
+    options.check_user = std::bind_front(&HttpServices::check_user, this);
+  router_ =
+      with_start(admin::make_api(*service_, kept != nullptr ? kept->controls() : http::Router()), serves_);
+  auto addresses = listen_for_admin(options);
+  if (auto others = addresses ? options.listeners : admin_listeners_on_free_ports(*layers, parts_.listeners);
+      others != options.listeners) {
+    http_logger.warn(addresses.error(),
+                     ". The HTTP endpoint takes a free port; admin.listeners can name another");
+    options.listeners = std::move(others);
+    addresses = listen_for_admin(options);
+  }
+  if (!addresses) return unexpected(with_setting(addresses.error(), "admin.listeners"));
+  admin_addresses_ = std::move(*addresses);
+  return {};
+}
+
+Result<std::vector<std::string>, std::string> HttpServices::listen_for_admin(
+    const http::ServerOptions& options) {
+  if (parts_.kept_endpoint != nullptr) return parts_.kept_endpoint->attach(options, router_);
+  auto started = http::Server::start(options, router_);
+  if (!started) return unexpected(std::move(started.error()));
+  admin_server_ = std::move(*started);
+  return admin_server_->addresses();
+}
+
+Result<void, std::string> HttpServices::add_certificate(http::ServerOptions& options) {
+  if (std::ranges::any_of(options.listeners, [](const auto& one) { return one.starts_with("https://"); })) {
+    auto tls = secure_admin(parts_.configs, parts_.threads);
+    if (!tls) return unexpected(std::move(tls.error()));
+    options.tls = [tls = std::move(*tls)] {
+      auto context = tls->current();
+      SSL_CTX* const native = context->native();
+      return std::shared_ptr<SSL_CTX>(std::move(context), native);
+    };
+  }
+  return {};
+}
+
+void HttpServices::start(Logins logins) {
+  const auto layers = parts_.configs.layers();
+  const Node& node = parts_.node;
+  if (has_service(*layers, "barnabas.registry.listeners"))
+    registry_ = std::make_unique<registry::Service>(*service_->sender, registry_options(node, *layers));
+  if (has_service(*layers, "barnabas.rest.listeners"))
+    rest_proxy_ = std::make_unique<admin::rest::RestProxy>(admin::rest::Parts{
+        .service = *service_,
+        .connect = [&node] { return std::make_shared<SeparateConnections>(node); },
+        .options = {.instance_timeout =
+                        std::chrono::milliseconds(layers->integer("barnabas.rest.consumer.timeout.ms"))}});
+  const broker::NodeEnvironment& environment = node.parts().environment;
+  if (layers->text("admin.authentication") == "basic" ||
+      ((registry_ || rest_proxy_) && needs_login(*layers, parts_.listeners)))
+    users_ =
+        std::make_unique<HttpUsers>(std::move(logins), parts_.threads, environment.clock, environment.random);
+  if (own_token_)
+    if (auto published = own_token_->publish(node.parts().logs.metadata_directory()); !published)
+      http_logger.warn("Changes over HTTP are not possible until the next start: ", published.error());
+}
+
+Result<void, std::string> HttpServices::open_others() {
+  if (registry_)
+    if (auto opened =
+            open_other(registry_server_, "registry", {}, "GET,POST,PUT,DELETE", registry_->router());
+        !opened)
+      return opened;
+  if (!rest_proxy_) return {};
+  return open_other(rest_server_, "rest", {.connections_max = admin::rest::kConnectionsMax},
+                    "GET,POST,PUT,PATCH,DELETE", rest_proxy_->router());
+}
+
+Result<void, std::string> HttpServices::open_other(std::unique_ptr<http::Server>& server,
+                                                   std::string_view name, http::ServerOptions options,
+                                                   std::string methods, const http::Router& router) {
+  const auto layers = parts_.configs.layers();
+  const std::string key = concat("barnabas.", name, ".listeners");
+  options.listeners = layers->list(key);
+  options.token = token();
+  if (auto added = add_certificate(options); !added) return added;
+  if (needs_login(*layers, parts_.listeners))
+    options.check_user = std::bind_front(&HttpServices::check_user, this);
+  options.foreign_api = {layers->list(concat("barnabas.", name, ".allowed.origins")), std::move(methods),
+                         "Content-Type,Accept,Authorization"};
+  auto started = http::Server::start(std::move(options), router);
+  if (!started) return unexpected(concat(started.error(), ". The address is from ", key));
+  server = std::move(*started);
+  return {};
+}
+
+void HttpServices::serve() {
+  serves_ = true;
+  if (!admin_addresses_.empty() && parts_.node.is_broker()) service_->watch->begin();
+}
+
+// The users are known when the broker has started.
+void HttpServices::check_user(std::string authorization, http::UserAnswer answer) {
+  if (!serves_) return answer(unexpected(starting_refusal({})));
+  users_->check(parts_.node.metadata(), std::move(authorization), std::move(answer));
+}
+
+void HttpServices::stop_others() {
+  if (rest_server_) rest_server_->stop();
+  if (rest_proxy_) rest_proxy_->stop();
+  if (registry_server_) registry_server_->stop();
+  if (registry_) registry_->stop();
+}
+
+void HttpServices::stop_admin() {
+  if (admin_server_) admin_server_->stop();
+  if (parts_.kept_endpoint != nullptr) parts_.kept_endpoint->detach();
+  own_token_.reset();
+}
+
+void HttpServices::stop_workers() {
+  workers_->stop();
+}
+
+std::vector<std::string> HttpServices::registry_addresses() const {
+  return registry_server_ ? registry_server_->addresses() : std::vector<std::string>();
+}
+
+std::vector<std::string> HttpServices::rest_proxy_addresses() const {
+  return rest_server_ ? rest_server_->addresses() : std::vector<std::string>();
+}
+
+std::string HttpServices::console_url() const {
+  return admin_addresses_.empty() ? "" : admin::console::url_of(admin_addresses_.front());
+}
+
+std::string HttpServices::token() const {
+  return own_token_ ? own_token_->text() : admin_options(*parts_.configs.layers(), parts_.listeners).token;
+}
+
+}  // namespace barnabas::node

@@ -1,0 +1,92 @@
+#include "node/own_node.h"
+
+#include "broker/replication/replica_repairs.h"
+#include "common/text.h"
+#include "coordinators/groups/group_coordinator.h"
+
+namespace barnabas::node {
+namespace {
+
+admin::cluster::DamagedReplica::State shown_state(broker::ReplicaDamage::State state) {
+  using Shown = admin::cluster::DamagedReplica::State;
+  using enum broker::ReplicaDamage::State;
+  switch (state) {
+    case kWaiting:
+      return Shown::kWaiting;
+    case kCopying:
+      return Shown::kCopying;
+    case kRepaired:
+      return Shown::kRepaired;
+    case kLost:
+      return Shown::kLost;
+  }
+  return Shown::kLost;
+}
+
+class OwnNode final : public admin::Node {
+ public:
+  OwnNode(const node::Node& node, MetricsRegistry& metrics, const dispatch::OpenConnections& connections)
+      : node_(node), metrics_(metrics), connections_(connections) {}
+
+  std::int32_t id() const override { return node_.node_id(); }
+  admin::ClusterInfo cluster() const override {
+    const auto image = node_.metadata().get();
+    admin::ClusterInfo info{node_.cluster_id()};
+    if (image->broker(image->controller_id()) != nullptr) info.controller_id = image->controller_id();
+    return info;
+  }
+  std::string trouble() const override {
+    if (std::string known = node_.trouble(); !known.empty()) return known;
+    const auto image = node_.metadata().get();
+    if (image->controller_id() < 0) return "There is no active controller.";
+    const std::int32_t id = node_.node_id();
+    const bool is_only_controller = image->controllers().contains(id) && image->broker(id) == nullptr;
+    return image->broker_active(id) || is_only_controller ? "" : concat("Broker ", id, " is fenced.");
+  }
+  std::future<std::vector<OpenConnection>> connections() const override { return connections_.list(); }
+  std::vector<ClientEvent> client_events() const override {
+    std::vector<ClientEvent> all;
+    node_.parts().client_events.copy_to(all);
+    node_.groups().copy_causes_to(all);
+    return all;
+  }
+  std::vector<admin::cluster::DamagedReplica> damaged_replicas() const override {
+    std::vector<admin::cluster::DamagedReplica> all;
+    for (const auto& [partition, damage, state] : node_.repairs().damages()) {
+      all.push_back({.partition = partition, .state = shown_state(state), .cause = damage.cause});
+      if (damage.from >= damage.to) continue;
+      all.back().first_offset = damage.from;
+      if (damage.to != INT64_MAX) all.back().last_offset = damage.to - 1;
+    }
+    return all;
+  }
+  // The other brokers have about as many groups as this one.
+  bool is_small() const override {
+    constexpr std::size_t kPartitionsMax = 2000, kGroupsMax = 500, kOffsetsMax = 5000;
+    const auto image = node_.metadata().get();
+    const groups::GroupCounts own = node_.groups().counts();
+    const std::size_t brokers = image->brokers().size();
+    return image->partition_count() <= kPartitionsMax && own.groups * brokers <= kGroupsMax &&
+           own.offsets * brokers <= kOffsetsMax;
+  }
+  void metrics(std::move_only_function<void(std::string)> answer) const override {
+    scrapes_.run([this, answer = std::move(answer)]() mutable { answer(metrics_.text()); });
+  }
+  const security::Authorizer* authorizer() const override { return node_.authorizer(); }
+
+ private:
+  const node::Node& node_;
+  MetricsRegistry& metrics_;
+  const dispatch::OpenConnections& connections_;
+  // A scrape waits briefly for other brokers, and must not queue behind requests that wait for long.
+  mutable network::BlockingPool scrapes_{1, "metrics"};
+};
+
+}  // namespace
+
+std::shared_ptr<const admin::Node> own_node(const Node& node, MetricsRegistry& metrics,
+                                            const dispatch::OpenConnections& connections) {
+  return std::make_shared<OwnNode>(node, metrics, connections);
+}
+
+}  // namespace barnabas::node

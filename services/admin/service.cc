@@ -1,0 +1,21 @@
+#include "services/admin/service.h"
+
+#include "services/admin/cluster/survey/watch.h"
+
+namespace barnabas::admin {
+
+Service::Service(ServiceParts parts)
+    : ServiceParts(parts),
+      watch(std::make_shared<cluster::Watch>(std::move(parts))),
+      producer(cluster::make_producer(*sender, kRecordsTimeout)) {}
+
+// The response may end the last other owner of the service.
+void Service::run(std::chrono::milliseconds timeout, std::move_only_function<void(Requester&)> work) {
+  workers->run([kept = shared_from_this(), requester = Requester(*sender, timeout, unfiltered),
+                own = std::move(work)](const Workers::StepAside& step_aside) mutable {
+    requester.tell_stalls(step_aside);
+    own(requester);
+  });
+}
+
+}  // namespace barnabas::admin

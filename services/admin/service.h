@@ -1,0 +1,88 @@
+// What the routes of one cluster work with, in a node, in a proxy or on their own.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <future>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "client/sender.h"
+#include "common/client_events.h"
+#include "common/open_connection.h"
+#include "security/authorizer.h"
+#include "services/admin/cluster/cluster.h"
+#include "services/admin/cluster/damaged_replica.h"
+#include "services/admin/cluster/producer.h"
+#include "services/admin/workers.h"
+
+namespace barnabas::client {
+class RegistryClient;
+}
+
+namespace barnabas::admin {
+
+namespace cluster {
+class Watch;
+}
+
+inline constexpr std::string_view kNoRegistry =
+    "There is no schema registry. Set barnabas.registry.listeners or admin.schema.registry.url in a broker, "
+    "or pass --schema-registry.";
+// Both are shorter than the HTTP server's own limit, so that clients get the reason.
+inline constexpr std::chrono::milliseconds kRouteTimeout(10'000), kRecordsTimeout(30'000);
+
+// What the protocol cannot tell about the node that has the endpoint. Any thread; no method blocks.
+class Node {
+ public:
+  virtual ~Node() = default;
+  virtual std::int32_t id() const = 0;
+  // With the active controller; Metadata responses name any broker.
+  virtual ClusterInfo cluster() const = 0;
+  // Why the node is not ready, as a sentence; empty if it is.
+  virtual std::string trouble() const = 0;
+  virtual std::future<std::vector<OpenConnection>> connections() const = 0;
+  // The latest ones of each kind, the oldest first.
+  virtual std::vector<ClientEvent> client_events() const = 0;
+  // Sorted by partition.
+  virtual std::vector<cluster::DamagedReplica> damaged_replicas() const = 0;
+  // Whether the cluster is small enough to be sampled before the first request for its history.
+  virtual bool is_small() const = 0;
+  // In Prometheus' text format; `done` runs on any thread.
+  virtual void metrics(std::move_only_function<void(std::string)> done) const = 0;
+  // Null if every user may do everything.
+  virtual const security::Authorizer* authorizer() const = 0;
+};
+
+struct ServiceParts {
+  std::shared_ptr<client::Sender> sender;
+  // In a proxy: the same without its filters. `sender` keeps it alive.
+  client::Sender* unfiltered = nullptr;
+  Workers* workers;  // stop them before the service is destroyed
+  cluster::AddressOf address_of = [](std::int32_t, const client::Address& own) { return std::optional(own); };
+  std::shared_ptr<const Node> node = nullptr;  // null outside a node
+  // Only in a proxy: the name of this virtual cluster, and the list of all. The function blocks.
+  std::string name = {};
+  std::function<Outcome<std::vector<ClusterInfo>>()> clusters = {};
+  std::chrono::milliseconds history_interval{10'000};
+  std::shared_ptr<client::RegistryClient> schemas = nullptr;  // null without a schema registry
+};
+
+// Reaches its cluster through Kafka's protocol, with the rights of the node or the proxy; routes check those
+// of their users. Any thread. Must be owned by a shared_ptr.
+class Service : public ServiceParts, public std::enable_shared_from_this<Service> {
+ public:
+  explicit Service(ServiceParts parts);
+
+  // Calls `work` on a thread that may block. The time counts from now.
+  void run(std::chrono::milliseconds timeout, std::move_only_function<void(Requester&)> work);
+  const security::Authorizer* authorizer() const { return node ? node->authorizer() : nullptr; }
+
+  const std::shared_ptr<cluster::Watch> watch;
+  const std::shared_ptr<client::Producer> producer;
+  // Each request that waits for a condition has a copy.
+  const std::shared_ptr<const int> waits = std::make_shared<const int>();
+};
+
+}  // namespace barnabas::admin
