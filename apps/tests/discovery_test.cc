@@ -65,6 +65,15 @@ TEST(StackSettings, BrokersWithoutAnIdMayGetOneAboveTheReservedOnes) {
   }
 }
 
+TEST(StackSettings, ARaisedTimeoutAlsoAppliesToAnUnknownName) {
+  const auto wait_ms = [](const char* timeout) {
+    return settings_of({{"zookeeper.connection.timeout.ms", timeout}}).name_timeout.count();
+  };
+  EXPECT_EQ(wait_ms("500"), 500);
+  EXPECT_EQ(wait_ms("18000"), 2'000);
+  EXPECT_EQ(wait_ms("60000"), 60'000);
+}
+
 TEST(StackSettings, SettingsOfKRaftComeFirst) {
   broker::ConfigTexts texts{{"zookeeper.connect", "zoo:2181"}, {"process.roles", "broker,controller"}};
   const auto settings = take_stack_settings(texts);
@@ -323,6 +332,59 @@ TEST_F(StackAclsTest, SurviveARestartWithoutZooKeeper) {
   std::promise<void> closed;
   silent->close([&closed] { closed.set_value(); });
   closed.get_future().wait();
+}
+
+// ZooKeeper has lost its data, and has got an ACL for alice since.
+std::map<std::string, std::string> new_acl_nodes() {
+  return {
+      {"/kafka-acl", ""},
+      {"/kafka-acl/Topic", ""},
+      {"/kafka-acl/Topic/orders",
+       R"({"acls":[{"principal":"User:alice","permissionType":"Allow","operation":"Read","host":"*"}]})"}};
+}
+
+TEST_F(StackAclsTest, AreAddedToTheNewOnesOfAZooKeeperThatHasLostItsData) {
+  ASSERT_EQ(change("--add --allow-principal User:bob --topic wages --topic orders"), 0);
+  StackAcls acls;
+  ASSERT_TRUE(acls.follow(*nodes, directory, patience));
+  server.replace_nodes(new_acl_nodes());
+  ASSERT_TRUE(soon([&] { return access(acls, "orders") == "allowed"; }));
+  EXPECT_EQ(access(acls, "wages"), "closed");
+  ASSERT_TRUE(soon([&] { return server.nodes().contains("/kafka-acl/Topic/wages"); }));
+  EXPECT_THAT(server.nodes().at("/kafka-acl/Topic/orders").data,
+              ::testing::AllOf(HasSubstr("User:alice"), HasSubstr("User:bob")));
+}
+
+TEST_F(StackAclsTest, ACopyIsWrittenBackAtAStartButNotAfterAnotherBroker) {
+  ASSERT_EQ(change("--add --allow-principal User:bob --topic wages"), 0);
+  ASSERT_TRUE(StackAcls().follow(*nodes, directory, patience));
+  const auto copy = directory / "barnabas.acls", old_copy = directory / "old";
+  std::filesystem::copy_file(copy, old_copy);
+  server.replace_nodes(new_acl_nodes());
+  {
+    StackAcls acls;
+    ASSERT_TRUE(acls.follow(*nodes, directory, patience));
+    EXPECT_EQ(access(acls, "wages"), "closed");
+    ASSERT_EQ(change("--remove --force --topic wages"), 0);
+    EXPECT_TRUE(soon([&] { return access(acls, "wages") == "open"; }));
+  }
+  std::filesystem::rename(old_copy, copy);
+  StackAcls late;
+  ASSERT_TRUE(late.follow(*nodes, directory, patience));
+  EXPECT_EQ(access(late, "wages"), "open");
+}
+
+TEST_F(StackAclsTest, ACopyWithoutTimesIsWrittenBackOnlyToAYoungerZooKeeper) {
+  for (const int age_hours : {1, -1}) {
+    const auto copy = directory / "barnabas.acls";
+    std::ofstream(copy) << Json{{"/kafka-acl/Topic/wages", new_acl_nodes().at("/kafka-acl/Topic/orders")}};
+    std::filesystem::last_write_time(copy,
+                                     std::filesystem::last_write_time(copy) - std::chrono::hours(age_hours));
+    server.replace_nodes(new_acl_nodes());
+    StackAcls acls;
+    ASSERT_TRUE(acls.follow(*nodes, directory, patience));
+    EXPECT_EQ(access(acls, "wages"), age_hours > 0 ? "allowed" : "open");
+  }
 }
 
 TEST_F(StackAclsTest, TooManyNodesAreRefused) {

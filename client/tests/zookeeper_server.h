@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "client/zookeeper/messages.h"
+#include "common/clock.h"
 #include "common/text.h"
 
 namespace barnabas::client::zookeeper {
@@ -27,6 +28,7 @@ class TestServer {
     std::string data;
     std::int32_t version = 0;
     std::int64_t owner = 0;
+    std::int64_t created_ms = 0;
   };
 
   explicit TestServer(std::uint16_t port = 0) {
@@ -66,7 +68,13 @@ class TestServer {
   }
   void put(const std::string& path, const std::string& data) {
     const std::lock_guard lock(mutex_);
-    nodes_[path] = {data, 0, 0};
+    nodes_[path] = {data, 0, 0, next_time_ms()};
+  }
+  // Replaces all nodes at once, as if the server had lost its data and another client had written these.
+  void replace_nodes(const std::map<std::string, std::string>& nodes) {
+    const std::lock_guard lock(mutex_);
+    nodes_.clear();
+    for (const auto& [path, data] : nodes) nodes_[path] = {data, 0, 0, next_time_ms()};
   }
   void drop_connections() {
     const std::lock_guard lock(mutex_);
@@ -82,6 +90,8 @@ class TestServer {
   }
 
  private:
+  std::int64_t next_time_ms() { return time_ms_ = std::max(time_ms_ + 1, SystemClock().wall_ms()); }
+
   void accept_all() {
     while (true) {
       const int socket = ::accept(listener_, nullptr, nullptr);
@@ -167,7 +177,7 @@ class TestServer {
       if (found != nodes_.end()) return -110;
       const std::string parent = path.substr(0, path.rfind('/'));
       if (!parent.empty() && !nodes_.contains(parent)) return kNoNode;
-      nodes_[path] = {data, 0, reader.int32() == 1 ? session : 0};
+      nodes_[path] = {data, 0, reader.int32() == 1 ? session : 0, next_time_ms()};
       rest.text(path);
       return 0;
     }
@@ -217,7 +227,8 @@ class TestServer {
     return names;
   }
   static void write_state(JuteWriter& rest, const Entry& node) {
-    rest.int64(0).int64(0).int64(0).int64(0).int32(node.version).int32(0).int32(0).int64(node.owner);
+    rest.int64(0).int64(0).int64(node.created_ms).int64(0);
+    rest.int32(node.version).int32(0).int32(0).int64(node.owner);
     rest.int32(static_cast<std::int32_t>(node.data.size())).int32(0).int64(0);
   }
   void tell_watchers(const std::string& path) {
@@ -240,6 +251,7 @@ class TestServer {
   std::set<std::int64_t> sessions_;
   std::int64_t last_session_ = 0;
   std::int64_t transaction_ = 0;
+  std::int64_t time_ms_ = 0;
   std::map<std::string, Entry> nodes_;
   std::map<std::string, std::set<int>> watches_;
   std::vector<std::thread> threads_;  // the first one accepts; it alone adds others

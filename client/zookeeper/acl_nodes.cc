@@ -129,9 +129,13 @@ Result<void, Error> change_once(const Nodes& nodes, const AclRule& resource, con
 
 }  // namespace
 
+std::vector<std::string> acl_roots() {
+  return {std::string(kLiteralRoot), std::string(kPrefixedRoot)};
+}
+
 std::vector<std::string> acl_folders() {
   std::vector<std::string> paths;
-  for (const std::string_view root : {kLiteralRoot, kPrefixedRoot})
+  for (const std::string& root : acl_roots())
     for (const std::string_view type : std::span(protocol::kAclResourceTypes).subspan(kFirstCode))
       paths.push_back(concat(root, "/", stored_name(type)));
   return paths;
@@ -139,7 +143,7 @@ std::vector<std::string> acl_folders() {
 
 Result<AclNodes, Error> read_acl_nodes(const Nodes& nodes) {
   AclNodes found;
-  std::vector<std::string> open{std::string(kLiteralRoot), std::string(kPrefixedRoot)};
+  std::vector<std::string> open = acl_roots();
   std::size_t count = 0, bytes = 0;
   while (!open.empty()) {
     const std::string path = std::move(open.back());

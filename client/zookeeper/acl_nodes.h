@@ -21,6 +21,8 @@ inline constexpr std::size_t kMostAclBytes = 32 * 1024 * 1024;  // of all paths 
 // Takes two requests for each node. The error is kMalformed beyond the limits.
 Result<AclNodes, Error> read_acl_nodes(const Nodes& nodes);
 
+// The two nodes at the top: that of literal names, and that of prefixes.
+std::vector<std::string> acl_roots();
 // The nodes below which ACLs are kept.
 std::vector<std::string> acl_folders();
 

@@ -65,7 +65,9 @@ std::optional<std::string> read_event(JuteReader& reader) {
 std::optional<Node> read_node(JuteReader& reader) {
   Node node;
   node.data = reader.text();
-  reader.skip(4 * sizeof(std::int64_t));  // transactions and times of the creation and the last change
+  reader.skip(2 * sizeof(std::int64_t));  // transactions of the creation and the last change
+  node.created_ms = reader.int64();
+  reader.skip(sizeof(std::int64_t));  // time of the last change
   node.version = reader.int32();
   reader.skip(2 * sizeof(std::int32_t));  // versions of the children and the ACL
   node.owner = reader.int64();

@@ -27,9 +27,7 @@ namespace {
 const Logger stack_logger("apps.Stack");
 
 constexpr milliseconds kBetweenLooks{50};
-constexpr milliseconds kTimeForLone{1'000};  // for the one attempt of a broker that is known to be alone
-// Compose starts the containers of a stack together, and a name is known once its container runs.
-constexpr milliseconds kTimeForName{2'000};
+constexpr milliseconds kTimeForLone{1'000};       // for the one attempt of a broker that is known to be alone
 constexpr milliseconds kTimeForNeighbor{10'000};  // several times the longest pause between its attempts
 constexpr milliseconds kBetweenReminders{10'000};
 constexpr milliseconds kTimeToListen{2'000};  // of a founder, after it has published itself
@@ -200,8 +198,7 @@ milliseconds Stack::time_before_alone(const HeldData& held) const {
   if (failure_ == zookeeper::kOnlyProbes) return {};
   if (has_address_) return settings_.start_timeout;
   // ZooKeeper has probably been removed from the stack.
-  return may_be_alone(held) ? std::min(kTimeForName, settings_.connection_timeout)
-                            : settings_.connection_timeout;
+  return may_be_alone(held) ? settings_.name_timeout : settings_.connection_timeout;
 }
 
 void Stack::warn_of_own_cluster(milliseconds waited) {
@@ -425,8 +422,6 @@ void Stack::keep_published() {
 bool Stack::protect_folders() {
   if (!settings_.access.protects_nodes || has_protected_) return true;
   std::vector<std::string> folders = zookeeper::acl_folders();
-  if (std::ranges::all_of(folders, [this](const std::string& path) { return nodes_->exists(path) == false; }))
-    acls_.note_missing_folders();
   folders.emplace_back("/config/users");
   has_protected_ = std::ranges::all_of(folders, [this](const std::string& path) {
     return nodes_->exists(path) == true || zookeeper::put_node(*nodes_, path, "");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <tuple>
 #include <utility>
 
 #include "common/file_reader.h"
@@ -17,7 +18,38 @@ namespace {
 const Logger acls_logger("apps.StackAcls");
 
 constexpr std::chrono::seconds kAfterRefusal{10};
-constexpr std::chrono::milliseconds kUntilRestored{500};
+// The data of a root below which a broker has written its copy back.
+constexpr std::string_view kRestoredMark = "restored by Barnabas";
+
+Result<AclRoots, client::zookeeper::Error> read_roots(const client::zookeeper::Nodes& nodes) {
+  AclRoots roots;
+  for (const std::string& path : client::zookeeper::acl_roots()) {
+    auto root = nodes.get(path);
+    if (client::zookeeper::has_failed(root)) return unexpected(root.error());
+    if (root) roots[path] = std::move(*root);
+  }
+  return roots;
+}
+
+bool is_marked(const AclRoots::value_type& root) {
+  return root.second.data == kRestoredMark;
+}
+
+std::map<std::string, std::int64_t> times_of(const AclRoots& roots) {
+  std::map<std::string, std::int64_t> times;
+  for (const auto& [path, root] : roots) times[path] = root.created_ms;
+  return times;
+}
+
+// The rules of `wanted` that `rules` lacks. All have the same resource.
+std::vector<security::AclRule> missing_rules(std::vector<security::AclRule> wanted,
+                                             const std::vector<security::AclRule>& rules) {
+  const auto key = [](const security::AclRule& rule) {
+    return std::tie(rule.principal, rule.host, rule.operation, rule.allows);
+  };
+  std::erase_if(wanted, [&](const auto& rule) { return std::ranges::count(rules, key(rule), key) > 0; });
+  return wanted;
+}
 
 }  // namespace
 
@@ -42,25 +74,27 @@ Result<void, std::string> StackAcls::follow(const client::zookeeper::Nodes& node
 }
 
 std::optional<std::chrono::milliseconds> StackAcls::read(const client::zookeeper::Nodes& nodes) {
-  using enum client::zookeeper::Error::Kind;
+  // A mark counts only if it was there before the ACLs were read. A loss counts also during that read.
+  const auto before = is_from_file_ ? read_roots(nodes) : AclRoots();
+  if (!before) return after_failure(before.error());
   auto found = client::zookeeper::read_acl_nodes(nodes);
-  if (!found) {
-    if (found.error().kind != kRefused && found.error().kind != kMalformed) return std::nullopt;
-    warn(concat("The ACLs in ZooKeeper cannot be read, so the last ones still apply: ",
-                found.error().message));
-    return kAfterRefusal;
+  if (!found) return after_failure(found.error());
+  const auto roots = read_roots(nodes);
+  if (!roots) return after_failure(roots.error());
+  if (is_from_file_ && !std::ranges::equal(*before, *roots, {}, is_marked, is_marked)) return std::nullopt;
+  auto created_ms = times_of(*roots);
+  if (must_restore(*roots)) {
+    apply(*found);
+    is_mixed_ = true;
+    const auto restored = restore(nodes, *found);
+    const bool is_refused = !restored && restored.error().kind == client::zookeeper::Error::Kind::kRefused;
+    return is_refused ? std::optional<std::chrono::milliseconds>(kAfterRefusal) : std::nullopt;
   }
-  const bool had_no_folders = had_no_folders_.exchange(false);
-  if ((found->empty() || is_restoring_) && !nodes_.empty()) {
-    // The removal of the last ACL leaves the folders. Another broker may just have made them again.
-    const auto is_missing = [&nodes](const std::string& path) { return nodes.exists(path) == false; };
-    if (is_restoring_ || had_no_folders || std::ranges::all_of(client::zookeeper::acl_folders(), is_missing))
-      return restore(nodes);
-    if (!std::exchange(was_empty_, true)) return kUntilRestored;
-  }
-  was_empty_ = false;
-  if (!is_known_ || *found != nodes_) {
-    apply(std::move(*found));
+  is_from_file_ = false;
+  if (!is_known_ || std::exchange(is_mixed_, false) || *found != nodes_ || created_ms != created_ms_) {
+    nodes_ = std::move(*found);
+    created_ms_ = std::move(created_ms);
+    apply();
     is_saved_ = false;
     acls_logger.info("ZooKeeper has ACLs for ", nodes_.size(), " resources");
   }
@@ -68,25 +102,56 @@ std::optional<std::chrono::milliseconds> StackAcls::read(const client::zookeeper
   return RepeatedRead::pause_after(2 * nodes_.size());
 }
 
-// A resource without its ACLs may be open to everybody.
-std::chrono::milliseconds StackAcls::restore(const client::zookeeper::Nodes& nodes) {
-  warn("ZooKeeper has lost its ACLs. They still apply, and this broker writes its copy back");
-  is_restoring_ = false;
-  for (const auto& [path, data] : nodes_) {
-    const auto written = nodes.exists(path) == true ? Result<void, client::zookeeper::Error>()
-                                                    : client::zookeeper::put_node(nodes, path, data);
-    if (written) continue;
-    // If ZooKeeper refuses the write, the known ACLs apply until ZooKeeper has other ACLs.
-    is_restoring_ = written.error().kind != client::zookeeper::Error::Kind::kRefused;
-    had_no_folders_ = true;
-    return is_restoring_ ? kUntilRestored : kAfterRefusal;
-  }
-  return kUntilRestored;
+std::optional<std::chrono::milliseconds> StackAcls::after_failure(const client::zookeeper::Error& error) {
+  using enum client::zookeeper::Error::Kind;
+  if (error.kind != kRefused && error.kind != kMalformed) return std::nullopt;
+  warn(concat("The ACLs in ZooKeeper cannot be read, so the last ones still apply: ", error.message));
+  return kAfterRefusal;
 }
 
-void StackAcls::apply(client::zookeeper::AclNodes nodes) {
-  nodes_ = std::move(nodes);
+bool StackAcls::must_restore(const AclRoots& roots) const {
+  return std::ranges::any_of(client::zookeeper::acl_roots(), [&](const std::string& path) {
+    const auto root = roots.find(path);
+    // Another broker was first. This one has been down, so its copy may have ACLs that were removed since.
+    if (is_from_file_ && root != roots.end() && is_marked(*root)) return false;
+    if (const auto known = created_ms_.find(path); known != created_ms_.end())
+      return root == roots.end() || root->second.created_ms != known->second;
+    const auto is_below = [&path](const auto& node) { return node.first.starts_with(path + "/"); };
+    return is_from_file_ && std::ranges::any_of(nodes_, is_below) &&
+           (root == roots.end() || root->second.created_ms > copied_ms_);
+  });
+}
+
+// A resource without its ACLs may be open to everybody. So the copy is added to what ZooKeeper has now.
+Result<void, client::zookeeper::Error> StackAcls::restore(const client::zookeeper::Nodes& nodes,
+                                                          const client::zookeeper::AclNodes& found) {
+  using client::zookeeper::acls_of;
+  if (!nodes_.empty())
+    warn("ZooKeeper has lost its ACLs. They still apply, and this broker writes its copy back");
+  for (const auto& node : nodes_) {
+    auto missing = acls_of({node}).rules;
+    if (const auto there = found.find(node.first); there != found.end())
+      missing = missing_rules(std::move(missing), acls_of({*there}).rules);
+    if (missing.empty()) continue;
+    const auto add = [&missing](std::vector<security::AclRule>& rules) {
+      std::ranges::move(missing_rules(missing, rules), std::back_inserter(rules));
+    };
+    if (auto done = client::zookeeper::change_acls(nodes, missing.front(), add); !done) return done;
+  }
+  for (const std::string& path : client::zookeeper::acl_roots()) {
+    const auto marked = client::zookeeper::put_node(nodes, path, kRestoredMark);
+    if (!marked && marked.error().kind != client::zookeeper::Error::Kind::kRefused) return marked;
+  }
+  const auto roots = read_roots(nodes);
+  if (!roots) return unexpected(roots.error());
+  created_ms_ = times_of(*roots);
+  is_from_file_ = is_saved_ = false;
+  return {};
+}
+
+void StackAcls::apply(const client::zookeeper::AclNodes& more) {
   auto acls = client::zookeeper::acls_of(nodes_);
+  std::ranges::move(client::zookeeper::acls_of(more).rules, std::back_inserter(acls.rules));
   if (!acls.damaged.empty())
     warn(concat("The node ", acls.damaged.front(), " in ZooKeeper has no valid ACLs. Its resource is closed ",
                 "until they are removed. Nodes like this: ", acls.damaged.size()));
@@ -99,12 +164,21 @@ void StackAcls::load() {
   const auto content = storage::read_file(*storage::posix_file_system(), file());
   const auto json = json::parse_or_null(content ? as_text(*content) : "");
   is_saved_ = json.is_object() && std::ranges::all_of(json, &json::Value::is_string);
-  if (is_saved_) apply(json.get<client::zookeeper::AclNodes>());
+  if (!is_saved_) return;
+  nodes_ = json.get<client::zookeeper::AclNodes>();
+  for (const std::string& path : client::zookeeper::acl_roots())
+    if (const auto root = nodes_.extract(path))
+      created_ms_[path] = parse_number<std::int64_t>(root.mapped()).value_or(0);
+  copied_ms_ = storage::posix_file_system()->info(file()).value_or(storage::FileInfo()).modified_ms;
+  is_from_file_ = true;
+  apply();
 }
 
 void StackAcls::save() {
   if (!path_exists(concat(directory_, "/meta.properties"))) return;  // the server has not formatted it yet
-  const std::string text = json::print(nodes_);
+  client::zookeeper::AclNodes entries = nodes_;
+  for (const auto& [root, created_ms] : created_ms_) entries[root] = concat(created_ms);
+  const std::string text = json::print(entries);
   const auto written = storage::replace_file(*storage::posix_file_system(), file(), as_bytes(text));
   is_saved_ = written.has_value();
   if (!written)
