@@ -292,6 +292,13 @@ TEST_F(ShareFetching, AClosedConnectionReleasesTheRecordsOfItsMember) {
   EXPECT_EQ(only(fetch("m2", 0)).acquired_records.at(0).delivery_count, 2);
 }
 
+TEST_F(ShareFetching, AClosedConnectionEndsAllItsSessions) {
+  for (const char* member : {"m1", "m2", "m1"}) fetch(member, 0);
+  EXPECT_EQ(service.sessions.numbers().sessions, 2u);
+  std::exchange(caller.client().on_close, nullptr)();
+  EXPECT_EQ(service.sessions.numbers().sessions, 0u);
+}
+
 TEST_F(ShareFetching, ClosedConnectionStopsItsFetch) {
   fetch("m2", 0);
   dispatch::testing::Caller other(dispatcher);
