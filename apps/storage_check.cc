@@ -60,7 +60,8 @@ std::int64_t examine_snapshots(storage::FileSystem& files, const std::string& pa
                                                        "A start reads the log or another snapshot instead."});
   }
   for (auto& [end, finding] : damaged) {
-    const bool is_in_log = log.start_offset <= intact_end && log.end_offset >= std::max<std::int64_t>(end, 1);
+    const bool is_in_log =
+        controller::log_replaces_snapshot(log.start_offset, log.end_offset, intact_end, end);
     if (end >= intact_end && !is_in_log) {
       finding.kind = FindingKind::kLostRecords;
       finding.outcome = kOutcomeOfMetadataLoss;

@@ -53,6 +53,7 @@ void Broker::connect(controller::Controller& own, std::size_t least_brokers) {
 
 Result<void, std::string> Broker::start() {
   if (auto loaded = load_logs(); !loaded) return loaded;
+  repairs_->recall_losses();
   if (auto entered = enter_cluster(); !entered) return entered;
   add_apis();
   const QuorumSources quorum{environment_.clock, *own_controller_, shared_.quorum_traffic,

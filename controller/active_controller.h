@@ -226,7 +226,7 @@ class ActiveController {
   void step_down();
   void measure_election(bool has_leader);
   void resign();
-  bool is_only_voter() const { return core_->voters().is_only(own_key()); }
+  bool is_only_voter() const { return core_->is_voter() && core_->voters().size() == 1; }
   void send(const AskForVotes& ask);
   void send(const AnnounceLeader& news);
   void send(const AnnounceResignation& leaving);
@@ -254,7 +254,8 @@ class ActiveController {
   // Copied records can name voters, which count before they are committed.
   Result<void, std::string> learn_voters(ByteView records, std::int64_t offset);
   Result<void, std::string> use_named_voters();
-  void remember_addresses(const VoterSet& voters);
+  void remember_voters(const VoterSet& voters);
+  std::string other_voters_file() const;
   void learn_address(std::int32_t node, const std::vector<VoterEndpoint>& endpoints);
   void keep_own_vote();
   void ask_to_vote();

@@ -63,8 +63,11 @@ Result<void, std::string> ActiveController::settle_loss() {
   const bool is_readable = load(loss.offset) && loss.offset > 0;
   const auto voters = choose_voters();
   const bool knows_others = voters && !voters->empty() && !voters->is_only(own_key());
-  // The records that added the other voters may be lost. The settings then lead to them.
-  const bool has_others = link_ != nullptr && (knows_others || !config_.bootstrap_nodes.empty());
+  // The records that added the other voters may be lost. The settings then lead to them. But the settings
+  // alone may name controllers that have never joined.
+  const bool can_find_others =
+      !config_.bootstrap_nodes.empty() && storage::exists(environment_.files, other_voters_file());
+  const bool has_others = link_ != nullptr && (knows_others || can_find_others);
   const bool keeps_start = knows_others || !has_others;
   named_voters_ = {};
   last_leader_change_.reset();
@@ -231,7 +234,12 @@ Result<void, std::string> ActiveController::join_quorum() {
   ElectionState election = stored->value_or(ElectionState());
   if (link_ != nullptr)
     if (auto opened = open_history(election); !opened) return opened;
-  const bool is_alone = voters->is_only(own_key());
+  // The part of the log that this node has copied so far may be from before the others became voters.
+  const bool is_copying = *stored && (*stored)->is_catching_up && named_voters_.kraft_version() >= 1 &&
+                          link_ != nullptr && !config_.bootstrap_nodes.empty();
+  const bool is_alone = voters->is_only(own_key()) && !is_copying;
+  if (is_alone) election.is_catching_up = false;
+  if (is_alone && !config_.bootstrap_nodes.empty()) (void)environment_.files.remove_file(other_voters_file());
   // Without its stored state, it does not know how it has voted.
   if (!is_alone && !*stored && log_->end().offset > 0) election.is_catching_up = true;
   if (!is_alone && log_->end().offset == 0)
@@ -251,7 +259,7 @@ Result<void, std::string> ActiveController::join_quorum() {
     voters = VoterSet({own_voter()});
     must_name_voters_ = true;
   }
-  remember_addresses(*voters);
+  remember_voters(*voters);
   core_ =
       std::make_unique<QuorumCore>(own_key(), *voters, election, log_->end(), config_.quorum_times, &random_);
   if (config_.arbiter != nullptr) core_->use_arbiter();

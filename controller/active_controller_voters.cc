@@ -45,8 +45,17 @@ Voter ActiveController::own_voter() const {
   return self;
 }
 
-void ActiveController::remember_addresses(const VoterSet& voters) {
+void ActiveController::remember_voters(const VoterSet& voters) {
   for (const Voter& voter : voters.voters()) addresses_[voter.key.id] = voter;
+  if (voters.empty() || voters.is_only(own_key()) || config_.bootstrap_nodes.empty()) return;
+  if (storage::exists(environment_.files, other_voters_file())) return;
+  if (auto done = storage::replace_file(environment_.files, other_voters_file(), {}); !done)
+    voters_logger.warn("Cannot note that the quorum has other voters: ", done.error().to_string());
+}
+
+// An empty file. It outlasts damage to the records that have added the other voters.
+std::string ActiveController::other_voters_file() const {
+  return storage::join_path(config_.metadata_directory, "barnabas.other-voters");
 }
 
 // Configured addresses stay as they are. Others can move with their node.
@@ -70,7 +79,7 @@ Result<void, std::string> ActiveController::learn_voters(ByteView records, std::
 Result<void, std::string> ActiveController::use_named_voters() {
   if (named_voters_.kraft_version() < 1 || core_->voters() == named_voters_.voters()) return {};
   must_name_voters_ = false;
-  remember_addresses(named_voters_.voters());
+  remember_voters(named_voters_.voters());
   QuorumActions actions = core_->change_voters(own_key(), named_voters_.voters(), clock_.monotonic_ms());
   voters_logger.info("The voters of the quorum are ", ids_of(core_->voters()));
   return perform(std::move(actions));

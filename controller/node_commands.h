@@ -24,6 +24,10 @@ struct LeaderlessLog {
   std::int32_t last_epoch = -1;    // of the log
   std::int64_t last_epoch_start = 0;
   std::int64_t end_offset = 0;
+  // Of a damaged log: the offsets that may be lost, and where the log would end if it followed another one.
+  std::int64_t damage_from = 0;
+  std::int64_t damage_to = 0;
+  std::int64_t end_after_cut = 0;
   bool operator==(const LeaderlessLog&) const = default;
 };
 

@@ -49,6 +49,8 @@ struct LogOpenOptions {
   std::int64_t high_watermark = 0;
   // Every append is synced, as in the metadata log. So a crash can tear only the end.
   bool is_always_synced = false;
+  // New damage to synced records fails the opening with kDamaged, and the segments stay as they are.
+  bool refuses_damage = false;
 };
 
 struct AppendOptions {
@@ -161,7 +163,7 @@ class Log {
                                                const AppendOptions& options = {
                                                    .origin = AppendOrigin::kReplication});
   // The same for any number of batches, which may need several segments. If the log ends inside the first
-  // batch, that batch replaces the end.
+  // batch, that batch replaces the end. Fillers among them are added to loss().
   StorageResult<void> append_copies(std::span<const records::BatchView> batches);
   // Call this before the first write of a transaction (see ProducerState) and pass the guard in
   // AppendOptions.
@@ -268,6 +270,8 @@ class Log {
   };
   // Verifies about `max_bytes` of one segment from `offset` on, and notes damage. Rebuilds damaged indexes.
   StorageResult<Checked> check(std::int64_t offset, std::int64_t max_bytes);
+  // The offset at which cut_damage() would end the log.
+  std::int64_t end_after_cut() const;
   // Ends the log before the damage, so that the rest can be copied from another replica.
   StorageResult<void> cut_damage();
   // Forgets the damage of a log that was cut. The segments that were cut off stay unless the copy
@@ -278,6 +282,11 @@ class Log {
   StorageResult<bool> give_up_damage(std::int64_t offset = 0);
   // The range of all fillers that overlap [from, to): records that this log, or its source, has given up.
   StorageResult<std::optional<Damage>> find_fillers(std::int64_t from, std::int64_t to) const;
+  // The offsets that this log or its source has given up. They are in the file barnabas.lost, and count until
+  // the operator deletes that file or the log starts after them.
+  std::optional<Damage> loss() const;
+  // Adds to loss(). A failure is only logged.
+  void note_loss(const Damage& lost);
 
   // --- the move to another directory (log_move.cc) ---
 

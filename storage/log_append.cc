@@ -386,6 +386,12 @@ StorageResult<void> Log::publish_append(std::span<const BatchView> batches,
 }
 
 StorageResult<void> Log::assign_epoch(std::int32_t epoch) {
+  // Epochs go back after a restore of older metadata. Among unsynced records, a recovery could take the last
+  // batch of the higher epoch for a damaged one.
+  if (epoch < latest_epoch()) {
+    if (auto done = flush(); !done) return done;
+    if (auto done = store_inventory(); !done) return done;
+  }
   const MutexLock writer(writer_);
   if (auto done = check_open(); !done) return done;
   const MutexLock state(state_);

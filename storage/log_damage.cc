@@ -18,6 +18,8 @@ const Logger damage_logger("storage.Log");
 
 // The ending of segments that a repair has cut off.
 constexpr std::string_view kCutSuffix = ".cut";
+// One line: the first offset, the offset after the last one, and the cause.
+constexpr std::string_view kLossName = "barnabas.lost";
 
 // The offset after the segment at `index`.
 std::int64_t end_of_segment(const CleaningView& view, std::size_t index) {
@@ -186,6 +188,14 @@ StorageResult<void> Log::repair_indexes(const SegmentPtr& segment) {
   return {};
 }
 
+std::int64_t Log::end_after_cut() const {
+  const std::optional<Damage> known = damage();
+  const CleaningView view = cleaning_view();
+  if (!known || known->is_cut || view.segments.empty()) return view.log_end_offset;
+  // In a compacted log, the leader may have removed the tombstones of older records that would stay here.
+  return view.segments[config()->cleanup_compact ? 0 : segment_index_of(view, known->from)]->base_offset();
+}
+
 StorageResult<void> Log::cut_damage() {
   const MutexLock swap(swap_);
   const MutexLock writer(writer_);
@@ -193,10 +203,8 @@ StorageResult<void> Log::cut_damage() {
   const std::optional<Damage> known = damage();
   if (!known || known->is_cut) return {};
   const CleaningView view = cleaning_view();
-  // In a compacted log, the leader may have removed the tombstones of older records that would stay here.
-  const std::size_t first = config()->cleanup_compact ? 0 : segment_index_of(view, known->from);
-  const std::int64_t offset =
-      view.segments.empty() ? view.log_end_offset : view.segments[first]->base_offset();
+  const std::int64_t offset = end_after_cut();
+  const std::size_t first = segment_index_of(view, offset);
   Damage cut = *known;
   cut.committed_end = std::max(cut.committed_end, high_watermark());
   // Keeps all readers away meanwhile.
@@ -222,7 +230,7 @@ StorageResult<void> Log::cut_damage() {
     if (auto done = flush_locked(Extent::kActiveIndexes); !done) return done;
   }
   cut.is_cut = true;
-  cut.last_from = offset;  // everything from there on is copied
+  cut.cut_at = offset;
   set_damage(std::move(cut));
   return write_inventory(INT64_MAX, {}, true);
 }
@@ -282,6 +290,29 @@ StorageResult<std::optional<Damage>> Log::find_fillers(std::int64_t from, std::i
     }
   }
   return fillers;
+}
+
+std::optional<Damage> Log::loss() const {
+  const auto content = read_file(environment_.files, join_path(directory(), kLossName));
+  if (!content) return std::nullopt;
+  std::string_view line = trim(as_text(*content));
+  const auto take_offset = [&line] {
+    const std::string_view word = line.substr(0, line.find(' '));
+    line.remove_prefix(std::min(word.size() + 1, line.size()));
+    return parse_number<std::int64_t>(word);
+  };
+  const auto from = take_offset();
+  const auto to = take_offset();
+  if (!from || !to || *to <= log_start_offset()) return std::nullopt;
+  return Damage{*from, *to, std::string(line)};
+}
+
+void Log::note_loss(const Damage& lost) {
+  std::optional<Damage> all = loss();
+  add_damage(all, {lost.from, lost.to, lost.cause});
+  const std::string text = concat(all->from, ' ', all->to, ' ', all->cause, '\n');
+  if (auto done = replace_file(environment_.files, join_path(directory(), kLossName), as_bytes(text)); !done)
+    damage_logger.warn("Cannot note the lost offsets of ", partition_, ": ", done.error().to_string());
 }
 
 StorageResult<void> Log::end_repair(bool is_complete) {

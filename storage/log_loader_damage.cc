@@ -8,6 +8,7 @@
 #include "storage/log_loader.h"
 #include "storage/partition_metadata.h"
 #include "storage/segment.h"
+#include "storage/stored_logs.h"
 
 namespace barnabas::storage {
 namespace {
@@ -17,20 +18,15 @@ const Logger inventory_logger("storage.LogLoader");
 }  // namespace
 
 StorageResult<void> LogLoader::read_inventory() {
-  if (!options_.clean) synced_ = options_.is_always_synced ? INT64_MAX - 1 : options_.recovery_point;
-  if (!names_.contains(std::string(kInventoryName))) return {};
-  FileSystem& files = log_.environment_.files;
-  const auto content = read_file(files, path_of(std::string(kInventoryName)));
-  if (!content) return log_.io_failure(content.error());
-  inventory_ = Inventory::parse(as_text(*content));
-  if (!inventory_) return {};
-  // Unlike the checkpoints, the inventory has a checksum, and changes before the log does.
-  options_.log_start_offset = inventory_->start;
-  if (!options_.clean) {
-    options_.recovery_point = std::min(options_.recovery_point, inventory_->end);
-    synced_ = inventory_->end;
+  if (const std::string name(kInventoryName); names_.contains(name)) {
+    const auto content = read_file(log_.environment_.files, path_of(name));
+    if (!content) return log_.io_failure(content.error());
+    inventory_ = Inventory::parse(as_text(*content));
   }
-  log_.set_damage(inventory_->damage);
+  if (inventory_) log_.set_damage(inventory_->damage);
+  // The earlier start has ended before it knew which records were synced.
+  if (inventory_ && inventory_->has_only_damage()) inventory_.reset();
+  synced_ = apply_inventory(options_, inventory_);
   return {};
 }
 
@@ -40,6 +36,7 @@ StorageResult<void> LogLoader::restore_missing_segments() {
   for (const Inventory::Listed& listed : inventory_->segments) {
     const std::string name = name_of(listed.base_offset, ".log");
     if (!names_.insert(name).second) continue;
+    if (options_.refuses_damage) return fail(StorageErrorCode::kDamaged, name + " is missing");
     if (auto made = log_.environment_.files.open(path_of(name), OpenMode::kCreate); !made)
       return log_.io_failure(made.error());
     log_.names_unsynced_.store(true);
@@ -96,6 +93,7 @@ StorageResult<void> LogLoader::find_damage(std::size_t first_recovered) {
     // Zeros after the known end, or damage to deleted records, lose nothing.
     const bool is_after_end = inventory_ && found->from >= inventory_->end && found->to == found->from;
     if (!is_after_end && found->to >= options_.log_start_offset) {
+      if (options_.refuses_damage) return fail(StorageErrorCode::kDamaged, found->cause);
       log_.note_damage(*found);
       if (auto done = store_damage(); !done) return done;
     }
@@ -121,10 +119,7 @@ StorageResult<void> LogLoader::store_damage() {
 }
 
 StorageResult<void> LogLoader::settle_inventory() {
-  // If the whole directory is an old copy, the checkpoints of a clean stop are the only witnesses. One alone
-  // may be damaged itself.
-  const std::int64_t ended = std::min(options_.recovery_point, options_.high_watermark);
-  if (options_.clean && end_offset_ < ended) {
+  if (const std::int64_t ended = checkpointed_end(options_); end_offset_ < ended) {
     log_.note_damage(
         {end_offset_, ended, concat("the log ends at offset ", end_offset_, ", but ended at ", ended)});
     if (auto done = store_damage(); !done) return done;

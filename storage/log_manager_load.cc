@@ -6,6 +6,7 @@
 #include "common/mutex.h"
 #include "common/text.h"
 #include "storage/log_manager.h"
+#include "storage/stored_logs.h"
 
 namespace barnabas::storage {
 namespace {
@@ -16,35 +17,18 @@ constexpr std::string_view kFuture = "-future";
 // Clean partitions per loading thread: fewer are not worth another thread.
 constexpr std::size_t kJobsPerThread = 32;
 
-// Parses Kafka's directory names, like "topic-7". The last dash separates topic and partition.
-std::optional<TopicPartition> parse_partition(std::string_view name) {
-  const auto dash = name.rfind('-');
-  if (dash == std::string_view::npos || dash == 0) return std::nullopt;
-  const auto number = parse_number<std::int32_t>(name.substr(dash + 1));
-  if (!number || *number < 0) return std::nullopt;
-  return TopicPartition{std::string(name.substr(0, dash)), *number};
-}
-
-// "topic-7" of a future replica's "topic-7.<id>-future".
-std::string_view without_suffix(std::string_view name) {
-  return name.ends_with(kFuture) ? name.substr(0, name.rfind('.')) : name;
-}
-
 }  // namespace
 
 struct LogManager::Loading {
-  struct Offsets {
-    OffsetMap recovery_points, log_starts, high_watermarks;
-  };
   struct Job {
     LogDirectory* directory;
     TopicPartition partition;
     std::string name;  // of its directory
-    const Offsets* offsets;
+    const Checkpoints* offsets;
 
     bool is_future() const { return name.ends_with(kFuture); }
   };
-  std::vector<std::unique_ptr<Offsets>> offsets;
+  std::vector<std::unique_ptr<Checkpoints>> offsets;
   std::vector<Job> jobs;
   mutable std::atomic<std::size_t> next{0}, loaded{0}, recovered{0}, strays{0};
   mutable Mutex mutex;
@@ -58,7 +42,7 @@ bool LogManager::prepare_directory(LogDirectory& directory, Loading& loading) {
     set_offline(directory.path(), clean.error().to_string());
     return false;
   }
-  auto& offsets = *loading.offsets.emplace_back(std::make_unique<Loading::Offsets>());
+  auto& offsets = *loading.offsets.emplace_back(std::make_unique<Checkpoints>());
   const auto read = [&](std::string_view name, OffsetMap& into) {
     auto found = directory.read_offsets(name);
     if (found) {
@@ -102,7 +86,7 @@ bool LogManager::prepare_directory(LogDirectory& directory, Loading& loading) {
     } else if (entry.name.ends_with("-stray")) {
       strays_.add(join_path(directory.path(), entry.name));
       load_logger.warn("Leaving ", join_path(directory.path(), entry.name), " alone");
-    } else if (auto partition = parse_partition(without_suffix(entry.name))) {
+    } else if (auto partition = partition_of_directory(entry.name)) {
       loading.jobs.push_back({&directory, std::move(*partition), entry.name, &offsets});
     } else {
       load_logger.warn("Ignoring a directory that is not a partition: ",
@@ -154,19 +138,10 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
   const auto& [directory, partition, name, offsets] = loading.jobs[job];
   const bool is_future = loading.jobs[job].is_future();
   if (!directory->is_online()) return;
-  const auto offset_in = [&](const OffsetMap& map) {
-    const auto found = map.find(partition);
-    return found == map.end() ? 0 : found->second;
-  };
   auto config = plan.config_of ? plan.config_of(partition.topic) : plan.default_config;
   if (!config) config = plan.default_config;
-  const LogOpenOptions options{.is_new = false,
-                               .clean = directory->was_clean,
-                               .recovery_point = offset_in(offsets->recovery_points),
-                               .recovery_threads = config_.recovery_threads_per_directory,
-                               .recovery_point_known = !offsets->recovery_points.empty(),
-                               .log_start_offset = offset_in(offsets->log_starts),
-                               .high_watermark = offset_in(offsets->high_watermarks)};
+  LogOpenOptions options = offsets->options_of(partition, directory->was_clean);
+  options.recovery_threads = config_.recovery_threads_per_directory;
   auto log = Log::open(environment_, {partition, {}, join_path(directory->path(), name)}, std::move(config),
                        options);
   if (!log) {

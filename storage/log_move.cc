@@ -4,6 +4,7 @@
 
 #include "common/text.h"
 #include "storage/damage/salvage.h"
+#include "storage/damage/segment_check.h"
 #include "storage/log.h"
 #include "storage/segment.h"
 
@@ -17,6 +18,16 @@ constexpr std::int64_t kRestChunkBytes = 4 << 20;
 }  // namespace
 
 StorageResult<void> Log::append_copies(std::span<const BatchView> batches) {
+  std::optional<Damage> lost;
+  for (const BatchView& batch : batches)
+    if (is_filler(batch))
+      add_damage(lost, {std::max(batch.base_offset(), log_end_offset()), batch.next_offset(),
+                        "the copied log had lost records"});
+  // A log under repair reports its loss when the repair ends.
+  if (lost && !damage()) {
+    note_loss(*lost);
+    if (environment_.on_damage) environment_.on_damage(partition_);
+  }
   if (!batches.empty() && batches.front().base_offset() < log_end_offset() &&
       batches.front().next_offset() > log_end_offset()) {
     const BatchView& first = batches.front();

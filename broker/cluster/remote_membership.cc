@@ -205,6 +205,9 @@ void RemoteMembership::beat() {
       told.last_epoch = log.last_epoch;
       told.last_epoch_start_offset = log.last_epoch_start;
       told.end_offset = log.end_offset;
+      told.damage_start_offset = log.damage_from;
+      told.damage_end_offset = log.damage_to;
+      told.end_offset_after_cut = log.end_after_cut;
     }
   }
   environment_.controller.ask<protocol::BrokerHeartbeatResponse>(

@@ -82,7 +82,8 @@ void handle_broker_heartbeat(const dispatch::RequestContext& context, const Node
   beat.replicas.full_directories = std::move(request.full_log_dirs);
   for (const auto& log : request.leaderless_logs)
     beat.replicas.leaderless.push_back({log.topic_id, log.partition_index, log.leader_epoch, log.last_epoch,
-                                        log.last_epoch_start_offset, log.end_offset});
+                                        log.last_epoch_start_offset, log.end_offset, log.damage_start_offset,
+                                        log.damage_end_offset, log.end_offset_after_cut});
   service.controller.heartbeat(
       std::move(beat),
       [reply = std::move(reply)](controller::ApiResult<controller::HeartbeatReply> heard) mutable {

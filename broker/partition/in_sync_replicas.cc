@@ -33,6 +33,7 @@ void InSyncReplicas::set_followers(const controller::PartitionImage& image, std:
     }
     Follower& added = next.emplace_back();
     added.broker = broker;
+    added.known_since_ms = now_ms;
     // A member has the usual time before it counts as silent.
     if (contains(image.isr, broker)) added.caught_up_ms = now_ms;
   }
@@ -73,10 +74,12 @@ bool InSyncReplicas::awaits_follower() const {
       followers_, [this](const Follower& follower) { return follower.end < 0 && counts(follower.broker); });
 }
 
-std::optional<std::int64_t> InSyncReplicas::highest_follower_end() const {
+std::optional<std::int64_t> InSyncReplicas::highest_follower_end(std::int64_t now_ms) const {
   std::int64_t highest = 0;
   for (const Follower& follower : followers_) {
-    if (follower.end < 0 && !contains(removing_, follower.broker)) return std::nullopt;
+    const bool is_silent = now_ms - std::max(follower.known_since_ms, follower.last_fetch_ms) > lag_max_ms_;
+    if (is_silent && contains(removing_, follower.broker)) continue;
+    if (follower.end < 0) return std::nullopt;
     highest = std::max(highest, follower.end);
   }
   return highest;

@@ -47,8 +47,8 @@ class InSyncReplicas {
   // Whether an in-sync follower has not fetched in this leader epoch yet. Nothing is committed until it has.
   bool awaits_follower() const;
   // The highest log end of all followers; nullopt until all have fetched in this leader epoch. Does not wait
-  // for a follower that a reassignment removes.
-  std::optional<std::int64_t> highest_follower_end() const;
+  // for a follower that a reassignment removes, nor count it, once it has been silent for the longest lag.
+  std::optional<std::int64_t> highest_follower_end(std::int64_t now_ms) const;
   // Whether the follower keeps asking for records that it was sent, as it does if they are damaged. True
   // once for each offset.
   bool is_stuck(std::int32_t broker) const;
@@ -85,6 +85,7 @@ class InSyncReplicas {
     std::int64_t broker_epoch = -1;
     std::int64_t end = -1;  // -1: has not fetched in this leader epoch
     std::int64_t start = -1;
+    std::int64_t known_since_ms = kLongAgo;
     std::int64_t caught_up_ms = kLongAgo;   // the last time at which it had all records
     std::int64_t last_fetch_ms = kLongAgo;  // and the log end at that time:
     std::int64_t log_end_then = -1;

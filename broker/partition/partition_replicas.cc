@@ -41,14 +41,19 @@ std::optional<controller::LeaderlessLog> Partition::leaderless_log() const {
   if (retired_ || now.leader >= 0 || now.replica_count < 2) return std::nullopt;
   // Records that are lost at the end of the log do not count.
   std::int64_t end = log_->log_end_offset();
-  if (const auto damage = log_->damage(); damage && !damage->is_cut && damage->to >= end)
-    end = std::min(end, damage->last_from);
+  const auto damage = log_->is_damaged() ? log_->damage() : std::nullopt;
+  if (damage && damage->to >= end) end = std::min(end, damage->last_from);
   std::vector<storage::EpochEntry> epochs = log_->epochs();
   if (end < log_->log_end_offset())
     std::erase_if(epochs, [end](const storage::EpochEntry& entry) { return entry.start_offset >= end; });
   const storage::EpochEntry last = epochs.empty() ? storage::EpochEntry{-1, 0} : epochs.back();
-  return controller::LeaderlessLog{topic_id_,  name_.partition,   now.leader_epoch,
-                                   last.epoch, last.start_offset, end};
+  controller::LeaderlessLog log{topic_id_,  name_.partition,   now.leader_epoch,
+                                last.epoch, last.start_offset, end};
+  if (!damage) return log;
+  log.damage_from = damage->from;
+  log.damage_to = damage->to;
+  log.end_after_cut = log_->end_after_cut();
+  return log;
 }
 
 Partition::Position Partition::position() const {

@@ -145,7 +145,7 @@ bool Watermark::awaits_follower() const {
 
 std::optional<std::int64_t> Watermark::highest_follower_end() const {
   const MutexLock lock(mutex_);
-  return leads_ ? replicas_.highest_follower_end() : std::nullopt;
+  return leads_ ? replicas_.highest_follower_end(now_ms()) : std::nullopt;
 }
 
 std::vector<ReadableReplica> Watermark::readable_at(std::int64_t offset) const {

@@ -25,7 +25,7 @@ struct DamagedReplica {
   bool has_caught_up = false;  // with a leader, since it was cut
   bool is_only_copy =
       false;  // it leads, and has heard from all followers that they end before the damage does
-  // An unclean election is allowed, and the intact leader has been away only briefly.
+  // An unclean election is possible, and the intact leader has been away only briefly.
   bool fears_election = false;
 };
 

@@ -26,11 +26,12 @@ storage::StorageResult<RepairState> cut_replica(Partition& partition) {
 
 // `damage` then has the offsets that are lost, if there are any.
 storage::StorageResult<RepairState> end_repair(storage::Log& log, storage::Damage& damage) {
-  const auto fillers = log.find_fillers(damage.last_from, INT64_MAX);
+  const auto fillers = log.find_fillers(damage.cut_at, INT64_MAX);
   if (!fillers) return std::unexpected(fillers.error());
   std::optional<storage::Damage> lost = *fillers;
   if (log.log_end_offset() < damage.committed_end)
     storage::add_damage(lost, {log.log_end_offset(), damage.committed_end, {}});
+  if (lost) log.note_loss({lost->from, lost->to, damage.cause});
   if (auto done = log.end_repair(!lost); !done) return std::unexpected(done.error());
   if (lost) damage = {lost->from, lost->to, damage.cause};
   return lost ? RepairState::kLost : RepairState::kRepaired;
@@ -47,8 +48,10 @@ storage::StorageResult<RepairState> give_up_records(Partition& partition, std::i
   if (!*is_done || log.is_damaged()) return RepairState::kWaiting;
   const auto lost = log.find_fillers(damage.from, damage.to);
   if (!lost) return std::unexpected(lost.error());
-  if (*lost) damage = {(*lost)->from, (*lost)->to, damage.cause};
-  return *lost ? RepairState::kLost : RepairState::kRepaired;
+  if (!*lost) return RepairState::kRepaired;
+  damage = {(*lost)->from, (*lost)->to, damage.cause};
+  log.note_loss(damage);
+  return RepairState::kLost;
 }
 
 void log_repair(const TopicPartition& name, const storage::Damage& damage, RepairState state) {
@@ -65,8 +68,10 @@ void log_repair(const TopicPartition& name, const storage::Damage& damage, Repai
       return repairs_logger.error(
           name, " has lost records between the offsets ", damage.from, " and ",
           std::max(damage.to - 1, damage.from),
-          ", because no other replica has them. Damaged bytes are in files *.damaged ",
-          "in the partition's directory");
+          ", because no replica could supply them. Look for them in the files *.damaged in the partition's ",
+          "directories on all brokers; *.cut.damaged are whole segments. Delete the file barnabas.lost "
+          "there ",
+          "to end this report");
   }
 }
 
@@ -76,6 +81,16 @@ void ReplicaRepairs::add(const TopicPartition& partition) {
   const MutexLock lock(mutex_);
   ++open_[partition];
   if (!std::exchange(runs_, true)) run_after({});
+}
+
+void ReplicaRepairs::recall_losses() {
+  for (const auto& log : environment_.logs.logs()) {
+    const auto loss = log->loss();
+    if (!loss) continue;
+    const MutexLock lock(mutex_);
+    damages_.try_emplace(log->partition(), log->topic_id(),
+                         ReplicaDamage{log->partition(), *loss, RepairState::kLost});
+  }
 }
 
 void ReplicaRepairs::stop() {
@@ -143,12 +158,17 @@ bool ReplicaRepairs::step(const TopicPartition& name,
   if (!damage) {
     const bool has_yielded = state->directory_of(environment_.broker_id) == controller::kDirectoryLost;
     if (has_yielded) assign(*directory);
+    if (const auto loss = log.loss()) note(partition, *loss, RepairState::kLost);
     return has_yielded;
   }
   const std::int64_t now_ms = environment_.clock.monotonic_ms();
   Times& times = times_.try_emplace(name, Times{now_ms, now_ms}).first->second;
   if (state->has_leader()) times.led_ms = now_ms;
   if (now_ms < times.not_before_ms) return true;
+  // The controller may allow unclean elections by a setting that this broker does not see.
+  const bool may_be_unclean =
+      controller::ClusterView(*image, environment_.settings).unclean_election(name.topic) ||
+      !std::ranges::all_of(state->replicas, [&](std::int32_t one) { return image->broker_active(one); });
   const auto followers_end = partition.watermark().highest_follower_end();
   const RepairStep next = next_repair_step(
       *state, {.broker = environment_.broker_id,
@@ -156,9 +176,7 @@ bool ReplicaRepairs::step(const TopicPartition& name,
                .is_cut = damage->is_cut,
                .has_caught_up = partition.has_caught_up(),
                .is_only_copy = followers_end && *followers_end < std::max(damage->to, damage->from + 1),
-               .fears_election =
-                   now_ms - times.led_ms < kLeaderlessMaxMs &&
-                   controller::ClusterView(*image, environment_.settings).unclean_election(name.topic)});
+               .fears_election = may_be_unclean && now_ms - times.led_ms < kLeaderlessMaxMs});
   storage::StorageResult<RepairState> reached =
       damage->is_cut ? RepairState::kCopying : RepairState::kWaiting;
   if (next == RepairStep::kYield) assign(controller::kDirectoryLost);
@@ -178,7 +196,9 @@ bool ReplicaRepairs::step(const TopicPartition& name,
 void ReplicaRepairs::note(const Partition& partition, const storage::Damage& damage, RepairState state) {
   const MutexLock lock(mutex_);
   const auto [known, is_new] = damages_.try_emplace(partition.name());
-  if (is_new || known->second.second.state != state) log_repair(partition.name(), damage, state);
+  const ReplicaDamage& before = known->second.second;
+  const bool is_new_loss = state == RepairState::kLost && damage.to != before.damage.to;
+  if (is_new || before.state != state || is_new_loss) log_repair(partition.name(), damage, state);
   known->second = {partition.topic_id(), {partition.name(), damage, state}};
 }
 

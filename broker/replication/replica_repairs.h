@@ -48,12 +48,14 @@ class ReplicaRepairs : public std::enable_shared_from_this<ReplicaRepairs> {
   // The references in `environment` must be valid until stop() returns.
   explicit ReplicaRepairs(Environment environment) : environment_(std::move(environment)) {}
 
-  // Call this when the partition's log has damage.
+  // Call this once, when the logs are loaded. Finds the losses from before this start.
+  void recall_losses();
+  // Call this when the partition's log has damage, or a new loss.
   void add(const TopicPartition& partition);
   // Waits for the current step. Repairs go on after the next start.
   void stop();
 
-  // The latest damage of each replica since the start of this broker, also if it is over.
+  // The latest damage of each replica since the start of this broker, also if it is over, and all losses.
   std::vector<ReplicaDamage> damages() const;
 
  private:

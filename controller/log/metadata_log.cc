@@ -21,21 +21,55 @@ std::unexpected<std::string> failed(std::string_view what, const auto& error) {
   return unexpected(concat(what, ": ", error.to_string()));
 }
 
+storage::IoResult<void> copy_log_file(storage::FileSystem& files, const std::string& from,
+                                      const std::string& to) {
+  const auto source = files.open(from, storage::OpenMode::kRead);
+  if (!source) return unexpected(source.error());
+  const auto copy = files.open(to, storage::OpenMode::kTruncate);
+  if (!copy) return unexpected(copy.error());
+  Buffer bytes(kReadBytes);
+  for (std::int64_t position = 0;; position += kReadBytes) {
+    const auto got = (*source)->read_at(position, bytes);
+    if (!got) return unexpected(got.error());
+    if (*got == 0) return {};
+    if (auto done = (*copy)->write_at(position, ByteView(bytes).first(*got)); !done) return done;
+  }
+}
+
 }  // namespace
+
+bool log_replaces_snapshot(std::int64_t log_start, std::int64_t log_end, std::int64_t older_end,
+                           std::int64_t snapshot_end) {
+  return log_start <= older_end && log_end >= std::max<std::int64_t>(snapshot_end, 1);
+}
 
 MetadataLog::MetadataLog(storage::LogEnvironment& environment, MetadataLogConfig config)
     : environment_(environment),
       config_(std::move(config)),
-      directory_(storage::join_path(config_.metadata_directory, kMetadataPartitionDirectory)) {}
+      directory_(storage::join_path(config_.metadata_directory, kMetadataPartitionDirectory)),
+      trial_directory_(storage::join_path(directory_, "trial")) {}
 
-MetadataLog::~MetadataLog() = default;
+MetadataLog::~MetadataLog() {
+  if (!is_trial_) return;
+  log_.reset();
+  (void)storage::remove_tree(environment_.files, trial_directory_);  // otherwise the next start does
+}
 
 Result<std::unique_ptr<MetadataLog>, std::string> MetadataLog::open(storage::LogEnvironment& environment,
                                                                     MetadataLogConfig config) {
   std::unique_ptr<MetadataLog> log(new MetadataLog(environment, std::move(config)));
   if (auto done = log->prepare_directory(); !done) return unexpected(std::move(done.error()));
-  if (auto done = log->open_log(); !done) return unexpected(std::move(done.error()));
-  if (auto done = log->find_loss(); !done) return unexpected(std::move(done.error()));
+  if (const auto opened = log->open_log(log->directory_, true); !opened) {
+    if (opened.error().code != storage::StorageErrorCode::kDamaged)
+      return failed("metadata log", opened.error());
+    if (auto done = log->open_trial(); !done) return unexpected(std::move(done.error()));
+  }
+  auto examined = log->find_loss();
+  if (examined && log->is_trial_ && !log->loss_) {
+    examined = log->end_trial();
+    if (examined) examined = log->find_loss();
+  }
+  if (!examined) return unexpected(std::move(examined.error()));
   if (log->loss_) return log;
   if (auto done = log->check_snapshots(); !done) return unexpected(std::move(done.error()));
   return log;
@@ -51,7 +85,10 @@ Result<void, std::string> MetadataLog::prepare_directory() {
     const bool leftover = entry.name.ends_with(".checkpoint.part") ||
                           entry.name.ends_with(".checkpoint.deleted") ||
                           entry.name.ends_with(".checkpoint.tmp");
-    if (leftover) {
+    if (storage::join_path(directory_, entry.name) == trial_directory_) {
+      if (auto gone = storage::remove_tree(files, trial_directory_); !gone)
+        return failed("metadata log", gone.error());
+    } else if (leftover) {
       if (auto gone = files.remove_file(storage::join_path(directory_, entry.name)); !gone) {
         return failed("metadata log", gone.error());
       }
@@ -63,7 +100,7 @@ Result<void, std::string> MetadataLog::prepare_directory() {
   return {};
 }
 
-Result<void, std::string> MetadataLog::open_log() {
+storage::StorageResult<void> MetadataLog::open_log(const std::string& directory, bool refuses_damage) {
   auto log_config = std::make_shared<storage::LogConfig>();
   log_config->segment_bytes = config_.segment_bytes;
   log_config->segment_ms = config_.segment_ms;
@@ -73,13 +110,39 @@ Result<void, std::string> MetadataLog::open_log() {
   storage::LogIdentity identity;
   identity.partition = {"__cluster_metadata", 0};
   identity.topic_id = Uuid::reserved(1);
-  identity.directory = directory_;
+  identity.directory = directory;
   // Opened as after an unclean shutdown: the whole log is verified, and a torn end is cut off.
   auto log = storage::Log::open(environment_, std::move(identity), std::move(log_config),
-                                {.is_always_synced = true});
-  if (!log) return failed("metadata log", log.error());
+                                {.is_always_synced = true, .refuses_damage = refuses_damage});
+  if (!log) return unexpected(std::move(log.error()));
   log_ = std::move(*log);
-  if (auto synced = log_->sync_metadata(); !synced) return failed("metadata log", synced.error());
+  return log_->sync_metadata();
+}
+
+Result<void, std::string> MetadataLog::open_trial() {
+  constexpr std::string_view kWhat = "the metadata log is damaged, and a copy of it cannot be examined";
+  auto& files = environment_.files;
+  is_trial_ = true;
+  const auto entries = files.list(directory_);
+  if (!entries) return failed(kWhat, entries.error());
+  if (auto made = files.make_directory(trial_directory_); !made) return failed(kWhat, made.error());
+  for (const auto& entry : *entries) {
+    if (entry.is_directory || entry.name.ends_with(".damaged") || parse_snapshot_name(entry.name)) continue;
+    if (auto done = copy_log_file(files, storage::join_path(directory_, entry.name),
+                                  storage::join_path(trial_directory_, entry.name));
+        !done)
+      return failed(kWhat, done.error());
+  }
+  if (auto opened = open_log(trial_directory_, false); !opened) return failed(kWhat, opened.error());
+  return {};
+}
+
+Result<void, std::string> MetadataLog::end_trial() {
+  is_trial_ = false;
+  log_.reset();
+  if (auto gone = storage::remove_tree(environment_.files, trial_directory_); !gone)
+    return failed("metadata log", gone.error());
+  if (auto opened = open_log(directory_, false); !opened) return failed("metadata log", opened.error());
   return {};
 }
 
@@ -101,8 +164,8 @@ Result<void, std::string> MetadataLog::find_loss() {
     auto content = read_snapshot(*bytes);
     const std::int64_t end = snapshots_.back().end_offset;
     const std::int64_t older_end = snapshots_.size() > 1 ? snapshots_[snapshots_.size() - 2].end_offset : 0;
-    const bool is_replaceable = !is_damaged && log_->log_start_offset() <= older_end &&
-                                log_->log_end_offset() >= std::max<std::int64_t>(end, 1);
+    const bool is_replaceable = !is_damaged && log_replaces_snapshot(log_->log_start_offset(),
+                                                                     log_->log_end_offset(), older_end, end);
     if (content && is_replaceable && content->last_contained_ms < time_of_records_before(end))
       content = unexpected(std::string("it is older than its name says"));
     if (content) {
@@ -156,6 +219,8 @@ Result<void, std::string> MetadataLog::find_loss() {
 Result<void, std::string> MetadataLog::cut_at_loss(bool keeps_start) {
   const std::int64_t offset = keeps_start ? loss_->offset : 0;
   loss_.reset();
+  if (is_trial_)
+    if (auto done = end_trial(); !done) return done;
   for (; !snapshots_.empty() && (!keeps_start || snapshots_.back().end_offset > offset);
        snapshots_.pop_back()) {
     const std::string path = path_of(snapshots_.back());

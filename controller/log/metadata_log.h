@@ -40,6 +40,11 @@ struct MetadataLoss {
   std::string cause;
 };
 
+// Whether a log from `log_start` to `log_end` replaces the snapshot that ends at `snapshot_end`. `older_end`
+// is the end of an older snapshot, or 0.
+bool log_replaces_snapshot(std::int64_t log_start, std::int64_t log_end, std::int64_t older_end,
+                           std::int64_t snapshot_end);
+
 // Used only on the controller's thread. Errors are messages, except those of append(). After a failed write
 // the log's end is unknown and nothing more may be written. The environment must outlive the log.
 class MetadataLog {
@@ -52,7 +57,7 @@ class MetadataLog {
   MetadataLog& operator=(const MetadataLog&) = delete;
 
   // Set if records are lost that no snapshot replaces. Then only the records below the loss may be read, and
-  // nothing may be written before cut_at_loss().
+  // nothing may be written before cut_at_loss(). Until then, damaged segments stay as they are.
   const std::optional<MetadataLoss>& loss() const { return loss_; }
   // Without `keeps_start`, all records and snapshots go. Their files stay as *.damaged.
   Result<void, std::string> cut_at_loss(bool keeps_start);
@@ -105,7 +110,9 @@ class MetadataLog {
  private:
   MetadataLog(storage::LogEnvironment& environment, MetadataLogConfig config);
   Result<void, std::string> prepare_directory();
-  Result<void, std::string> open_log();
+  storage::StorageResult<void> open_log(const std::string& directory, bool refuses_damage);
+  Result<void, std::string> open_trial();
+  Result<void, std::string> end_trial();
   storage::StorageError noted(storage::StorageError error);
   bool is_behind(const SnapshotId& snapshot) const;
   Result<void, std::string> check_snapshots();
@@ -118,6 +125,10 @@ class MetadataLog {
   storage::LogEnvironment& environment_;
   const MetadataLogConfig config_;
   const std::string directory_;
+  // Opening a damaged log rewrites its segments. So a copy in this directory is opened first, to find out
+  // what is lost. Another version of Barnabas would not notice the gap in a rewritten log.
+  const std::string trial_directory_;
+  bool is_trial_ = false;  // log_ is that copy
   std::shared_ptr<storage::Log> log_;
   std::vector<SnapshotId> snapshots_;  // ascending
   // A deletion has failed, and may have left files that log_ has forgotten. No later segment is deleted until

@@ -58,6 +58,18 @@ std::optional<std::int32_t> LogElections::most_recent(const MetadataImage& image
   std::vector<Reported> logs = logs_of(image, topic, number);
   if (logs.empty()) return std::nullopt;
   const auto keepers = crashed_keepers(*topic.partition(number)).value_or(std::vector<std::int32_t>());
+  // A damaged leader gets back the records that a follower still has after the cut of its own damage.
+  const auto loss_of = [all = logs](const Reported& leader) {
+    std::int64_t from = leader.log.damage_from;
+    for (const Reported& other : all) {
+      const bool is_damaged = other.log.damage_from < other.log.damage_to;
+      if (other.broker != leader.broker)
+        from = std::max(from, is_damaged ? other.log.end_after_cut : other.log.end_offset);
+    }
+    return std::pair(std::max<std::int64_t>(leader.log.damage_to - from, 0),
+                     leader.log.damage_to - leader.log.damage_from);
+  };
+  std::ranges::stable_sort(logs, {}, loss_of);
   std::ranges::stable_sort(logs, is_ahead, &Reported::log);
   const auto keeper = std::ranges::find_if(
       logs, [&](const Reported& one) { return std::ranges::count(keepers, one.broker) > 0; });

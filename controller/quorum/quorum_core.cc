@@ -35,8 +35,7 @@ QuorumCore::QuorumCore(ReplicaKey self, VoterSet voters, ElectionState stored, L
                        Random* random)
     : times_(times),
       random_(random),
-      is_new_(voters.size() > 1 ? stored == ElectionState() || stored.is_catching_up
-                                : stored.is_catching_up && !voters.is_only(self)),
+      is_new_(stored.is_catching_up || (voters.size() > 1 && stored == ElectionState())),
       self_(self),
       voters_(std::move(voters)),
       state_(std::move(stored)),
@@ -67,7 +66,7 @@ QuorumActions QuorumCore::start(std::int64_t now_ms) {
     state_ = ElectionState();
     state_.epoch = log_.epoch;
   }
-  if (voters_.is_only(self_)) {
+  if (is_voter() && voters_.size() == 1) {
     // Its own vote is the majority. Stores only the result of the election, before any record of the epoch is
     // written.
     raise_epoch();

@@ -160,7 +160,8 @@ class QuorumCore {
   // -1 if unknown, and on a leader that has resigned.
   std::int32_t leader_id() const { return role_ == Role::kResigned ? -1 : state_.leader_id.value_or(-1); }
   const VoterSet& voters() const { return voters_; }
-  bool is_voter() const { return voters_.contains(self_); }
+  // A node that copies its lost log again may pass records from a time when it was the only voter.
+  bool is_voter() const { return voters_.contains(self_) && !(is_new_ && voters_.size() == 1); }
   // The metadata directory of a fixed voter, if exactly one has fetched in its name lately; else zero.
   Uuid directory_of(std::int32_t voter) const;
   // Whether this node can be added to the voters without a delay of the next commits.

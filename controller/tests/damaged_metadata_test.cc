@@ -4,6 +4,7 @@
 
 #include "common/text.h"
 #include "controller/tests/harness.h"
+#include "storage/log.h"
 
 namespace barnabas::controller {
 namespace {
@@ -62,7 +63,12 @@ TEST_F(DamagedMetadata, RefusesEveryStartUntilTheLossIsAccepted) {
 
 TEST_F(DamagedMetadata, RefusesWithoutAnInventoryToo) {
   flip_second();
-  for (int start = 0; start < 2; ++start) {
+  for (const bool is_salvaged : {false, true}) {
+    // As after a start that has ended between rewriting the segment and cutting the log.
+    if (is_salvaged)
+      ASSERT_TRUE(storage::Log::open(node->environment,
+                                     {{"__cluster_metadata", 0}, {}, "/data/__cluster_metadata-0"},
+                                     std::make_shared<storage::LogConfig>(), {.is_always_synced = true}));
     ASSERT_TRUE(files.remove_file(directory + "barnabas.inventory.deleted"));
     const auto started = node->start();
     ASSERT_FALSE(started);
@@ -95,6 +101,75 @@ TEST_F(DamagedMetadata, DoesWithoutFilesThatTheLogReplaces) {
     change(directory + name, [](Buffer& bytes) { bytes.resize(bytes.size() / 2); });
   ASSERT_TRUE(node->start());
   EXPECT_EQ(node->image().topic_count(), 3u);
+}
+
+TEST_F(DamagedMetadata, ARefusalChangesNoFile) {
+  const auto contents = [this] {
+    std::map<std::string, std::optional<Buffer>> all;
+    const auto entries = files.list("/data/__cluster_metadata-0");
+    for (const auto& entry : entries.value())
+      all[entry.name] = entry.is_directory ? std::nullopt : files.content(directory + entry.name);
+    return all;
+  };
+  flip_second();
+  for (const bool is_deleted : {false, true}) {
+    if (is_deleted) ASSERT_TRUE(files.remove_file(segment));
+    const auto before = contents();
+    EXPECT_THAT(node->start().error(), HasSubstr("The metadata is damaged"));
+    node->active.reset();
+    EXPECT_TRUE(contents() == before) << is_deleted;
+  }
+}
+
+// No request gets an answer.
+class SilentLink final : public QuorumLink {
+  void ask_for_vote(const Voter&, const VoteRequest&, Done<VoteAnswer>) override {}
+  void announce_leader(const Voter&, const LeaderNotice&, Done<LeaderNotice>) override {}
+  void announce_resignation(const Voter&, const LeaderNotice&, const std::vector<ReplicaKey>&) override {}
+  void fetch(const Voter&, const MetadataFetch&, Done<FetchedMetadata>) override {}
+  void fetch_snapshot(const Voter&, const SnapshotFetch&, Done<FetchedSnapshot>) override {}
+  void register_controller(const Voter&, const ControllerRegistration&, Done<ApiError>) override {}
+  void ask_for_versions(const Voter&, Done<VersionRange>) override {}
+  void add_voter(const Voter&, const Voter&, Done<ApiError>) override {}
+  void remove_voter(const Voter&, const ReplicaKey&, Done<ApiError>) override {}
+  void update_voter(const Voter&, std::int32_t, const Voter&, Done<ApiError>) override {}
+};
+
+class DamagedFounder : public DamagedMetadata {
+ protected:
+  ~DamagedFounder() override { node.reset(); }
+  Result<void, std::string> start() {
+    node->config.bootstrap_nodes.resize(1);
+    node->active = std::make_unique<ActiveController>(node->environment, node->clock, *node->random,
+                                                      node->schema, node->config);
+    node->active->connect(link, [](auto) {});
+    return node->active->start();
+  }
+
+  SilentLink link;
+};
+
+TEST_F(DamagedFounder, KeepsItsLogIfTheBootstrapServersHaveNeverJoined) {
+  flip_second();
+  const auto started = start();
+  ASSERT_FALSE(started);
+  EXPECT_THAT(started.error(), HasSubstr(concat("barnabas.metadata.log.cut.at=", second_offset)));
+}
+
+TEST_F(DamagedFounder, AsksTheBootstrapServersIfItHasHadOtherVoters) {
+  flip_second();
+  files.put("/data/barnabas.other-voters", {});
+  ASSERT_TRUE(start());
+  EXPECT_FALSE(node->active->leads());
+}
+
+TEST_F(DamagedFounder, DoesNotLeadWithTheFirstPartOfItsCopy) {
+  ElectionState election;
+  election.epoch = 9;
+  election.is_catching_up = true;
+  files.put(directory + "quorum-state", as_bytes(election_state_text(election, 1, {})));
+  ASSERT_TRUE(start());
+  EXPECT_FALSE(node->active->leads());
 }
 
 }  // namespace

@@ -251,5 +251,32 @@ TEST_F(LostDisk, ADamagedReplicaThatYieldsIsNeitherInSyncNorEligible) {
   EXPECT_EQ(partition().last_known_elr, Brokers{});
 }
 
+TEST_F(LostDisk, OfDamagedLogsTheOneThatLosesLeastLeads) {
+  // For each broker: the damaged offsets, and the start of their segment.
+  using Damages = std::vector<std::array<std::int64_t, 3>>;
+  const auto leader_with = [this](const Damages& damages) {
+    begin(2, 2);
+    for (const std::int32_t broker : {1, 2}) crash(broker);
+    for (const std::int32_t broker : {1, 2}) {
+      BrokerDescription description;
+      description.id = broker;
+      description.directories = {old_disk(broker)};
+      description.min_isr = min_in_sync;
+      apply(manager.register_broker(*image, description, image->offset() + 1).records);
+      apply(manager.unfence(*image, broker, epoch(broker)).records);
+    }
+    for (const std::int32_t broker : {1, 2}) {
+      const auto [from, to, cut] = damages[static_cast<std::size_t>(broker - 1)];
+      apply(elections->report(*image, broker,
+                              {{testing::kTopicId, 0, partition().leader_epoch, 0, 0, 100, from, to, cut}},
+                              now_ms));
+    }
+    return partition().leader;
+  };
+  EXPECT_EQ(leader_with({{10, 30, 0}, {40, 41, 0}}), 2);
+  EXPECT_EQ(leader_with({{10, 11, 0}, {0, 0, 0}}), 2);
+  EXPECT_EQ(leader_with({{60, 61, 50}, {10, 30, 0}}), 2) << "broker 1 keeps what broker 2 lacks";
+}
+
 }  // namespace
 }  // namespace barnabas::controller

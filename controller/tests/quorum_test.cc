@@ -510,5 +510,15 @@ TEST(QuorumCoreTest, InvariantsHoldInRandomRuns) {
   }
 }
 
+TEST(QuorumCoreTest, ANodeThatCopiesItsLogDoesNotElectItselfAsTheFormerOnlyVoter) {
+  ElectionState stored = stored_in(5);
+  stored.is_catching_up = true;
+  QuorumCore core({1, {}}, VoterSet(), stored, {});
+  core.start();
+  core.change_voters({1, {}}, VoterSet({voter(1)}), 0);
+  core.tick(60'000);
+  EXPECT_FALSE(core.is_leader());
+}
+
 }  // namespace
 }  // namespace barnabas::controller

@@ -319,7 +319,8 @@ std::optional<Finding> damaged_replica(const cluster::DamagedReplica& replica, s
   if (replica.state == kLost)
     finding.cure =
         "No other replica had these records, so write them again if you can. The damaged bytes are in files "
-        "*.damaged in the partition's directory. Check the disk. A restart of the broker ends this finding.";
+        "*.damaged in the partition's directory. Check the disk. To end this finding, delete barnabas.lost "
+        "there and restart the broker.";
   return finding;
 }
 

@@ -12,10 +12,12 @@ struct Damage {
   std::int64_t to = 0;
   std::string cause;    // one line for the operator, about the first damage that was found
   bool is_cut = false;  // the log now ends before the damage, and gets the rest from its leader
-  // Where the last damaged range begins; the records before it may be intact. After the cut: its offset.
+  // Where the last damaged range begins; the records before it may be intact.
   std::int64_t last_from = from;
   // Of a log that is cut: its high watermark before. The copy is complete only if it gets that far.
   std::int64_t committed_end = 0;
+  // Of a log that is cut: the offset from which it copies.
+  std::int64_t cut_at = from;
 
   bool operator==(const Damage&) const = default;
 };

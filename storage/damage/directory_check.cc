@@ -12,6 +12,7 @@
 #include "storage/partition_metadata.h"
 #include "storage/producer_state.h"
 #include "storage/segment.h"
+#include "storage/stored_logs.h"
 
 namespace barnabas::storage {
 namespace {
@@ -54,8 +55,8 @@ class IndexWalk {
 // One run of examine_log().
 class LogExamination {
  public:
-  LogExamination(FileSystem& files, const std::string& path, const LogCheckpoints& checkpoints)
-      : files_(files), path_(path), known_(checkpoints) {}
+  LogExamination(FileSystem& files, const std::string& path, const LogOpenOptions& options)
+      : files_(files), path_(path), known_(options) {}
 
   ExaminedLog run() {
     const auto entries = files_.list(path_);
@@ -109,21 +110,19 @@ class LogExamination {
     if (content) inventory_ = Inventory::parse(as_text(*content));
     // It is overwritten in place, so a crash can tear it.
     if (content && !inventory_ && names_.contains(kInventoryName))
-      add(known_.is_clean ? FindingKind::kRebuilt : FindingKind::kTornEnd, kInventoryName,
+      add(known_.clean ? FindingKind::kRebuilt : FindingKind::kTornEnd, kInventoryName,
           "the checksum is wrong", "The node writes a new inventory. Files that are missing go unnoticed.");
+    std::optional<Damage> mark = inventory_ ? inventory_->damage : std::nullopt;
+    if (inventory_ && inventory_->has_only_damage()) inventory_.reset();
     result_.has_inventory = inventory_.has_value();
-    if (inventory_) known_.log_start_offset = inventory_->start;
-    synced_ = known_.is_clean ? INT64_MAX : inventory_ ? inventory_->end : known_.recovery_point;
-    if (!inventory_ && known_.is_always_synced) synced_ = INT64_MAX - 1;
-    settled_ = known_.is_clean ? INT64_MAX : std::min(synced_, known_.recovery_point);
+    synced_ = apply_inventory(known_, inventory_);
+    settled_ = known_.clean ? INT64_MAX : known_.recovery_point;
     // The files of a segment are replaced one by one.
     if (std::ranges::any_of(names_, [](const std::string& name) { return name.ends_with(".swap"); }))
       settled_ = -1;
-    if (inventory_ && inventory_->damage) {
-      Damage mark = *inventory_->damage;
-      mark.cause = "an earlier run has found that " + mark.cause;
-      add_records(mark);
-    }
+    if (!mark) return;
+    mark->cause = "an earlier run has found that " + mark->cause;
+    add_records(*mark);
   }
 
   void check_topic_id() {
@@ -166,9 +165,7 @@ class LogExamination {
       const auto next = std::next(at) == segments.end() ? std::nullopt : std::optional(std::next(at)->first);
       if (!next || *next > start) check_one_segment(at->first, next, at->second);
     }
-    // The checkpoints are the only witnesses if the whole directory is an old copy, or has no inventory.
-    const std::int64_t ended = std::min(known_.recovery_point, known_.high_watermark);
-    if (known_.is_clean && result_.end_offset < ended)
+    if (const std::int64_t ended = checkpointed_end(known_); result_.end_offset < ended)
       add_records({result_.end_offset, ended,
                    concat("the log ends at offset ", result_.end_offset, ", but ended at ", ended)});
   }
@@ -191,7 +188,7 @@ class LogExamination {
     const std::int64_t end = found->next_offset;
     std::optional<Damage> damage = found->damage;
     // Without an inventory, only the checkpoint tells how far a damaged end reached.
-    if (damage && !next && known_.is_clean && damage->from >= end)
+    if (damage && !next && known_.clean && damage->from >= end)
       damage->to = std::max(damage->to, known_.recovery_point);
     result_.end_offset = std::max({result_.end_offset, end, damage ? damage->to : 0});
     if (damage) add_records(*damage);
@@ -290,7 +287,7 @@ class LogExamination {
 
   FileSystem& files_;
   const std::string& path_;
-  LogCheckpoints known_;
+  LogOpenOptions known_;
   std::set<std::string, std::less<>> names_;
   std::optional<Inventory> inventory_;
   LeaderEpochCache epochs_;   // empty unless the inventory confirms them
@@ -299,16 +296,6 @@ class LogExamination {
   bool is_torn_ = false;
   ExaminedLog result_;
 };
-
-// The partition of a directory that a start loads: "topic-7", or "topic-7.<id>-future".
-std::optional<TopicPartition> loaded_partition(std::string_view name) {
-  if (name.ends_with("-future")) name = name.substr(0, name.rfind('.'));
-  const auto dash = name.rfind('-');
-  if (dash == std::string_view::npos || dash == 0 || name == "__cluster_metadata-0") return std::nullopt;
-  const auto number = parse_number<std::int32_t>(name.substr(dash + 1));
-  if (!number) return std::nullopt;
-  return TopicPartition{std::string(name.substr(0, dash)), *number};
-}
 
 OffsetMap examine_checkpoint(FileSystem& files, const std::string& directory, std::string_view name,
                              ExaminedDirectory& result) {
@@ -319,6 +306,7 @@ OffsetMap examine_checkpoint(FileSystem& files, const std::string& directory, st
     result.findings.push_back({FindingKind::kUnusable, path, offsets.error().message, kOutcomeOfIoError});
     return {};
   }
+  result.is_clean &= name == LogDirectory::kCleanerOffsets;
   result.findings.push_back({FindingKind::kRebuilt, path, "the text is invalid",
                              name == LogDirectory::kCleanerOffsets
                                  ? "The node compacts the logs of this directory from their beginning."
@@ -328,8 +316,8 @@ OffsetMap examine_checkpoint(FileSystem& files, const std::string& directory, st
 
 }  // namespace
 
-ExaminedLog examine_log(FileSystem& files, const std::string& path, const LogCheckpoints& checkpoints) {
-  return LogExamination(files, path, checkpoints).run();
+ExaminedLog examine_log(FileSystem& files, const std::string& path, const LogOpenOptions& options) {
+  return LogExamination(files, path, options).run();
 }
 
 IoResult<ExaminedDirectory> examine_directory(FileSystem& files, const std::string& path) {
@@ -338,28 +326,27 @@ IoResult<ExaminedDirectory> examine_directory(FileSystem& files, const std::stri
   std::ranges::sort(*entries, {}, &DirectoryEntry::name);
   ExaminedDirectory result;
   result.is_clean = exists(files, join_path(path, ".kafka_cleanshutdown"));
-  OffsetMap points = examine_checkpoint(files, path, LogDirectory::kRecoveryPoints, result);
-  OffsetMap starts = examine_checkpoint(files, path, LogDirectory::kLogStartOffsets, result);
-  OffsetMap marks = examine_checkpoint(files, path, LogDirectory::kHighWatermarks, result);
+  Checkpoints known{examine_checkpoint(files, path, LogDirectory::kRecoveryPoints, result),
+                    examine_checkpoint(files, path, LogDirectory::kLogStartOffsets, result),
+                    examine_checkpoint(files, path, LogDirectory::kHighWatermarks, result)};
   examine_checkpoint(files, path, LogDirectory::kCleanerOffsets, result);
-  std::map<TopicPartition, std::int64_t> absent(points.begin(), points.end());
+  std::map<TopicPartition, std::int64_t> absent(known.recovery_points.begin(), known.recovery_points.end());
   for (const DirectoryEntry& entry : *entries) {
-    const auto partition = entry.is_directory ? loaded_partition(entry.name) : std::nullopt;
-    if (!partition) continue;
+    const auto partition = entry.is_directory ? partition_of_directory(entry.name) : std::nullopt;
+    if (!partition || entry.name == "__cluster_metadata-0") continue;
     ++result.logs;
     absent.erase(*partition);
-    const LogCheckpoints checkpoints{result.is_clean, points[*partition], starts[*partition],
-                                     marks[*partition]};
-    std::ranges::move(examine_log(files, join_path(path, entry.name), checkpoints).findings,
+    const LogOpenOptions options = known.options_of(*partition, result.is_clean);
+    std::ranges::move(examine_log(files, join_path(path, entry.name), options).findings,
                       std::back_inserter(result.findings));
   }
   // After a crash, the checkpoint may still name partitions that were deleted.
   for (const auto& [partition, end] : absent)
-    if (result.is_clean && end > starts[partition])
+    if (result.is_clean && end > known.log_starts[partition])
       result.findings.push_back(
           {FindingKind::kLostRecords, join_path(path, partition.to_string()), "the directory is missing",
            "A start creates an empty replica. It copies the records from another replica, if there is one.",
-           starts[partition], end});
+           known.log_starts[partition], end});
   const auto identity = LogDirectory(files, path).read_identity();
   const std::string identity_path = join_path(path, "meta.properties");
   if (!identity)

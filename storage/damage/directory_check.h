@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "storage/file_system.h"
+#include "storage/log.h"
 
 namespace barnabas::storage {
 
@@ -26,15 +27,6 @@ struct FileFinding {
 };
 using FileFindings = std::vector<FileFinding>;
 
-// What a log directory's own files record about one log.
-struct LogCheckpoints {
-  bool is_clean = false;  // the last stop
-  std::int64_t recovery_point = 0;
-  std::int64_t log_start_offset = 0;
-  std::int64_t high_watermark = 0;
-  bool is_always_synced = false;  // see LogOpenOptions
-};
-
 struct ExaminedLog {
   FileFindings findings;
   std::int64_t start_offset = 0, end_offset = 0;
@@ -42,7 +34,7 @@ struct ExaminedLog {
 };
 
 // `path` is the directory of a partition.
-ExaminedLog examine_log(FileSystem& files, const std::string& path, const LogCheckpoints& checkpoints);
+ExaminedLog examine_log(FileSystem& files, const std::string& path, const LogOpenOptions& options);
 
 struct ExaminedDirectory {
   FileFindings findings;

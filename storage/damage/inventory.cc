@@ -52,7 +52,9 @@ bool read_inventory_line(InventoryLine line, Inventory& inventory) {
   if (kind != "damaged" && kind != "cut") return false;
   Damage& damage = inventory.damage.emplace();
   damage.is_cut = kind == "cut";
-  if (!line.numbers(damage.from, damage.to, damage.last_from, damage.committed_end)) return false;
+  if (!line.numbers(damage.from, damage.to)) return false;
+  damage.last_from = damage.cut_at = damage.from;
+  if (!line.numbers(damage.is_cut ? damage.cut_at : damage.last_from, damage.committed_end)) return false;
   damage.cause = line.rest();
   return true;
 }
@@ -88,7 +90,8 @@ std::string Inventory::to_text() const {
   for (const auto& [offset, crc] : snapshots) lines += concat("snapshot ", offset, ' ', crc, '\n');
   if (damage)
     lines += concat(damage->is_cut ? "cut " : "damaged ", damage->from, ' ', damage->to, ' ',
-                    damage->last_from, ' ', damage->committed_end, ' ', damage->cause, '\n');
+                    damage->is_cut ? damage->cut_at : damage->last_from, ' ', damage->committed_end, ' ',
+                    damage->cause, '\n');
   return concat("1 ", lines.size(), ' ', crc32c(as_bytes(lines)), '\n', lines);
 }
 

@@ -39,6 +39,8 @@ struct Inventory {
   // The CRCs of the producer snapshots that a start begins with, by offset.
   std::map<std::int64_t, std::uint32_t> snapshots = {};
 
+  // True for the file that a start writes when it finds damage in a log without an inventory.
+  bool has_only_damage() const { return damage && topic_id.is_zero() && end == 0; }
   // Null if the segment is not listed.
   const Listed* find(std::int64_t base_offset) const;
   // Checksums of the entries that concern the offsets from `start` to `end`.

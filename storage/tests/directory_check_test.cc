@@ -173,5 +173,11 @@ TEST_F(DirectoryCheck, UnreadableFilesNeedTheOperator) {
   EXPECT_EQ(summary(), concat("unusable ", file(10, ".log"), "\nunusable /d/meta.properties\n"));
 }
 
+TEST_F(DirectoryCheck, AnInvalidCheckpointMakesTheStopUncleanAsForAStart) {
+  stop();
+  files.put("/d/log-start-offset-checkpoint", as_bytes(std::string_view("?")));
+  EXPECT_FALSE(examine_directory(files, "/d").value().is_clean);
+}
+
 }  // namespace
 }  // namespace barnabas::storage

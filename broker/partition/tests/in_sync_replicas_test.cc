@@ -96,12 +96,16 @@ TEST_F(InSyncReplicasTest, AFollowerThatReturnsFarBehindHoldsBackNothing) {
 
 TEST_F(InSyncReplicasTest, ASilentFollowerMayHaveTheMostRecordsUnlessItIsBeingRemoved) {
   fetch(2, 70);
-  EXPECT_EQ(replicas.highest_follower_end(), std::nullopt);
+  EXPECT_EQ(replicas.highest_follower_end(now + 60'000), std::nullopt);
   controller::PartitionImage image = image_of({1}, 8);
   image.removing_replicas = {3};
   replicas.update(image, now);
   fetch(2, 70);
-  EXPECT_EQ(replicas.highest_follower_end(), 70);
+  EXPECT_EQ(replicas.highest_follower_end(now), std::nullopt) << "its first fetch may be on the way";
+  EXPECT_EQ(replicas.highest_follower_end(now + 60'000), 70);
+  fetch(3, 90);
+  EXPECT_EQ(replicas.highest_follower_end(now), 90);
+  EXPECT_EQ(replicas.highest_follower_end(now + 60'000), 70);
 }
 
 TEST_F(InSyncReplicasTest, AFollowerThatRepeatsAnOffsetIsStuckOnce) {

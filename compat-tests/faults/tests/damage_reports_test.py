@@ -106,6 +106,12 @@ def test_a_single_node_reports_lost_records(node):
     assert (code, findings["damaged-replica"]["severity"]) == (1, "ERROR")
     node.stop()
     assert check(node) == (0, [])
+    node.start()
+    eventually("the loss is still reported", lambda: damaged(node) == [one])
+    node.stop()
+    (node.data / "orders-0" / "barnabas.lost").unlink()
+    node.start()
+    eventually("the report has ended", lambda: damaged(node) == [])
 
 
 def test_a_replica_under_repair_is_offline_for_the_others(tmp_path, stack):

@@ -1,4 +1,5 @@
 """Disks without free space."""
+import os
 import time
 
 import pytest
@@ -123,3 +124,21 @@ def test_a_single_node_waits_for_space(new_cluster):
     assert cluster.count("orders") == 1
     cluster[1].disk.free()
     assert calls.produce(cluster.address(), "orders", size=LARGE) == 0
+
+
+def test_a_damaged_partition_opens_when_there_is_space_for_its_repair(new_cluster):
+    cluster = new_cluster("fixed", ids=(1,), settings={}).start()
+    cluster.create("orders", [1])
+    cluster.write("orders", 10)
+    node = cluster[1]
+    node.stop()
+    node.disk.fill()
+    # What is free suffices for the metadata log.
+    for file, cut in ((node.disk.root / "filler", 3 << 19), (next(node.data.glob("orders-0/*.log")), 10)):
+        os.truncate(file, file.stat().st_size - cut)
+    cluster.start()
+    assert "bytes of free space" in node.log()
+    assert calls.produce(cluster.address(), "orders") != 0
+    node.disk.free()
+    eventually("the partition takes records", lambda: calls.produce(cluster.address(), "orders") == 0)
+    eventually("the loss is logged", lambda: "has lost records between the offsets 9 and 9" in node.log())

@@ -106,7 +106,28 @@ def test_a_replica_that_is_behind_gives_what_it_has(new_cluster, how):
     for node in (cluster[1], cluster[2]):
         eventually(f"node {node.id} has the intact records",
                    lambda node=node: stored(node.data / "orders-0")[:len(kept)] == kept)
-    eventually("the loss is logged", lambda: "orders-0 has lost records" in cluster[1].log())
+    # A log that only ends early has no gap from which node 2 could learn of the loss.
+    for node in (cluster[1],) if how == "all" else (cluster[1], cluster[2]):
+        eventually(f"node {node.id} logs the loss",
+                   lambda node=node: "orders-0 has lost records" in node.log())
+
+
+def test_two_damaged_replicas_complete_each_other(new_cluster):
+    """Node 2 must lead: node 1 still has the first segment after it has cut off its own damage."""
+    cluster = new_cluster("fixed", settings={**REPLICATED, "min.insync.replicas": 2}).start()
+    requests.create(cluster.address(), "orders", [[1, 2]], {"internal.segment.bytes": 4096})
+    cluster.write("orders", 100)
+    batches = stored(cluster[1].data / "orders-0")
+    for node in cluster.nodes:
+        node.stop()
+    for node, index in ((cluster[1], 1), (cluster[2], 0)):
+        segment = sorted((node.data / "orders-0").glob("*.log"))[index]
+        os.truncate(segment, segment.stat().st_size - 10)
+
+    cluster.start()
+    for node in (cluster[1], cluster[2]):
+        eventually(f"node {node.id} has all batches",
+                   lambda node=node: stored(node.data / "orders-0") == batches)
 
 
 @pytest.mark.quick

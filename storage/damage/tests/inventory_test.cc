@@ -193,5 +193,58 @@ TEST_F(InventoriedLog, ASuspicionIsCheckedWithoutTheBackgroundCheck) {
   EXPECT_EQ(log->damage().value().from, 2);
 }
 
+TEST(Inventory, KeepsTheOffsetOfACutWhereItWas) {
+  Inventory inventory;
+  inventory.damage = Damage{6, 8, "a", true};
+  inventory.damage->cut_at = 4;
+  EXPECT_TRUE(inventory.to_text().ends_with("\ncut 6 8 4 0 a\n"));
+  EXPECT_EQ(Inventory::parse(inventory.to_text()), inventory);
+}
+
+TEST_F(InventoriedLog, ASingleBatchBeforeEpochsGoBackSurvivesARecovery) {
+  for (const std::int32_t epoch : {0, 6}) add(epoch);
+  ASSERT_TRUE(log->assign_epoch(2));
+  for (const std::int32_t epoch : {2, 2}) add(epoch);
+  crash(CrashLoss::kNothing);
+  EXPECT_EQ(log->log_end_offset(), 4);
+  EXPECT_FALSE(log->damage());
+}
+
+TEST_F(InventoriedLog, AStartWithoutSpaceCostsNoIntactRecord) {
+  for (const bool has_inventory : {true, false}) {
+    for (int i = 0; i < 6; ++i) add(0);
+    ASSERT_TRUE(log->flush() && log->store_inventory());
+    change(2, 70, 0xff);
+    log.reset();
+    if (!has_inventory) ASSERT_TRUE(files.remove_file(join_path(harness.directory, kInventoryName)));
+    files.set_capacity(1 << 20);
+    const auto refused = harness.open({.recovery_point = 6});
+    ASSERT_FALSE(refused);
+    EXPECT_EQ(refused.error().code, StorageErrorCode::kNoSpace);
+    EXPECT_TRUE(refused.error().message.ends_with("bytes of free space")) << refused.error().message;
+    files.set_capacity(INT64_MAX);
+    log = harness.open({.recovery_point = 6}).value();
+    ASSERT_TRUE(log->give_up_damage());
+    EXPECT_EQ(all_offsets(*log), (std::vector<std::int64_t>{0, 1, 3, 4, 5})) << has_inventory;
+    ASSERT_TRUE(log->truncate_fully_and_start_at(0));
+  }
+}
+
+TEST_F(InventoriedLog, AFollowerRemembersTheLossOfItsLeaderWhileItHasThoseOffsets) {
+  int reports = 0;
+  harness.environment.on_damage = [&reports](const TopicPartition&) { ++reports; };
+  add(0, 2);
+  EXPECT_FALSE(log->loss());
+  copy(filler_batch(2, 5, 0));
+  add(0);
+  EXPECT_EQ(reports, 1);
+  crash(CrashLoss::kNothing);
+  EXPECT_EQ(log->loss().value().from, 2);
+  EXPECT_EQ(log->loss().value().to, 5);
+  log->set_high_watermark(6);
+  ASSERT_TRUE(log->delete_records_before(5));
+  EXPECT_FALSE(log->loss());
+}
+
 }  // namespace
 }  // namespace barnabas::storage
