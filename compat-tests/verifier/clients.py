@@ -37,11 +37,13 @@ class Clients:
             self.java.tell(f"create {topic} {PARTITIONS}")
         self.tell_all(f"start {folder} {number} {seed}")
 
-    def end(self, folder: Path, number: int, silence: Silence) -> tuple[list[str], str]:
+    def end(self, folder: Path, number: int, silence: Silence,
+            after_reading: Callable[[], None] = lambda: None) -> tuple[list[str], str]:
         """Stops them, reads the topics, and returns the result of judge()."""
         self.tell_all("stop")
         for topic in (f"append-{number}", f"bank-{number}"):
             self.java.tell(f"read {folder} {topic}")
+        after_reading()
         return judge(folder, number, silence)
 
 
@@ -56,7 +58,7 @@ def judge(folder: Path, number: int, silence: Silence) -> tuple[list[str], str]:
     ends: Counter[str] = Counter()
     for topic in (f"append-{number}", f"bank-{number}"):
         kind = {"append": "ti", "bank": "b"}[topic.split("-")[0]]
-        workers = [read_history(path, parse_worker) for path in sorted(folder.glob("[jr]*.history"))
+        workers = [read_history(path, parse_worker) for path in sorted(folder.glob("[jor]*.history"))
                    if path.name[1] in kind]
         live = [read_history(path, parse_reader) for path in sorted(folder.glob(f"*live-*-{topic}.history"))]
         committed, everything = (read_history(folder / f"final-{level}-{topic}.history", parse_reader)

@@ -7,9 +7,12 @@ from pathlib import Path
 
 from cluster.network import Network
 from cluster.network_nodes import disturb
-from harness.broker import Broker, Settings, free_ports
+from harness.broker import Broker, Kafka, Settings, free_ports
+from harness.layouts import TOKEN, Service
 from harness.nodes import start_all
+from rest_proxy.client import Rest, RestProxy
 from verifier.clients import Clients
+from verifier.own_clients import OwnClients
 from verifier.proxy import Proxy
 
 SETTINGS = {
@@ -43,9 +46,18 @@ class Stage:
         self.proxies = [stack.enter_context(contextlib.closing(self.proxy_of(one))) for one in brokers]
         stack.callback(self.stop_brokers)
         start_all(brokers)
-        self.clients = Clients(",".join(f"127.0.0.1:{one.port}" for one in self.proxies), folder, workload)
+        addresses = [f"127.0.0.1:{one.port}" for one in self.proxies]
+        self.address = ",".join(addresses)
+        self.clients = Clients(self.address, folder, workload)
         for program in self.clients.programs:
             stack.callback(program.stop)
+        self.rest = stack.enter_context(RestProxy(folder / "rest", Service("verifier", folder, addresses)))
+
+    def own_clients(self, folder: Path, number: int) -> OwnClients:
+        """Starts them for a round. The endpoints of nodes in their own network are out of reach."""
+        node = self.brokers[number % len(self.brokers)]
+        endpoint = None if self.network or isinstance(node, Kafka) else f"http://127.0.0.1:{node.admin_port}"
+        return OwnClients(folder, f"append-{number}", self.address, Rest(self.rest.url), endpoint)
 
     @staticmethod
     def proxy_of(broker: Broker) -> Proxy:
@@ -54,6 +66,7 @@ class Stage:
         host = broker.address.partition(":")[0]
         broker.change({"listeners": f"{broker.settings['listeners']},PROXIED://{host}:{proxied}",
                        "advertised.listeners": f"PLAINTEXT://{broker.address},PROXIED://127.0.0.1:{outside}",
+                       "admin.token": TOKEN,
                        "listener.security.protocol.map":
                            "PLAINTEXT:PLAINTEXT,PROXIED:PLAINTEXT,CONTROLLER:PLAINTEXT"})
         return Proxy(outside, host, proxied)

@@ -66,10 +66,12 @@ def test_round(series, seed, options, tmp_path_factory, note):
         stage.clients.begin(folder, seed, seed)
         if stage.network:
             wait_for_commit(folder)
-        faults = Faults(stage, random.Random(seed), options.faults or Faults.KINDS)
-        faults.run(options.seconds)
-        note(f"{series.variant}; {' '.join(faults.done)}")
-        anomalies, counts = stage.clients.end(folder, seed, series.silence)
+        with contextlib.closing(stage.own_clients(folder, seed)) as own:
+            faults = Faults(stage, random.Random(seed), options.faults or Faults.KINDS)
+            faults.run(options.seconds)
+            note(f"{series.variant}; {' '.join(faults.done)}")
+            own.stop_writing()
+            anomalies, counts = stage.clients.end(folder, seed, series.silence, own.catch_up)
         note(counts)
         stage.must_run()
         assert not anomalies, "\n".join([str(folder), *(one[:600] for one in anomalies[:20])])
