@@ -336,7 +336,7 @@ TEST_F(Compaction, DamageStopsCleaningBeforeReplacement) {
   bytes[records::kBatchHeaderBytes + 8] ^= 1;
   files.put(path, bytes);
   harness.descriptors.open_count();
-  log->close();
+  ASSERT_TRUE(log->close());
   log = harness.open({.clean = true}).value();
   log->set_high_watermark(log->log_end_offset());
   const auto report = compact(*log);
