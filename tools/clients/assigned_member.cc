@@ -1,5 +1,6 @@
 #include "tools/clients/assigned_member.h"
 
+#include <algorithm>
 #include <thread>
 
 #include "common/logging.h"
@@ -97,10 +98,17 @@ CommittedOffsets AssignedMember::join(const std::set<std::string>& topics) {
       confirmed.topic_id = topic.topic_id;
       confirmed.partitions = topic.partitions;
     }
+    const std::vector<TopicPartition> partitions = owned();
+    std::erase_if(held_,
+                  [&](const auto& one) { return std::ranges::find(partitions, one) == partitions.end(); });
     auto response = send(std::move(request));
     if (!response) continue;
     topics_ = topics;
-    if (!response->assignment) return begin(owned());
+    if (!response->assignment) {
+      CommittedOffsets committed = begin(partitions);
+      kept_ = std::exchange(held_, {partitions.begin(), partitions.end()});
+      return committed;
+    }
     assigned_ = std::move(response->assignment->topic_partitions);  // to be confirmed by the next request
   }
 }

@@ -23,6 +23,7 @@ class AssignedMember : public GroupClient {
   ~AssignedMember() override;
 
   CommittedOffsets join(const std::set<std::string>& topics) override;
+  bool keeps(const TopicPartition& partition) const override { return kept_.contains(partition); }
   bool heartbeat() override;
 
  private:
@@ -37,6 +38,8 @@ class AssignedMember : public GroupClient {
   std::set<std::string> topics_;
   std::map<Uuid, std::string> names_;
   std::vector<Response::TopicPartitions> assigned_;
+  std::set<TopicPartition> held_;  // owned without a break since the last join()
+  std::set<TopicPartition> kept_;  // those of them that were left at its end
 };
 
 // The client for the protocol in the settings.

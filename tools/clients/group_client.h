@@ -45,6 +45,8 @@ class GroupClient {
   // Joins, or joins again with other topics. Waits until the group is complete, and returns the committed
   // offsets of the assigned partitions; -1 without one. Throws Failure.
   virtual CommittedOffsets join(const std::set<std::string>& topics);
+  // Whether the member has owned the partition throughout the last join(), so that its position still counts.
+  virtual bool keeps(const TopicPartition&) const { return false; }
   // Sends a heartbeat if it is due. False if the member has to join again. The leader also has to when the
   // topics of other members appear or grow.
   virtual bool heartbeat();

@@ -73,9 +73,13 @@ void Subscription::join(Consumer& consumer) {
   ReleasableLock lock(mutex_);
   const CommittedOffsets committed = member_->join(names);
   must_join_ = false;
-  lock.unlock();
   Positions positions;
-  for (const auto& [partition, one] : committed) positions[partition] = one.offset;
+  for (const auto& [partition, one] : committed) {
+    const auto own = consumer.positions().find(partition);
+    const bool continues = member_->keeps(partition) && own != consumer.positions().end() && own->second >= 0;
+    positions[partition] = continues ? own->second : one.offset;
+  }
+  lock.unlock();
   if (settings_.assigned) settings_.assigned(positions);
   for (auto& [partition, offset] : positions) {
     if (offset >= 0) continue;

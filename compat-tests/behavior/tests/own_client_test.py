@@ -189,6 +189,21 @@ def test_the_console_consumer_as_leader_assigns_new_partitions_of_other_members(
 
 
 @pytest.mark.parametrize("layout", ["one"], scope="module")
+def test_a_member_of_the_consumer_protocol_keeps_its_positions_without_commits(service, stack, name):
+    service.tool("console-producer", "--topic", name, stdin="a\n")
+    lines = start_console_consumer(stack, service, name, "group.protocol=consumer",
+                                   "enable.auto.commit=false")
+    wait("it has read", lines)
+    service.tool("topics", "--alter", "--topic", name, "--partitions", 2)
+    producer = Producer(service.of_librdkafka())
+    for partition, value in ((1, "b"), (0, "c")):  # the first one shows that the assignment has changed
+        producer.produce(name, value, partition=partition)
+        assert producer.flush(30) == 0
+        wait(f"it has read {value}", lambda value=value: value in lines())
+    assert lines() == ["a", "b", "c"]
+
+
+@pytest.mark.parametrize("layout", ["one"], scope="module")
 def test_consumers_wait_for_the_offsets_of_an_open_transaction(service, stack, name):
     service.tool("console-producer", "--topic", name, stdin="1\n2\n3\n")
     producer = Producer(service.of_librdkafka(transactional_id=name))
