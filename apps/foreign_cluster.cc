@@ -21,7 +21,7 @@ std::shared_ptr<client::RegistryClient> registry_of(const tools::Options& option
     return nullptr;  // not all commands have it
   auto transport = client::registry_transport(options.value("schema-registry"));
   if (!transport) options.refuse(transport.error());
-  return std::make_shared<client::RegistryClient>(std::move(*transport));
+  return std::make_shared<client::RegistryClient>(admin::Workers::stepping_aside(std::move(*transport)));
 }
 
 }  // namespace

@@ -102,7 +102,7 @@ std::unique_ptr<client::RegistryClient> open_registry(const Properties& properti
         return std::nullopt;
       });
   if (!transport) refuse(transport.error());
-  return std::make_unique<client::RegistryClient>(std::move(*transport));
+  return std::make_unique<client::RegistryClient>(admin::Workers::stepping_aside(std::move(*transport)));
 }
 
 // Stacks take the open port as the sign that the proxy is ready.

@@ -96,7 +96,8 @@ Result<void, std::string> HttpServices::choose_schemas() {
     // Nothing asks before the registry exists.
     transport = [this](const auto&... request) { return registry_->transport()(request...); };
   }
-  if (transport) schemas_ = std::make_shared<client::RegistryClient>(std::move(transport));
+  if (transport)
+    schemas_ = std::make_shared<client::RegistryClient>(admin::Workers::stepping_aside(std::move(transport)));
   return {};
 }
 

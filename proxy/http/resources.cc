@@ -86,9 +86,10 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
                                  const client::Address& own) { return addresses.advertise(id, own); },
                .name = name(),
                .clusters = list_clusters_,
-               .schemas = registry.empty() ? nullptr
-                                           : std::make_shared<client::RegistryClient>(
-                                                 client::registry_transport(registry).value())});
+               .schemas = registry.empty()
+                              ? nullptr
+                              : std::make_shared<client::RegistryClient>(admin::Workers::stepping_aside(
+                                    client::registry_transport(registry).value()))});
   }
 
   std::shared_ptr<client::Sender> filtered_client(const std::string& address) const {
@@ -131,11 +132,11 @@ struct Identified {
 };
 
 // Asks all clusters for their ids. Blocks.
-Identified identify(const Clusters& clusters, const admin::Workers::StepAside& step_aside = {}) {
+Identified identify(const Clusters& clusters) {
   std::vector<std::pair<ServedCluster*, admin::cluster::ClusterSearch>> asked;
   for (const auto& cluster : clusters) {
     admin::Requester requester(*cluster->client(), kIdentifyTimeout);
-    requester.tell_stalls(step_aside);
+    requester.tell_stalls(admin::Workers::step_aside);
     asked.emplace_back(cluster.get(), admin::cluster::ClusterSearch(requester));
   }
   Identified all;
@@ -187,8 +188,8 @@ class ProxyResources {
     if (const auto found = find(clusters, *wanted))
       return found->handle(serve, std::move(request), std::move(responder));
     workers_.run([clusters, wanted = *wanted, serve, request = std::move(request),
-                  responder = std::move(responder)](const admin::Workers::StepAside& step_aside) mutable {
-      const Identified all = identify(clusters, step_aside);
+                  responder = std::move(responder)]() mutable {
+      const Identified all = identify(clusters);
       if (const auto found = find(clusters, wanted))
         return found->handle(serve, std::move(request), std::move(responder));
       if (all.error) return responder.send(http::error_response(503, 50003, all.error->message));

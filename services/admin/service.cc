@@ -12,8 +12,8 @@ Service::Service(ServiceParts parts)
 // The response may end the last other owner of the service.
 void Service::run(std::chrono::milliseconds timeout, std::move_only_function<void(Requester&)> work) {
   workers->run([kept = shared_from_this(), requester = Requester(*sender, timeout, unfiltered),
-                own = std::move(work)](const Workers::StepAside& step_aside) mutable {
-    requester.tell_stalls(step_aside);
+                own = std::move(work)]() mutable {
+    requester.tell_stalls(Workers::step_aside);
     own(requester);
   });
 }

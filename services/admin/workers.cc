@@ -1,6 +1,15 @@
 #include "services/admin/workers.h"
 
 namespace barnabas::admin {
+namespace {
+
+thread_local Workers* place_owner = nullptr;  // null unless the thread's task has a place
+
+}  // namespace
+
+void Workers::step_aside() {
+  if (Workers* const workers = std::exchange(place_owner, nullptr)) workers->pass_place();
+}
 
 void Workers::run(Work work) {
   {
@@ -20,11 +29,8 @@ void Workers::stop() {
 
 void Workers::start(Work work) {
   threads_.run([this, own = std::move(work)]() mutable {
-    bool has_place = true;
-    const StepAside step_aside = [&] {
-      if (std::exchange(has_place, false)) pass_place();
-    };
-    own(step_aside);
+    place_owner = this;
+    own();
     step_aside();
   });
 }

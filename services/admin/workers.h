@@ -3,6 +3,7 @@
 
 #include <deque>
 #include <functional>
+#include <utility>
 
 #include "common/mutex.h"
 #include "network/blocking_pool.h"
@@ -14,9 +15,18 @@ namespace barnabas::admin {
 class Workers {
  public:
   static constexpr std::size_t kPlaces = 8;
-  // Gives up the place. The task may call it on its thread, any number of times.
-  using StepAside = std::function<void()>;
-  using Work = std::move_only_function<void(const StepAside&)>;
+  using Work = std::move_only_function<void()>;
+
+  // Gives up the place of the task on this thread, if it has one.
+  static void step_aside();
+  // Makes a blocking function, such as the transport of a schema registry, step aside before each call.
+  template <class Function>
+  static auto stepping_aside(Function function) {
+    return [own = std::move(function)](const auto&... arguments) {
+      step_aside();
+      return own(arguments...);
+    };
+  }
 
   void run(Work work);
   // Finishes the tasks that have a place, and drops the others. Idempotent. Not from a task.
@@ -29,7 +39,7 @@ class Workers {
   Mutex mutex_;
   std::deque<Work> waiting_ GUARDED_BY(mutex_);
   std::size_t free_places_ GUARDED_BY(mutex_) = kPlaces;
-  // One for each connection of an HTTP server. Threads start only when they are needed.
+  // Threads start only when they are needed. When all of them wait, further tasks wait, too.
   network::BlockingPool threads_{256, "admin"};
 };
 

@@ -71,11 +71,11 @@ TEST(Workers, RunOnlySoManyTasksAtATime) {
   std::promise<void> last;
   Workers workers;
   for (std::size_t count = 0; count < Workers::kPlaces; ++count)
-    workers.run([&](const auto&) {
+    workers.run([&] {
       begun.count_down();
       released.wait();
     });
-  workers.run([&](const auto&) { last.set_value(); });
+  workers.run([&] { last.set_value(); });
   begun.wait();
   const std::future<void> has_run = last.get_future();
   EXPECT_EQ(has_run.wait_for(std::chrono::milliseconds(50)), std::future_status::timeout);
@@ -100,12 +100,12 @@ TEST(Workers, TasksThatWaitForAFrozenBrokerHoldUpNoOthers) {
   std::promise<void> last;
   Workers workers;
   for (std::size_t count = 0; count < 5 * Workers::kPlaces; ++count)
-    workers.run([&broker](const Workers::StepAside& step_aside) {
+    workers.run([&broker] {
       Requester requester(broker, std::chrono::seconds(30));
-      requester.tell_stalls(step_aside);
+      requester.tell_stalls(Workers::step_aside);
       EXPECT_EQ(requester.call(client::find_brokers()).error().kind, client::Error::Kind::kStopped);
     });
-  workers.run([&](const auto&) { last.set_value(); });
+  workers.run([&] { last.set_value(); });
   EXPECT_EQ(last.get_future().wait_for(std::chrono::seconds(10)), std::future_status::ready);
   for (std::size_t ended = 0; ended < 5 * Workers::kPlaces; std::this_thread::yield()) {
     const MutexLock lock(broker.mutex);

@@ -74,11 +74,11 @@ void Watch::wait(std::chrono::milliseconds delay, std::uint64_t round) {
   parts_.sender->after(
       delay, [weak = weak_from_this(), workers = parts_.workers, round](Result<void, client::Error> due) {
         if (!due) return;
-        workers->run([weak, round](const Workers::StepAside& step_aside) {
+        workers->run([weak, round] {
           const auto self = weak.lock();
           if (!self) return;
           Requester requester(*self->parts_.sender, kSampleTimeout, self->parts_.unfiltered);
-          requester.tell_stalls(step_aside);
+          requester.tell_stalls(Workers::step_aside);
           self->run(round, requester);
         });
       });
