@@ -81,7 +81,7 @@ Outcome<TopicPartition> partition_of(Requester& requester, const client::Coordin
   }
   const std::string name(coordinator.kind == client::Coordinator::Kind::kGroup ? kGroupMetadataTopic
                                                                                : kTransactionStateTopic);
-  const auto topic = admin::cluster::topic(requester, name);
+  const auto topic = admin::cluster::topic(requester, name, admin::cluster::Reassignments::kOmitted);
   if (!topic) return unexpected(topic.error());
   const auto count = static_cast<std::int32_t>(topic->partitions.size());
   return TopicPartition{name, coordination::coordinator_partition(coordinator.key, count)};

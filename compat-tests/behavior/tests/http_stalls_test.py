@@ -6,7 +6,8 @@ import time
 
 import pytest
 
-from harness.rest import ask, cluster_url, own_url
+from harness.layouts import add_proxy
+from harness.rest import ask, call, cluster_url, own_url
 
 pytestmark = pytest.mark.quick
 REQUESTS = 24  # more than an endpoint runs at a time
@@ -45,3 +46,17 @@ def test_the_proxys_list_of_clusters_holds_up_no_other_request(new_service):
         assert statuses_beside(f"{endpoint}/v3/clusters", f"{endpoint}/barnabas/v1/damaged-replicas") == {501}
     finally:
         made.brokers[0].resume()
+
+
+@pytest.mark.parametrize("layout", ["one"])
+def test_only_the_routes_of_reassignments_ask_the_controller_for_them(new_service):
+    """The rule makes that request fail. Which broker a proxy takes for the controller is left to chance."""
+    made = new_service({})
+    call("POST", f"{cluster_url(made.endpoints[0])}/topics", {"topic_name": "t"})
+    add_proxy(made, "--access", "deny cluster")
+    url = cluster_url(made.endpoints[0])
+    for path in "", "/partitions", "/partitions/0", "/partitions/0/replicas", "/partitions/0/replicas/1":
+        call("GET", f"{url}/topics/t{path}")
+    call("GET", f"{url}/brokers/1/partition-replicas")
+    call("GET", f"{made.endpoints[0]}/barnabas/v1/topics/t/records?offset=0")
+    assert ask("GET", f"{url}/topics/t/partitions/-/reassignment")[0] == 403

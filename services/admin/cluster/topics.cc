@@ -64,8 +64,8 @@ Outcome<Topics> describe_topics(Requester& requester, const std::optional<std::v
   return topics;
 }
 
-Outcome<Topic> topic(Requester& requester, const std::string& name) {
-  auto found = describe_topics(requester, std::vector{name}, Reassignments::kIncluded);
+Outcome<Topic> topic(Requester& requester, const std::string& name, Reassignments reassignments) {
+  auto found = describe_topics(requester, std::vector{name}, reassignments);
   if (!found) return unexpected(std::move(found.error()));
   if (found->empty()) return refuse(ErrorCode::kUnknownTopicOrPartition);
   return std::move(found->front());

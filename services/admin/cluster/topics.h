@@ -16,9 +16,9 @@ inline constexpr std::string_view kInternalTopics[] = {kGroupsTopic, "__transact
 // The first partition that has no leader.
 std::optional<TopicPartition> first_offline(const std::vector<Topic>& topics);
 
-// With its reassignments.
-Outcome<Topic> topic(Requester& requester, const std::string& name);
+// They cost a request to the controller, which needs the right to describe the cluster.
 enum class Reassignments : std::uint8_t { kOmitted, kIncluded };
+Outcome<Topic> topic(Requester& requester, const std::string& name, Reassignments reassignments);
 // The topics of `names` that exist, or all. Sorted by name.
 Outcome<std::vector<Topic>> describe_topics(Requester& requester,
                                             const std::optional<std::vector<std::string>>& names,

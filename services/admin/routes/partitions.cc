@@ -57,9 +57,10 @@ bool moves(const Partition& partition) {
   return !partition.adding_replicas.empty() || !partition.removing_replicas.empty();
 }
 
-Partition partition_in_path(Job& job) {
+Partition partition_in_path(Job& job,
+                            cluster::Reassignments reassignments = cluster::Reassignments::kOmitted) {
   const auto number = static_cast<std::size_t>(job.number("partition_id"));
-  const Topic topic = job.call(cluster::topic, job.parameter("topic_name"));
+  const Topic topic = job.call(cluster::topic, job.parameter("topic_name"), reassignments);
   if (number < topic.partitions.size()) return topic.partitions[number];
   job.fail(ClusterError::Kind::kUnknownTopicOrPartition);
   return {};
@@ -67,12 +68,13 @@ Partition partition_in_path(Job& job) {
 
 // Lists the partitions for which `wanted` holds: those of the path's topic, or of all if it names none.
 Json send_partitions(Job& job, std::string_view kind, const std::function<bool(const Partition&)>& wanted,
-                     std::function<Json(const Call&, const std::string& topic, const Partition&)> show) {
+                     std::function<Json(const Call&, const std::string& topic, const Partition&)> show,
+                     cluster::Reassignments reassignments = cluster::Reassignments::kOmitted) {
   using Item = std::pair<std::string, Partition>;
   std::vector<Item> items;
   for (Topic& topic : job.request.parameters.contains("topic_name")
-                          ? std::vector{job.call(cluster::topic, job.parameter("topic_name"))}
-                          : operations::visible_topics(job, cluster::Reassignments::kIncluded))
+                          ? std::vector{job.call(cluster::topic, job.parameter("topic_name"), reassignments)}
+                          : operations::visible_topics(job, reassignments))
     for (Partition& partition : topic.partitions)
       if (wanted(partition)) items.emplace_back(topic.name, std::move(partition));
   return send_list(
@@ -117,13 +119,14 @@ Json get_replica(Job& job) {
 }
 
 Json get_reassignment(Job& job) {
-  const Partition partition = partition_in_path(job);
+  const Partition partition = partition_in_path(job, cluster::Reassignments::kIncluded);
   if (!moves(partition)) return job.not_found("The partition is not being reassigned.");
   return reassignment_json(job, job.parameter("topic_name"), partition);
 }
 
 Json list_reassignments(Job& job) {
-  return send_partitions(job, "KafkaReassignmentList", moves, reassignment_json);
+  return send_partitions(job, "KafkaReassignmentList", moves, reassignment_json,
+                         cluster::Reassignments::kIncluded);
 }
 
 Json list_replicas_of_broker(Job& job) {

@@ -45,7 +45,8 @@ Json read_records(Job& job) {
   if (!question.error.empty()) return job.bad_request(question.error);
   // An offset refers to one partition, which need not be named if it is the only one.
   if (!question.query.partition && job.request.query_value("offset")) {
-    const std::size_t count = job.call(cluster::topic, question.query.topic).partitions.size();
+    const std::size_t count =
+        job.call(cluster::topic, question.query.topic, cluster::Reassignments::kOmitted).partitions.size();
     if (count > 1)
       job.bad_request(concat("The topic has ", count, " partitions: 'offset' also needs 'partition'."));
     if (job.failed()) return {};

@@ -43,7 +43,8 @@ Json list_topics(Job& job) {
 }
 
 Json get_topic(Job& job) {
-  return topic_json(job, job.call(cluster::topic, job.parameter("topic_name")));
+  return topic_json(job,
+                    job.call(cluster::topic, job.parameter("topic_name"), cluster::Reassignments::kOmitted));
 }
 
 // {"0": [1, 2], "1": [2, 3]}: a list of brokers for every partition, from 0 on.
