@@ -83,7 +83,8 @@ StorageResult<void> LogManager::settle_identities(const std::string& cluster_id,
     if (cluster_id_.empty()) cluster_id_ = (*identity)->cluster_id;
     const auto mismatch = [&](std::string_view what, const auto& found, const auto& wanted) {
       return fail(StorageErrorCode::kInvalidFile,
-                  concat(directory.path(), " belongs to ", what, ' ', found, ", not to ", wanted, ", according to its meta.properties"));
+                  concat(directory.path(), " belongs to ", what, ' ', found, ", not to ", wanted,
+                         ", according to its meta.properties"));
     };
     if ((*identity)->cluster_id != cluster_id_)
       return mismatch("cluster", (*identity)->cluster_id, cluster_id_);

@@ -5,7 +5,10 @@
 #include "client/admin/first_error.h"
 #include "client/admin/topic_entry.h"
 #include "client/versions.h"
+#include "protocol/messages/add_raft_voter_response.h"
 #include "protocol/messages/describe_quorum_request.h"
+#include "protocol/messages/remove_raft_voter_request.h"
+#include "protocol/messages/remove_raft_voter_response.h"
 #include "protocol/messages/unregister_broker_request.h"
 #include "protocol/messages/unregister_broker_response.h"
 #include "protocol/messages/update_features_request.h"
@@ -63,6 +66,27 @@ AdminCall<protocol::DescribeQuorumResponse> describe_quorum() {
     return outcome_of(response.topics[0].partitions[0], response);
   };
   return admin_call<Response>("describeMetadataQuorum", kAnyNode, std::move(request), read);
+}
+
+AdminCall<void> add_voter(std::int32_t id, Uuid directory, std::vector<VoterListener> listeners) {
+  protocol::AddRaftVoterRequest request;
+  request.cluster_id = std::nullopt;
+  request.voter_id = id;
+  request.voter_directory_id = directory;
+  request.listeners = std::move(listeners);
+  return admin_call<protocol::AddRaftVoterResponse>(
+      "addRaftVoter", kAnyNode, std::move(request),
+      [](const auto& response) { return outcome_of(response); });
+}
+
+AdminCall<void> remove_voter(std::int32_t id, Uuid directory) {
+  protocol::RemoveRaftVoterRequest request;
+  request.cluster_id = std::nullopt;
+  request.voter_id = id;
+  request.voter_directory_id = directory;
+  return admin_call<protocol::RemoveRaftVoterResponse>(
+      "removeRaftVoter", kAnyNode, std::move(request),
+      [](const auto& response) { return outcome_of(response); });
 }
 
 AdminCall<protocol::ApiVersionsResponse> describe_versions(Target to) {

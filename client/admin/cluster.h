@@ -5,6 +5,8 @@
 #include <string>
 
 #include "client/admin/admin.h"
+#include "common/uuid.h"
+#include "protocol/messages/add_raft_voter_request.h"
 #include "protocol/messages/api_versions_response.h"
 #include "protocol/messages/describe_cluster_request.h"
 #include "protocol/messages/describe_cluster_response.h"
@@ -29,6 +31,10 @@ AdminCall<void> unregister_broker(std::int32_t id);
 
 // The response has exactly one topic with one partition.
 AdminCall<protocol::DescribeQuorumResponse> describe_quorum();
+
+using VoterListener = protocol::AddRaftVoterRequest::Listener;
+AdminCall<void> add_voter(std::int32_t id, Uuid directory, std::vector<VoterListener> listeners);
+AdminCall<void> remove_voter(std::int32_t id, Uuid directory);
 
 // The versions of requests and the levels of features that a node knows. Error codes are for the caller.
 AdminCall<protocol::ApiVersionsResponse> describe_versions(Target to = kAnyNode);

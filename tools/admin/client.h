@@ -68,8 +68,9 @@ class AdminClient {
     return outcome;
   }
 
-  // For a request that only one tool sends. The response may contain error codes other than those of a
-  // cluster that is busy with itself. `name` is as in client::AdminCall. Throws Failure.
+  // For the requests of group members, which are no admin operations. The response may contain error codes
+  // other than those of a cluster that is busy with itself. `name` is as in client::AdminCall. Throws
+  // Failure.
   template <class Response, class Request>
   Response ask(std::string_view name, const client::Destination& to, const Request& request,
                std::int16_t max_version = client::kNewestVersion) {

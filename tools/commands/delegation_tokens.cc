@@ -4,15 +4,8 @@
 #include <chrono>
 #include <ctime>
 
+#include "client/admin/tokens.h"
 #include "common/base64.h"
-#include "protocol/messages/create_delegation_token_request.h"
-#include "protocol/messages/create_delegation_token_response.h"
-#include "protocol/messages/describe_delegation_token_request.h"
-#include "protocol/messages/describe_delegation_token_response.h"
-#include "protocol/messages/expire_delegation_token_request.h"
-#include "protocol/messages/expire_delegation_token_response.h"
-#include "protocol/messages/renew_delegation_token_request.h"
-#include "protocol/messages/renew_delegation_token_response.h"
 #include "tools/admin/client.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/print.h"
@@ -58,14 +51,8 @@ void check_tokens(const Options& options) {
   options.forbid("describe", {"renew-time-period", "max-life-time-period", "hmac", "expiry-time-period"});
 }
 
-struct Principal {
-  std::string type;
-  std::string name;
-  std::string to_string() const { return concat(type, ":", name); }
-};
-
-std::vector<Principal> principals(const Options& options, std::string_view option) {
-  std::vector<Principal> out;
+client::TokenPrincipals principals(const Options& options, std::string_view option) {
+  client::TokenPrincipals out;
   for (const std::string& value : options.values(option)) {
     const std::string text(trim(value));
     const std::size_t colon = text.find(':');
@@ -76,15 +63,6 @@ std::vector<Principal> principals(const Options& options, std::string_view optio
     out.push_back({text.substr(0, colon), text.substr(colon + 1)});
   }
   return out;
-}
-
-template <class Target>
-void put_principals(const std::vector<Principal>& principals, std::vector<Target>& out) {
-  for (const Principal& principal : principals) {
-    Target& added = out.emplace_back();
-    added.principal_type = principal.type;
-    added.principal_name = principal.name;
-  }
 }
 
 std::int64_t period(const Options& options, std::string_view option) {
@@ -121,23 +99,12 @@ Buffer parse_hmac(const std::string& text) {
   throw Failure(std::string(kIllegalArgument), std::move(reason));
 }
 
-struct Token {
-  std::string id;
-  Buffer hmac;
-  Principal owner;
-  Principal requester;
-  std::vector<Principal> renewers;
-  std::int64_t issued = 0;
-  std::int64_t expires = 0;
-  std::int64_t last = 0;  // the latest time to which the token can be renewed
-};
-
-void print_tokens(const std::vector<Token>& tokens) {
+void print_tokens(const std::vector<client::DelegationToken>& tokens) {
   const auto print_row = [](const Row& row) {
     print_line("\n", aligned(row, {15, 30, 15, 15, 25, 15, 15, 15}));
   };
   print_row({"TOKENID", "HMAC", "OWNER", "REQUESTER", "RENEWERS", "ISSUEDATE", "EXPIRYDATE", "MAXDATE"});
-  for (const Token& token : tokens) {
+  for (const client::DelegationToken& token : tokens) {
     print_row({token.id, base64_encode(token.hmac, Base64::kStandard), token.owner.to_string(),
                token.requester.to_string(), concat("[", joined(token.renewers, ", "), "]"),
                minutes_of(token.issued), minutes_of(token.expires), minutes_of(token.last)});
@@ -146,54 +113,30 @@ void print_tokens(const std::vector<Token>& tokens) {
 
 void create_token(AdminClient& admin, const Options& options) {
   const auto renewers = principals(options, "renewer-principal");
-  protocol::CreateDelegationTokenRequest request;
-  request.max_lifetime_ms = period(options, "max-life-time-period");
+  const std::int64_t lifetime_ms = period(options, "max-life-time-period");
   print_line("Calling create token operation with renewers :[", joined(renewers, ", "),
-             "] , max-life-time-period :", request.max_lifetime_ms);
-  put_principals(renewers, request.renewers);
-  if (const auto owners = principals(options, "owner-principal"); !owners.empty()) {
-    request.owner_principal_type = owners.front().type;
-    request.owner_principal_name = owners.front().name;
-  }
-  auto created =
-      admin.ask<protocol::CreateDelegationTokenResponse>("createDelegationToken", kAnyNode, request);
-  throw_if_error(created.error_code);
-  print_line("Created delegation token with tokenId : ", created.token_id);
-  print_tokens({{.id = std::move(created.token_id),
-                 .hmac = std::move(created.hmac),
-                 .owner = {std::move(created.principal_type), std::move(created.principal_name)},
-                 .requester = {std::move(created.token_requester_principal_type),
-                               std::move(created.token_requester_principal_name)},
-                 .renewers = renewers,
-                 .issued = created.issue_timestamp_ms,
-                 .expires = created.expiry_timestamp_ms,
-                 .last = created.max_timestamp_ms}});
+             "] , max-life-time-period :", lifetime_ms);
+  const auto owners = principals(options, "owner-principal");
+  const auto owner = owners.empty() ? std::nullopt : std::optional(owners.front());
+  const client::DelegationToken token = admin.call(client::create_token(owner, renewers, lifetime_ms));
+  print_line("Created delegation token with tokenId : ", token.id);
+  print_tokens({token});
 }
 
 void renew_token(AdminClient& admin, const Options& options) {
   const std::string hmac = options.value("hmac");
-  protocol::RenewDelegationTokenRequest request;
-  request.renew_period_ms = period(options, "renew-time-period");
-  print_line("Calling renew token operation with hmac :", hmac,
-             " , renew-time-period :", request.renew_period_ms);
-  request.hmac = parse_hmac(hmac);
-  const auto renewed =
-      admin.ask<protocol::RenewDelegationTokenResponse>("renewDelegationToken", kAnyNode, request);
-  throw_if_error(renewed.error_code);
-  print(concat("Completed renew operation. New expiry date : ", minutes_of(renewed.expiry_timestamp_ms)));
+  const std::int64_t period_ms = period(options, "renew-time-period");
+  print_line("Calling renew token operation with hmac :", hmac, " , renew-time-period :", period_ms);
+  const std::int64_t expiry = admin.call(client::renew_token(parse_hmac(hmac), period_ms));
+  print(concat("Completed renew operation. New expiry date : ", minutes_of(expiry)));
 }
 
 void expire_token(AdminClient& admin, const Options& options) {
   const std::string hmac = options.value("hmac");
-  protocol::ExpireDelegationTokenRequest request;
-  request.expiry_time_period_ms = period(options, "expiry-time-period");
-  print_line("Calling expire token operation with hmac :", hmac,
-             " , expire-time-period :", request.expiry_time_period_ms);
-  request.hmac = parse_hmac(hmac);
-  const auto expired =
-      admin.ask<protocol::ExpireDelegationTokenResponse>("expireDelegationToken", kAnyNode, request);
-  throw_if_error(expired.error_code);
-  print(concat("Completed expire operation. New expiry date : ", minutes_of(expired.expiry_timestamp_ms)));
+  const std::int64_t period_ms = period(options, "expiry-time-period");
+  print_line("Calling expire token operation with hmac :", hmac, " , expire-time-period :", period_ms);
+  const std::int64_t expiry = admin.call(client::expire_token(parse_hmac(hmac), period_ms));
+  print(concat("Completed expire operation. New expiry date : ", minutes_of(expiry)));
 }
 
 void describe_tokens(AdminClient& admin, const Options& options) {
@@ -202,27 +145,7 @@ void describe_tokens(AdminClient& admin, const Options& options) {
     print_line("Calling describe token operation for current user.");
   else
     print_line("Calling describe token operation for owners: [", joined(owners, ", "), "]");
-  protocol::DescribeDelegationTokenRequest request;
-  request.owners.emplace();
-  put_principals(owners, *request.owners);
-  auto described =
-      admin.ask<protocol::DescribeDelegationTokenResponse>("describeDelegationToken", kAnyNode, request);
-  throw_if_error(described.error_code);
-  std::vector<Token> tokens;
-  for (auto& token : described.tokens) {
-    tokens.push_back({.id = std::move(token.token_id),
-                      .hmac = std::move(token.hmac),
-                      .owner = {std::move(token.principal_type), std::move(token.principal_name)},
-                      .requester = {std::move(token.token_requester_principal_type),
-                                    std::move(token.token_requester_principal_name)},
-                      .renewers = {},
-                      .issued = token.issue_timestamp,
-                      .expires = token.expiry_timestamp,
-                      .last = token.max_timestamp});
-    for (auto& renewer : token.renewers)
-      tokens.back().renewers.push_back(
-          {std::move(renewer.principal_type), std::move(renewer.principal_name)});
-  }
+  const auto tokens = admin.call(client::describe_tokens(owners));
   print(concat("Total number of tokens : ", tokens.size()));
   print_tokens(tokens);
 }

@@ -7,13 +7,10 @@
 #include <string>
 #include <utility>
 
+#include "client/admin/cluster.h"
 #include "common/letter_case.h"
 #include "common/text.h"
 #include "common/uuid.h"
-#include "protocol/messages/add_raft_voter_request.h"
-#include "protocol/messages/add_raft_voter_response.h"
-#include "protocol/messages/remove_raft_voter_request.h"
-#include "protocol/messages/remove_raft_voter_response.h"
 #include "storage/log_directory.h"
 #include "storage/posix_file_system.h"
 #include "tools/framework/print.h"
@@ -21,9 +18,8 @@
 namespace barnabas::tools {
 namespace {
 
-using Listener = protocol::AddRaftVoterRequest::Listener;
+using Listener = client::VoterListener;
 
-constexpr std::int32_t kVoterTimeoutMs = 60'000;
 constexpr std::string_view kIsItValid = "Is this a valid controller configuration file?";
 
 [[noreturn]] void refuse_voter(std::string message) {
@@ -107,38 +103,25 @@ void add_controller(AdminClient& admin, const CommandLine& line, const Propertie
   if (!line.has("--command-config"))
     refuse_voter(
         "You must supply the configuration file of the controller you are adding when using add-controller.");
-  protocol::AddRaftVoterRequest request;
-  request.voter_id = node_id_of(settings);
-  request.voter_directory_id = directory_id_of(settings);
-  request.listeners = controller_listeners(settings);
-  request.timeout_ms = kVoterTimeoutMs;
-  request.cluster_id = std::nullopt;
+  const std::int32_t id = node_id_of(settings);
+  const Uuid directory = directory_id_of(settings);
+  const std::vector<Listener> listeners = controller_listeners(settings);
   const bool is_trial = line.has("--dry-run");
-  if (!is_trial) {
-    const auto response = admin.ask<protocol::AddRaftVoterResponse>("addRaftVoter", kAnyNode, request);
-    throw_if_error(response.error_code, response.error_message);
-  }
-  print_line(is_trial ? "DRY RUN of adding" : "Added", " controller ", request.voter_id,
-             " with directory id ", request.voter_directory_id,
-             " and endpoints: ", text_of(request.listeners));
+  if (!is_trial) admin.call(client::add_voter(id, directory, listeners));
+  print_line(is_trial ? "DRY RUN of adding" : "Added", " controller ", id, " with directory id ", directory,
+             " and endpoints: ", text_of(listeners));
 }
 
 void remove_controller(AdminClient& admin, const CommandLine& line) {
-  protocol::RemoveRaftVoterRequest request;
-  request.voter_id = line.number<std::int32_t>("--controller-id").value_or(-1);
-  if (request.voter_id < 0) refuse_voter(concat("Invalid negative --controller-id: ", request.voter_id));
+  const std::int32_t id = line.number<std::int32_t>("--controller-id").value_or(-1);
+  if (id < 0) refuse_voter(concat("Invalid negative --controller-id: ", id));
   const std::string text = line.value("--controller-directory-id").value_or("");
   const auto directory = Uuid::parse(text);
   if (!directory) refuse_voter(concat("Failed to parse --controller-directory-id: ", text));
-  request.voter_directory_id = *directory;
-  request.cluster_id = std::nullopt;
   const bool is_trial = line.has("--dry-run");
-  if (!is_trial) {
-    const auto response = admin.ask<protocol::RemoveRaftVoterResponse>("removeRaftVoter", kAnyNode, request);
-    throw_if_error(response.error_code, response.error_message);
-  }
-  print_line(is_trial ? "DRY RUN of removing " : "Removed ", " KRaft controller ", request.voter_id,
-             " with directory id ", request.voter_directory_id);
+  if (!is_trial) admin.call(client::remove_voter(id, *directory));
+  print_line(is_trial ? "DRY RUN of removing " : "Removed ", " KRaft controller ", id, " with directory id ",
+             *directory);
 }
 
 }  // namespace barnabas::tools
