@@ -20,13 +20,14 @@ struct Right {
   std::optional<Operation> operation = {};
   ResourceType type = ResourceType::kCluster;
   bool or_on_cluster = false;  // the same operation on the cluster is enough, too
+  bool is_for_each = false;    // see kRightForEach
 
   std::string_view resource(const http::Request& request) const;
 };
 // The route shows only what Kafka tells every user.
 inline constexpr Right kNoRight;
 // The resources are in the query, in the body or in a list, so the route's function checks each of them.
-inline constexpr Right kRightForEach;
+inline constexpr Right kRightForEach{.is_for_each = true};
 inline constexpr Right kDescribeTopic{Operation::kDescribe, ResourceType::kTopic};
 inline constexpr Right kDescribeGroup{Operation::kDescribe, ResourceType::kGroup};
 

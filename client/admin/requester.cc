@@ -15,7 +15,9 @@ bool Arrival::wait() const {
   constexpr std::chrono::milliseconds kUntilStalled(50);
   // The sender's own timeout says more, and so comes first.
   constexpr std::chrono::milliseconds kGrace(50);
-  if (on_stall_ && future_.wait_for(kUntilStalled) != std::future_status::ready) on_stall_();
+  while (on_stall_ && future_.wait_for(kUntilStalled) != std::future_status::ready &&
+         std::chrono::steady_clock::now() < deadline_)
+    on_stall_();
   if (deadline_ != Time::max()) return future_.wait_until(deadline_ + kGrace) == std::future_status::ready;
   future_.wait();
   return true;

@@ -76,8 +76,8 @@ class Requester {
   Requester unfiltered() const;
   // A copy that sends the requests for any node to this broker.
   Requester at(std::int32_t broker) const;
-  // The thread calls `on_stall` when it has waited for a response for longer than a healthy broker takes, or
-  // has paused several times.
+  // The thread calls `on_stall` again and again while it waits for longer than a healthy broker takes, or has
+  // paused several times.
   void tell_stalls(std::function<void()> on_stall) { on_stall_ = std::move(on_stall); }
 
   template <class T>

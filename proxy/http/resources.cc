@@ -136,7 +136,7 @@ Identified identify(const Clusters& clusters) {
   std::vector<std::pair<ServedCluster*, admin::cluster::ClusterSearch>> asked;
   for (const auto& cluster : clusters) {
     admin::Requester requester(*cluster->client(), kIdentifyTimeout);
-    requester.tell_stalls(admin::Workers::step_aside);
+    requester.tell_stalls(admin::Workers::note_stall);
     asked.emplace_back(cluster.get(), admin::cluster::ClusterSearch(requester));
   }
   Identified all;

@@ -13,7 +13,7 @@ Service::Service(ServiceParts parts)
 void Service::run(std::chrono::milliseconds timeout, std::move_only_function<void(Requester&)> work) {
   workers->run([kept = shared_from_this(), requester = Requester(*sender, timeout, unfiltered),
                 own = std::move(work)]() mutable {
-    requester.tell_stalls(Workers::step_aside);
+    requester.tell_stalls(Workers::note_stall);
     own(requester);
   });
 }

@@ -4,11 +4,22 @@ namespace barnabas::admin {
 namespace {
 
 thread_local Workers* place_owner = nullptr;  // null unless the thread's task has a place
+thread_local std::chrono::steady_clock::time_point place_taken_at;
+
+constexpr std::chrono::milliseconds kLongestStandstill(40);
+constexpr std::chrono::seconds kLongestTurn(2);
 
 }  // namespace
 
 void Workers::step_aside() {
   if (Workers* const workers = std::exchange(place_owner, nullptr)) workers->pass_place();
+}
+
+void Workers::note_stall() {
+  if (place_owner == nullptr) return;
+  const auto now = std::chrono::steady_clock::now();
+  if (now - place_owner->last_end_.load() > kLongestStandstill || now - place_taken_at > kLongestTurn)
+    step_aside();
 }
 
 void Workers::run(Work work) {
@@ -30,7 +41,9 @@ void Workers::stop() {
 void Workers::start(Work work) {
   threads_.run([this, own = std::move(work)]() mutable {
     place_owner = this;
+    place_taken_at = std::chrono::steady_clock::now();
     own();
+    last_end_ = std::chrono::steady_clock::now();
     step_aside();
   });
 }

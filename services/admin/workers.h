@@ -1,6 +1,8 @@
 // The threads on which routes wait for a cluster.
 #pragma once
 
+#include <atomic>
+#include <chrono>
 #include <deque>
 #include <functional>
 #include <utility>
@@ -19,6 +21,9 @@ class Workers {
 
   // Gives up the place of the task on this thread, if it has one.
   static void step_aside();
+  // The same for a task that has waited for a while, unless others still end. Then the machine is only busy,
+  // and more threads would take memory without any gain. For Requester::tell_stalls().
+  static void note_stall();
   // Makes a blocking function, such as the transport of a schema registry, step aside before each call.
   template <class Function>
   static auto stepping_aside(Function function) {
@@ -36,6 +41,7 @@ class Workers {
   void start(Work work);
   void pass_place();
 
+  std::atomic<std::chrono::steady_clock::time_point> last_end_{};
   Mutex mutex_;
   std::deque<Work> waiting_ GUARDED_BY(mutex_);
   std::size_t free_places_ GUARDED_BY(mutex_) = kPlaces;

@@ -83,6 +83,34 @@ TEST(Workers, RunOnlySoManyTasksAtATime) {
   has_run.wait();
 }
 
+bool keeps_place_right_after_the_end_of_another_task() {
+  std::latch begun(Workers::kPlaces), released(1);
+  std::atomic<bool> has_run = false;
+  Workers workers;
+  for (std::size_t count = 1; count < Workers::kPlaces; ++count)
+    workers.run([&] {
+      begun.count_down();
+      released.wait();
+    });
+  workers.run([] {});
+  workers.run([&] {  // begins when the empty task has ended
+    Workers::note_stall();
+    begun.count_down();
+    released.wait();
+  });
+  workers.run([&] { has_run = true; });
+  begun.wait();
+  std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  const bool has_kept = !has_run;
+  released.count_down();
+  return has_kept;
+}
+
+TEST(Workers, AStalledTaskKeepsItsPlaceWhileOthersEnd) {
+  // On a busy machine, a thread can start so late that it sees a standstill.
+  for (int attempt = 1; !keeps_place_right_after_the_end_of_another_task(); ++attempt) ASSERT_LT(attempt, 20);
+}
+
 // Answers only when it is destroyed.
 struct FrozenBroker final : client::Sender {
   void send(client::Target, std::unique_ptr<client::Call> call) override {
@@ -102,7 +130,7 @@ TEST(Workers, TasksThatWaitForAFrozenBrokerHoldUpNoOthers) {
   for (std::size_t count = 0; count < 5 * Workers::kPlaces; ++count)
     workers.run([&broker] {
       Requester requester(broker, std::chrono::seconds(30));
-      requester.tell_stalls(Workers::step_aside);
+      requester.tell_stalls(Workers::note_stall);
       EXPECT_EQ(requester.call(client::find_brokers()).error().kind, client::Error::Kind::kStopped);
     });
   workers.run([&] { last.set_value(); });

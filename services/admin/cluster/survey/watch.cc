@@ -78,7 +78,7 @@ void Watch::wait(std::chrono::milliseconds delay, std::uint64_t round) {
           const auto self = weak.lock();
           if (!self) return;
           Requester requester(*self->parts_.sender, kSampleTimeout, self->parts_.unfiltered);
-          requester.tell_stalls(Workers::step_aside);
+          requester.tell_stalls(Workers::note_stall);
           self->run(round, requester);
         });
       });
