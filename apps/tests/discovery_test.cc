@@ -374,6 +374,26 @@ TEST_F(StackAclsTest, ACopyIsWrittenBackAtAStartButNotAfterAnotherBroker) {
   EXPECT_EQ(access(late, "wages"), "open");
 }
 
+TEST_F(StackAclsTest, ANewerCopyIsWrittenBackAfterAnOlderOne) {
+  ASSERT_EQ(change("--add --allow-principal User:bob --topic early"), 0);
+  ASSERT_TRUE(StackAcls().follow(*nodes, directory, patience));
+  const auto copy = directory / "barnabas.acls", old_copy = directory / "old", new_copy = directory / "new";
+  std::filesystem::rename(copy, old_copy);
+  std::filesystem::last_write_time(old_copy,
+                                   std::filesystem::last_write_time(old_copy) - std::chrono::hours(1));
+  ASSERT_EQ(change("--add --allow-principal User:bob --topic wages"), 0);
+  ASSERT_TRUE(StackAcls().follow(*nodes, directory, patience));
+  std::filesystem::rename(copy, new_copy);
+  server.replace_nodes({});
+  for (const auto& one : {old_copy, new_copy}) {
+    std::filesystem::rename(one, copy);
+    StackAcls acls;
+    ASSERT_TRUE(acls.follow(*nodes, directory, patience));
+    EXPECT_EQ(access(acls, "wages"), one == new_copy ? "closed" : "open");
+  }
+  EXPECT_TRUE(server.nodes().contains("/kafka-acl/Topic/wages"));
+}
+
 TEST_F(StackAclsTest, ACopyWithoutTimesIsWrittenBackOnlyToAYoungerZooKeeper) {
   for (const int age_hours : {1, -1}) {
     const auto copy = directory / "barnabas.acls";

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "common/crc32c.h"
 #include "common/file_reader.h"
 #include "common/json.h"
 #include "common/logging.h"
@@ -18,8 +19,9 @@ namespace {
 const Logger acls_logger("apps.StackAcls");
 
 constexpr std::chrono::seconds kAfterRefusal{10};
-// The data of a root below which a broker has written its copy back.
-constexpr std::string_view kRestoredMark = "restored by Barnabas";
+// Begins the data of a root below which a broker has written its copy back. The checksum and the time of that
+// copy follow.
+constexpr std::string_view kRestoredMark = "restored by Barnabas ";
 
 Result<AclRoots, client::zookeeper::Error> read_roots(const client::zookeeper::Nodes& nodes) {
   AclRoots roots;
@@ -31,8 +33,24 @@ Result<AclRoots, client::zookeeper::Error> read_roots(const client::zookeeper::N
   return roots;
 }
 
-bool is_marked(const AclRoots::value_type& root) {
-  return root.second.data == kRestoredMark;
+std::string_view mark_of(const AclRoots::value_type& root) {
+  return root.second.data;
+}
+
+std::string mark_without_time(const client::zookeeper::AclNodes& copy) {
+  const std::string text = json::print(copy);
+  return concat(kRestoredMark, crc32c(as_bytes(text)), ' ');
+}
+
+// Whether the mark is that of the same copy, or of a newer one.
+bool mark_covers(std::string_view mark, const client::zookeeper::AclNodes& copy, std::int64_t copied_ms) {
+  if (!mark.starts_with(kRestoredMark)) return false;
+  return mark.starts_with(mark_without_time(copy)) ||
+         parse_number<std::int64_t>(mark.substr(mark.rfind(' ') + 1)).value_or(0) > copied_ms;
+}
+
+std::int64_t modified_ms_of(const std::string& file) {
+  return storage::posix_file_system()->info(file).value_or(storage::FileInfo()).modified_ms;
 }
 
 std::map<std::string, std::int64_t> times_of(const AclRoots& roots) {
@@ -81,7 +99,7 @@ std::optional<std::chrono::milliseconds> StackAcls::read(const client::zookeeper
   if (!found) return after_failure(found.error());
   const auto roots = read_roots(nodes);
   if (!roots) return after_failure(roots.error());
-  if (is_from_file_ && !std::ranges::equal(*before, *roots, {}, is_marked, is_marked)) return std::nullopt;
+  if (is_from_file_ && !std::ranges::equal(*before, *roots, {}, mark_of, mark_of)) return std::nullopt;
   auto created_ms = times_of(*roots);
   if (must_restore(*roots)) {
     apply(*found);
@@ -113,7 +131,7 @@ bool StackAcls::must_restore(const AclRoots& roots) const {
   return std::ranges::any_of(client::zookeeper::acl_roots(), [&](const std::string& path) {
     const auto root = roots.find(path);
     // Another broker was first. This one has been down, so its copy may have ACLs that were removed since.
-    if (is_from_file_ && root != roots.end() && is_marked(*root)) return false;
+    if (is_from_file_ && root != roots.end() && mark_covers(mark_of(*root), nodes_, copied_ms_)) return false;
     if (const auto known = created_ms_.find(path); known != created_ms_.end())
       return root == roots.end() || root->second.created_ms != known->second;
     const auto is_below = [&path](const auto& node) { return node.first.starts_with(path + "/"); };
@@ -138,8 +156,9 @@ Result<void, client::zookeeper::Error> StackAcls::restore(const client::zookeepe
     };
     if (auto done = client::zookeeper::change_acls(nodes, missing.front(), add); !done) return done;
   }
+  const std::string mark = concat(mark_without_time(nodes_), modified_ms_of(file()));
   for (const std::string& path : client::zookeeper::acl_roots()) {
-    const auto marked = client::zookeeper::put_node(nodes, path, kRestoredMark);
+    const auto marked = client::zookeeper::put_node(nodes, path, mark);
     if (!marked && marked.error().kind != client::zookeeper::Error::Kind::kRefused) return marked;
   }
   const auto roots = read_roots(nodes);
@@ -169,7 +188,7 @@ void StackAcls::load() {
   for (const std::string& path : client::zookeeper::acl_roots())
     if (const auto root = nodes_.extract(path))
       created_ms_[path] = parse_number<std::int64_t>(root.mapped()).value_or(0);
-  copied_ms_ = storage::posix_file_system()->info(file()).value_or(storage::FileInfo()).modified_ms;
+  copied_ms_ = modified_ms_of(file());
   is_from_file_ = true;
   apply();
 }
