@@ -173,7 +173,8 @@ IoResult<void> Log::add_aborted(const ReadPlan& plan, ReadResult& result) const 
 }
 
 std::optional<std::int64_t> Log::hinted_position(const Segment& segment, std::int64_t offset) const {
-  if (offset <= segment.base_offset()) return 0;
+  // The look-up checks the first header. A consumer would take a damaged length for an incomplete batch.
+  if (offset <= segment.base_offset()) return std::nullopt;
   const MutexLock state(state_);
   for (const PositionHint& hint : hints_)
     if (hint.offset == offset && hint.segment_base == segment.base_offset() && hint.segment == &segment)

@@ -130,6 +130,19 @@ def test_two_damaged_replicas_complete_each_other(new_cluster):
                    lambda node=node: stored(node.data / "orders-0") == batches)
 
 
+def test_a_read_finds_a_damaged_length_at_the_start_of_a_segment(tmp_path, stack):
+    """A consumer takes such a batch for an incomplete one, and asks for it again and again."""
+    node = stack.enter_context(Broker(tmp_path, {"barnabas.log.check.bytes.per.second": 0}))
+    requests.create(node.address, "orders", [[1]], {"internal.segment.bytes": 4096})
+    for _ in range(50):
+        eventually("a record is written", lambda: calls.produce(node.address, "orders") == 0)
+    node.stop()
+    flip(node.data / "orders-0" / FIRST_SEGMENT, 8, 6)
+    node.start()
+    eventually("the consumer gets past the damage",
+               lambda: requests.fetch(node.address, "orders", {0: 0})[0]["Batches"], 15)
+
+
 @pytest.mark.quick
 @pytest.mark.parametrize("ending", ["stop", "kill"])
 def test_a_single_node_refuses_a_damaged_metadata_log_until_it_may_cut_it(tmp_path, stack, ending):
