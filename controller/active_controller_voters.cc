@@ -82,6 +82,7 @@ Result<void, std::string> ActiveController::use_named_voters() {
   remember_voters(named_voters_.voters());
   QuorumActions actions = core_->change_voters(own_key(), named_voters_.voters(), clock_.monotonic_ms());
   voters_logger.info("The voters of the quorum are ", ids_of(core_->voters()));
+  if (is_only_voter()) (void)environment_.files.remove_file(other_voters_file());
   return perform(std::move(actions));
 }
 

@@ -191,3 +191,20 @@ def test_a_node_of_a_quorum_gets_a_damaged_metadata_log_from_the_others(new_clus
     for node in cluster.nodes:
         eventually(f"node {node.id} knows all topics", lambda node=node: topics_of(node) == TOPICS)
     assert all(batch.is_sound() for batch in stored(cluster[1].data / METADATA))
+
+
+def test_the_last_voter_does_not_wait_for_those_that_were_removed(new_cluster):
+    cluster = new_cluster("changing", ids=(1, 2)).start()
+    [voter] = [one for one in calls.quorum(cluster.address())["CurrentVoters"] if one["ReplicaId"] == 2]
+    removal = {"ClusterId": None, "VoterId": 2, "VoterDirectoryId": voter["ReplicaDirectoryId"]}
+    requests.retried("node 2 is no voter",
+                     lambda: requests.accepted(calls.ask(cluster.address(), "RemoveRaftVoter", removal)))
+    cluster[2].stop()
+    for topic in TOPICS:
+        cluster.create(topic, [1])
+    cluster[1].stop()
+    flip_topic(cluster[1], TOPICS[5])
+
+    cluster.launch(1)
+    eventually("the node refuses to start", lambda: not cluster[1].runs(), 15)
+    assert "barnabas.metadata.log.cut.at=" in cluster[1].log()
