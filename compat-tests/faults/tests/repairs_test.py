@@ -1,6 +1,7 @@
 """A damaged replica or controller gets its records from the others, and never the other way round."""
 import os
 import re
+import time
 
 import pytest
 
@@ -17,7 +18,7 @@ TOPICS = [f"topic-{number}" for number in range(10)]
 
 
 def wait_unchanged(cluster, batches):
-    for node in cluster.nodes:
+    for node in cluster.brokers:
         eventually(f"node {node.id} has all batches",
                    lambda node=node: stored(node.data / "orders-0") == batches)
     cluster.wait_whole()
@@ -141,6 +142,27 @@ def test_a_read_finds_a_damaged_length_at_the_start_of_a_segment(tmp_path, stack
     node.start()
     eventually("the consumer gets past the damage",
                lambda: requests.fetch(node.address, "orders", {0: 0})[0]["Batches"], 15)
+
+
+def test_an_unclean_election_does_not_take_a_replica_under_repair(new_cluster):
+    """Only the controller's settings allow the election."""
+    cluster = new_cluster("sole", settings={"replica.fetch.max.bytes": 1})
+    cluster[3].change({"unclean.leader.election.enable": "true"})
+    cluster.start().create("orders", [1, 2])
+    cluster.write("orders", 100)
+    batches = stored(cluster[1].data / "orders-0")
+    requests.configure(cluster.address(), requests.TOPIC, "orders",
+                       {"follower.replication.throttled.replicas": "*"})
+    requests.throttle(cluster[2].address, 2, 1)
+    cluster[2].stop()
+    flip(cluster[2].data / "orders-0" / FIRST_SEGMENT, 100)
+    cluster.launch(2)
+    eventually("the copy begins", lambda: "orders-0 copies the records" in cluster[2].log())
+    cluster[1].stop()
+    time.sleep(5)  # for an election that must not happen
+    assert calls.partitions(cluster[2].address)["orders", 0]["LeaderId"] == -1
+    requests.throttle(cluster[2].address, 2, None)
+    wait_unchanged(cluster.start(), batches)
 
 
 @pytest.mark.quick
