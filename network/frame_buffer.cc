@@ -4,9 +4,12 @@
 #include <cstring>
 #include <new>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "common/allocator.h"
 #include "common/assert.h"
+#include "common/machine_limits.h"
 #include "common/text.h"
 
 namespace barnabas::network {
@@ -85,6 +88,8 @@ void RawBuffer::grow(std::size_t capacity) {
   static_cast<void>(data_.release());
   data_.reset(grown);
   capacity_ = capacity;
+  // The allocator keeps the smaller blocks before this one. Together they can fill a small container.
+  if (std::cmp_greater(capacity, within_memory_limit(INT64_MAX, 32))) release_free_memory();
 }
 
 std::uint8_t* FrameBuffer::base() const {

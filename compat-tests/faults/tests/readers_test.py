@@ -176,6 +176,13 @@ def test_abandoned_fetch_sessions_fit_into_the_container(little_memory, note):
         assert client.call("Fetch", {**opening, "ReplicaId": 3}, 12)["SessionId"] != 0
 
 
+def test_large_requests_fit_into_the_container(little_memory):
+    before = peak_mib(little_memory)
+    for _ in range(8):
+        assert write_all(little_memory) == {0}  # 12 MB
+    assert peak_mib(little_memory) - before < 26
+
+
 def test_share_sessions_fit_into_the_container(little_memory, stack):
     request = {**share_fetch(little_memory, "", 500), "MaxRecords": 0}
     request["Topics"][0]["TopicId"] = uuid.uuid4()  # unknown, but stored too
