@@ -69,9 +69,8 @@ void log_repair(const TopicPartition& name, const storage::Damage& damage, Repai
           name, " has lost records between the offsets ", damage.from, " and ",
           std::max(damage.to - 1, damage.from),
           ", because no replica could supply them. Look for them in the files *.damaged in the partition's ",
-          "directories on all brokers; *.cut.damaged are whole segments. Delete the file barnabas.lost "
-          "there ",
-          "to end this report");
+          "directories on all brokers; *.cut.damaged are whole segments. To end this report, delete ",
+          "barnabas.lost there and restart the broker");
   }
 }
 
