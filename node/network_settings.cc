@@ -55,6 +55,12 @@ std::map<std::string, std::int64_t, std::less<>> limits_of_listeners(const broke
   return limits;
 }
 
+// A growing frame briefly takes twice its size, and the node itself has about 24 MiB.
+std::int64_t largest_in_container() {
+  constexpr std::int64_t kHalfOfNode = 12 << 20, kLeast = 4 << 20;
+  return std::max(within_memory_limit(INT64_MAX, 2) - kHalfOfNode, kLeast);
+}
+
 }  // namespace
 
 network::IoThreads::Options io_thread_options(const broker::ConfigLayers& layers) {
@@ -102,8 +108,9 @@ network::ListenerOptions listener_options(const broker::ConfigLayers& layers,
   options.receive_buffer_bytes = buffer_bytes(layers, "socket.receive.buffer.bytes");
   options.congestion_control = layers.text("barnabas.tcp.congestion");
   // A frame larger than twice the request memory (MemoryBudget) would wait forever for memory.
-  options.max_frame_bytes = static_cast<std::int32_t>(
-      std::min(layers.integer("socket.request.max.bytes"), 2 * request_memory_bytes(layers)));
+  options.max_frame_bytes =
+      static_cast<std::int32_t>(std::min({layers.integer("socket.request.max.bytes"),
+                                          2 * request_memory_bytes(layers), largest_in_container()}));
   options.idle_timeout_ms = layers.integer("connections.max.idle.ms");
   options.frame_timeout_ms = layers.integer("barnabas.frame.timeout.ms");
   return options;

@@ -97,7 +97,7 @@ StorageResult<void> LogLoader::scan_directory() {
 }
 
 // A compaction renames its output from .cleaned to .swap and then to the plain name. .cleaned files are
-// incomplete and deleted. .swap files are complete and replace their sources.
+// incomplete and deleted. .swap files are complete and replace their sources, unless they are damaged.
 StorageResult<void> LogLoader::finish_compaction() {
   const auto names = std::set<std::string>(names_);
   std::int64_t first_cleaned = std::numeric_limits<std::int64_t>::max();
@@ -109,13 +109,17 @@ StorageResult<void> LogLoader::finish_compaction() {
   for (const std::string& name : names) {
     const auto offset = offset_of_name(name);
     if (!offset) continue;
-    const bool broken_split = name.ends_with(".swap") && *offset >= first_cleaned;
-    if (name.ends_with(".cleaned") || broken_split) {
-      if (auto done = remove(name); !done) return done;
-    } else if (name.ends_with(".swap")) {
+    if (!name.ends_with(".swap")) continue;
+    if (*offset < first_cleaned)
       swaps.push_back(name);
-    }
+    else if (auto done = remove(name); !done)
+      return done;
   }
+  // These go last, since they show that the .swap files behind them are an incomplete set.
+  for (const std::string& name : names)
+    if (offset_of_name(name) && name.ends_with(".cleaned"))
+      if (auto done = remove(name); !done) return done;
+  bool is_doubtful = false;
   for (const std::string& name : swaps) {
     if (!name.ends_with(".log.swap")) continue;
     const std::int64_t base = *offset_of_name(name);
@@ -124,17 +128,25 @@ StorageResult<void> LogLoader::finish_compaction() {
     const auto size = (*file)->size();
     if (!size) return log_.io_failure(size.error());
     std::int64_t next = base;
-    BatchScanner scanner(**file, 0, *size, BatchScanner::Depth::kHeaders, 1 << 16);
+    BatchScanner scanner(**file, 0, *size, BatchScanner::Depth::kWhole, 1 << 16);
     for (;;) {
       const auto outcome = scanner.next();
       if (!outcome) return log_.io_failure(outcome.error());
+      is_doubtful |= *outcome == ScanOutcome::kInvalid || *size == 0;
       if (*outcome != ScanOutcome::kBatch) break;
+      is_doubtful |= !scanner.batch().crc_is_valid();
       next = scanner.batch().next_offset();
     }
     from = std::min(from, base);
     to = std::max(to, next);
   }
   if (swaps.empty()) return {};
+  // The first source goes first, so all are still there. The cleaner repeats its work.
+  if (const std::string first = concat(offset_name(from), kLogSuffix);
+      is_doubtful && names_.contains(first)) {
+    if (auto done = rename(first + ".swap", first + ".cleaned"); !done) return done;
+    return finish_compaction();
+  }
   for (const std::string& name : names) {
     const auto offset = offset_of_name(name);
     if (!offset || *offset < from || *offset >= to || name.ends_with(".swap") || !names_.contains(name))

@@ -263,6 +263,22 @@ TEST_F(LogRecovery, CompletesFinishedCompactionAndDeletesUnfinishedOne) {
   EXPECT_EQ(split_all(bytes).front().base_offset(), 7);
 }
 
+TEST_F(LogRecovery, DamagedResultOfCompactionDoesNotReplaceItsSources) {
+  fill();
+  const std::vector<std::int64_t> offsets = all_offsets(*log);
+  const Buffer whole = make_batch({.count = 1, .text = "compacted"});
+  Buffer flipped = whole;
+  flipped.back() ^= 1;
+  for (const Buffer& damaged : {Buffer(), Buffer(whole.begin(), whole.end() - 1), flipped}) {
+    hand_over();
+    files.put(path(0, ".log.swap"), damaged);
+    files.put(path(0, ".index.swap"), {});
+    ASSERT_TRUE(open(kClean));
+    EXPECT_EQ(all_offsets(*log), offsets) << damaged.size();
+    EXPECT_FALSE(files.content(path(0, ".log.swap")) || files.content(path(0, ".index.swap")));
+  }
+}
+
 TEST_F(LogRecovery, ReplacesCorruptSnapshotWithOlderOneAndReplay) {
   fill();
   ASSERT_TRUE(log->close());

@@ -183,6 +183,13 @@ def test_large_requests_fit_into_the_container(little_memory):
     assert peak_mib(little_memory) - before < 26
 
 
+def test_a_request_that_would_fill_the_container_is_refused(little_memory):
+    with socket.create_connection(("127.0.0.1", little_memory.port), timeout=10) as client:
+        client.sendall(struct.pack(">i", 31_000_000))
+        assert client.recv(1) == b""
+    eventually("the log has the limit", lambda: f"larger than {20 * MIB}" in little_memory.log())
+
+
 def test_share_sessions_fit_into_the_container(little_memory, stack):
     request = {**share_fetch(little_memory, "", 500), "MaxRecords": 0}
     request["Topics"][0]["TopicId"] = uuid.uuid4()  # unknown, but stored too
