@@ -16,18 +16,33 @@ const Logger group_client_logger("org.apache.kafka.clients.consumer.internals.Co
 constexpr std::chrono::milliseconds kLeaveTimeout{1000};
 constexpr std::chrono::milliseconds kBetweenCounts{10'000};
 
-AdminSettings patient(AdminSettings settings, std::chrono::milliseconds rebalance_timeout) {
-  settings.request_timeout = std::max(settings.request_timeout, rebalance_timeout + std::chrono::seconds(5));
-  settings.api_timeout = std::max(settings.api_timeout, settings.request_timeout);
+std::chrono::milliseconds longest_join(const GroupSettings& group) {
+  return std::max(group.connection.request_timeout, group.rebalance_timeout + std::chrono::seconds(5));
+}
+
+AdminSettings patient(const GroupSettings& group) {
+  AdminSettings settings = group.connection;
+  settings.api_timeout = std::max(settings.api_timeout, longest_join(group));
   return settings;
+}
+
+// Only the requests of a join wait that long for one response. The others must leave a silent coordinator
+// before the member's session ends at the next one.
+template <class T>
+Result<T, client::Error> await_group(AdminClient& admin, const GroupSettings& group,
+                                     client::AdminCall<T> call) {
+  const client::Admin waiting(admin.sender(), {.total = patient(group).api_timeout,
+                                               .attempt = longest_join(group),
+                                               .goes_on = [] { return !stop_is_overdue(); }});
+  return admin.attempt<T>({call.name, [&](const client::Admin&, client::Callback<T> done) {
+                             waiting.run(std::move(call), std::move(done));
+                           }});
 }
 
 }  // namespace
 
 GroupClient::GroupClient(GroupSettings settings)
-    : settings_(std::move(settings)),
-      admin_(patient(settings_.connection, settings_.rebalance_timeout)),
-      coordinator_{settings_.group} {}
+    : settings_(std::move(settings)), admin_(patient(settings_)), coordinator_{settings_.group} {}
 
 GroupClient::~GroupClient() {
   if (generation_ < 0 || settings_.instance_id) return;
@@ -60,7 +75,8 @@ protocol::JoinGroupResponse GroupClient::enter(const std::set<std::string>& topi
   const client::JoinOptions options{settings_.session_timeout, settings_.rebalance_timeout,
                                     settings_.offered};
   for (;;) {
-    auto response = admin_.call(client::join_group(coordinator_, membership(), topics, options));
+    auto response = value_of(
+        await_group(admin_, settings_, client::join_group(coordinator_, membership(), topics, options)));
     const ErrorCode error = protocol::error_from_wire(response.error_code);
     if (error == ErrorCode::kMemberIdRequired) {
       member_ = std::move(response.member_id);
@@ -89,7 +105,8 @@ std::optional<std::vector<TopicPartition>> GroupClient::synchronize(
     const protocol::JoinGroupResponse& joined) {
   watched_ = client::topics_of_members(joined);
   counts_ = count_partitions(watched_);
-  auto assigned = admin_.attempt(client::sync_group(coordinator_, membership(), joined, counts_));
+  auto assigned =
+      await_group(admin_, settings_, client::sync_group(coordinator_, membership(), joined, counts_));
   if (!assigned && !still_belongs(assigned.error().code)) return std::nullopt;
   return std::move(*assigned);
 }

@@ -9,7 +9,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 
 from faults.batches import stored
 from harness import calls
-from harness.broker import PROGRAM
+from harness.broker import PROGRAM, Kafka
 from harness.rest import ask, call, cluster_url
 from harness.waiting import eventually, wait
 from rest_proxy.client import IN_BROKER, Rest, RestProxy, own_addresses
@@ -31,14 +31,15 @@ def console_consumer(service, *words):
     return [PROGRAM, "console-consumer", "--bootstrap-server", service.address, *words]
 
 
-def start_console_consumer(stack, service, name, *settings):
+def start_console_consumer(stack, service, name, *settings, of_java=False):
     """Returns a function that gives the lines printed so far."""
-    path = service.folder / f"{name}.out"
+    path = service.folder / f"{name}{'-java' * of_java}.out"
     words = [word for one in settings for word in ("--command-property", one)]
+    command = console_consumer(service, "--topic", name, "--group", name, "--from-beginning", *words)
+    if of_java:
+        command[:2] = [Kafka.home / "bin/kafka-console-consumer.sh"]
     with path.open("w") as output:
-        child = stack.enter_context(subprocess.Popen(
-            console_consumer(service, "--topic", name, "--group", name, "--from-beginning", *words),
-            stdout=output))
+        child = stack.enter_context(subprocess.Popen(command, stdout=output))
     stack.callback(child.terminate)
 
     def lines():
@@ -201,6 +202,30 @@ def test_a_member_of_the_consumer_protocol_keeps_its_positions_without_commits(s
         assert producer.flush(30) == 0
         wait(f"it has read {value}", lambda value=value: value in lines())
     assert lines() == ["a", "b", "c"]
+
+
+@pytest.mark.parametrize("layout", ["separate"])
+def test_the_console_consumer_leaves_a_frozen_coordinator(new_service, stack):
+    service = new_service({**SETTINGS, "broker.session.timeout.ms": 2000,
+                           "broker.heartbeat.interval.ms": 300})
+    eventually("the group has a coordinator", lambda: calls.coordinator(service.address, "t"))
+    address = calls.coordinator(service.address, "t")
+    [frozen] = [broker for broker in service.brokers if broker.address == address]
+    other = next(broker for broker in service.brokers if broker is not frozen)
+    service.addresses = [other.address]
+    assert calls.create(other.address, "t", [service.brokers.index(other) + 1]) == 0
+
+    def committed():
+        return calls.committed(calls.coordinator(other.address, "t"), "t", "t")
+    start_console_consumer(stack, service, "t", "request.timeout.ms=1000", "auto.commit.interval.ms=100")
+    service.tool("console-producer", "--topic", "t", stdin="a\n")
+    eventually("it has committed", lambda: committed() == 1)
+    frozen.pause()
+    try:
+        assert calls.produce(other.address, "t") == 0
+        eventually("it has committed again", lambda: committed() == 2, 20)
+    finally:
+        frozen.resume()
 
 
 @pytest.mark.parametrize("layout", ["one"], scope="module")
