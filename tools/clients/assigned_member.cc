@@ -72,56 +72,53 @@ void AssignedMember::find_topics(const std::set<std::string>& names) {
 
 std::vector<TopicPartition> AssignedMember::owned() const {
   std::vector<TopicPartition> partitions;
-  for (const auto& topic : assigned_) {
-    const auto name = names_.find(topic.topic_id);
+  for (const auto& [topic, indexes] : owned_) {
+    const auto name = names_.find(topic);
     if (name == names_.end()) continue;  // appeared since find_topics(); the next search adds it
-    for (const std::int32_t partition : topic.partitions) partitions.push_back({name->second, partition});
+    for (const std::int32_t index : indexes) partitions.push_back({name->second, index});
   }
   return partitions;
 }
 
+// Only a request with all fields gets the assignment again after a lost response.
+bool AssignedMember::report() {
+  Request request;
+  request.member_epoch = std::max(generation_, kJoin);
+  request.subscribed_topic_names.emplace(topics_.begin(), topics_.end());
+  request.rebalance_timeout_ms = static_cast<std::int32_t>(settings_.rebalance_timeout.count());
+  request.server_assignor = settings_.assignor;
+  request.topic_partitions.emplace();
+  for (const auto& [topic, indexes] : owned_) {
+    auto& added = request.topic_partitions->emplace_back();
+    added.topic_id = topic;
+    added.partitions.assign(indexes.begin(), indexes.end());
+  }
+  const auto response = send(std::move(request));
+  if (!response || response->assignment) assigned_.clear();
+  if (!response) return false;
+  if (response->assignment)
+    for (const auto& topic : response->assignment->topic_partitions)
+      for (const std::int32_t index : topic.partitions) assigned_[topic.topic_id].insert(index);
+  return assigned_ == owned_;
+}
+
 CommittedOffsets AssignedMember::join(const std::set<std::string>& topics) {
   find_topics(topics);
-  for (;;) {
-    const bool joins = generation_ < 0;
-    Request request;
-    request.member_epoch = joins ? kJoin : generation_;
-    request.topic_partitions.emplace();
-    if (joins || topics != topics_) request.subscribed_topic_names.emplace(topics.begin(), topics.end());
-    if (joins) {
-      request.rebalance_timeout_ms = static_cast<std::int32_t>(settings_.rebalance_timeout.count());
-      request.server_assignor = settings_.assignor;
-      assigned_.clear();
-    }
-    for (const auto& topic : assigned_) {
-      auto& confirmed = request.topic_partitions->emplace_back();
-      confirmed.topic_id = topic.topic_id;
-      confirmed.partitions = topic.partitions;
-    }
-    const std::vector<TopicPartition> partitions = owned();
+  topics_ = topics;
+  std::vector<TopicPartition> partitions;
+  do {
+    owned_ = assigned_;
+    partitions = owned();
     std::erase_if(held_,
                   [&](const auto& one) { return std::ranges::find(partitions, one) == partitions.end(); });
-    auto response = send(std::move(request));
-    if (!response) continue;
-    topics_ = topics;
-    if (!response->assignment) {
-      CommittedOffsets committed = begin(partitions);
-      kept_ = std::exchange(held_, {partitions.begin(), partitions.end()});
-      return committed;
-    }
-    assigned_ = std::move(response->assignment->topic_partitions);  // to be confirmed by the next request
-  }
+  } while (!report());
+  CommittedOffsets committed = begin(partitions);
+  kept_ = std::exchange(held_, {partitions.begin(), partitions.end()});
+  return committed;
 }
 
 bool AssignedMember::heartbeat() {
-  if (steady_clock::now() < next_heartbeat_) return true;
-  Request request;
-  request.member_epoch = generation_;
-  auto response = send(std::move(request));
-  if (!response) return false;
-  if (!response->assignment) return true;
-  assigned_ = std::move(response->assignment->topic_partitions);
-  return false;
+  return steady_clock::now() < next_heartbeat_ || report();
 }
 
 std::unique_ptr<GroupClient> make_group_client(GroupSettings settings) {

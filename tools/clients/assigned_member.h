@@ -32,14 +32,16 @@ class AssignedMember : public GroupClient {
 
   // Nullopt if the member has to join again. Throws Failure for errors that do not pass.
   std::optional<Response> send(Request request);
+  // Sends a heartbeat with `owned_`. False if the member has to join again.
+  bool report();
   void find_topics(const std::set<std::string>& names);
   std::vector<TopicPartition> owned() const;
 
   std::set<std::string> topics_;
   std::map<Uuid, std::string> names_;
-  std::vector<Response::TopicPartitions> assigned_;
-  std::set<TopicPartition> held_;  // owned without a break since the last join()
-  std::set<TopicPartition> kept_;  // those of them that were left at its end
+  std::map<Uuid, std::set<std::int32_t>> assigned_, owned_;  // by the coordinator; at the last join()
+  std::set<TopicPartition> held_;                            // owned without a break since the last join()
+  std::set<TopicPartition> kept_;                            // those of them that were left at its end
 };
 
 // The client for the protocol in the settings.

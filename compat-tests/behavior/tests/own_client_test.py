@@ -204,6 +204,20 @@ def test_a_member_of_the_consumer_protocol_keeps_its_positions_without_commits(s
     assert lines() == ["a", "b", "c"]
 
 
+@pytest.mark.parametrize("layout", ["one"])
+def test_a_member_of_the_consumer_protocol_gets_a_lost_assignment_again(new_service, stack):
+    service = new_service({**SETTINGS, "barnabas.test.controls": "true"})
+    faults = f"{service.endpoints[0]}/barnabas/v1/test/faults"
+    service.tool("topics", "--create", "--topic", "t", "--partitions", 2)
+    start_console_consumer(stack, service, "t", "group.protocol=consumer")
+    call("GET", f"{service.endpoints[0]}/barnabas/v1/wait/groups/t/assigned?topic=t")
+    call("PUT", f"{faults}?rule=ConsumerGroupHeartbeat+client=console-consumer+error=NOT_COORDINATOR+count=4")
+    application = stack.enter_context(contextlib.closing(
+        Consumer(service.of_librdkafka(group_id="t", group_protocol="consumer"))))
+    application.subscribe(["t"])
+    wait("it has a partition", lambda: not application.poll(0.05) and application.assignment(), 15)
+
+
 @pytest.mark.parametrize("layout", ["separate"])
 def test_the_console_consumer_leaves_a_frozen_coordinator(new_service, stack):
     service = new_service({**SETTINGS, "broker.session.timeout.ms": 2000,
