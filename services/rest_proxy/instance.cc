@@ -288,7 +288,8 @@ bool Instance::take(const client::ReceivedRecord& received) {
     if (header.key == serde::kKeySchemaHeader) added.key.schema_header = copy_of(header.value);
     if (header.key == serde::kValueSchemaHeader) added.value.schema_header = copy_of(header.value);
   });
-  undelivered_.emplace(added.partition, added.offset);
+  // The next commit is needed even at the same offset, if the topic was created again or its log was cut.
+  if (undelivered_.emplace(added.partition, added.offset).second) committed_.erase(added.partition);
   return true;
 }
 

@@ -243,6 +243,21 @@ def test_the_console_consumer_leaves_a_frozen_coordinator(new_service, stack):
 
 
 @pytest.mark.parametrize("layout", ["one"], scope="module")
+def test_a_consumer_commits_the_same_offset_for_a_topic_that_was_created_again(service, name):
+    rest = Rest(own_addresses(service.brokers[0])[-1])
+    consumer = rest.consumer(name)
+    for value in ("old", "new"):
+        rest.create(name)
+        rest.produce(name, [value])
+        if value == "old":
+            consumer.call("POST", "/assignments", {"partitions": [{"topic": name, "partition": 0}]})
+        assert consumer.values(1) == [value]
+        consumer.call("POST", "/offsets")
+        assert calls.committed(service.address, name, name) == 1
+        service.tool("topics", "--delete", "--topic", name)
+
+
+@pytest.mark.parametrize("layout", ["one"], scope="module")
 def test_consumers_wait_for_the_offsets_of_an_open_transaction(service, stack, name):
     service.tool("console-producer", "--topic", name, stdin="1\n2\n3\n")
     producer = Producer(service.of_librdkafka(transactional_id=name))
