@@ -128,10 +128,11 @@ void validate_positions(const Admin& admin, const AskedPartitions& asked, Callba
                   {one.end_offset, one.leader_epoch});
     for (std::size_t i = 0; i < asked.size(); ++i) {
       Result<Position, Error>& end = sheet.answers[i];
-      // Before Kafka 2.3, only brokers may ask.
+      // Before Kafka 2.3, only brokers may ask; a proxy may refuse, too. The fetch shows a missing right.
       const bool stays = end ? end->offset < 0 || end->offset >= asked[i].position.offset
                              : end.error().kind == Error::Kind::kUnsupportedVersion ||
-                                   end.error().code == ErrorCode::kClusterAuthorizationFailed;
+                                   end.error().code == ErrorCode::kClusterAuthorizationFailed ||
+                                   end.error().code == ErrorCode::kTopicAuthorizationFailed;
       if (stays) end = asked[i].position;
     }
     done(std::move(sheet.answers));

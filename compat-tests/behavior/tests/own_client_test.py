@@ -10,6 +10,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from faults.batches import stored
 from harness import calls
 from harness.broker import PROGRAM, Kafka
+from harness.layouts import add_proxy
 from harness.rest import ask, call, cluster_url
 from harness.waiting import eventually, wait
 from rest_proxy.client import IN_BROKER, Rest, RestProxy, own_addresses
@@ -255,6 +256,16 @@ def test_a_consumer_commits_the_same_offset_for_a_topic_that_was_created_again(s
         consumer.call("POST", "/offsets")
         assert calls.committed(service.address, name, name) == 1
         service.tool("topics", "--delete", "--topic", name)
+
+
+@pytest.mark.parametrize("layout", ["one"])
+def test_a_consumer_reads_on_if_a_proxy_refuses_to_validate_its_position(new_service):
+    service = new_service(IN_BROKER)
+    add_proxy(service, "--access", "deny api=OffsetForLeaderEpoch")
+    service.tool("console-producer", "--topic", "t", stdin="a\nb\n")
+    for expected in ("a\n", "b\n"):
+        assert service.tool("console-consumer", "--topic", "t", "--group", "g", "--from-beginning",
+                            "--max-messages", 1) == expected
 
 
 @pytest.mark.parametrize("layout", ["one"], scope="module")
