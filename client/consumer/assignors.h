@@ -37,11 +37,13 @@ struct Assignor {
   Assignments (*assign)(const Subscriptions&, const PartitionCounts&);
 };
 // In the order of preference. A member that offers all can join groups of Java and librdkafka consumers.
-inline constexpr std::array<Assignor, 3> kAssignors{{
+inline constexpr std::array<Assignor, 4> kAssignors{{
     {"range", "org.apache.kafka.clients.consumer.RangeAssignor", assign_by_range},
     {"cooperative-sticky", "org.apache.kafka.clients.consumer.CooperativeStickyAssignor",
      assign_cooperatively},
     {"roundrobin", "org.apache.kafka.clients.consumer.RoundRobinAssignor", assign_round_robin},
+    // Its members give up all partitions in each rebalance, so any complete assignment is correct.
+    {"sticky", "org.apache.kafka.clients.consumer.StickyAssignor", assign_round_robin},
 }};
 
 }  // namespace barnabas::client

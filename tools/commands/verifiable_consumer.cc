@@ -37,7 +37,7 @@ const CommandSyntax& verifiable_consumer_syntax() {
        {"--enable-autocommit", 0, {}, "Commit offsets every 5 seconds, not after each read."},
        {"--reset-policy", 0, "POLICY", "Where to begin without a committed offset: earliest, latest, none."},
        {"--assignment-strategy", 0, "CLASS",
-        "Kafka's RangeAssignor (default), RoundRobinAssignor or CooperativeStickyAssignor."},
+        "Kafka's RangeAssignor (default), RoundRobinAssignor, StickyAssignor or CooperativeStickyAssignor."},
        {"--consumer.config", 0, "FILE", "The same as --command-config."},
        {"--command-config", 0, "FILE", "A file with settings of the consumer."},
        {"--bootstrap-server", 0, "HOST:PORT,...", "The brokers to connect to."},

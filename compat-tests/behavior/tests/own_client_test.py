@@ -269,6 +269,24 @@ def test_a_consumer_reads_on_if_a_proxy_refuses_to_validate_its_position(new_ser
 
 
 @pytest.mark.parametrize("layout", ["one"], scope="module")
+@pytest.mark.parametrize("is_first", [True, False], ids=["leads", "follows"])
+def test_the_console_consumer_shares_a_group_with_javas_sticky_assignor(service, stack, name, is_first):
+    service.tool("topics", "--create", "--topic", name, "--partitions", 2)
+    settings = ["partition.assignment.strategy=org.apache.kafka.clients.consumer.StickyAssignor",
+                "heartbeat.interval.ms=200"]
+    group = f"{service.endpoints[0]}/barnabas/v1/wait/groups/{name}/assigned?timeout_ms=25000&members="
+    starts = [lambda: start_console_consumer(stack, service, name, settings[1]),
+              lambda: start_console_consumer(stack, service, name, *settings, of_java=True)]
+    readers = []
+    for start in starts if is_first else reversed(starts):
+        readers.append(start())
+        call("GET", f"{group}{len(readers)}")
+    for partition in range(2):
+        Rest(own_addresses(service.brokers[0])[-1]).produce(name, [partition], partition)
+    wait("each has a record", lambda: sorted(lines() for lines in readers) == [["0"], ["1"]])
+
+
+@pytest.mark.parametrize("layout", ["one"], scope="module")
 def test_consumers_wait_for_the_offsets_of_an_open_transaction(service, stack, name):
     service.tool("console-producer", "--topic", name, stdin="1\n2\n3\n")
     producer = Producer(service.of_librdkafka(transactional_id=name))
