@@ -15,6 +15,7 @@
 #include "client/admin/groups.h"
 #include "client/admin/requester.h"
 #include "client/admin/topics.h"
+#include "client/leaders.h"
 #include "common/bytes.h"
 #include "common/topic_partition.h"
 
@@ -150,6 +151,9 @@ struct FromOffsets {
   // By partition, in the order of the partitions read. Offsets that are missing or below the log's start:
   // from the start.
   std::vector<std::int64_t> offsets = {};
+  // Empty, or those of the page that gave the offsets. Then the read begins where a new leader's log
+  // diverges, and fails if the topic was created again.
+  std::vector<client::Leader> leaders = {};
 };
 struct FromTime {
   std::int64_t timestamp_ms = 0;  // begins at the first record in each partition that is not older
@@ -208,6 +212,7 @@ struct PartitionOffsets {
 struct RecordPage {
   std::vector<Record> records = {};               // by time, then partition; each partition keeps its order
   std::vector<PartitionOffsets> partitions = {};  // the partitions read, by number
+  std::vector<client::Leader> leaders = {};       // of these partitions
 };
 
 struct NewRecord {

@@ -11,7 +11,7 @@ from confluent_kafka import Producer
 from harness import calls
 from harness.broker import Broker, free_ports
 from harness.certificates import Certificates
-from harness.layouts import TOKEN
+from harness.layouts import TOKEN, Service
 from harness.rest import ask, call, cluster_url
 from harness.secured import USERS
 from harness.waiting import wait
@@ -200,6 +200,41 @@ def test_a_tail_waits_while_its_partition_has_no_leader(new_service):
     assert tail.wait_for("records")["lag"] == 0
     write(f"{cluster_url(made.endpoints[0])}/topics/t", "after")
     assert tail.take(1) == ["after"]
+
+
+@pytest.mark.parametrize("layout", ["separate"])
+def test_a_tail_continues_where_the_log_of_a_new_leader_diverges(new_service):
+    made = new_service({"unclean.leader.election.enable": "true", "min.insync.replicas": 1})
+    first, second, third = made.brokers
+    assert calls.create(made.address, "t", [1, 2]) == 0
+    url = f"{cluster_url(made.endpoints[2])}/topics/t"
+    wait("the topic is ready", lambda: ask("GET", f"{made.endpoints[2]}/readyz?topic=t")[0] == 200)
+    tail = Tail(made.endpoints[2], "t")
+    write(url, "kept")
+    second.stop()
+    write(url, "lost")
+    assert tail.take(2) == ["kept", "lost"]
+    first.stop()
+    second.start()
+    wait("broker 2 leads", lambda: calls.partitions(third.address)["t", 0]["LeaderId"] == 2, 60)
+    for value in ("a", "b"):
+        write(url, value)
+    assert tail.take(2) == ["a", "b"]
+
+
+@pytest.mark.parametrize("layout", ["proxy"])
+def test_a_tail_ends_if_its_topic_is_created_again_between_two_polls(new_service):
+    made = new_service({})
+    write(create(made, "t", 1), "old")
+    tail = Tail(made.endpoints[0], "t")
+    direct = Service("direct", made.folder, [made.brokers[0].address])
+    made.proxy.pause()
+    try:
+        direct.tool("topics", "--delete", "--topic", "t")
+        direct.tool("console-producer", "--topic", "t", stdin="a\nb\n")
+    finally:
+        made.proxy.resume()
+    assert tail.wait_for("failure")["error_code"] == 40403
 
 
 @pytest.mark.parametrize("layout", ["one", "tenant"])

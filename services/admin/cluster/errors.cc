@@ -54,6 +54,7 @@ ClusterError cluster_error(ErrorCode code, std::string message) {
 
 bool is_moving(const ClusterError& error) {
   return is(error, ErrorCode::kNotLeaderOrFollower) || is(error, ErrorCode::kOffsetNotAvailable) ||
+         is(error, ErrorCode::kFencedLeaderEpoch) || is(error, ErrorCode::kUnknownLeaderEpoch) ||
          is(error, ErrorCode::kNotCoordinator) || is(error, ErrorCode::kCoordinatorLoadInProgress);
 }
 

@@ -1,6 +1,7 @@
 #include "services/admin/cluster/records.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -19,7 +20,7 @@ using protocol::ErrorCode;
 // A partition that is read from its leader.
 class FetchedLog final : public ReadableLog {
  public:
-  FetchedLog(Requester& requester, TopicPartition partition, std::int32_t leader, OffsetRange range,
+  FetchedLog(Requester& requester, TopicPartition partition, client::Leader leader, OffsetRange range,
              bool shows_aborted)
       : requester_(requester),
         partition_(std::move(partition)),
@@ -36,7 +37,7 @@ class FetchedLog final : public ReadableLog {
  private:
   Requester& requester_;
   const TopicPartition partition_;
-  const std::int32_t leader_;
+  const client::Leader leader_;
   const OffsetRange range_;
   const bool shows_aborted_;
 };
@@ -44,7 +45,7 @@ class FetchedLog final : public ReadableLog {
 Outcome<ReadableLog::Part> FetchedLog::read(std::int64_t offset, std::int64_t bytes) const {
   const auto most = static_cast<std::int32_t>(bytes);
   const auto ask = [&](auto done) {
-    client::fetch_records(requester_.admin(), {{partition_, {leader_}, {offset}}},
+    client::fetch_records(requester_.admin(), {{partition_, {leader_.id, leader_.epoch}, {offset}}},
                           {.committed_only = true, .bytes = most, .partition_bytes = most}, std::move(done));
   };
   auto answers = requester_.begin<client::Answers<client::FetchedPartition>>(ask).get();
@@ -67,13 +68,14 @@ Outcome<ReadableLog::Part> FetchedLog::read(std::int64_t offset, std::int64_t by
 
 Outcome<std::optional<std::int64_t>> FetchedLog::offset_at(std::int64_t timestamp_ms) const {
   const auto found =
-      OffsetSearch(requester_, {{partition_, leader_}}, timestamp_ms, Isolation::kCommitted).get();
+      OffsetSearch(requester_, {{partition_, leader_.id}}, timestamp_ms, Isolation::kCommitted).get();
   if (!found) return unexpected(found.error());
   return found->empty() ? std::nullopt : std::optional(found->begin()->second);
 }
 
-// The partitions that the query reads, by number.
-Outcome<Leaders> wanted_partitions(Requester& requester, const RecordQuery& query) {
+// The partitions that the query reads, by number. Adds their leaders to `epochs`.
+Outcome<Leaders> wanted_partitions(Requester& requester, const RecordQuery& query,
+                                   std::vector<client::Leader>& epochs) {
   const auto topics = find_topics(requester, {query.topic});
   if (!topics) return unexpected(topics.error());
   if (topics->empty()) return refuse(ErrorCode::kUnknownTopicOrPartition);
@@ -95,8 +97,39 @@ Outcome<Leaders> wanted_partitions(Requester& requester, const RecordQuery& quer
     const auto leader = leaders.find({query.topic, number});
     if (leader == leaders.end()) return refuse(ErrorCode::kLeaderNotAvailable);
     wanted.insert(*leader);
+    const Topic& topic = topics->front();
+    epochs.push_back(
+        {leader->second, topic.partitions[static_cast<std::size_t>(number)].leader_epoch, topic.id});
   }
   return wanted;
+}
+
+// Moves each offset back to where the log of a new leader diverges (KIP-320).
+Outcome<void> validate_offsets(Requester& requester, const RecordQuery& query,
+                               const std::vector<client::Leader>& leaders, FromOffsets& from) {
+  const std::int32_t first = query.partition.value_or(0);
+  std::map<std::int32_t, client::AskedPartitions> by_leader;
+  for (std::size_t i = 0; i < std::min(from.leaders.size(), leaders.size()); ++i) {
+    const client::Leader &before = from.leaders[i], &now = leaders[i];
+    if (!before.topic_id.is_zero() && !now.topic_id.is_zero() && before.topic_id != now.topic_id)
+      return refuse(ErrorCode::kUnknownTopicId);
+    if (before.epoch >= 0 && before.epoch != now.epoch)
+      by_leader[now.id].push_back(
+          {{query.topic, first + static_cast<std::int32_t>(i)}, now, {from.offsets[i], before.epoch}});
+  }
+  for (const auto& entry : by_leader) {
+    const client::AskedPartitions& asked = entry.second;
+    const auto ask = [&](auto done) {
+      client::validate_positions(requester.admin(), asked, std::move(done));
+    };
+    const auto answers = requester.begin<client::Answers<client::Position>>(ask).get();
+    if (!answers) return unexpected(answers.error());
+    for (std::size_t i = 0; i < asked.size(); ++i) {
+      if (!(*answers)[i]) return unexpected((*answers)[i].error());
+      from.offsets[static_cast<std::size_t>(asked[i].partition.partition - first)] = (*answers)[i]->offset;
+    }
+  }
+  return {};
 }
 
 // The first offsets whose records are not older; those of `latest` where there is none.
@@ -112,9 +145,13 @@ Outcome<Offsets> offsets_at(Requester& requester, const Leaders& partitions, std
 
 }  // namespace
 
-Outcome<RecordPage> read_records(Requester& requester, const RecordQuery& query) {
-  const auto partitions = wanted_partitions(requester, query);
+Outcome<RecordPage> read_records(Requester& requester, RecordQuery query) {
+  std::vector<client::Leader> leaders;
+  const auto partitions = wanted_partitions(requester, query, leaders);
   if (!partitions) return unexpected(partitions.error());
+  if (auto* from = std::get_if<FromOffsets>(&query.start))
+    if (auto valid = validate_offsets(requester, query, leaders, *from); !valid)
+      return unexpected(valid.error());
   OffsetSearch first(requester, *partitions, OffsetSearch::kEarliest, Isolation::kCommitted);
   OffsetSearch last(requester, *partitions, OffsetSearch::kLatest, Isolation::kCommitted);
   auto earliest = first.get(), latest = last.get();
@@ -134,16 +171,19 @@ Outcome<RecordPage> read_records(Requester& requester, const RecordQuery& query)
     if (logs.size() < query.end_offsets.size())
       range.latest_offset =
           std::min(range.latest_offset, std::max(query.end_offsets[logs.size()], range.earliest_offset));
-    logs.push_back({partition.partition,
-                    std::make_unique<FetchedLog>(requester, partition, leader, range, query.with_aborted)});
+    logs.push_back(
+        {partition.partition, std::make_unique<FetchedLog>(requester, partition, leaders[logs.size()], range,
+                                                           query.with_aborted)});
   }
-  return query.search ? search_page(logs, query) : read_page(logs, query);
+  auto page = query.search ? search_page(logs, query) : read_page(logs, query);
+  if (page) page->leaders = std::move(leaders);
+  return page;
 }
 
 Outcome<bool> has_records(Requester& requester, const TopicPartition& partition, std::int32_t leader,
                           OffsetRange range) {
   std::int64_t bytes_left = 1 << 20;
-  const auto reached = walk_committed(FetchedLog(requester, partition, leader, range, false),
+  const auto reached = walk_committed(FetchedLog(requester, partition, {leader}, range, false),
                                       range.earliest_offset, range.latest_offset, bytes_left,
                                       [](const CommittedRecord&) { return WalkOn::kEndBefore; });
   if (!reached) return unexpected(reached.error());

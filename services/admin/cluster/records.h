@@ -6,7 +6,7 @@
 namespace barnabas::admin::cluster {
 
 // As read_page() or search_page() of services/admin/cluster/paging/record_reader.h. Decompresses the records.
-Outcome<RecordPage> read_records(Requester& requester, const RecordQuery& query);
+Outcome<RecordPage> read_records(Requester& requester, RecordQuery query);
 
 // False if the range has only markers and aborted records. Fails if it has an open transaction before a
 // record.

@@ -73,7 +73,7 @@ class LiveTail : public std::enable_shared_from_this<LiveTail> {
 
   BodyPart advance(RecordPage page) {
     const auto* before = std::get_if<FromOffsets>(&question_.query.start);
-    FromOffsets next;
+    FromOffsets next{.leaders = std::move(page.leaders)};
     std::int64_t lag = 0, deleted = 0;
     id_.clear();
     for (const PartitionOffsets& partition : page.partitions) {
