@@ -75,8 +75,8 @@ def judge(folder: Path, number: int, silence: Silence) -> tuple[list[str], str]:
 
 
 def wait_for_commit(folder: Path) -> None:
-    """One network partition can last the whole round, and TCP needs some seconds to recover from that of the
-    round before. So the faults begin after a Java worker's first commit; judge() reports if none comes."""
+    """One network partition or one restart of Apache Kafka can last the whole round. So the faults begin
+    after a Java worker's first commit; judge() reports if none comes."""
     with contextlib.suppress(AssertionError):
         wait("a commit", lambda: any("\ncommit " in one.read_text() for one in folder.glob("j[tb]*.history")),
              20)

@@ -64,7 +64,7 @@ def test_round(series, seed, options, tmp_path_factory, note):
         folder = stage.folder / f"round-{seed}"
         folder.mkdir()
         stage.clients.begin(folder, seed, seed)
-        if stage.network:
+        if stage.network or options.peer:
             wait_for_commit(folder)
         with contextlib.closing(stage.own_clients(folder, seed)) as own:
             faults = Faults(stage, random.Random(seed), options.faults or Faults.KINDS)
