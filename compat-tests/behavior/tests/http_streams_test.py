@@ -196,6 +196,8 @@ def test_a_tail_waits_while_its_partition_has_no_leader(new_service):
     tail = Tail(made.endpoints[0], "t")
     made.brokers[1].stop()
     assert tail.wait_for("waiting")["message"]
+    status, refusal = ask("POST", f"{cluster_url(made.endpoints[0])}/topics/t/records", {"value": None})
+    assert (status, refusal["error_code"]) == (503, 50003)
     made.brokers[1].start()
     assert tail.wait_for("records")["lag"] == 0
     write(f"{cluster_url(made.endpoints[0])}/topics/t", "after")

@@ -144,10 +144,8 @@ class Collector {
       response.body += to_text(result);
     }
     // If the only record failed, the request failed; in a stream, each result has its own code.
-    if (results_.size() == 1 && results_.front()["error_code"] != 200)
-      response.status = results_.front()["error_code"].get<int>() >= 40000
-                            ? results_.front()["error_code"].get<int>() / 100
-                            : results_.front()["error_code"].get<int>();
+    if (const int code = results_.front()["error_code"]; results_.size() == 1 && code != 200)
+      response.status = code == 50003 ? 503 : code >= 40000 ? code / 100 : code;
     responder_.send(std::move(response));
   }
 
