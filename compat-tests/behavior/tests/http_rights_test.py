@@ -1,4 +1,4 @@
-"""With admin.authentication=basic, the routes of services/admin/operations need the ACLs of their Kafka requests."""
+"""With admin.authentication=basic, the routes of operations need the ACLs of their Kafka requests."""
 import re
 
 import pytest
