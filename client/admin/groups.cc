@@ -54,7 +54,7 @@ Group group_of(const protocol::ConsumerGroupDescribeResponse::DescribedGroup& gr
 }
 
 Group group_of(const protocol::ShareGroupDescribeResponse::DescribedGroup& group) {
-  Group found{group.group_id,    group.group_state,     "share", "share", group.assignor_name, -1, {},
+  Group found{group.group_id,    group.group_state,     "share", "share", "", -1, {},
               group.group_epoch, group.assignment_epoch};
   for (const auto& member : group.members)
     found.members.push_back({member.member_id, std::nullopt, member.client_id, member.client_host,
