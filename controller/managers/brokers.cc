@@ -252,6 +252,10 @@ MetadataRecords BrokerManager::relieve(const MetadataImage& image, std::int32_t 
     for (std::int32_t i = 0; i < topic->partition_count(); ++i) {
       const PartitionImage* partition = topic->partition(i);
       if (!partition || partition->isr.size() < 2 || !contains(partition->isr, broker)) continue;
+      // Below the minimum, a new leader could not raise its high watermark to the acknowledged records.
+      if (partition->leader == broker &&
+          std::cmp_less_equal(partition->isr.size(), view.min_isr(topic->name, *partition)))
+        continue;
       const Uuid directory = partition->directory_of(broker);
       if (names_directory(directory) && std::ranges::count(full, directory) == 0) continue;
       if (auto record = change_without(view, *topic, i, broker).build())

@@ -230,12 +230,12 @@ TEST_F(LostDisk, AnUpgradeOfAllBrokersTurnsEligibleReplicasOn) {
   EXPECT_TRUE(image->elr_enabled());
 }
 
-TEST_F(LostDisk, TheLastInSyncReplicaLeadsWithAFullDisk) {
+TEST_F(LostDisk, ALeaderWithAFullDiskStaysUnlessEnoughOthersAreInSync) {
   begin(3, 2);
   EXPECT_TRUE(manager.relieve(*image, 1, {new_disk(1)}).empty());
   for (const std::int32_t broker : {1, 2, 3}) apply(manager.relieve(*image, broker, {old_disk(broker)}));
-  EXPECT_EQ(partition().leader, 3);
-  EXPECT_EQ(partition().isr, Brokers{3});
+  EXPECT_EQ(partition().leader, 2);
+  EXPECT_EQ(partition().isr, Brokers{2});
 }
 
 TEST_F(LostDisk, ADamagedReplicaThatYieldsIsNeitherInSyncNorEligible) {
