@@ -43,10 +43,10 @@ client::Address address_of(const Voter& voter) {
 // The partition's part of a response about the metadata log, or null.
 template <class Response>
 const auto* part_of(const Result<Response, client::Error>& response) {
-  using Partition = std::decay_t<decltype(response->topics.front().partitions.front())>;
+  using Part = std::decay_t<decltype(response->topics.front().partitions.front())>;
   const bool is_there = response && response->error_code == 0 && !response->topics.empty() &&
                         !response->topics.front().partitions.empty();
-  return is_there ? &response->topics.front().partitions.front() : static_cast<const Partition*>(nullptr);
+  return is_there ? &response->topics.front().partitions.front() : static_cast<const Part*>(nullptr);
 }
 
 template <class Request>

@@ -134,8 +134,9 @@ def test_apache_kafka_opens_a_salvaged_directory_and_gives_it_back(tmp_path, sta
         wait_for_records(kafka, expected)
         assert not list(node.data.glob(f"*/{INVENTORY}"))
         for index in PARTITIONS:
-            answer = requests.produce(kafka.address, KEPT, {index: encode([b"kafka"])})[index]
-            expected[index][requests.accepted(answer)["BaseOffset"]] = b"kafka"
+            answer = requests.retried("Kafka leads", lambda index=index: requests.accepted(
+                requests.produce(kafka.address, KEPT, {index: encode([b"kafka"])})[index]))
+            expected[index][answer["BaseOffset"]] = b"kafka"
         if retention:
             requests.configure(kafka.address, requests.TOPIC, KEPT, {"retention.bytes": 1500})
             eventually("retention has deleted segments", lambda: all(
