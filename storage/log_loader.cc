@@ -132,15 +132,19 @@ StorageResult<void> LogLoader::finish_compaction() {
     for (;;) {
       const auto outcome = scanner.next();
       if (!outcome) return log_.io_failure(outcome.error());
-      is_doubtful |= *outcome == ScanOutcome::kInvalid || *size == 0;
+      is_doubtful |= *outcome == ScanOutcome::kInvalid || *outcome == ScanOutcome::kLegacy || *size == 0;
       if (*outcome != ScanOutcome::kBatch) break;
-      is_doubtful |= !scanner.batch().crc_is_valid();
+      is_doubtful |= !scanner.batch().crc_is_valid() || scanner.batch().base_offset() < next;
       next = scanner.batch().next_offset();
     }
     from = std::min(from, base);
     to = std::max(to, next);
   }
   if (swaps.empty()) return {};
+  // No checksum covers the offsets. The cleaner leaves the last segment alone, so they end before it.
+  is_doubtful |= std::ranges::none_of(names_, [to](const std::string& name) {
+    return name.ends_with(kLogSuffix) && offset_of_name(name) >= to;
+  });
   // The first source goes first, so all are still there. The cleaner repeats its work.
   if (const std::string first = concat(offset_name(from), kLogSuffix);
       is_doubtful && names_.contains(first)) {

@@ -267,9 +267,11 @@ TEST_F(LogRecovery, DamagedResultOfCompactionDoesNotReplaceItsSources) {
   fill();
   const std::vector<std::int64_t> offsets = all_offsets(*log);
   const Buffer whole = make_batch({.count = 1, .text = "compacted"});
-  Buffer flipped = whole;
+  Buffer flipped = whole, legacy = whole, far = whole;
   flipped.back() ^= 1;
-  for (const Buffer& damaged : {Buffer(), Buffer(whole.begin(), whole.end() - 1), flipped}) {
+  legacy[records::position::kMagic] ^= 2;
+  far[records::position::kBaseOffset + 4] ^= 1;
+  for (const Buffer& damaged : {Buffer(), Buffer(whole.begin(), whole.end() - 1), flipped, legacy, far}) {
     hand_over();
     files.put(path(0, ".log.swap"), damaged);
     files.put(path(0, ".index.swap"), {});
