@@ -1,4 +1,4 @@
-// The resources that the proxy reads from the clusters behind it. admin_routes_test.cc also asks the proxy.
+// The routes with which the proxy shows its clusters. admin_routes_test.cc has further tests of them.
 #include "proxy/http/resources.h"
 
 #include <gmock/gmock.h>

@@ -23,7 +23,7 @@ struct Request {
   std::string body = {};                                            // as sent
   std::string base_url = {};                                        // "http://localhost:9080", for links
   std::string accept = {};                                          // the header
-  std::string user = {};           // its principal; empty: the token's holder, or nobody has asked
+  std::string user = {};           // the principal; empty with the token, or without logins
   std::string address = {};        // of the client
   std::string last_event_id = {};  // the header
   std::string content_type = {};   // the header
