@@ -20,7 +20,7 @@ const Logger log_dirs_logger("kafka.server.ReplicaManager");
 constexpr std::size_t kNameBytesMax = 255;
 constexpr std::size_t kFutureBytes = 1 + 32 + 7;
 
-// Kafka's clients name a relative entry of log.dirs with the working directory before it.
+// DescribeLogDirs shows a relative entry of log.dirs with the working directory before it.
 std::string as_configured(const storage::LogManager& logs, const std::string& path) {
   std::error_code error;
   const std::string prefix = std::filesystem::current_path(error).string() + "/";

@@ -1,9 +1,11 @@
 #include "broker/handlers/describe_log_dirs.h"
 
+#include <filesystem>
 #include <map>
 #include <optional>
 #include <set>
 #include <string_view>
+#include <system_error>
 
 #include "protocol/error_code.h"
 
@@ -31,7 +33,9 @@ bool is_asked(const AskedPartitions& asked, const TopicPartition& partition) {
 
 void describe(DescribedDirectory& result, const storage::DirectoryDescription& directory,
               const AskedPartitions& asked) {
-  result.log_dir = directory.path;
+  std::error_code error;
+  result.log_dir = std::filesystem::absolute(directory.path, error);
+  if (error) result.log_dir = directory.path;
   result.total_bytes = directory.total_bytes;
   result.usable_bytes = directory.usable_bytes;
   result.is_cordoned = directory.cordoned;
