@@ -40,6 +40,10 @@ void LocalMembership::leave() {
   if (epoch_ < 0) return;
   wait_for<controller::ApiError>(
       [&](auto done) { controller_.begin_controlled_shutdown(broker_id_, epoch_, std::move(done)); });
+  // Otherwise the other brokers would describe this one as unfenced for as long as the controller is down.
+  if (controller_.image()->brokers().size() > 1)
+    wait_for<controller::ApiError>(
+        [&](auto done) { controller_.fence_broker(broker_id_, epoch_, std::move(done)); });
 }
 
 void LocalMembership::directories_changed(std::vector<Uuid> online) {
