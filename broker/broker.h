@@ -89,7 +89,8 @@ class Broker {
   void add_record_apis();
   void add_coordinator_apis();
   void add_apis();
-  void alter_configs(controller::AlterConfigsCommand command, ConfigService::Altered done);
+  void alter_configs(const dispatch::ClientConnection& client, controller::AlterConfigsCommand command,
+                     ConfigService::Altered done);
   // Makes a dependency of handlers, which lives as long as the broker.
   template <class Service, class... Arguments>
   Service& keep(Arguments&&... arguments);

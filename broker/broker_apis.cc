@@ -76,14 +76,16 @@ void Broker::add_coordinator_apis() {
 }
 
 // The client's next topic is placed with the cordons that this change sets.
-void Broker::alter_configs(controller::AlterConfigsCommand command, ConfigService::Altered done) {
-  controller().alter_configs(
-      std::move(command),
-      [this, done = std::move(done)](std::vector<controller::AlteredResource> altered) mutable {
-        if (!membership_) return done(std::move(altered));
-        membership_->after_cordon(
-            [done = std::move(done), altered = std::move(altered)]() mutable { done(std::move(altered)); });
-      });
+void Broker::alter_configs(const dispatch::ClientConnection& client, controller::AlterConfigsCommand command,
+                           ConfigService::Altered done) {
+  auto answered = [this, done = std::move(done)](std::vector<controller::AlteredResource> altered) mutable {
+    if (!membership_) return done(std::move(altered));
+    membership_->after_cordon(
+        [done = std::move(done), altered = std::move(altered)]() mutable { done(std::move(altered)); });
+  };
+  const bool is_own_request = client.peer_port == 0;
+  if (!remote_ || is_own_request) return controller().alter_configs(std::move(command), std::move(answered));
+  remote_->controller().alter_configs_for(&client, std::move(command), std::move(answered));
 }
 
 void Broker::add_apis() {
@@ -93,12 +95,9 @@ void Broker::add_apis() {
       metadata_, *topic_creator_, shared_.addresses, shared_.unreached,
       [this] { return configs_.layers()->flag("auto.create.topics.enable"); },
       std::bind_front(&SharedParts::note, &shared_));
-  auto& settings = keep<ConfigService>(
-      metadata_, configs_, node_id_,
-      [this](controller::AlterConfigsCommand command, ConfigService::Altered done) {
-        alter_configs(std::move(command), std::move(done));
-      },
-      /*alters_every_broker=*/!shared_.is_broker());
+  auto& settings =
+      keep<ConfigService>(metadata_, configs_, node_id_, std::bind_front(&Broker::alter_configs, this),
+                          /*alters_every_broker=*/!shared_.is_broker());
   add_cluster_apis(apis_, {topics, settings, metadata_, shared_.client_metrics});
   const auto events = [this] {
     std::vector<ClientEvent> all;

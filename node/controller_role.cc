@@ -50,7 +50,8 @@ ControllerRole::ControllerRole(broker::SharedParts& shared, broker::MetadataCach
              [this](const Uuid& directory) { addressed_as_voter(directory); }},
       admin_{controller_, metadata, shared.configs, shared.addresses, true},
       configs_{metadata, shared.configs, shared.identity.node_id,
-               [this](controller::AlterConfigsCommand command, broker::ConfigService::Altered done) {
+               [this](const dispatch::ClientConnection&, controller::AlterConfigsCommand command,
+                      broker::ConfigService::Altered done) {
                  controller_.alter_configs(std::move(command), std::move(done));
                },
                /*alters_every_broker=*/true} {}

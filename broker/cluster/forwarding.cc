@@ -30,7 +30,6 @@
 #include "protocol/messages/describe_quorum_response.h"
 #include "protocol/messages/elect_leaders_request.h"
 #include "protocol/messages/elect_leaders_response.h"
-#include "protocol/messages/envelope_request.h"
 #include "protocol/messages/envelope_response.h"
 #include "protocol/messages/update_features_request.h"
 #include "protocol/messages/update_features_response.h"
@@ -65,12 +64,8 @@ Buffer address_bytes(const std::string& address) {
 }
 
 void forward(ControllerClient& client, const dispatch::RequestContext& context, dispatch::RawReply reply) {
-  protocol::EnvelopeRequest envelope;
-  envelope.request_data.assign(context.frame.view.begin(), context.frame.view.end());
-  envelope.request_principal = principal_bytes(*context.client);
-  envelope.client_host_address = address_bytes(context.client->peer_address);
   client.ask<protocol::EnvelopeResponse>(
-      std::move(envelope), kForwardTimeout,
+      envelope_of(*context.client, context.frame.view), kForwardTimeout,
       [reply = std::move(reply)](Result<protocol::EnvelopeResponse, client::Error> response) mutable {
         if (!response)
           return reply.close(concat("the controller does not answer: ", response.error().to_string()));
@@ -103,6 +98,14 @@ void add_own_api(dispatch::ApiTable& apis, ControllerClient& client) {
 }
 
 }  // namespace
+
+protocol::EnvelopeRequest envelope_of(const dispatch::ClientConnection& asker, ByteView request) {
+  protocol::EnvelopeRequest envelope;
+  envelope.request_data.assign(request.begin(), request.end());
+  envelope.request_principal = principal_bytes(asker);
+  envelope.client_host_address = address_bytes(asker.peer_address);
+  return envelope;
+}
 
 void add_own_change_apis(dispatch::ApiTable& apis, ControllerClient& client) {
   add_own_api<protocol::CreateTopicsRequest, protocol::CreateTopicsResponse>(apis, client);

@@ -2,9 +2,14 @@
 #pragma once
 
 #include "broker/cluster/controller_client.h"
+#include "common/bytes.h"
 #include "dispatch/api_table.h"
+#include "protocol/messages/envelope_request.h"
 
 namespace barnabas::broker {
+
+// `request` is a header and a body, which the controller handles with the rights of `asker`.
+protocol::EnvelopeRequest envelope_of(const dispatch::ClientConnection& asker, ByteView request);
 
 // Adds the APIs that only the controller serves. It gets the client's request as it came, with the client's
 // name and address, and makes the response. `client` must outlive the table's last request.

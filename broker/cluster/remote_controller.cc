@@ -4,7 +4,9 @@
 #include <map>
 #include <utility>
 
+#include "broker/cluster/forwarding.h"
 #include "controller/managers/assignment.h"
+#include "protocol/header.h"
 #include "protocol/messages/allocate_producer_ids_request.h"
 #include "protocol/messages/allocate_producer_ids_response.h"
 #include "protocol/messages/alter_configs_request.h"
@@ -23,8 +25,13 @@
 #include "protocol/messages/delete_acls_response.h"
 #include "protocol/messages/delete_topics_request.h"
 #include "protocol/messages/delete_topics_response.h"
+#include "protocol/messages/envelope_response.h"
 #include "protocol/messages/incremental_alter_configs_request.h"
 #include "protocol/messages/incremental_alter_configs_response.h"
+#include "protocol/messages/request_header.h"
+#include "protocol/messages/response_header.h"
+#include "protocol/wire/reader.h"
+#include "protocol/wire/writer.h"
 
 namespace barnabas::broker {
 namespace {
@@ -44,6 +51,7 @@ constexpr std::chrono::milliseconds kBetweenLooks(5);
 constexpr std::int8_t kTopicSource = 1;
 
 ApiError error_of(const client::Error& error) {
+  if (error.kind == client::Error::Kind::kRefused) return ApiError(error.code);
   const bool is_unsupported = error.kind == client::Error::Kind::kUnsupportedVersion;
   return {is_unsupported ? ErrorCode::kUnsupportedVersion : ErrorCode::kRequestTimedOut, error.to_string()};
 }
@@ -123,8 +131,37 @@ bool has_settings(const controller::MetadataImage& image, const controller::Alte
   });
 }
 
+template <class Response, class Request>
+void ask_in_envelope(ControllerClient& client, const dispatch::ClientConnection& asker,
+                     const Request& request, client::Callback<Response> done) {
+  // The first flexible versions, which every controller serves.
+  constexpr std::int16_t kVersion = Request::kApiKey == protocol::ApiKey::kAlterConfigs ? 2 : 1;
+  protocol::RequestHeader header;
+  header.request_api_key = static_cast<std::int16_t>(Request::kApiKey);
+  header.request_api_version = kVersion;
+  header.client_id = asker.last_client_id();
+  const protocol::ApiInfo& api = *protocol::find_api(header.request_api_key);
+  protocol::Writer writer;
+  header.encode(writer, protocol::request_header_version(api, kVersion));
+  request.encode(writer, kVersion);
+  client.ask<protocol::EnvelopeResponse>(
+      envelope_of(asker, writer.finish().to_buffer()), kChangeTimeout,
+      [&api, done = std::move(done)](Outcome<protocol::EnvelopeResponse> envelope) mutable {
+        if (!envelope) return done(unexpected(std::move(envelope.error())));
+        if (envelope->error_code != 0) return done(client::refusal(envelope->error_code));
+        const Buffer bytes = std::move(envelope->response_data).value_or(Buffer());
+        protocol::Reader reader(bytes);
+        Response response;
+        if (!protocol::ResponseHeader().decode(reader, protocol::response_header_version(api, kVersion)) ||
+            !response.decode(reader, kVersion) || reader.failed())
+          return done(client::refusal(ErrorCode::kUnknownServerError));
+        done(std::move(response));
+      });
+}
+
 template <class Request, class Response, class Fill>
-void forward_alteration(ControllerClient& client, const controller::AlterConfigsCommand& command, Fill fill,
+void forward_alteration(ControllerClient& client, const dispatch::ClientConnection* asker,
+                        const controller::AlterConfigsCommand& command, Fill fill,
                         controller::MetadataWriter::Done<std::vector<controller::AlteredResource>> done) {
   Request request;
   request.validate_only = command.validate_only;
@@ -141,24 +178,23 @@ void forward_alteration(ControllerClient& client, const controller::AlterConfigs
     }
     results.emplace_back().resource = wanted.resource;
   }
-  client.ask<Response>(
-      std::move(request), kChangeTimeout,
-      [results = std::move(results), done = std::move(done)](Outcome<Response> response) mutable {
-        for (controller::AlteredResource& result : results) {
-          if (!response) {
-            result.error = error_of(response.error());
-            continue;
-          }
-          const auto found = std::ranges::find_if(response->responses, [&](const auto& one) {
-            return one.resource_name == result.resource.name &&
-                   one.resource_type == static_cast<std::int8_t>(result.resource.type);
-          });
-          result.error = found == response->responses.end()
-                             ? ApiError(ErrorCode::kUnknownServerError)
-                             : error_of(found->error_code, found->error_message);
-        }
-        done(std::move(results));
+  auto answered = [results = std::move(results), done = std::move(done)](Outcome<Response> response) mutable {
+    for (controller::AlteredResource& result : results) {
+      if (!response) {
+        result.error = error_of(response.error());
+        continue;
+      }
+      const auto found = std::ranges::find_if(response->responses, [&](const auto& one) {
+        return one.resource_name == result.resource.name &&
+               one.resource_type == static_cast<std::int8_t>(result.resource.type);
       });
+      result.error = found == response->responses.end() ? ApiError(ErrorCode::kUnknownServerError)
+                                                        : error_of(found->error_code, found->error_message);
+    }
+    done(std::move(results));
+  };
+  if (asker != nullptr) return ask_in_envelope<Response>(client, *asker, request, std::move(answered));
+  client.ask<Response>(std::move(request), kChangeTimeout, std::move(answered));
 }
 
 }  // namespace
@@ -282,8 +318,9 @@ void RemoteController::create_partitions(controller::CreatePartitionsCommand com
       });
 }
 
-void RemoteController::alter_configs(controller::AlterConfigsCommand command,
-                                     Done<std::vector<controller::AlteredResource>> done) {
+void RemoteController::alter_configs_for(const dispatch::ClientConnection* asker,
+                                         controller::AlterConfigsCommand command,
+                                         Done<std::vector<controller::AlteredResource>> done) {
   // This broker checks the client's next change of broker settings against the result of this one.
   auto answered = [this, command,
                    done = std::move(done)](std::vector<controller::AlteredResource> altered) mutable {
@@ -301,9 +338,9 @@ void RemoteController::alter_configs(controller::AlterConfigsCommand command,
   };
   if (command.replace)
     return forward_alteration<protocol::AlterConfigsRequest, protocol::AlterConfigsResponse>(
-        client_, command, [](auto&, const controller::ConfigChange&) {}, std::move(answered));
+        client_, asker, command, [](auto&, const controller::ConfigChange&) {}, std::move(answered));
   forward_alteration<protocol::IncrementalAlterConfigsRequest, protocol::IncrementalAlterConfigsResponse>(
-      client_, command,
+      client_, asker, command,
       [](auto& config, const controller::ConfigChange& change) {
         config.config_operation = static_cast<std::int8_t>(change.operation);
       },

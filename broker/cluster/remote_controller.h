@@ -2,12 +2,14 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "broker/cluster/controller_client.h"
 #include "broker/metadata_cache.h"
 #include "common/scheduler.h"
 #include "controller/metadata_writer.h"
+#include "dispatch/request_context.h"
 
 namespace barnabas::broker {
 
@@ -27,7 +29,13 @@ class RemoteController final : public controller::MetadataWriter {
   void create_partitions(controller::CreatePartitionsCommand command,
                          Done<std::vector<controller::NamedResult>> done) override;
   void alter_configs(controller::AlterConfigsCommand command,
-                     Done<std::vector<controller::AlteredResource>> done) override;
+                     Done<std::vector<controller::AlteredResource>> done) override {
+    alter_configs_for(nullptr, std::move(command), std::move(done));
+  }
+  // In an envelope with the name of `asker`, unless that is null. Apache Kafka's controller takes a new
+  // cordon only in an envelope.
+  void alter_configs_for(const dispatch::ClientConnection* asker, controller::AlterConfigsCommand command,
+                         Done<std::vector<controller::AlteredResource>> done);
   void create_acls(std::vector<controller::AclEntry> entries,
                    Done<std::vector<controller::ApiError>> done) override;
   void delete_acls(std::vector<controller::AclFilter> filters,

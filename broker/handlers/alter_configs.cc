@@ -312,11 +312,12 @@ void alter(const dispatch::RequestContext& context, const ConfigService& service
     reply.send(build_response<Response>(alterations));
     return;
   }
-  service.alter(std::move(command), [alterations = std::move(alterations), reply = std::move(reply)](
-                                        std::vector<controller::AlteredResource> altered) mutable {
-    take_outcomes(alterations, std::move(altered));
-    reply.send(build_response<Response>(alterations));
-  });
+  service.alter(*context.client, std::move(command),
+                [alterations = std::move(alterations),
+                 reply = std::move(reply)](std::vector<controller::AlteredResource> altered) mutable {
+                  take_outcomes(alterations, std::move(altered));
+                  reply.send(build_response<Response>(alterations));
+                });
 }
 
 template <class Resource>

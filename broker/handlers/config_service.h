@@ -9,14 +9,16 @@
 #include "broker/configs/live_configs.h"
 #include "broker/metadata_cache.h"
 #include "controller/commands.h"
+#include "dispatch/request_context.h"
 
 namespace barnabas::broker {
 
 // Shared by all threads. The referenced objects must outlive the requests.
 struct ConfigService {
   using Altered = std::move_only_function<void(std::vector<controller::AlteredResource>)>;
-  // Controller::alter_configs, or a replacement in tests.
-  using Alter = std::function<void(controller::AlterConfigsCommand, Altered)>;
+  // Controller::alter_configs, or a replacement in tests. The connection is that of the client who asks.
+  using Alter =
+      std::function<void(const dispatch::ClientConnection&, controller::AlterConfigsCommand, Altered)>;
 
   const MetadataCache& metadata;
   const LiveConfigs& configs;

@@ -113,7 +113,8 @@ class Configs : public ::testing::Test {
   std::vector<controller::AlterConfigsCommand> commands;
   controller::ApiError answer;
   ConfigService service{metadata, configs, kBrokerId,
-                        [this](controller::AlterConfigsCommand command, ConfigService::Altered done) {
+                        [this](const dispatch::ClientConnection&, controller::AlterConfigsCommand command,
+                               ConfigService::Altered done) {
                           std::vector<AlteredResource> altered;
                           for (const auto& resource : command.resources) {
                             altered.emplace_back().resource = resource.resource;

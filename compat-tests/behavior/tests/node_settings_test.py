@@ -113,7 +113,8 @@ def test_cordons_follow_the_file_across_restarts(kind, tmp_path, name):
         broker.change({CORDONED: ""})
         broker.start()
         expect(0)
-        assert alter(broker, 1, CORDONED, "*") == (INVALID_CONFIG if kind is Kafka else 0)
+        assert alter(broker, 1, CORDONED, "*") == 0
+        expect(INVALID_REPLICATION_FACTOR)
 
 
 def test_a_controller_describes_and_changes_its_own_settings(cluster):
@@ -147,11 +148,28 @@ def test_cordoned_brokers_get_no_new_partitions(cluster, name):
 
 @pytest.mark.parametrize("kind", [pytest.param(Broker, marks=pytest.mark.quick), Kafka])
 def test_a_later_topic_goes_to_the_directory_that_was_chosen(kind, tmp_path, monkeypatch, name):
-    """The request has the absolute path of a relative entry."""
+    """Requests and responses have the absolute path of a relative entry."""
     monkeypatch.chdir(tmp_path)
     with kind(tmp_path, {"log.dirs": "data,second"}) as broker:
         eventually("it serves", lambda: calls.metadata(broker.address)["Brokers"], 90)
+        described = calls.ask(broker.address, "DescribeLogDirs", {"Topics": None})["Results"]
+        assert {one["LogDir"] for one in described} == {str(tmp_path / "data"), str(tmp_path / "second")}
         chosen = {"Path": str(tmp_path / "second"), "Topics": [{"Name": name, "Partitions": [0, 1]}]}
         calls.ask(broker.address, "AlterReplicaLogDirs", {"Dirs": [chosen]})
         assert calls.create(broker.address, name, [1], [1]) == 0
         wait("both partitions are there", lambda: len(list(tmp_path.glob(f"second/{name}-*"))) == 2)
+
+
+@pytest.mark.parametrize("kind", [pytest.param(Broker, marks=pytest.mark.quick), Kafka])
+def test_the_broker_of_the_only_controller_is_fenced_after_its_stop(kind, tmp_path):
+    def fenced():
+        described = calls.ask(other.address, "DescribeCluster", {"IncludeFencedBrokers": True})
+        return {one["BrokerId"]: one["IsFenced"] for one in described["Brokers"]}
+
+    combined, other = kind(tmp_path / "1"), kind(tmp_path / "2")
+    combined.change({"barnabas.cluster.id": CLUSTER_ID})
+    join(other, 2, f"1@127.0.0.1:{combined.controller_port}")
+    with combined, other:
+        eventually("both serve", lambda: fenced() == {1: False, 2: False}, 90)
+        combined.stop()
+        wait("the other broker knows it", lambda: fenced() == {1: True, 2: False})
