@@ -6,9 +6,12 @@ import pytest
 from harness import calls
 from harness.records import batch_of
 from harness.waiting import wait
+from harness.wire import Connection
 
 pytestmark = [pytest.mark.quick, pytest.mark.parametrize("layout", ["one", "kafka"], scope="module")]
-SETTINGS = {"message.max.bytes": 2000, "auto.create.topics.enable": "false"}
+SETTINGS = {"message.max.bytes": 2000, "auto.create.topics.enable": "false",
+            "group.initial.rebalance.delay.ms": 0}
+INCONSISTENT_GROUP_PROTOCOL = 23
 
 
 def test_default_messages(service, name):
@@ -44,3 +47,30 @@ def test_too_many_replicas(service, name):
     request = {"Topics": [{"Name": name, "NumPartitions": 1, "ReplicationFactor": 2}], "TimeoutMs": 10_000}
     assert calls.ask(service.address, "CreateTopics", request)["Topics"][0]["ErrorMessage"].endswith(
         "only 1 broker(s) are registered or some brokers have all their log directories cordoned.")
+
+
+def test_refusals_between_the_two_group_protocols(service, name):
+    def join(group, kind="consumer", member=""):
+        no_topics = bytes(10)  # version 0 of a subscription
+        return broker.call("JoinGroup", {
+            "GroupId": group, "SessionTimeoutMs": 30_000, "RebalanceTimeoutMs": 30_000, "MemberId": member,
+            "ProtocolType": kind, "Protocols": [{"Name": "custom", "Metadata": no_topics}]}, 3)
+
+    def heartbeat(group):
+        return broker.call("ConsumerGroupHeartbeat", {
+            "GroupId": group, "MemberId": "new", "MemberEpoch": 0, "RebalanceTimeoutMs": 30_000,
+            "SubscribedTopicNames": [name], "TopicPartitions": []})
+
+    with Connection(calls.coordinator(service.address, name)) as broker:
+        wait("the coordinator has loaded", lambda: heartbeat(f"{name}-new")["ErrorCode"] == 0)
+        refused = join(f"{name}-new", "connect", "somebody")
+        assert (refused["ErrorCode"], refused["MemberId"]) == (INCONSISTENT_GROUP_PROTOCOL, "")
+
+        joined = {}
+        wait("the classic member joins", lambda: joined.update(join(name)) or joined["ErrorCode"] == 0)
+        member = {"MemberId": joined["MemberId"]}
+        with_user_data = bytes(6) + b"\0\0\0\1x"
+        broker.call("SyncGroup", {"GroupId": name, "GenerationId": joined["GenerationId"], **member,
+                                  "Assignments": [{**member, "Assignment": with_user_data}]}, 2)
+        assert heartbeat(name)["ErrorMessage"].startswith(
+            f"Cannot upgrade classic group {name} to consumer group because an unsupported custom assignor")

@@ -108,19 +108,25 @@ Buffer embedded_assignment(const TopicPartitions& partitions, ByteView subscript
   return coordination::encode_message(version, assignment, version);
 }
 
-std::optional<Group> upgraded(const ClassicGroup& classic, const ClusterView& cluster, TopicHashes& hashes) {
+Result<Group, std::string_view> upgraded(const ClassicGroup& classic, const ClusterView& cluster,
+                                         TopicHashes& hashes) {
+  constexpr std::string_view kMalformed = "the embedded consumer protocol is malformed.";
+  constexpr std::string_view kCustom =
+      "an unsupported custom assignor is in use. Please refer to the documentation or switch to a default "
+      "assignor before re-attempting the upgrade.";
   const std::int32_t epoch = classic.generation_id();
   Group group(classic.id());
   group.start(epoch);
   for (const auto& [id, from] : classic.members()) {
     const Buffer* metadata = from.metadata(classic.protocol_name().value_or(""));
-    if (metadata == nullptr) return std::nullopt;
+    if (metadata == nullptr) return unexpected(kMalformed);
     const auto subscription = read_embedded<protocol::ConsumerProtocolSubscription>(*metadata);
-    if (!subscription) return std::nullopt;
+    if (!subscription) return unexpected(kMalformed);
     TopicPartitions assigned;
     if (!from.assignment.empty()) {
       const auto assignment = read_embedded<protocol::ConsumerProtocolAssignment>(from.assignment);
-      if (!assignment || (assignment->user_data && !assignment->user_data->empty())) return std::nullopt;
+      if (!assignment) return unexpected(kMalformed);
+      if (assignment->user_data && !assignment->user_data->empty()) return unexpected(kCustom);
       assigned = by_id(assignment->assigned_partitions, cluster);
     }
     Member member(id);

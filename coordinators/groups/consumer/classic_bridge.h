@@ -4,8 +4,10 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "common/result.h"
 #include "coordinators/groups/classic_group.h"
 #include "coordinators/groups/consumer/cluster_view.h"
 #include "coordinators/groups/consumer/commands.h"
@@ -22,9 +24,10 @@ Buffer embedded_assignment(const TopicPartitions& partitions, ByteView subscript
                            const ClusterView& cluster);
 TopicPartitions without_epochs(const Assigned& assigned);
 
-// Converts a classic group to a consumer group. nullopt if data that the members embedded is malformed, or if
-// it contains the user data of a custom assignor, which the conversion would lose.
-std::optional<Group> upgraded(const ClassicGroup& classic, const ClusterView& cluster, TopicHashes& hashes);
+// Converts a classic group to a consumer group. The error is the reason for the client: data that the members
+// embedded is malformed, or it contains the user data of a custom assignor, which the conversion would lose.
+Result<Group, std::string_view> upgraded(const ClassicGroup& classic, const ClusterView& cluster,
+                                         TopicHashes& hashes);
 // Converts a consumer group, without its `leaving` members, to a classic group. All other members must use
 // the classic protocol.
 GroupMetadataRecord downgraded(const Group& group, const std::vector<const Member*>& leaving,

@@ -53,22 +53,22 @@ bool waits_for_others(const Group& group, const Member& member) {
 JoinReply Protocol::join_classic(const JoinCommand& command, const Group& group, Instant now,
                                  Records& records) {
   if (settings_.migration == MigrationPolicy::kDisabled) {
-    return {.error = ErrorCode::kInconsistentGroupProtocol, .member_id = command.member_id};
+    return {.error = ErrorCode::kInconsistentGroupProtocol};
   }
   const auto limit = static_cast<std::size_t>(settings_.max_size);
   if (group.members().size() >= limit && group.find(command.member_id) == nullptr) {
-    return {.error = ErrorCode::kGroupMaxSizeReached, .member_id = command.member_id};
+    return {.error = ErrorCode::kGroupMaxSizeReached};
   }
   if (!speaks_with_all(group, command)) {
-    return {.error = ErrorCode::kInconsistentGroupProtocol, .member_id = command.member_id};
+    return {.error = ErrorCode::kInconsistentGroupProtocol};
   }
   if (command.needs_known_member_id && command.member_id.empty() && !command.instance_id) {
     return {.error = ErrorCode::kMemberIdRequired, .member_id = Uuid::random(random_).to_string()};
   }
   const auto as_heartbeat = heartbeat_of(command, *view_());
-  if (!as_heartbeat) return {.error = ErrorCode::kInconsistentGroupProtocol, .member_id = command.member_id};
+  if (!as_heartbeat) return {.error = ErrorCode::kInconsistentGroupProtocol};
   const HeartbeatReply told = heartbeat(*as_heartbeat, group, now, records);
-  if (told.error != ErrorCode::kNone) return {.error = told.error, .member_id = command.member_id};
+  if (told.error != ErrorCode::kNone) return {.error = told.error};
   JoinReply reply;
   reply.generation_id = told.member_epoch;
   reply.protocol_type = kConsumerProtocolType;
@@ -179,8 +179,7 @@ HeartbeatReply Protocol::upgrade(const HeartbeatCommand& command, const ClassicG
   const auto group = upgraded(classic, *view_(), hashes_);
   if (!group) {
     return {ErrorCode::kGroupIdNotFound, concat("Cannot upgrade classic group ", classic.id(),
-                                                " to consumer group because the embedded consumer protocol "
-                                                "is malformed.")};
+                                                " to consumer group because ", group.error())};
   }
   const std::size_t written = records.size();
   group->add_all(records);
