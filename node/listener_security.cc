@@ -5,10 +5,14 @@
 #include <vector>
 
 #include "common/letter_case.h"
+#include "common/logging.h"
 #include "common/text.h"
+#include "security/oauth/token_source.h"
 
 namespace barnabas::node {
 namespace {
+
+const Logger listener_security_logger("kafka.network.SocketServer");
 
 // A client that connects and then says nothing keeps its place only for so long.
 constexpr std::int64_t kLoginTimeoutMs = 60'000;
@@ -103,10 +107,22 @@ Result<std::shared_ptr<const security::ClientSecurity>, std::string> secure_clie
   };
   auto security = security::read_client_security(protocol, mechanism, own, *contexts,
                                                  security::contexts_of_listener(listener));
-  if (!security)
-    return unexpected(
-        concat("Connections to other nodes through listener ", listener, ": ", security.error()));
-  return security;
+  if (security) return security;
+  std::string problem =
+      concat("Connections to other nodes through listener ", listener, ": ", security.error());
+  if (security.error() != security::kNoTokenSource) return unexpected(std::move(problem));
+  // As in Kafka, the node starts and only its logins fail: a single node never makes one.
+  listener_security_logger.warn(problem);
+  const auto transport = security::read_client_security(
+      security::uses_tls(protocol) ? security::Protocol::kSsl : security::Protocol::kPlaintext, mechanism,
+      own, {}, {});
+  if (!transport) return transport;
+  security::ClientSecurity failing = *transport ? **transport : security::ClientSecurity();
+  failing.mechanism = mechanism;
+  failing.begin_login = [](const std::string&, security::LoginBegun done) {
+    done(unexpected(std::string(security::kNoTokenSource)));
+  };
+  return std::make_shared<const security::ClientSecurity>(std::move(failing));
 }
 
 std::unexpected<std::string> failure_of(const broker::ListenerEndpoint& endpoint, std::string_view error) {

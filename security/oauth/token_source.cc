@@ -57,11 +57,8 @@ Result<BeginLogin, std::string> from_provider(http::ClientRequest request, Exten
 }
 
 Result<BeginLogin, std::string> unsecured(const JaasEntry& entry, Extensions extensions) {
-  constexpr std::string_view kClaim = "unsecuredLoginStringClaim_";
-  const auto claims = options_with(entry, kClaim);
-  if (claims.empty())
-    return unexpected(concat("a login with OAUTHBEARER needs sasl.oauthbearer.token.endpoint.url, or ",
-                             kClaim, "sub=\"USER\" in the JAAS entry"));
+  const auto claims = options_with(entry, "unsecuredLoginStringClaim_");
+  if (claims.empty()) return unexpected(std::string(kNoTokenSource));
   const std::int64_t seconds =
       parse_number<std::int64_t>(entry.option("unsecuredLoginLifetimeSeconds")).value_or(3600);
   return logins_with([claims, seconds] { return make_unsecured(claims, now_ms(), seconds * 1000); },

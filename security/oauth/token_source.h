@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "common/result.h"
 #include "security/sasl/jaas.h"
@@ -9,6 +10,11 @@
 #include "security/setting_lookup.h"
 
 namespace barnabas::security {
+
+// The error of oauthbearer_logins if neither the settings nor the entry say where tokens come from.
+inline constexpr std::string_view kNoTokenSource =
+    "a login with OAUTHBEARER needs sasl.oauthbearer.token.endpoint.url, or "
+    "unsecuredLoginStringClaim_sub=\"USER\" in the JAAS entry";
 
 // From sasl.oauthbearer.token.endpoint.url: a file with a token, which is read for each login, or an identity
 // provider, which is asked now and again before a token ends. Without that setting, the tokens have no

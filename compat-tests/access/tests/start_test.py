@@ -1,4 +1,6 @@
 """Settings that restrict access take effect, or the start ends with a line that names them."""
+import base64
+import json
 import re
 import subprocess
 import time
@@ -77,6 +79,20 @@ def test_one_listener_has_a_rate_of_connections(new_gate, pki):
 
     limited = seconds_for(gate.port, context_with(pki / "alice.pem"))
     assert limited > max(2.5, 2 * seconds_for(gate.broker.port, None))
+
+
+@pytest.mark.kafka
+def test_a_broker_without_a_token_of_its_own_starts_and_checks_those_of_clients(new_gate):
+    gate = new_gate("SASL_PLAINTEXT", {
+        "inter.broker.listener.name": "GATE", "sasl.enabled.mechanisms": "OAUTHBEARER",
+        "sasl.mechanism.inter.broker.protocol": "OAUTHBEARER",
+        "listener.name.gate.oauthbearer.sasl.jaas.config":
+            "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;"}).start()
+    claims = {"sub": "alice", "exp": int(time.time()) + 600}
+    parts = [base64.urlsafe_b64encode(json.dumps(part).encode()).decode().rstrip("=")
+             for part in ({"alg": "none"}, claims)]
+    assert gate.name_of_token(".".join([*parts, ""])) == "alice"
+    assert gate.name_of_token("nonsense") is None
 
 
 @pytest.mark.parametrize("super_users", ["User:node", ""])
