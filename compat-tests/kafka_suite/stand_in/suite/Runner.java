@@ -29,6 +29,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
  * method or one of its cases starts or ends. runs.py reads them, and enforces the time limit.
  */
 public final class Runner implements TestExecutionListener {
+    static volatile String testClass = "";
     private static final ObjectMapper JSON = new ObjectMapper();
     private final PrintStream log = System.err;
     private final PrintStream events;
@@ -44,6 +45,7 @@ public final class Runner implements TestExecutionListener {
             }
         }
         List<String> methods = Arrays.asList(words).subList(1, words.length);
+        testClass = methods.get(0).split("#")[0];
         PostDiscoveryFilter chosen = test -> FilterResult.includedIf(
             methods.contains(methodOf(test.getSource().orElse(null))));
         try (PrintStream events = new PrintStream(new FileOutputStream(words[0], true), true, StandardCharsets.UTF_8)) {

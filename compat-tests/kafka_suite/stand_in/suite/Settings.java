@@ -75,8 +75,9 @@ final class Settings {
         }
         values.put("listener.security.protocol.map",
             join(protocols.entrySet().stream().map(entry -> entry.getKey() + ":" + entry.getValue())));
-        // The tests of groups compare the intervals of heartbeats.
-        values.put("barnabas.group.prompt.rebalance", "false");
+        if (Runner.testClass.startsWith("kafka.server.")) { // its tests of groups compare the intervals of heartbeats
+            values.put("barnabas.group.prompt.rebalance", "false");
+        }
     }
 
     void write(Path file, Map<String, String> further) throws IOException {

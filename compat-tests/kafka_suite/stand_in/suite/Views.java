@@ -2,7 +2,9 @@ package suite;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,9 +18,11 @@ import kafka.server.ReplicaManager;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.internals.Plugin;
 import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.DeleteAclsRequestData;
+import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.metrics.Quota;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.protocol.Errors;
@@ -29,6 +33,8 @@ import org.apache.kafka.common.requests.CreateAclsRequest;
 import org.apache.kafka.common.requests.CreateAclsResponse;
 import org.apache.kafka.common.requests.DeleteAclsRequest;
 import org.apache.kafka.common.requests.DeleteAclsResponse;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.image.ClientQuotaImage;
 import org.apache.kafka.metadata.KRaftMetadataCache;
 import org.apache.kafka.metadata.MetadataCache;
@@ -46,6 +52,18 @@ import scala.jdk.javaapi.CollectionConverters;
 
 /** The parts of Kafka's server that tests read. Each call answers from the node's metrics, files or metadata. */
 public record Views(Node node) {
+    /** Only one class waits here for its changes of a broker's settings. The others would pay for each call. */
+    public KafkaConfig config() {
+        if (!Runner.testClass.endsWith(".DynamicBrokerReconfigurationTest") || !node.runsBroker()) {
+            return node.config;
+        }
+        Map<String, String> changed = node.image().configs().configMapForResource(
+            new ConfigResource(ConfigResource.Type.BROKER, String.valueOf(node.config.nodeId())));
+        Map<String, Object> settings = new HashMap<>(node.config.originals());
+        settings.putAll(changed);
+        return changed.isEmpty() ? node.config : new KafkaConfig(settings, false);
+    }
+
     public SocketServer socketServer() {
         return Facade.of(SocketServer.class, new Object() {
             public int boundPort(ListenerName listener) {
@@ -153,10 +171,7 @@ public record Views(Node node) {
 
             public long highWatermark() {
                 long offset = node.scrape().value("kafka_topic_partition_current_offset", name);
-                if (offset < 0) {
-                    throw new Internals("the high watermark of a follower");
-                }
-                return offset;
+                return offset < 0 ? followerWatermark(name, logStartOffset()) : offset;
             }
 
             public long size() {
@@ -175,6 +190,19 @@ public record Views(Node node) {
                 return dir().getParent();
             }
         }));
+    }
+
+    /** The metrics have only the high watermarks of leaders, but a consumer may also fetch from a follower. */
+    private long followerWatermark(TopicPartition name, long start) {
+        FetchRequestData fetch = new FetchRequestData().setMaxWaitMs(0).setTopics(List.of(
+            new FetchRequestData.FetchTopic().setTopic(name.topic()).setPartitions(List.of(
+                new FetchRequestData.FetchPartition().setPartition(name.partition()).setFetchOffset(start)))));
+        try (Wire broker = Wire.to(node.ports.of(node.config.interBrokerListenerName().value()))) {
+            FetchResponse response = (FetchResponse) broker.ask(new FetchRequest(fetch, (short) 12));
+            return response.data().responses().get(0).partitions().get(0).highWatermark();
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
     }
 
     private Optional<File> directoryOf(TopicPartition name) {

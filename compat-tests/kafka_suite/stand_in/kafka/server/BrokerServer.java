@@ -86,7 +86,7 @@ public class BrokerServer implements KafkaBroker {
 
     @Override
     public KafkaConfig config() {
-        return node.config;
+        return shared.views.config();
     }
 
     @Override

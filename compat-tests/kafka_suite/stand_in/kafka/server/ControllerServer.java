@@ -42,9 +42,13 @@ public class ControllerServer {
             try {
                 Path identity = Path.of(directory, "meta.properties");
                 if (Files.exists(identity)) {
-                    PropertiesUtils.writePropertiesFile(
-                        shared.metaPropsEnsemble().logDirProps().get(directory).toProperties(), identity.toString(),
-                        false);
+                    // A directory that the test has kept from an earlier cluster keeps its ids.
+                    Object stored = PropertiesUtils.readPropertiesFile(identity.toString()).get("cluster.id");
+                    if (shared.clusterId().equals(stored)) {
+                        PropertiesUtils.writePropertiesFile(
+                            shared.metaPropsEnsemble().logDirProps().get(directory).toProperties(),
+                            identity.toString(), false);
+                    }
                     new BootstrapDirectory(directory).writeBinaryFile(bootstrap);
                 }
             } catch (IOException failure) {
