@@ -25,7 +25,10 @@ Broker::Broker(SharedParts& shared)
       partitions_(
           node_id_, logs_, [this](const std::string& topic) { return publisher_.rules_of(topic); },
           flushes_in_groups(*configs_.layers()) ? &environment_.scheduler : nullptr, &replica_rules_),
-      coordinators_(shared, partitions_, controller_of_coordinators()),
+      own_client_(std::make_shared<OwnClient>(
+          environment_.scheduler, environment_.clock, metadata_,
+          PeerListener{shared_.listeners.inter_broker_name, environment_.broker_security}, node_id_)),
+      coordinators_(shared, partitions_, controller_of_coordinators(), *own_client_),
       share_sessions_(static_cast<std::size_t>(configs_.layers()->integer("group.share.max.share.sessions")),
                       fetch_session_limits(*configs_.layers()).partitions),
       publisher_({node_id_, metadata_, configs_, partitions_, coordinators_.groups,
@@ -33,10 +36,7 @@ Broker::Broker(SharedParts& shared)
                   topic_metrics_}),
       fetch_sessions_(fetch_session_limits(*configs_.layers()), environment_.clock, system_random()),
       topic_metrics_(environment_.metrics),
-      dispatcher_(apis_, environment_.clock, &shared_.request_metrics, &shared_.request_log),
-      own_client_(std::make_shared<OwnClient>(
-          environment_.scheduler, environment_.clock, metadata_,
-          PeerListener{shared_.listeners.inter_broker_name, environment_.broker_security}, node_id_)) {
+      dispatcher_(apis_, environment_.clock, &shared_.request_metrics, &shared_.request_log) {
   partitions_.set_emptied_below(environment_.emptied_below);
 }
 
@@ -94,6 +94,9 @@ HostedCoordinators::Controller Broker::controller_of_coordinators() {
                   if (!block) return done(unexpected(block.error().code));
                   done(ProducerIds::Block{block->first + offset, block->count});
                 });
+          },
+          [this](controller::CreateTopicsCommand command, share::DeadLetterQueue::Created created) {
+            controller().create_topics(std::move(command), std::move(created));
           }};
 }
 

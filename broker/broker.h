@@ -114,6 +114,7 @@ class Broker {
   ReplicationQuotas quotas_;
   const ReplicaRules replica_rules_;
   PartitionManager partitions_;
+  const std::shared_ptr<OwnClient> own_client_;
   HostedCoordinators coordinators_;
   share::ShareSessions share_sessions_;
   MetadataPublisher publisher_;
@@ -135,7 +136,6 @@ class Broker {
   std::vector<std::shared_ptr<const void>> services_;  // see keep()
   dispatch::ApiTable apis_;
   dispatch::Dispatcher dispatcher_;
-  const std::shared_ptr<OwnClient> own_client_;
   std::unique_ptr<StateMetrics> state_metrics_;
   std::atomic<bool> left_ = false;
   std::atomic<bool> stopped_ = false;

@@ -40,6 +40,9 @@ groups::streams::GroupConfig streams_config_of(const ConfigLayers& layers, const
   config.assignment_interval_ms = option_of(layers, "streams.assignment.interval.ms", own);
   config.initial_rebalance_delay_ms = option_of(layers, "streams.initial.rebalance.delay.ms", own);
   config.standby_replicas = option_of(layers, "streams.num.standby.replicas", own);
+  config.task_offset_interval_ms = option_of(layers, "streams.task.offset.interval.ms", own);
+  config.acceptable_recovery_lag = group_number(layers, "streams.acceptable.recovery.lag", own);
+  config.rack_aware_tags = group_list(layers, "streams.rack.aware.assignment.tags", own);
   config.prompt = layers.flag(kPrompt);
   return config;
 }

@@ -20,7 +20,7 @@ std::unique_ptr<Peers> peers_for(std::string_view purpose, const SharedParts& sh
 }  // namespace
 
 HostedCoordinators::HostedCoordinators(SharedParts& shared, PartitionManager& partitions,
-                                       const Controller& controller)
+                                       const Controller& controller, client::Sender& own_client)
     : share_log(partitions, shared.environment.clock, std::string(kShareGroupStateTopic), 0,
                 load_buffer_bytes(*shared.configs.layers(), "share.coordinator.load.buffer.size"),
                 share_state_codec(*shared.configs.layers())),
@@ -32,11 +32,19 @@ HostedCoordinators::HostedCoordinators(SharedParts& shared, PartitionManager& pa
                  [create = controller.create_topic](Task done) {
                    create(std::string(kShareGroupStateTopic), std::move(done));
                  }}),
+      dead_letters({shared.environment.clock, shared.environment.scheduler, shared.metadata,
+                    [&shared] { return shared.configs.layers(); }, controller.create_topics,
+                    [this, &own_client, own_id = shared.identity.node_id](
+                        std::int32_t broker, std::unique_ptr<client::Call> call) {
+                      if (broker != own_id) return dead_letter_peers->send(broker, std::move(call));
+                      own_client.send({client::Target::Kind::kNode, broker}, std::move(call));
+                    }}),
       share_partitions(partitions, {persister, shared.environment.clock, shared.environment.scheduler,
                                     [&shared](const std::string& group_id) {
                                       return share_group_config(*shared.configs.layers(),
                                                                 *shared.metadata.get(), group_id);
-                                    }}),
+                                    },
+                                    &dead_letters}),
       group_log(partitions, shared.environment.clock, std::string(kGroupMetadataTopic), 0,
                 load_buffer_bytes(*shared.configs.layers(), "offsets.load.buffer.size")),
       groups(group_settings(*shared.configs.layers()), shared.environment.clock, shared.environment.random,
@@ -55,7 +63,8 @@ HostedCoordinators::HostedCoordinators(SharedParts& shared, PartitionManager& pa
       transaction_router(transactions, shared.metadata, shared.identity.node_id),
       marker_peers(peers_for("markers", shared)),
       verification_peers(peers_for("transactions", shared)),
-      share_peers(peers_for("share-state", shared)) {
+      share_peers(peers_for("share-state", shared)),
+      dead_letter_peers(peers_for("dead-letters", shared)) {
   marker_router.use(*marker_peers);
   transaction_router.use(*verification_peers);
   persister_router.use(*share_peers);
@@ -70,7 +79,9 @@ void HostedCoordinators::shut_down() {
 }
 
 void HostedCoordinators::disconnect() {
-  for (Peers* peers : {marker_peers.get(), verification_peers.get(), share_peers.get()}) peers->stop();
+  for (Peers* peers :
+       {marker_peers.get(), verification_peers.get(), share_peers.get(), dead_letter_peers.get()})
+    peers->stop();
 }
 
 }  // namespace barnabas::broker

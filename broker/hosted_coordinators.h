@@ -12,8 +12,10 @@
 #include "broker/partition/marker_writer.h"
 #include "broker/partition/partition_log.h"
 #include "broker/partition/partition_manager.h"
+#include "broker/share/dead_letter_queue.h"
 #include "broker/share/share_partition_manager.h"
 #include "broker/shared_parts.h"
+#include "client/sender.h"
 #include "coordinators/groups/group_coordinator.h"
 #include "coordinators/share/coordinator.h"
 #include "coordinators/share/local_persister.h"
@@ -28,8 +30,11 @@ struct HostedCoordinators {
   struct Controller {
     std::function<void(std::string topic, Task done)> create_topic;
     std::function<void(std::move_only_function<void(ProducerIds::BlockResult)>)> allocate_producer_ids;
+    share::DeadLetterQueue::CreateTopics create_topics;
   };
-  HostedCoordinators(SharedParts& shared, PartitionManager& partitions, const Controller& controller);
+  // `own_client` reaches the handlers of this broker.
+  HostedCoordinators(SharedParts& shared, PartitionManager& partitions, const Controller& controller,
+                     client::Sender& own_client);
 
   // Fails the waiting requests; nothing is appended afterwards.
   void shut_down();
@@ -40,6 +45,7 @@ struct HostedCoordinators {
   share::ShareStateCoordinator share_states;
   PersisterRouter persister_router;
   share::LocalPersister persister;
+  share::DeadLetterQueue dead_letters;
   share::SharePartitionManager share_partitions;
   PartitionLog group_log;
   groups::GroupCoordinator groups;
@@ -50,7 +56,7 @@ struct HostedCoordinators {
   transactions::TransactionCoordinator transactions;
   TransactionRouter transaction_router;
   // One connection to each other broker for each kind of request.
-  const std::unique_ptr<Peers> marker_peers, verification_peers, share_peers;
+  const std::unique_ptr<Peers> marker_peers, verification_peers, share_peers, dead_letter_peers;
 };
 
 }  // namespace barnabas::broker

@@ -4,6 +4,7 @@
 
 #include "broker/configs/build_topic_rules.h"
 #include "broker/configs/config_validation.h"
+#include "broker/configs/group_configs.h"
 #include "broker/group_cluster_view.h"
 #include "common/logging.h"
 #include "coordinators/internal_topics.h"
@@ -33,6 +34,16 @@ void apply_leadership(const MetadataImage& image, std::string_view name, std::in
       coordinator.on_resign(number);
     }
   }
+}
+
+void explain_unused_dead_letter_topic(const ConfigLayers& layers, const MetadataImage& image,
+                                      const std::string& group_id) {
+  const ShareGroupConfig config = share_group_config(layers, image, group_id);
+  if (config.dead_letter_topic.empty() || config.has_dead_letters) return;
+  publisher_logger.warn("Share group ", group_id, " names the dead-letter topic ", config.dead_letter_topic,
+                        ", which gets no records while share.version is ", image.feature("share.version"),
+                        ". Raise it with: kafka-features --bootstrap-server HOST:PORT upgrade --feature "
+                        "share.version=2");
 }
 
 }  // namespace
@@ -113,6 +124,8 @@ void MetadataPublisher::apply_configs(const MetadataImage& image, const ImageCha
   for (const auto& resource : changes.configs) {
     broker |= resource.type == ConfigResourceType::kBroker;
     clients |= resource.type == ConfigResourceType::kClientMetrics;
+    if (resource.type == ConfigResourceType::kGroup)
+      explain_unused_dead_letter_topic(*parts_.configs.layers(), image, resource.name);
   }
   if (broker) {
     parts_.configs.set_dynamic(

@@ -3,6 +3,8 @@
 // client may perform an operation on the cluster.
 #include "broker/served_apis.h"
 
+#include <algorithm>
+
 #include "broker/cluster_refusals.h"
 #include "broker/controller_apis/broker_lifecycle.h"
 #include "broker/controller_apis/envelope.h"
@@ -54,9 +56,10 @@
 #include "broker/handlers/share_state.h"
 #include "broker/handlers/sync_group.h"
 #include "broker/handlers/telemetry.h"
-#include "broker/handlers/unregister_broker.h"
+#include "broker/handlers/unregister.h"
 #include "broker/handlers/update_features.h"
 #include "broker/handlers/user_scram_credentials.h"
+#include "broker/shared_parts.h"
 #include "dispatch/facts.h"
 
 namespace barnabas::broker {
@@ -117,6 +120,7 @@ void add_change_apis(dispatch::ApiTable& apis, const AdminService& service) {
   serve<handle_list_partition_reassignments>(apis, service);
   serve<handle_update_features>(apis, service);
   serve<handle_unregister_broker>(apis, service);
+  serve<handle_unregister_controller>(apis, service);
   serve<handle_describe_quorum>(apis, service);
   serve<handle_add_raft_voter>(apis, service);
   serve<handle_remove_raft_voter>(apis, service);
@@ -175,6 +179,7 @@ void add_group_apis(dispatch::ApiTable& apis, groups::GroupCoordinator& groups, 
 void add_streams_group_apis(dispatch::ApiTable& apis, const StreamsGroupService& service) {
   serve<handle_streams_group_heartbeat>(apis, service);
   serve<handle_streams_group_describe>(apis, service);
+  serve<handle_streams_group_topology_description_update>(apis, service);
 }
 
 void add_share_group_apis(dispatch::ApiTable& apis, const ShareGroupService& service) {
@@ -210,19 +215,21 @@ void add_login_apis(dispatch::ApiTable& apis) {
 void add_own_api_versions(dispatch::ApiTable& apis, const MetadataCache& metadata) {
   apis.add<protocol::ApiVersionsRequest, protocol::ApiVersionsResponse>(
       [&](const auto& context, auto&& request, auto reply) {
-        handle_api_versions(context, apis, *metadata.get(), false, std::move(request), std::move(reply));
+        handle_api_versions(context, apis, *metadata.get(), {}, std::move(request), std::move(reply));
       });
 }
 
-void add_api_versions(dispatch::ApiTable& apis, const MetadataCache& metadata, const ClientMetrics& telemetry,
-                      ClientSoftware& software, UnreachedAddresses& unreached) {
-  apis.add<protocol::ApiVersionsRequest, protocol::ApiVersionsResponse>(
-      [&](const auto& context, auto&& request, auto reply) {
-        handle_api_versions(context, apis, *metadata.get(), telemetry.has_subscriptions(), std::move(request),
-                            std::move(reply));
-        software.introduced(context.client);
-        unreached.connected(context);
-      });
+void add_api_versions(dispatch::ApiTable& apis, const MetadataCache& metadata, SharedParts& parts) {
+  apis.add<protocol::ApiVersionsRequest, protocol::ApiVersionsResponse>([&](const auto& context,
+                                                                            auto&& request, auto reply) {
+    const AnsweringNode node{.is_broker = std::ranges::count(parts.listeners.broker, context.client->listener,
+                                                             &ListenerEndpoint::name) > 0,
+                             .id = parts.identity.node_id,
+                             .has_telemetry = parts.client_metrics.has_subscriptions()};
+    handle_api_versions(context, apis, *metadata.get(), node, std::move(request), std::move(reply));
+    parts.client_software.introduced(context.client);
+    parts.unreached.connected(context);
+  });
 }
 
 }  // namespace barnabas::broker

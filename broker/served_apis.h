@@ -14,9 +14,7 @@
 #include "broker/handlers/streams_groups.h"
 #include "broker/handlers/txn_offset_commit.h"
 #include "broker/handlers/write_txn_markers.h"
-#include "broker/metrics/client_software.h"
 #include "broker/telemetry/client_metrics.h"
-#include "broker/unreached_addresses.h"
 #include "coordinators/share/persister.h"
 #include "coordinators/transactions/producer_ids.h"
 #include "coordinators/transactions/transaction_coordinator.h"
@@ -24,6 +22,8 @@
 #include "storage/log_manager.h"
 
 namespace barnabas::broker {
+
+struct SharedParts;
 
 // All referenced objects must outlive the table.
 struct LogServices {
@@ -72,7 +72,6 @@ void add_login_apis(dispatch::ApiTable& apis);
 // For the node's own requests, which count as no client.
 void add_own_api_versions(dispatch::ApiTable& apis, const MetadataCache& metadata);
 // ApiVersions describes the same table to which it is added.
-void add_api_versions(dispatch::ApiTable& apis, const MetadataCache& metadata, const ClientMetrics& telemetry,
-                      ClientSoftware& software, UnreachedAddresses& unreached);
+void add_api_versions(dispatch::ApiTable& apis, const MetadataCache& metadata, SharedParts& parts);
 
 }  // namespace barnabas::broker

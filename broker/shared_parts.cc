@@ -62,7 +62,7 @@ void SharedParts::note(ClientEvent event) {
 
 void SharedParts::add_connection_apis(dispatch::ApiTable& apis, const MetadataCache& features) {
   add_login_apis(apis);
-  add_api_versions(apis, features, client_metrics, client_software, unreached);
+  add_api_versions(apis, features, *this);
 }
 
 }  // namespace barnabas::broker

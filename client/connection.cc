@@ -79,7 +79,8 @@ void Connection::connected(network::UniqueSocket socket) {
                    ? security->make_transport(descriptor, options_.host)
                    : std::make_unique<network::PlainTransport>(descriptor);
   watch_->wait_readable(shared_from_this());
-  negotiate(protocol::ApiVersionsRequest::kMaxVersion);
+  // Version 5 adds only fields that this client leaves empty, and costs a round trip before Kafka 4.4.
+  negotiate(4);
 }
 
 void Connection::negotiate(std::int16_t version) {

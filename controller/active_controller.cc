@@ -34,21 +34,24 @@ bool concerns_unclean_elections(const MetadataRecord& record) {
 
 }  // namespace
 
+IsCordoned ActiveController::cordons(const ConfigSchema& schema) const {
+  return [this, &schema](std::int32_t broker) {
+    return is_remote(broker) ? cordoned_.contains(broker) : !schema.takes_new_partitions();
+  };
+}
+
 ActiveController::ActiveController(storage::LogEnvironment& environment, const Clock& clock, Random& random,
                                    const ConfigSchema& schema, const ControllerConfig& config)
     : clock_(clock),
       random_(random),
       config_(config),
       environment_(environment),
-      topics_(config_.settings, schema, random,
-              [this, &schema](std::int32_t broker) {
-                return is_remote(broker) ? cordoned_.contains(broker) : !schema.takes_new_partitions();
-              }),
+      topics_(config_.settings, schema, random, cordons(schema)),
       configs_(schema),
       features_(config_.settings),
       brokers_(config_.settings, random, &log_elections_),
       in_sync_(config_.settings),
-      reassignments_(config_.settings),
+      reassignments_(config_.settings, cordons(schema)),
       acls_(random),
       scram_(),
       tokens_(config_.settings.tokens, clock, random),

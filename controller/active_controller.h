@@ -152,6 +152,7 @@ class ActiveController {
   const FeatureManager& features() const { return features_; }
   const BrokerManager& brokers() const { return brokers_; }
   const InSyncManager& in_sync() const { return in_sync_; }
+  std::int32_t node_id() const { return config_.node_id; }
   const ReassignmentManager& reassignments() const { return reassignments_; }
   const OtherEntries& other_entries() const { return config_.other_entries; }
   const AclManager& acls() const { return acls_; }
@@ -205,6 +206,7 @@ class ActiveController {
   bool is_settled() const;
   bool snapshot_due() const;
   // With other controllers, the broker of this node registers over the network, as all others do.
+  IsCordoned cordons(const ConfigSchema& schema) const;
   bool is_remote(std::int32_t broker) const { return link_ != nullptr || broker != config_.node_id; }
   void begin_sessions();
   template <class Answer>

@@ -306,7 +306,7 @@ ControllerRegistration ActiveController::own_registration() const {
   registration.id = config_.node_id;
   registration.incarnation_id = incarnation_id_;
   registration.endpoints = config_.controller_endpoints;
-  registration.features = readable_features();
+  registration.features = supported_features();
   return registration;
 }
 

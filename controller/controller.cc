@@ -426,9 +426,13 @@ void Controller::begin_controlled_shutdown(std::int32_t broker, std::int64_t bro
 
 void Controller::unregister_broker(std::int32_t broker, Done<ApiError> done) {
   worker_->submit<ApiError>(
-      [=](const ActiveController& active, const MetadataImage& image) {
-        return active.brokers().unregister(image, broker);
-      },
+      [=](const auto& active, const auto& image) { return active.brokers().unregister(image, broker); },
+      same_error, std::move(done));
+}
+
+void Controller::unregister_controller(std::int32_t id, Done<ApiError> done) {
+  worker_->submit<ApiError>(
+      [=](const auto& active, const auto& image) { return controller_removal(image, id, active.node_id()); },
       same_error, std::move(done));
 }
 

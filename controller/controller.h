@@ -120,6 +120,7 @@ class Controller final : public MetadataWriter {
   // For the broker of this process, which sends no heartbeats. It repeats the report while that applies.
   void report_replicas(std::int32_t broker, ReplicaReport report);
   void unregister_broker(std::int32_t broker, Done<ApiError> done);
+  void unregister_controller(std::int32_t id, Done<ApiError> done);
   // `online` holds the broker's log directories that have not failed.
   void change_directories(std::int32_t broker, std::int64_t broker_epoch, std::vector<Uuid> online,
                           Done<ApiError> done);

@@ -15,13 +15,13 @@ constexpr KnownFeature kFeatures[] = {
     {"group.version", {0, 1}, 1},
     {"kraft.version", {0, 1}, 0},  // stored in control records, never in a FeatureLevel record
     {"metadata.version", {kMinMetadataVersion, kMaxMetadataVersion}, kFormatMetadataVersion},
-    {"share.version", {0, 1}, 1},
+    {"share.version", {0, 2}, 1},
     {"streams.version", {0, 1}, 1},
     {"transaction.version", {0, 2}, 2},
 };
 
 static_assert(kMinMetadataVersion == protocol::kFirstMetadataLevel &&
-              kMaxMetadataVersion - kMinMetadataVersion + 1 == std::ssize(protocol::kMetadataLevelNames));
+              kMaxMetadataVersion - kMinMetadataVersion < std::ssize(protocol::kMetadataLevelNames));
 
 protocol::FeatureLevelRecord level_record(std::string_view name, std::int16_t level) {
   protocol::FeatureLevelRecord record;
@@ -38,15 +38,9 @@ const KnownFeature* known_feature(std::string_view name) {
   return found == std::end(kFeatures) ? nullptr : found;
 }
 
-FeatureRanges readable_features() {
+FeatureRanges supported_features() {
   FeatureRanges ranges;
   for (const KnownFeature& feature : kFeatures) ranges.emplace(feature.name, feature.range);
-  return ranges;
-}
-
-FeatureRanges supported_features(std::int16_t metadata_version) {
-  FeatureRanges ranges = readable_features();
-  ranges[std::string(kMetadataVersionFeature)].max = std::max(kMaxUpgradeMetadataVersion, metadata_version);
   return ranges;
 }
 

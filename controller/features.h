@@ -15,14 +15,14 @@ namespace barnabas::controller {
 inline constexpr std::int16_t kFormatMetadataVersion = 25;
 inline constexpr std::int16_t kMinMetadataVersion = 7;   // 3.3-IV3, the oldest level without ZooKeeper
 inline constexpr std::int16_t kMaxMetadataVersion = 33;  // 4.4-IV2
-// 4.3-IV0. This controller upgrades no cluster beyond it, so that Apache Kafka 4.3 can open its directories.
-inline constexpr std::int16_t kMaxUpgradeMetadataVersion = 30;
 // Levels that introduced metadata transactions, controller registrations and directory assignments.
 inline constexpr std::int16_t kLevelMetadataTransactions = 14;
 inline constexpr std::int16_t kLevelControllerRegistration = 15;
 inline constexpr std::int16_t kLevelDirectoryAssignment = 17;
 // From this level on, the host of an ACL can be a range of addresses.
 inline constexpr std::int16_t kLevelAddressRanges = 32;
+// From this level on, the registration of a controller can be removed.
+inline constexpr std::int16_t kLevelControllerRemoval = 33;
 
 // No feature of a cluster. A broker registers with the range from 0 to the min.insync.replicas of its
 // settings file, because every controller stores such ranges, also Apache Kafka's. Such a broker also sends
@@ -37,10 +37,7 @@ struct KnownFeature {
 // Null for an unknown name. Knows metadata.version and kraft.version, too.
 const KnownFeature* known_feature(std::string_view name);
 // The levels that this node can work with. It registers with them at other nodes.
-FeatureRanges readable_features();
-// The levels that this controller sets a cluster to. They include the cluster's `metadata_version`, which a
-// controller of Apache Kafka may have raised further.
-FeatureRanges supported_features(std::int16_t metadata_version = 0);
+FeatureRanges supported_features();
 
 // "4.0-IV3" for 25. Returns the number for levels without a known name.
 std::string metadata_version_name(std::int16_t level);

@@ -29,7 +29,7 @@ struct ServedApi {
 // Filled at start-up by one thread, constant and shared by all threads afterwards.
 class ApiTable {
  public:
-  // Serves `Request` at every version that Kafka 4.3 serves, and at the lower ones that Kafka 4 removed.
+  // Serves `Request` at every version that Kafka 4.4 serves, and at the lower ones that Kafka 4 removed.
   //   handler: void(const RequestContext&, Request&&, Reply<Response>)
   template <class Request, class Response, class Handler>
   void add(Handler handler) {

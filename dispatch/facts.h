@@ -137,6 +137,8 @@ inline constexpr ApiFacts kRows[] = {
     {ApiKey::kDescribeShareGroupOffsets, kReads, kNo, kDescribe, kDescribe},
     {ApiKey::kAlterShareGroupOffsets, 0, kNo, kRead, kRead},
     {ApiKey::kDeleteShareGroupOffsets, 0, kNo, kRead, kDelete},
+    {ApiKey::kStreamsGroupTopologyDescriptionUpdate, 0, kNo, kNo, kRead},
+    {ApiKey::kUnregisterController, kGuarded | kRelayed, kAlter},
 };
 
 // The last entry stands for unknown keys.

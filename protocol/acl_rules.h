@@ -13,9 +13,8 @@
 namespace barnabas::protocol {
 
 // Returns the message of Kafka's controller, which comes with INVALID_REQUEST; empty for a valid entry.
-// `has_ranges`: a host with a slash must be a range of addresses.
 template <class Entry>
-std::string acl_fault(const Entry& entry, bool has_ranges) {
+std::string acl_fault(const Entry& entry) {
   // The name of a code that stands for no single value; empty for the others.
   const auto vague = [](const auto& names, std::int8_t code) -> std::string_view {
     const std::string_view name = code >= 0 && code < std::ssize(names) ? names[code] : "UNKNOWN";
@@ -34,7 +33,8 @@ std::string acl_fault(const Entry& entry, bool has_ranges) {
   if (!entry.principal.contains(':'))
     return concat("Could not parse principal from `", entry.principal,
                   "` (no colon is present separating the principal type from the principal name)");
-  if (has_ranges && entry.host.contains('/') && !parse_address_range(entry.host))
+  if (entry.host.empty()) return "Host pattern cannot be null or empty";
+  if (entry.host.contains('/') && !parse_address_range(entry.host))
     return concat("Invalid CIDR notation '", entry.host, "'");
   return {};
 }

@@ -89,6 +89,7 @@ class Validation {
   bool check_envelope();
   bool check_header();
   bool walk_plain();
+  bool check_size(const RecordView& record);
   bool walk_compressed();
   bool reencode_records();
   bool report_fault(RecordFault fault);
@@ -236,11 +237,25 @@ bool Validation::walk_plain() {
   return at == end || report_fault(RecordFault::kMalformed);
 }
 
+// Applies max.decompressed.message.bytes to a record of a compressed batch.
+bool Validation::check_size(const RecordView& record) {
+  // The length field has 7 bits in each byte, and one of all its bits is the sign.
+  std::size_t body = record.size_in_bytes - 1;
+  for (std::size_t fits = 1 << 6; body > fits; fits <<= 7) --body;
+  const auto limit = static_cast<std::size_t>(options_.max_decompressed_message_bytes);
+  if (body <= limit) return true;
+  refusal_.records.clear();
+  return refuse(
+      RecordError::kInvalidRecord,
+      concat("Invalid record size: ", body, " exceeds the configured maximum record size of ", limit, "."));
+}
+
 bool Validation::walk_compressed() {
   BatchRecords walk(batch_, options_.limits);
   std::int32_t index = 0;
   bool offsets_rise_by_one = true;
   while (const RecordView* record = walk.next()) {
+    if (!check_size(*record)) return false;
     offsets_rise_by_one = offsets_rise_by_one && record->offset_delta == index;
     check_record(index++, record->offset_delta, record->key.has_value(), walk.timestamp());
   }
@@ -267,6 +282,7 @@ bool Validation::reencode_records() {
   BatchRecords walk(batch_, limits);
   std::int32_t index = 0;
   while (const RecordView* record = walk.next()) {
+    if (batch_.codec() != Codec::kNone && !check_size(*record)) return false;
     check_record(index, record->offset_delta, record->key.has_value(), walk.timestamp());
     if (refused_count_ == 0) {
       // Recompression holds all records in memory, so it has its own limit.

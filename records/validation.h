@@ -30,6 +30,8 @@ struct ValidationOptions {
   std::int64_t timestamp_before_max_ms = INT64_MAX;
   std::int64_t timestamp_after_max_ms = 3'600'000;
   std::int32_t max_message_bytes = 1'048'588;
+  std::int32_t max_decompressed_message_bytes =
+      INT32_MAX;           // of a compressed record, without its length field
   bool compacted = false;  // cleanup.policy contains "compact": every record needs a key
   TopicCompression compression;
   RecordLimits limits{.held_record_bytes = std::size_t{1} << 20};

@@ -83,8 +83,21 @@ Begin begin_scram(const Source& source, ScramHash hash) {
   };
 }
 
-TokenRules signed_rules(const SettingLookup& settings) {
+// Kafka refuses an unverified claim by default. Here that takes an explicit false, so that settings files
+// for releases without these keys keep working.
+Result<TokenRules, std::string> signed_rules(const SettingLookup& settings) {
+  const auto allows = [&](std::string_view claim) {
+    return lower_case(setting_or(settings, concat("sasl.oauthbearer.allow.unverified.", claim)));
+  };
+  for (const std::string_view claim : {"audience", "issuer"}) {
+    if (allows(claim) == "false" &&
+        setting_or(settings, concat("sasl.oauthbearer.expected.", claim)).empty()) {
+      return unexpected(concat("sasl.oauthbearer.allow.unverified.", claim,
+                               " is false, so sasl.oauthbearer.expected.", claim, " must be set"));
+    }
+  }
   TokenRules rules;
+  rules.takes_any_audience = allows("audience") == "true";
   rules.user_claim = setting_or(settings, "sasl.oauthbearer.sub.claim.name", "sub");
   rules.scope_claim = setting_or(settings, "sasl.oauthbearer.scope.claim.name", "scope");
   rules.audiences = split(setting_or(settings, "sasl.oauthbearer.expected.audience"), ',');
@@ -152,9 +165,11 @@ Result<Begin, std::string> begin_oauthbearer(const Source& source) {
                          " accepts OAUTHBEARER tokens without a signature, which anybody can ",
                          "make. Set sasl.oauthbearer.jwks.endpoint.url for signed ones");
   } else {
+    auto rules = signed_rules(source.settings);
+    if (!rules) return unexpected(concat("listener ", source.listener, ": ", rules.error()));
     auto keys = follow_keys(source, url);
     if (!keys) return unexpected(std::move(keys.error()));
-    check = check_signed(signed_rules(source.settings), std::move(*keys), source.environment.clock);
+    check = check_signed(std::move(*rules), std::move(*keys), source.environment.clock);
   }
   return Begin([check] { return oauthbearer_server(check); });
 }

@@ -49,10 +49,10 @@ std::vector<Exchange> Conversation::run() {
   constexpr Part kParts[] = {
       {&Conversation::create_topic, kSteps},  {&Conversation::write_and_read, kSteps},
       {&Conversation::use_classic_group, 10}, {&Conversation::use_consumer_group, 2},
-      {&Conversation::use_share_group, 2},    {&Conversation::use_streams_group, 1},
+      {&Conversation::use_share_group, 2},    {&Conversation::use_streams_group, 2},
       {&Conversation::use_transaction, 7},    {&Conversation::change_configs, 4},
       {&Conversation::change_access, 3},      {&Conversation::use_tokens, 3},
-      {&Conversation::move_partitions, 5},    {&Conversation::describe_cluster, 5},
+      {&Conversation::move_partitions, 5},    {&Conversation::describe_cluster, 6},
       {&Conversation::change_cluster, 3},     {&Conversation::delete_topic, kSteps},
       {&Conversation::authenticate, 3},
   };

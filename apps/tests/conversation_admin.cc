@@ -58,6 +58,8 @@
 #include "protocol/messages/sasl_handshake_response.h"
 #include "protocol/messages/unregister_broker_request.h"
 #include "protocol/messages/unregister_broker_response.h"
+#include "protocol/messages/unregister_controller_request.h"
+#include "protocol/messages/unregister_controller_response.h"
 #include "protocol/messages/update_features_request.h"
 #include "protocol/messages/update_features_response.h"
 #include "protocol/wire/optional.h"
@@ -296,6 +298,9 @@ void Conversation::change_cluster() {
   protocol::UnregisterBrokerRequest unregister;
   unregister.broker_id = kUnknownNode;
   ask<protocol::UnregisterBrokerResponse>(unregister);
+  protocol::UnregisterControllerRequest unregister_controller;
+  unregister_controller.controller_id = kUnknownNode;
+  ask<protocol::UnregisterControllerResponse>(unregister_controller);
   protocol::AddRaftVoterRequest add;
   add.cluster_id = "another-cluster";
   add.timeout_ms = 1000;

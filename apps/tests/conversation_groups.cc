@@ -62,6 +62,8 @@
 #include "protocol/messages/streams_group_describe_response.h"
 #include "protocol/messages/streams_group_heartbeat_request.h"
 #include "protocol/messages/streams_group_heartbeat_response.h"
+#include "protocol/messages/streams_group_topology_description_update_request.h"
+#include "protocol/messages/streams_group_topology_description_update_response.h"
 #include "protocol/messages/sync_group_request.h"
 #include "protocol/messages/sync_group_response.h"
 #include "protocol/messages/txn_offset_commit_request.h"
@@ -359,7 +361,16 @@ void Conversation::use_streams_group() {
   topology.source_topics = {topic_};
   ask<protocol::StreamsGroupHeartbeatResponse>(heartbeat);
 
+  protocol::StreamsGroupTopologyDescriptionUpdateRequest update;
+  update.group_id = heartbeat.group_id;
+  update.member_id = kMember;
+  auto& source = update.topology_description.subtopologies.emplace_back().nodes.emplace_back();
+  source.node_type = 1;
+  source.source_topics = {topic_};
+  ask<protocol::StreamsGroupTopologyDescriptionUpdateResponse>(update);
+
   protocol::StreamsGroupDescribeRequest describe;
+  describe.include_topology_description = version_of(protocol::ApiKey::kStreamsGroupDescribe) >= 1;
   describe.group_ids = {heartbeat.group_id};
   ask<protocol::StreamsGroupDescribeResponse>(describe);
   heartbeat.member_epoch = -1;
@@ -433,6 +444,7 @@ void Conversation::commit_offsets(const std::string& transaction,
   commit.producer_epoch = producer.producer_epoch;
   auto& topic = commit.topics.emplace_back();
   topic.name = topic_;
+  topic.topic_id = topic_id_;
   topic.partitions.emplace_back().committed_offset = 1;
   ask<protocol::TxnOffsetCommitResponse>(commit);
 }

@@ -36,6 +36,8 @@ class ProxyEquivalenceTest : public ::testing::Test {
           {"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
           {"super.users", "User:ANONYMOUS"},
           {"group.initial.rebalance.delay.ms", "0"},
+          {"group.streams.topology.description.plugin.class",
+           "org.apache.kafka.server.streams.InMemoryTopologyDescriptionPlugin"},
           {"transaction.state.log.num.partitions", "2"},
           {"share.coordinator.state.topic.num.partitions", "2"}});
       broker_port = broker->kafka_port();

@@ -66,7 +66,7 @@ Result<void, std::string> RemoteMembership::join(const controller::BrokerDescrip
       listener.port = endpoint.port;
       listener.security_protocol = endpoint.security_protocol;
     }
-    controller::FeatureRanges features = controller::readable_features();
+    controller::FeatureRanges features = controller::supported_features();
     features[std::string(controller::kMinIsrOfBroker)] = {0, broker.min_isr};
     for (const auto& [name, range] : features) {
       auto& feature = registration_.features.emplace_back();

@@ -97,6 +97,8 @@ std::shared_ptr<const TopicRules> build_topic_rules(const ConfigLayers& layers, 
   const TopicValues values(layers, own);
   auto rules = std::make_shared<TopicRules>();
   rules->max_message_bytes = static_cast<std::int32_t>(values.integer("max.message.bytes"));
+  rules->max_decompressed_message_bytes =
+      static_cast<std::int32_t>(values.integer("max.decompressed.message.bytes"));
   rules->compression = build_compression(values);
   rules->timestamp_type = values.text("message.timestamp.type") == "LogAppendTime"
                               ? records::TimestampType::kLogAppendTime

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 
+#include "broker/configs/java_classes.h"
 #include "broker/configs/static_checks.h"
 #include "common/host_port.h"
 #include "common/letter_case.h"
 #include "common/machine_limits.h"
 #include "common/text.h"
 #include "coordinators/groups/consumer/assignor.h"
+#include "coordinators/groups/streams/topology_description.h"
 
 namespace barnabas::broker {
 namespace {
@@ -143,6 +145,10 @@ groups::streams::Settings streams_group_settings(const ConfigLayers& layers) {
   const OptionList protocols = layers.list("group.coordinator.rebalance.protocols");
   settings.enabled = std::find(protocols.begin(), protocols.end(), "streams") != protocols.end();
   settings.max_size = integer32(layers, "group.streams.max.size");
+  constexpr std::string_view kPlugin = "group.streams.topology.description.plugin.class";
+  const std::string plugin = layers.is_set(kPlugin) ? layers.text(kPlugin) : "";
+  if (!plugin.empty() && !foreign_classes(kPlugin, plugin))
+    settings.descriptions = std::make_shared<groups::streams::DescriptionMemory>();
   return settings;
 }
 

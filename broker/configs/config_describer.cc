@@ -167,6 +167,7 @@ std::vector<DescribedConfig> describe_topic(const ConfigLayers& layers, const Co
 std::vector<DescribedConfig> describe_group(const ConfigLayers& layers, const ConfigTexts& own) {
   std::vector<DescribedConfig> configs;
   for (const Option* option : layers.registry().all(OptionScope::kGroup)) {
+    if (option->internal && !own.contains(option->name) && !layers.is_set(option->synonyms[0].key)) continue;
     std::vector<DescribedSynonym> weaker = inherited(layers, *option);
     if (option->synonyms[0].key.empty() && option->default_value) {
       weaker.push_back(

@@ -118,12 +118,21 @@ ConfigVerdict check_group_configs(const ConfigLayers& layers, const ConfigTexts&
   for (const GroupBound& bound : group_bounds()) {
     const std::int64_t value = group_integer(layers, all, bound.key);
     if (!all.contains(bound.key)) continue;
-    if (!bound.least.empty() && value < layers.integer(bound.least)) {
-      return invalid_config(concat(bound.key, " must be greater than or equal to ", bound.least));
-    }
-    if (value > layers.integer(bound.most)) {
-      return invalid_config(concat(bound.key, " must be less than or equal to ", bound.most));
-    }
+    const std::int64_t least = bound.least.empty() ? value : layers.integer(bound.least);
+    const std::int64_t most = bound.most.empty() ? value : layers.integer(bound.most);
+    if (value >= least && value <= most) continue;
+    if (bound.least.empty())
+      return invalid_config(concat(bound.key, " must be less than or equal to ", most));
+    if (bound.most.empty())
+      return invalid_config(concat(bound.key, " must be greater than or equal to ", least));
+    return invalid_config(concat(bound.key, " must be in the range ", least, " to ", most, " inclusive."));
+  }
+  if (auto repeated = repeated_tags(all, "streams.rack.aware.assignment.tags"))
+    return invalid_config(*repeated);
+  if (const auto name = all.find("streams.assignor.name");
+      name != all.end() && trim(name->second) != "sticky") {
+    return invalid_config(concat("streams.assignor.name '", trim(name->second),
+                                 "' is not a registered task assignor. Registered assignors are: [sticky]."));
   }
   for (const std::string_view kind : {"consumer", "share", "streams"}) {
     const std::string heartbeat = concat(kind, ".heartbeat.interval.ms");

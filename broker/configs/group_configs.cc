@@ -1,8 +1,10 @@
 #include "broker/configs/group_configs.h"
 
 #include <algorithm>
+#include <set>
 
 #include "common/assert.h"
+#include "common/text.h"
 
 namespace barnabas::broker {
 namespace {
@@ -32,6 +34,8 @@ constexpr GroupBound kGroupBounds[] = {
     {"streams.num.standby.replicas", "", "group.streams.max.standby.replicas"},
     {"streams.assignment.interval.ms", "group.streams.min.assignment.interval.ms",
      "group.streams.max.assignment.interval.ms"},
+    {"streams.task.offset.interval.ms", "group.streams.min.task.offset.interval.ms", ""},
+    {"streams.num.warmup.replicas", "", "group.streams.max.warmup.replicas"},
 };
 
 OptionValue value_of(const ConfigLayers& layers, std::string_view key, const ConfigTexts& own) {
@@ -53,10 +57,22 @@ std::int64_t group_number(const ConfigLayers& layers, std::string_view key, cons
   if (!own.contains(key)) return value;
   for (const GroupBound& bound : kGroupBounds) {
     if (bound.key != key) continue;
-    value = std::min(value, layers.integer(bound.most));
+    if (!bound.most.empty()) value = std::min(value, layers.integer(bound.most));
     if (!bound.least.empty()) value = std::max(value, layers.integer(bound.least));
   }
   return value;
+}
+
+OptionList group_list(const ConfigLayers& layers, std::string_view key, const ConfigTexts& own) {
+  return std::get<OptionList>(value_of(layers, key, own));
+}
+
+std::optional<std::string> repeated_tags(const ConfigTexts& texts, std::string_view key) {
+  const auto found = texts.find(key);
+  if (found == texts.end()) return std::nullopt;
+  const OptionList tags = split(found->second, ',');
+  if (std::set<std::string>(tags.begin(), tags.end()).size() == tags.size()) return std::nullopt;
+  return concat(key, " must not contain duplicate tag keys.");
 }
 
 ShareGroupConfig share_group_config(const ConfigLayers& layers, const ConfigTexts& own) {
@@ -74,6 +90,13 @@ ShareGroupConfig share_group_config(const ConfigLayers& layers, const ConfigText
   config.read_committed =
       std::get<std::string>(value_of(layers, "share.isolation.level", own)) == "read_committed";
   config.renew_acknowledge = std::get<bool>(value_of(layers, "share.renew.acknowledge.enable", own));
+  if (!own.contains("errors.deadletterqueue.topic.name")) return config;
+  const std::string writer = layers.text("group.share.dlq.manager.class.name");
+  if (writer.empty() || writer.ends_with(".NoOpShareGroupDLQManager")) return config;
+  config.dead_letter_topic =
+      std::get<std::string>(value_of(layers, "errors.deadletterqueue.topic.name", own));
+  config.copies_dead_letters =
+      std::get<bool>(value_of(layers, "errors.deadletterqueue.copy.record.enable", own));
   return config;
 }
 
@@ -81,7 +104,9 @@ ShareGroupConfig share_group_config(const ConfigLayers& layers, const controller
                                     const std::string& group_id) {
   const auto own =
       image.configs(controller::ConfigResource(controller::ConfigResourceType::kGroup, group_id));
-  return share_group_config(layers, *own);
+  ShareGroupConfig config = share_group_config(layers, *own);
+  config.has_dead_letters = !config.dead_letter_topic.empty() && image.feature("share.version") >= 2;
+  return config;
 }
 
 }  // namespace barnabas::broker

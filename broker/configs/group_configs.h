@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -12,7 +13,7 @@
 
 namespace barnabas::broker {
 
-// The broker options that limit a group's own value. `least` is empty if there is no lower bound.
+// The broker options that limit a group's own value. One of the two may be empty.
 struct GroupBound {
   std::string_view key;
   std::string_view least;
@@ -23,6 +24,12 @@ std::span<const GroupBound> group_bounds();
 // Returns an integer option of a group. Limits the group's own value to the broker's bounds, as Kafka 4.3
 // does, because the bounds can change after the value was accepted. `key` must be an integer group option.
 std::int64_t group_number(const ConfigLayers& layers, std::string_view key, const ConfigTexts& own);
+
+// Returns a list option of a group.
+OptionList group_list(const ConfigLayers& layers, std::string_view key, const ConfigTexts& own);
+
+// Kafka's message if `texts` has the option `key` and names a client tag twice in it. Parsing drops repeats.
+std::optional<std::string> repeated_tags(const ConfigTexts& texts, std::string_view key);
 
 // The configuration of a share group (KIP-932).
 struct ShareGroupConfig {
@@ -35,6 +42,9 @@ struct ShareGroupConfig {
   std::string auto_offset_reset = "latest";  // "earliest", "latest" or "by_duration:P..."
   bool read_committed = false;
   bool renew_acknowledge = true;
+  std::string dead_letter_topic;  // empty: none (KIP-1191)
+  bool copies_dead_letters = false;
+  bool has_dead_letters = false;  // there is a topic, and the cluster's share.version allows its use
 };
 ShareGroupConfig share_group_config(const ConfigLayers& layers, const ConfigTexts& own);
 ShareGroupConfig share_group_config(const ConfigLayers& layers, const controller::MetadataImage& image,

@@ -20,7 +20,10 @@ constexpr ClassSetting kClassSettings[] = {
     {"create.topic.policy.class.name"},
     {"group.consumer.assignors", "uniform,range,UniformAssignor,RangeAssignor"},
     {"group.share.assignors", "simple,SimpleAssignor"},
+    {"group.share.dlq.manager.class.name", "DefaultShareGroupDLQManager,NoOpShareGroupDLQManager"},
     {"group.share.persister.class.name", "DefaultStatePersister"},
+    {"group.streams.assignors", "sticky,StickyTaskAssignor"},
+    {"group.streams.topology.description.plugin.class", "InMemoryTopologyDescriptionPlugin"},
     {"kafka.metrics.reporters"},
     {"metric.reporters", "JmxReporter"},  // the default; /metrics takes its place
     {"remote.log.metadata.manager.class.name", "TopicBasedRemoteLogMetadataManager"},

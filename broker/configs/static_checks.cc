@@ -4,6 +4,7 @@
 #include <array>
 
 #include "broker/configs/acl_settings.h"
+#include "broker/configs/group_configs.h"
 #include "broker/configs/guards.h"
 #include "broker/configs/java_classes.h"
 #include "broker/configs/listeners.h"
@@ -203,6 +204,16 @@ Checked check_groups(const ConfigLayers& layers) {
       return refuse(concat(key(""), " must be less than or equal to ", key("max.")));
     }
   }
+  constexpr std::string_view kInterval = "group.streams.task.offset.interval.ms",
+                             kLeastInterval = "group.streams.min.task.offset.interval.ms",
+                             kWarmups = "group.streams.num.warmup.replicas",
+                             kMostWarmups = "group.streams.max.warmup.replicas";
+  if (layers.integer(kInterval) < layers.integer(kLeastInterval))
+    return refuse(concat(kInterval, " must be greater than or equal to ", kLeastInterval));
+  if (layers.integer(kWarmups) > layers.integer(kMostWarmups))
+    return refuse(concat(kWarmups, " must be less than or equal to ", kMostWarmups));
+  if (auto repeated = repeated_tags(layers.fixed(), "group.streams.rack.aware.assignment.tags"))
+    return refuse(std::move(*repeated));
   if (!contains(layers.list("group.coordinator.rebalance.protocols"), "classic")) {
     return refuse("Disabling the 'classic' protocol is not supported.");
   }

@@ -41,7 +41,7 @@ void add_apis(ApiVersionsResponse& response, const dispatch::ApiTable& apis, boo
 
 void add_features(ApiVersionsResponse& response, const controller::MetadataImage& image,
                   std::int16_t version) {
-  for (const auto& [name, range] : controller::supported_features(image.metadata_version())) {
+  for (const auto& [name, range] : controller::supported_features()) {
     if (range.min == 0 && version < kFirstVersionWithZeroMinimum) continue;
     auto& feature = response.supported_features.emplace_back();
     feature.name = name;
@@ -64,19 +64,25 @@ void add_features(ApiVersionsResponse& response, const controller::MetadataImage
 }  // namespace
 
 void handle_api_versions(const dispatch::RequestContext& context, const dispatch::ApiTable& apis,
-                         const controller::MetadataImage& image, bool telemetry, ApiVersionsRequest&& request,
-                         dispatch::Reply<ApiVersionsResponse> reply) {
+                         const controller::MetadataImage& image, const AnsweringNode& node,
+                         ApiVersionsRequest&& request, dispatch::Reply<ApiVersionsResponse> reply) {
   ApiVersionsResponse response;
   if (context.api_version >= kFirstVersionWithSoftware) {
     if (!is_software_word(request.client_software_name) ||
-        !is_software_word(request.client_software_version)) {
+        !is_software_word(request.client_software_version) ||
+        request.cluster_id.has_value() != (request.node_id != -1)) {
       response.error_code = static_cast<std::int16_t>(ErrorCode::kInvalidRequest);
       return reply.send(response);
     }
     context.client->software_name = std::move(request.client_software_name);
     context.client->software_version = std::move(request.client_software_version);
   }
-  add_apis(response, apis, telemetry);
+  if (request.cluster_id && node.is_broker &&
+      (*request.cluster_id != image.cluster_id() || request.node_id != node.id)) {
+    response.error_code = protocol::wire(ErrorCode::kRebootstrapRequired);
+    return reply.send(response);
+  }
+  add_apis(response, apis, node.has_telemetry);
   add_features(response, image, context.api_version);
   reply.send(response);
 }

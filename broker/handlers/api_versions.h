@@ -1,5 +1,7 @@
-// ApiVersions (18): the APIs of this broker and the features of the cluster (KIP-35, KIP-511, KIP-584).
+// ApiVersions (18): the APIs of this broker and the features of the cluster (KIP-35, 511, 584, 1242).
 #pragma once
+
+#include <cstdint>
 
 #include "controller/image/metadata_image.h"
 #include "dispatch/api_table.h"
@@ -8,10 +10,17 @@
 
 namespace barnabas::broker {
 
-// The response is built from `apis`, so it contains exactly the served APIs. `telemetry`: whether a client
-// metrics subscription exists (KIP-714); without one, the telemetry APIs are not advertised.
+struct AnsweringNode {
+  // On the listener of a broker, a client that expects another cluster or node is told to bootstrap again.
+  bool is_broker = false;
+  std::int32_t id = -1;
+  // Without a client metrics subscription (KIP-714), the telemetry APIs are not advertised.
+  bool has_telemetry = false;
+};
+
+// The response is built from `apis`, so it contains exactly the served APIs.
 void handle_api_versions(const dispatch::RequestContext& context, const dispatch::ApiTable& apis,
-                         const controller::MetadataImage& image, bool telemetry,
+                         const controller::MetadataImage& image, const AnsweringNode& node,
                          protocol::ApiVersionsRequest&& request,
                          dispatch::Reply<protocol::ApiVersionsResponse> reply);
 

@@ -1,4 +1,6 @@
-// DeleteGroups (42): deletes empty groups and their offsets.
+// DeleteGroups (42): deletes empty groups and their offsets. Kafka has error messages (version 3) and
+// GROUP_DELETION_FAILED only for a plugin that fails to delete a topology description, which cannot happen
+// here.
 #pragma once
 
 #include "coordinators/groups/group_coordinator.h"

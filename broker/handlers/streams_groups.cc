@@ -8,11 +8,17 @@
 #include "broker/handlers/repeats.h"
 #include "common/text.h"
 #include "controller/managers/topic_name.h"
+#include "coordinators/groups/streams/assignor.h"
+#include "coordinators/groups/streams/topology_description.h"
 #include "coordinators/internal_topics.h"
 #include "protocol/messages/streams_group_describe_request.h"
 #include "protocol/messages/streams_group_describe_response.h"
 #include "protocol/messages/streams_group_heartbeat_request.h"
 #include "protocol/messages/streams_group_heartbeat_response.h"
+#include "protocol/messages/streams_group_topology_description_update_request.h"
+#include "protocol/messages/streams_group_topology_description_update_response.h"
+#include "protocol/wire/reader.h"
+#include "protocol/wire/writer.h"
 
 namespace barnabas::broker {
 namespace {
@@ -87,6 +93,14 @@ std::optional<TaskSet> tasks_of(
   return out;
 }
 
+std::optional<std::vector<groups::streams::TaskOffset>> task_offsets_of(
+    std::optional<std::vector<StreamsGroupHeartbeatRequest::TaskOffset>>&& listed) {
+  if (!listed) return std::nullopt;
+  std::vector<groups::streams::TaskOffset> out;
+  for (auto& task : *listed) out.push_back({std::move(task.subtopology_id), task.partition, task.offset});
+  return out;
+}
+
 groups::streams::HeartbeatCommand command_of(const dispatch::RequestContext& context,
                                              StreamsGroupHeartbeatRequest&& request) {
   groups::streams::HeartbeatCommand command;
@@ -111,8 +125,9 @@ groups::streams::HeartbeatCommand command_of(const dispatch::RequestContext& con
     for (auto& tag : *request.client_tags) tags[std::move(tag.key)] = std::move(tag.value);
     command.client_tags = std::move(tags);
   }
-  command.has_task_offsets = request.task_offsets.has_value();
-  command.has_task_end_offsets = request.task_end_offsets.has_value();
+  command.task_offsets = task_offsets_of(std::move(request.task_offsets));
+  command.task_end_offsets = task_offsets_of(std::move(request.task_end_offsets));
+  command.is_of_version_1 = context.api_version >= 1;
   command.shuts_application_down = request.shutdown_application;
   command.client_id = context.client_id_or_empty();
   command.client_host = context.client_host();
@@ -184,6 +199,9 @@ StreamsGroupHeartbeatResponse response_of(groups::streams::HeartbeatReply&& told
   response.member_id = std::move(told.member_id);
   response.member_epoch = told.member_epoch;
   response.heartbeat_interval_ms = told.heartbeat_interval_ms;
+  response.task_offset_interval_ms = told.task_offset_interval_ms;
+  response.acceptable_recovery_lag = told.acceptable_recovery_lag;
+  response.topology_description_required = told.asks_for_description;
   for (Status& status : told.statuses) {
     auto& added = response.status->emplace_back();
     added.status_code = static_cast<std::int8_t>(status.code);
@@ -321,6 +339,20 @@ StreamsGroupDescribeResponse::Topology topology_of(
   return out;
 }
 
+std::vector<StreamsGroupDescribeResponse::TaskOffset> task_offsets_of(
+    const groups::streams::TaskOffsets& all) {
+  std::vector<StreamsGroupDescribeResponse::TaskOffset> out;
+  for (const auto& [subtopology, offsets] : all) {
+    for (const auto& [number, offset] : offsets) {
+      auto& added = out.emplace_back();
+      added.subtopology_id = subtopology;
+      added.partition = number;
+      added.offset = offset;
+    }
+  }
+  return out;
+}
+
 StreamsGroupDescribeResponse::Member member_of(groups::streams::DescribedMember&& described) {
   using TaskIds = StreamsGroupDescribeResponse::TaskIds;
   groups::streams::Member& member = described.member;
@@ -343,6 +375,8 @@ StreamsGroupDescribeResponse::Member member_of(groups::streams::DescribedMember&
     tag.key = key;
     tag.value = value;
   }
+  out.task_offsets = task_offsets_of(described.reported.offsets);
+  out.task_end_offsets = task_offsets_of(described.reported.end_offsets);
   out.assignment.active_tasks = listed<TaskIds>(groups::streams::numbers_of(member.assigned.active));
   out.assignment.standby_tasks = listed<TaskIds>(member.assigned.standby);
   out.assignment.warmup_tasks = listed<TaskIds>(member.assigned.warmup);
@@ -372,8 +406,23 @@ void hide_topology(groups::streams::Description& group, const Access& access) {
   group = std::move(refused);
 }
 
+// The update request and the response encode a description in the same way.
+void add_description(const groups::streams::EncodedDescription& encoded,
+                     StreamsGroupDescribeResponse::DescribedGroup& out) {
+  constexpr std::int8_t kNotStored = 1, kUnreadable = 2, kAvailable = 3;
+  constexpr std::int16_t kFirstVersion = 1;
+  out.topology_description_status = kNotStored;
+  if (encoded == nullptr) return;
+  protocol::Reader reader{ByteView(*encoded)};
+  StreamsGroupDescribeResponse::TopologyDescription description;
+  const bool is_read = description.decode(reader, kFirstVersion);
+  out.topology_description_status = is_read ? kAvailable : kUnreadable;
+  if (is_read) out.topology_description = std::move(description);
+}
+
 StreamsGroupDescribeResponse::DescribedGroup described(groups::streams::Description&& group,
-                                                       const Access& access, bool with_operations) {
+                                                       const Access& access, bool with_operations,
+                                                       bool with_description) {
   hide_topology(group, access);
   StreamsGroupDescribeResponse::DescribedGroup out;
   out.group_id = std::move(group.group_id);
@@ -384,8 +433,10 @@ StreamsGroupDescribeResponse::DescribedGroup described(groups::streams::Descript
   out.assignment_epoch = group.target_epoch;
   for (auto& member : group.members) out.members.push_back(member_of(std::move(member)));
   if (group.topology_epoch) out.topology = topology_of(*group.topology_epoch, std::move(group.subtopologies));
-  if (with_operations && group.error == ErrorCode::kNone)
-    out.authorized_operations = access.operations_on(ResourceType::kGroup, out.group_id);
+  if (group.error != ErrorCode::kNone) return out;
+  out.assignor_name = std::string(groups::streams::kAssignorName);
+  if (with_operations) out.authorized_operations = access.operations_on(ResourceType::kGroup, out.group_id);
+  if (with_description) add_description(group.topology_description, out);
   return out;
 }
 
@@ -401,7 +452,7 @@ void handle_streams_group_describe(const dispatch::RequestContext& context,
       groups::streams::Description refused;
       refused.group_id = std::move(id);
       refused.error = ErrorCode::kUnsupportedVersion;
-      response.groups.push_back(described(std::move(refused), access, false));
+      response.groups.push_back(described(std::move(refused), access, false, false));
     }
     return reply.send(response);
   }
@@ -410,14 +461,68 @@ void handle_streams_group_describe(const dispatch::RequestContext& context,
   service.groups.describe_streams(
       std::move(request.group_ids),
       [access, hidden = std::move(hidden), with_operations = request.include_authorized_operations,
+       with_description = request.include_topology_description,
        reply = std::move(reply)](std::vector<groups::streams::Description>&& all) mutable {
         std::ranges::move(hidden, std::back_inserter(all));
         StreamsGroupDescribeResponse whole;
         for (groups::streams::Description& group : all) {
-          whole.groups.push_back(described(std::move(group), access, with_operations));
+          whole.groups.push_back(described(std::move(group), access, with_operations, with_description));
         }
         reply.send(whole);
       });
+}
+
+namespace {
+
+using DescriptionUpdate = protocol::StreamsGroupTopologyDescriptionUpdateRequest;
+
+constexpr std::int8_t kSourceNode = 1, kProcessorNode = 2, kSinkNode = 3;
+
+// Removes what a node of its type cannot have, and repeated names. Sets `fault` if it is the first.
+void normalize_node(DescriptionUpdate::TopologyDescriptionNode& node, std::string& fault) {
+  if (fault.empty() && (node.node_type < kSourceNode || node.node_type > kSinkNode))
+    fault = concat("Unknown topology node type: ", static_cast<int>(node.node_type));
+  if (node.node_type != kSourceNode) node.source_topics.clear();
+  if (node.node_type != kProcessorNode) node.stores.clear();
+  if (node.node_type != kSinkNode) node.sink_topic.reset();
+  for (auto* names : {&node.source_topics, &node.stores, &node.successors}) drop_repeats(*names);
+}
+
+groups::streams::DescriptionCommand description_command(DescriptionUpdate&& request) {
+  groups::streams::DescriptionCommand command{
+      std::move(request.group_id), std::move(request.member_id), request.topology_epoch, {}, {}};
+  for (auto& subtopology : request.topology_description.subtopologies) {
+    for (auto& node : subtopology.nodes) normalize_node(node, command.fault);
+  }
+  for (auto& store : request.topology_description.global_stores) {
+    normalize_node(store.source, command.fault);
+    normalize_node(store.processor, command.fault);
+    if (command.fault.empty() &&
+        (store.source.node_type != kSourceNode || store.processor.node_type != kProcessorNode))
+      command.fault = "Global store must be composed of a source and a processor node.";
+  }
+  protocol::Writer writer;
+  request.topology_description.encode(writer, DescriptionUpdate::kMaxVersion);
+  command.description = writer.finish_buffer();
+  return command;
+}
+
+}  // namespace
+
+// As in Kafka, the client needs no right on the topics that the description names.
+void handle_streams_group_topology_description_update(
+    const dispatch::RequestContext& context, const StreamsGroupService& service, DescriptionUpdate&& request,
+    dispatch::Reply<protocol::StreamsGroupTopologyDescriptionUpdateResponse> reply) {
+  auto answer = [reply = std::move(reply)](groups::MemberReply&& told) mutable {
+    protocol::StreamsGroupTopologyDescriptionUpdateResponse response;
+    response.error_code = static_cast<std::int16_t>(told.error);
+    if (!told.error_message.empty()) response.error_message = std::move(told.error_message);
+    reply.send(response);
+  };
+  if (!is_served(service)) return answer({ErrorCode::kUnsupportedVersion, ""});
+  if (!Access(context).allows_group(Operation::kRead, request.group_id))
+    return answer({ErrorCode::kGroupAuthorizationFailed, ""});
+  service.groups.take_topology_description(description_command(std::move(request)), std::move(answer));
 }
 
 }  // namespace barnabas::broker

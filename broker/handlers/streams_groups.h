@@ -1,4 +1,5 @@
-// StreamsGroupHeartbeat 0 and StreamsGroupDescribe 0 (KIP-1071).
+// StreamsGroupHeartbeat 0-1, StreamsGroupDescribe 0-1 (KIP-1071) and StreamsGroupTopologyDescriptionUpdate 0
+// (KIP-1331).
 #pragma once
 
 #include "broker/metadata_cache.h"
@@ -10,6 +11,8 @@
 #include "protocol/messages/streams_group_describe_response.h"
 #include "protocol/messages/streams_group_heartbeat_request.h"
 #include "protocol/messages/streams_group_heartbeat_response.h"
+#include "protocol/messages/streams_group_topology_description_update_request.h"
+#include "protocol/messages/streams_group_topology_description_update_response.h"
 
 namespace barnabas::broker {
 
@@ -20,7 +23,7 @@ struct StreamsGroupService {
   StreamsTopicCreator& topics;
 };
 
-// Both return UNSUPPORTED_VERSION while the cluster's streams.version is 0 or the protocol is not among
+// All return UNSUPPORTED_VERSION while the cluster's streams.version is 0 or the protocol is not among
 // group.coordinator.rebalance.protocols.
 void handle_streams_group_heartbeat(const dispatch::RequestContext& context,
                                     const StreamsGroupService& service,
@@ -30,5 +33,9 @@ void handle_streams_group_describe(const dispatch::RequestContext& context,
                                    const StreamsGroupService& service,
                                    protocol::StreamsGroupDescribeRequest&& request,
                                    dispatch::Reply<protocol::StreamsGroupDescribeResponse> reply);
+void handle_streams_group_topology_description_update(
+    const dispatch::RequestContext& context, const StreamsGroupService& service,
+    protocol::StreamsGroupTopologyDescriptionUpdateRequest&& request,
+    dispatch::Reply<protocol::StreamsGroupTopologyDescriptionUpdateResponse> reply);
 
 }  // namespace barnabas::broker

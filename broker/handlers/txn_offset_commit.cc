@@ -11,6 +11,9 @@ using protocol::ErrorCode;
 using protocol::TxnOffsetCommitRequest;
 using protocol::TxnOffsetCommitResponse;
 
+// It also has the errors GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH.
+constexpr std::int16_t kFirstTxnCommitWithTopicIds = 6;
+
 // The command for the coordinator, and the response with a place for each of its results.
 struct Commit {
   struct Place {
@@ -24,21 +27,27 @@ struct Commit {
 
 // Adds existing partitions to the command. For others, sets the error in the response.
 void take_topic(const controller::MetadataImage& image, const Access& access,
-                TxnOffsetCommitRequest::TxnOffsetCommitRequestTopic&& topic, Commit& commit) {
-  const auto found = image.topic(topic.name);
+                TxnOffsetCommitRequest::TxnOffsetCommitRequestTopic&& topic, bool by_id, Commit& commit) {
+  const auto found = by_id ? image.topic(topic.topic_id) : image.topic(topic.name);
   auto& answer = commit.response.topics.emplace_back();
   answer.name = topic.name;
-  const bool may_read = access.allows_topic(Operation::kRead, topic.name);
+  answer.topic_id = topic.topic_id;
   groups::CommitTopic offsets;
-  offsets.name = std::move(topic.name);
+  offsets.name = found != nullptr ? found->name : topic.name;
   if (found != nullptr) offsets.topic_id = found->id;
+  ErrorCode refusal = ErrorCode::kNone;
+  if (by_id && found == nullptr)
+    refusal = ErrorCode::kUnknownTopicId;
+  else if (!access.allows_topic(Operation::kRead, offsets.name))
+    refusal = ErrorCode::kTopicAuthorizationFailed;
   Commit::Place place{commit.response.topics.size() - 1, {}};
   for (auto& partition : topic.partitions) {
     auto& result = answer.partitions.emplace_back();
     result.partition_index = partition.partition_index;
-    if (!may_read || found == nullptr || found->partition(partition.partition_index) == nullptr) {
-      result.error_code = protocol::wire(may_read ? ErrorCode::kUnknownTopicOrPartition
-                                                  : ErrorCode::kTopicAuthorizationFailed);
+    if (refusal != ErrorCode::kNone || found == nullptr ||
+        found->partition(partition.partition_index) == nullptr) {
+      result.error_code =
+          protocol::wire(refusal != ErrorCode::kNone ? refusal : ErrorCode::kUnknownTopicOrPartition);
       continue;
     }
     place.partitions.push_back(answer.partitions.size() - 1);
@@ -51,16 +60,17 @@ void take_topic(const controller::MetadataImage& image, const Access& access,
 }
 
 Commit commit_of(const controller::MetadataImage& image, const Access& access,
-                 TxnOffsetCommitRequest&& request) {
+                 TxnOffsetCommitRequest&& request, bool by_id) {
   Commit out;
   auto& command = out.command;
   command.producer_id = request.producer_id;
   command.producer_epoch = request.producer_epoch;
   command.commit.group_id = std::move(request.group_id);
-  command.commit.generation_id = request.generation_id;
+  command.commit.generation_id = request.generation_id_or_member_epoch;
   command.commit.member_id = std::move(request.member_id);
   command.commit.instance_id = std::move(request.group_instance_id);
-  for (auto& topic : request.topics) take_topic(image, access, std::move(topic), out);
+  command.commit.expects_group_not_found = by_id;
+  for (auto& topic : request.topics) take_topic(image, access, std::move(topic), by_id, out);
   return out;
 }
 
@@ -77,6 +87,7 @@ TxnOffsetCommitResponse refused_response(const TxnOffsetCommitRequest& request, 
   for (const auto& topic : request.topics) {
     auto& refused = response.topics.emplace_back();
     refused.name = topic.name;
+    refused.topic_id = topic.topic_id;
     for (const auto& partition : topic.partitions) {
       auto& result = refused.partitions.emplace_back();
       result.partition_index = partition.partition_index;
@@ -87,11 +98,12 @@ TxnOffsetCommitResponse refused_response(const TxnOffsetCommitRequest& request, 
 }
 
 // Producers that send versions 0 and 1 do not retry after COORDINATOR_LOAD_IN_PROGRESS, so they get
-// COORDINATOR_NOT_AVAILABLE. No version of this request has topic ids, so UNKNOWN_TOPIC_ID becomes
+// COORDINATOR_NOT_AVAILABLE. In versions without topic ids, UNKNOWN_TOPIC_ID becomes
 // UNKNOWN_TOPIC_OR_PARTITION.
 ErrorCode txn_commit_error_for(ErrorCode error, std::int16_t version) {
   constexpr std::int16_t kFirstThatWaitsForLoading = 2;
-  if (error == ErrorCode::kUnknownTopicId) return ErrorCode::kUnknownTopicOrPartition;
+  if (error == ErrorCode::kUnknownTopicId && version < kFirstTxnCommitWithTopicIds)
+    return ErrorCode::kUnknownTopicOrPartition;
   const bool is_loading = error == ErrorCode::kCoordinatorLoadInProgress;
   return is_loading && version < kFirstThatWaitsForLoading ? ErrorCode::kCoordinatorNotAvailable : error;
 }
@@ -123,7 +135,8 @@ void handle_txn_offset_commit(const dispatch::RequestContext& context, TxnOffset
   question.producer_id = request.producer_id;
   question.producer_epoch = request.producer_epoch;
   question.support = offset_commit_support(context.api_version);
-  auto commit = commit_of(*service.metadata.get(), access, std::move(request));
+  auto commit = commit_of(*service.metadata.get(), access, std::move(request),
+                          context.api_version >= kFirstTxnCommitWithTopicIds);
   if (commit.places.empty()) return reply.send(commit.response);
   const std::string& group_id = commit.command.commit.group_id;
   if (group_id.empty()) return answer(commit, {.error = ErrorCode::kInvalidGroupId}, reply);

@@ -20,8 +20,8 @@ struct TxnOffsetCommitService {
   TransactionVerifier& verifier;
 };
 
-// The group's partition of __consumer_offsets must be part of the transaction. For version 5, the broker adds
-// it (KIP-890). For older versions, the client must have added it before.
+// The group's partition of __consumer_offsets must be part of the transaction. From version 5, the broker
+// adds it (KIP-890). For older versions, the client must have added it before.
 void handle_txn_offset_commit(const dispatch::RequestContext& context, TxnOffsetCommitService& service,
                               protocol::TxnOffsetCommitRequest&& request,
                               dispatch::Reply<protocol::TxnOffsetCommitResponse> reply);

@@ -1,6 +1,21 @@
 #include "broker/metrics/share_metrics.h"
 
 namespace barnabas::broker {
+namespace {
+
+void write_dead_letter_metrics(MetricsWriter& writer, const share::DeadLetterQueue& queue) {
+  for (const auto& [group, counts] : queue.counts()) {
+    const MetricLabels labels{{"group", group}};
+    writer.counter("kafka_server_sharegroupmetrics_deadletterqueuerecordcount_total",
+                   "Dead letters that were written.", labels, static_cast<double>(counts.records));
+    writer.counter("kafka_server_sharegroupmetrics_deadletterqueuetotalproducerequests_total",
+                   "Produce requests with dead letters.", labels, static_cast<double>(counts.requests));
+    writer.counter("kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total",
+                   "Times that dead letters were given up.", labels, static_cast<double>(counts.failures));
+  }
+}
+
+}  // namespace
 
 void write_share_metrics(MetricsWriter& writer, const share::ShareSessions& sessions,
                          const share::SharePartitionManager& partitions) {
@@ -25,6 +40,7 @@ void write_share_metrics(MetricsWriter& writer, const share::ShareSessions& sess
                    {{"ackType", std::string(kTypes[index])}},
                    static_cast<double>(counts.acknowledged[index]->value()));
   }
+  if (const auto* queue = partitions.environment().dead_letters) write_dead_letter_metrics(writer, *queue);
   for (const auto& hosted : partitions.all()) {
     const MetricLabels labels{{"group", hosted->key().group_id},
                               {"topic", hosted->partition().name().topic},

@@ -184,6 +184,7 @@ records::ValidationOptions Partition::validation(const TopicRules& rules, const 
   options.timestamp_before_max_ms = rules.timestamp_before_max_ms;
   options.timestamp_after_max_ms = rules.timestamp_after_max_ms;
   options.max_message_bytes = rules.max_message_bytes;
+  options.max_decompressed_message_bytes = rules.max_decompressed_message_bytes;
   options.compacted = rules.log->cleanup_compact;
   options.compression = rules.compression;
   // Raises the decompression limits to max.message.bytes, so that all permitted batches are readable.

@@ -25,6 +25,7 @@ struct ThrottledReplicas {
 // Immutable; replaced as a whole when the configuration changes. Names and units are Kafka's.
 struct TopicRules {
   std::int32_t max_message_bytes = 1'048'588;
+  std::int32_t max_decompressed_message_bytes = INT32_MAX;
   records::TopicCompression compression;  // none: compression.type=producer
   records::TimestampType timestamp_type = records::TimestampType::kCreateTime;
   std::int64_t timestamp_before_max_ms = INT64_MAX;

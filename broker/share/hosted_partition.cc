@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <utility>
 
 #include "broker/error_mapping.h"
 #include "broker/share/log_batches.h"
@@ -37,6 +38,7 @@ ShareLimits limits_of(const broker::ShareGroupConfig& config) {
   limits.delivery_count_limit = config.delivery_count_limit;
   limits.lock_duration_ms = config.record_lock_duration_ms;
   limits.renew_acknowledge = config.renew_acknowledge;
+  limits.has_dead_letters = config.has_dead_letters;
   return limits;
 }
 
@@ -127,6 +129,7 @@ void HostedPartition::on_loaded(PartitionState&& state) {
     // Otherwise the next leader would begin at its own log end, and skip the records in between.
     push({{}, false, {}});
   }
+  send_dead_letters();
   watchers_.wake();
 }
 
@@ -296,7 +299,7 @@ void HostedPartition::pump() {
       if (!write) {
         is_writing_ = false;
         refused.swap(waiting_);
-        is_done = is_retiring_;
+        is_done = is_retiring_ && !is_sending_;
       }
     }
     if (!write) {
@@ -345,7 +348,47 @@ void HostedPartition::on_written(StateResult&& result) {
       told.error == ErrorCode::kGroupIdNotFound) {
     lost_(*this);
   }
+  send_dead_letters();
   watchers_.wake();
+}
+
+bool HostedPartition::is_ready() const {
+  const MutexLock lock(mutex_);
+  return status_ == Status::kReady;
+}
+
+void HostedPartition::send_dead_letters() {
+  DeadLetterJob job;
+  {
+    const MutexLock lock(mutex_);
+    if (status_ != Status::kReady || is_sending_ || !core_->may_have_dead_letters()) return;
+    job.letters = core_->dead_letters(limits());
+    if (job.letters.empty()) return;
+    is_sending_ = true;
+  }
+  job.group_id = key_.group_id;
+  job.source = partition_;
+  job.is_wanted = [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    return self && self->is_ready() && self->is_current();
+  };
+  job.done = [weak = weak_from_this()](std::span<const DeadLetters> done) {
+    if (const auto self = weak.lock()) self->on_dead_letters(done);
+  };
+  environment_.dead_letters->add(std::move(job));
+}
+
+// The write is queued under the same lock, so that a retiring partition is never seen idle before it.
+void HostedPartition::on_dead_letters(std::span<const DeadLetters> done) {
+  bool was_writing = false;
+  {
+    const MutexLock lock(mutex_);
+    waiting_.push_back({core_->archive(done), false, {}});
+    is_sending_ = false;
+    was_writing = std::exchange(is_writing_, true);
+  }
+  send_dead_letters();
+  if (!was_writing) pump();
 }
 
 void HostedPartition::arm_timer() {
@@ -392,16 +435,18 @@ void HostedPartition::fence() {
 bool HostedPartition::fence_when_idle() {
   {
     const MutexLock lock(mutex_);
-    is_retiring_ = is_writing_ || status_ == Status::kLoading;
+    is_retiring_ = is_writing_ || is_sending_ || status_ == Status::kLoading;
     if (is_retiring_) return false;
   }
   fence();
   return true;
 }
 
-void HostedPartition::keep() {
+bool HostedPartition::keep() {
   const MutexLock lock(mutex_);
+  if (is_retiring_ && is_sending_ && !is_writing_) return false;
   is_retiring_ = false;
+  return true;
 }
 
 HostedPartition::Numbers HostedPartition::numbers() const {

@@ -15,6 +15,7 @@
 
 #include "broker/configs/group_configs.h"
 #include "broker/partition/partition.h"
+#include "broker/share/dead_letter_queue.h"
 #include "common/clock.h"
 #include "common/metrics.h"
 #include "common/mutex.h"
@@ -43,6 +44,7 @@ struct HostEnvironment {
   const Clock& clock;
   Scheduler& scheduler;
   std::function<broker::ShareGroupConfig(const std::string& group_id)> config_of;
+  DeadLetterQueue* dead_letters = nullptr;  // may be null if no group ever has a dead-letter topic
   ShareCounts counts = {};
 };
 
@@ -106,10 +108,12 @@ class HostedPartition : public std::enable_shared_from_this<HostedPartition> {
   void release(const std::string& member, Answerer answerer);
   // Stops the partition permanently.
   void fence();
-  // Fences the partition when no writes are pending. Returns true if that is immediate; otherwise calls
-  // `lost` later, unless keep() is called before.
+  // Fences the partition when no writes or dead letters are pending. Returns true if that is immediate;
+  // otherwise calls `lost` later, unless keep() is called before.
   bool fence_when_idle();
-  void keep();
+  // False if only dead letters delay the end. That can take so long that the stored state was reset
+  // meanwhile.
+  bool keep();
 
   struct Numbers {
     std::int64_t in_flight = 0;
@@ -134,6 +138,10 @@ class HostedPartition : public std::enable_shared_from_this<HostedPartition> {
   void pump();
   std::optional<StateWrite> next_write() REQUIRES(mutex_);
   void on_written(StateResult&& result);
+  // Passes the archiving records to the queue, unless it is still busy with earlier ones.
+  void send_dead_letters();
+  void on_dead_letters(std::span<const DeadLetters> done);
+  bool is_ready() const;
   void arm_timer() REQUIRES(mutex_);
   void on_timer();
   // The data read at the next fetch offset.
@@ -163,6 +171,7 @@ class HostedPartition : public std::enable_shared_from_this<HostedPartition> {
   std::deque<PendingWrite> waiting_ GUARDED_BY(mutex_);
   std::vector<PendingWrite> writing_ GUARDED_BY(mutex_);  // the parts of the current write
   bool is_writing_ GUARDED_BY(mutex_) = false;
+  bool is_sending_ GUARDED_BY(mutex_) = false;   // the queue has dead letters of this partition
   bool is_retiring_ GUARDED_BY(mutex_) = false;  // fence_when_idle() was called
   TimerId timer_ GUARDED_BY(mutex_) = 0;
   std::int64_t timer_at_ms_ GUARDED_BY(mutex_) = INT64_MAX;

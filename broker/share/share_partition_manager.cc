@@ -20,10 +20,8 @@ SharePartitionManager::Found SharePartitionManager::get_or_make(const ShareParti
     const MutexLock lock(mutex_);
     if (shut_down_) return unexpected(ErrorCode::kNotLeaderOrFollower);
     std::shared_ptr<HostedPartition>& entry = hosted_[key];
-    if (entry != nullptr && entry->is_current() && &entry->partition() == partition->get()) {
-      entry->keep();
+    if (entry != nullptr && entry->is_current() && &entry->partition() == partition->get() && entry->keep())
       return entry;
-    }
     stale = std::move(entry);
     made = entry = std::make_shared<HostedPartition>(key, std::move(*partition), environment_,
                                                      [this](const HostedPartition& lost) { drop(lost); });

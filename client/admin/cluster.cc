@@ -11,6 +11,8 @@
 #include "protocol/messages/remove_raft_voter_response.h"
 #include "protocol/messages/unregister_broker_request.h"
 #include "protocol/messages/unregister_broker_response.h"
+#include "protocol/messages/unregister_controller_request.h"
+#include "protocol/messages/unregister_controller_response.h"
 #include "protocol/messages/update_features_request.h"
 #include "protocol/messages/update_features_response.h"
 
@@ -59,6 +61,14 @@ AdminCall<void> unregister_broker(std::int32_t id) {
   request.broker_id = id;
   return admin_call<protocol::UnregisterBrokerResponse>(
       "unregisterBroker", kController, request, [](const auto& response) { return outcome_of(response); });
+}
+
+AdminCall<void> unregister_controller(std::int32_t id) {
+  protocol::UnregisterControllerRequest request;
+  request.controller_id = id;
+  return admin_call<protocol::UnregisterControllerResponse>(
+      "unregisterController", kController, request,
+      [](const auto& response) { return outcome_of(response); });
 }
 
 AdminCall<protocol::DescribeQuorumResponse> describe_quorum() {

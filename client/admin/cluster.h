@@ -32,6 +32,7 @@ AdminCall<protocol::DescribeClusterResponse> describe_cluster(const ClusterQuest
 ClusterNodes nodes_in(const protocol::DescribeClusterResponse& response);
 
 AdminCall<void> unregister_broker(std::int32_t id);
+AdminCall<void> unregister_controller(std::int32_t id);
 
 // The response has exactly one topic with one partition.
 AdminCall<protocol::DescribeQuorumResponse> describe_quorum();

@@ -145,8 +145,10 @@ AdminCall<Described<Group>> describe_share_groups(Destination coordinator, std::
 }
 
 AdminCall<Described<StreamsGroup>> describe_streams_groups(Destination coordinator,
-                                                           std::vector<std::string> ids) {
+                                                           std::vector<std::string> ids,
+                                                           bool with_description) {
   protocol::StreamsGroupDescribeRequest request;
+  request.include_topology_description = with_description;
   request.group_ids = std::move(ids);
   const auto read = [](const auto& response) -> Result<Described<StreamsGroup>, Error> {
     Described<StreamsGroup> all;
@@ -161,7 +163,8 @@ AdminCall<void> delete_group(const Coordinator& group) {
   using Response = protocol::DeleteGroupsResponse;
   protocol::DeleteGroupsRequest request;
   request.groups_names = {group.key};
-  return admin_call<Response>("deleteConsumerGroups", group, std::move(request), first_error<Response>);
+  const auto read = [](const Response& response) { return first_error_in(response.results); };
+  return admin_call<Response>("deleteConsumerGroups", group, std::move(request), read);
 }
 
 AdminCall<void> leave_group(const Coordinator& group, const std::string& member) {

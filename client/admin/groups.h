@@ -58,8 +58,10 @@ AdminCall<Described<Group>> describe_classic_groups(Destination coordinator, std
 AdminCall<Described<Group>> describe_consumer_groups(Destination coordinator, std::vector<std::string> ids);
 AdminCall<Described<Group>> describe_share_groups(Destination coordinator, std::vector<std::string> ids);
 using StreamsGroup = protocol::StreamsGroupDescribeResponse::DescribedGroup;
+// `with_description` asks for the descriptions of the topologies, which needs Kafka 4.4.
 AdminCall<Described<StreamsGroup>> describe_streams_groups(Destination coordinator,
-                                                           std::vector<std::string> ids);
+                                                           std::vector<std::string> ids,
+                                                           bool with_description = false);
 
 // For a group of any type.
 AdminCall<void> delete_group(const Coordinator& group);

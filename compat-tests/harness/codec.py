@@ -155,7 +155,7 @@ class Codec:
 
 
 def newest(api: str) -> int:
-    """The newest version that Apache Kafka 4.3.1 serves by default."""
+    """The newest version that Apache Kafka 4.4 serves by default."""
     served = APIS[api].kafka
     assert served is not None
     return int(served.high) - int(APIS[api].unstable)

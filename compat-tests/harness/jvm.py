@@ -1,4 +1,5 @@
 """Java programs with Kafka's own client: fetches the jars, compiles the sources and runs a program."""
+import re
 import shutil
 import subprocess
 import sys
@@ -25,7 +26,10 @@ def maven(*arguments: str, pom: str = "java/pom.xml") -> None:
 
 def install() -> None:
     """Copies the jars to build/java/libs and the old client's to build/java/old, unless they are there."""
-    if not any((HOME / "libs").glob("kafka-streams-*.jar")):
+    pom = (HERE / "java/pom.xml").read_text()
+    version = re.findall(r"kafka-streams</artifactId>\s*<version>([^<]+)", pom)[0]
+    if not (HOME / f"libs/kafka-streams-{version}.jar").exists():
+        shutil.rmtree(HOME / "libs", ignore_errors=True)  # of another version
         maven(f"{PLUGIN}:copy-dependencies", f"-DoutputDirectory={HOME}/libs")
     if not (HOME / f"old/kafka-clients-{OLD_CLIENTS}.jar").exists():
         maven(f"{PLUGIN}:copy", f"-Dartifact=org.apache.kafka:kafka-clients:{OLD_CLIENTS}",

@@ -14,6 +14,8 @@ from harness.waiting import wait
 from harness.wire import Connection, User
 
 TOKEN = "test-token"  # of the HTTP endpoints
+TOPOLOGY_PLUGIN = {"group.streams.topology.description.plugin.class":
+                   "org.apache.kafka.server.streams.InMemoryTopologyDescriptionPlugin"}
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
 
 

@@ -28,7 +28,7 @@ OPTIONS: dict[str, tuple[dict[str, Any], str]] = {
     "--session": ({**NUMBER, "default": 0}, "connections.max.reauth.ms"),
     "--limit": (NUMBER, "seconds for one test of librdkafka's or Kafka's suite"),
     "--resume": (FLAG, "does not repeat the tests of Kafka's suite that have passed with this program"),
-    "--kafka-version": ({"default": "4.3.0"}, "that librdkafka's suite assumes"),
+    "--kafka-version": ({"default": "4.4.0"}, "that librdkafka's suite assumes"),
     "--runner-option": (SEVERAL, "for librdkafka's test-runner, such as -Q"),
     "--repeat": ({**NUMBER, "default": 4}, "runs of a test whose result differs through the proxy"),
     "--port": (NUMBER, "of Apache Kafka"),

@@ -1,13 +1,12 @@
 """Fetches Apache Kafka's published tests, compiles the stand-in, and lists the tests that start a cluster."""
 import hashlib
-import re
 import shutil
 
 from harness import jvm
 from harness.broker import ROOT, run
 
 HERE = jvm.HERE / "kafka_suite"
-VERSION = re.findall(r"<kafka.version>([^<]+)<", (jvm.HERE / "kafka-peer/pom.xml").read_text())[0]
+VERSION = "4.3.1"
 HOME = ROOT / "build/kafka-suite"
 CATALOG = HOME / "tests.txt"
 # The other test jars have only classes that these use.

@@ -1,10 +1,10 @@
 #!/bin/bash
-# build.sh DIR: builds librdkafka 2.15.1 with its tests in DIR/librdkafka, from the npm package that contains its
+# build.sh DIR: builds librdkafka 2.16.0 with its tests in DIR/librdkafka, from the npm package that contains its
 # whole source tree. Does nothing if that is done. Needs the packages of `./dev deps build compat`.
 set -euo pipefail
 package=@confluentinc/kafka-javascript
-version=1.10.1
-sha256=ada7d703bb1d3237e2292bfabf438d663b6160c9f1ac2a2406b5dc4257c81b66
+version=1.11.1
+sha256=9cd471605c9704625581c3b71d56d0d2af20793ef0d51a9a79549b654332716b
 
 mkdir -p "$1"
 cd "$1"

@@ -26,7 +26,7 @@ against Barnabas, and the requests that Barnabas serves.
 The tests use librdkafka {librdkafka}, Apache Kafka and its Java clients {kafka}, confluent-kafka {python} and
 franz-go {go}. Each row is the last complete run of `./dev compat PART`. A test counts as skipped if it cannot
 run on the machine, or if it is marked with a known fault. A layout is what the clients connect to: one node,
-a cluster or the proxy.
+a cluster or the proxy. A run can have used the versions before these.
 
 | part | content | passed | failed | skipped | date |
 | --- | --- | ---: | ---: | ---: | --- |

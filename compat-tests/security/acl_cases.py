@@ -212,6 +212,9 @@ def group_rows() -> Iterator[Case]:
         "ActiveTasks": [], "StandbyTasks": [], "WarmupTasks": [], "Topology": {"Subtopologies": [
             {"SubtopologyId": "0", "SourceTopics": [KNOWN], "RepartitionSourceTopics": [
                 {"Name": at.own("repartition"), "Partitions": 1, "ReplicationFactor": 1}]}]}}, loose=True)
+    yield Case("streams topology description", "StreamsGroupTopologyDescriptionUpdate", always({
+        "GroupId": MISSING, "MemberId": MEMBER, "TopologyDescription": {"Subtopologies": [
+            {"Nodes": [{"NodeType": 3, "SinkTopic": "other"}]}]}}))
 
 
 def share_rows() -> Iterator[Case]:
@@ -325,6 +328,7 @@ def cluster_rows() -> Iterator[Case]:
     yield Case("update features", "UpdateFeatures", lambda _: {"ValidateOnly": True, "FeatureUpdates": [
         {"Feature": "unknown.version", "MaxVersionLevel": 1, "UpgradeType": 1}]})
     yield Case("unregister a broker", "UnregisterBroker", lambda _: {"BrokerId": 99})
+    yield Case("unregister a controller", "UnregisterController", lambda _: {"ControllerId": 99})
     voter = {"ClusterId": "another", "VoterId": 99, "VoterDirectoryId": NO_DIRECTORY}
     yield Case("add a voter", "AddRaftVoter", lambda _: {**voter, "TimeoutMs": 1000, "Listeners": [
         {"Name": "CONTROLLER", "Host": "127.0.0.1", "Port": 1}]}, loose=True)

@@ -74,6 +74,8 @@ class Guarded:
             "sasl.oauthbearer.jwks.endpoint.url": keys.as_uri(),
             "listener.name.tokens.oauthbearer.sasl.oauthbearer.expected.audience": "kafka",
             "listener.name.tokens.sasl.oauthbearer.expected.issuer": "ours",
+            "listener.name.noaudience.sasl.oauthbearer.allow.unverified.audience": "true",
+            "sasl.oauthbearer.allow.unverified.issuer": "true",
             "connection.failed.authentication.delay.ms": 0, **AUTHORIZER, "super.users": "User:admin"})
         for prefix in ("listener.name.tokens", "listener.name.noaudience"):
             broker.change({f"{prefix}.sasl.enabled.mechanisms": "OAUTHBEARER",

@@ -98,7 +98,7 @@ def lines_of(stdout: str) -> list[str]:
     lines = [line.strip() if "(principal=" in line else line for line in lines]
     if any(re.match(r"\s+at [\w.]+", line) for line in lines):
         lines = [line for line in lines if line and not TRACE.match(line)]
-    return sorted("".join(sorted(re.split(r"(?<=[,\[\]{}])", line))) if line.startswith("{") else line
+    return sorted(",".join(sorted(re.split(r"[,\[\]{}]", line))) if line.startswith("{") else line
                   for line in lines)
 
 

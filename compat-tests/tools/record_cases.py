@@ -174,6 +174,13 @@ WRITING = [
          "--num-headers 2 --record-header-key-size 3 --record-header-size -1",
          after="topics --describe --topic {t}"),
     Case("producer-perf-test --topic {t} --num-records 50 --throughput -1 --record-size 10", before=_TOPIC),
+    Case("producer-perf-test --topic {t} --num-records 5 --throughput -1 --payload-monotonic "
+         "--key-distribution range --record-key-range 2", before=_TOPIC,
+         after="console-consumer --topic {t} --from-beginning --max-messages 5 --property print.key=true"),
+    Case("producer-perf-test --topic {t} --num-records 5 --throughput -1 --record-size 1 "
+         "--record-key-range 2"),
+    Case("producer-perf-test --topic {t} --num-records 5 --throughput -1 --record-size 1 "
+         "--key-distribution x"),
     Case("producer-perf-test --topic {t} --num-records 50 --throughput -1 --record-size 10 "
          "--transactional-id {t}",
          before=_TOPIC, after="transactions describe --transactional-id {t}"),

@@ -35,7 +35,13 @@ ApiError invalid(auto&&... parts) {
 // Differs from Kafka: its broker rejects ANY and MATCH earlier, with UNKNOWN_SERVER_ERROR for the whole
 // request, and closes the connection on UNKNOWN.
 ApiError check(const AclEntry& entry, std::int16_t metadata_version) {
-  const std::string fault = protocol::acl_fault(entry, metadata_version >= kLevelAddressRanges);
+  // Below the level, a range would match no client, so an entry that denies it would have no effect.
+  if (entry.host.contains('/') && metadata_version < kLevelAddressRanges) {
+    return {ErrorCode::kUnsupportedVersion,
+            concat("CIDR-based ACL host patterns require metadata version ",
+                   metadata_version_name(kLevelAddressRanges), " or higher.")};
+  }
+  const std::string fault = protocol::acl_fault(entry);
   return fault.empty() ? ApiError() : invalid(fault);
 }
 

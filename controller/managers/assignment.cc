@@ -9,7 +9,7 @@ namespace barnabas::controller {
 using protocol::ErrorCode;
 
 ApiError check_assignment(const MetadataImage& image, const std::vector<std::int32_t>& brokers,
-                          std::optional<std::size_t> replication_factor) {
+                          std::optional<std::size_t> replication_factor, const IsCordoned& is_cordoned) {
   const auto wrong = [](auto&&... parts) {
     return ApiError(ErrorCode::kInvalidReplicaAssignment,
                     concat("The manual partition assignment includes ", parts...));
@@ -20,6 +20,7 @@ ApiError check_assignment(const MetadataImage& image, const std::vector<std::int
   std::int32_t previous = -1;
   for (const std::int32_t broker : sorted) {
     if (!image.broker(broker)) return wrong("broker ", broker, ", but no such broker is registered.");
+    if (is_cordoned(broker)) return wrong("broker ", broker, ", but all its log directories are cordoned.");
     if (broker == previous) return wrong("the broker ", previous, " more than once.");
     previous = broker;
   }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -13,9 +14,12 @@
 
 namespace barnabas::controller {
 
+// Whether all log directories of a broker are cordoned (KIP-1066).
+using IsCordoned = std::function<bool(std::int32_t broker)>;
+
 // Checks one partition's assignment as Kafka does. `replication_factor` is that of the previous partitions.
 ApiError check_assignment(const MetadataImage& image, const std::vector<std::int32_t>& brokers,
-                          std::optional<std::size_t> replication_factor);
+                          std::optional<std::size_t> replication_factor, const IsCordoned& is_cordoned);
 
 // Brokers that may get new replicas: all but those that are shutting down right now.
 std::vector<UsableBroker> usable_brokers(const MetadataImage& image);

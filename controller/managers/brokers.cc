@@ -120,8 +120,7 @@ Decision<ApiResult<std::int64_t>> BrokerManager::register_broker(const MetadataI
   registration.incarnation_id =
       broker.incarnation_id.is_zero() ? Uuid::random(random_) : broker.incarnation_id;
   registration.endpoints = broker.endpoints;
-  registration.features =
-      broker.features.empty() ? supported_features(image.metadata_version()) : broker.features;
+  registration.features = broker.features.empty() ? supported_features() : broker.features;
   if (broker.min_isr > 0) registration.features[std::string(kMinIsrOfBroker)] = {0, broker.min_isr};
   registration.rack = broker.rack;
   registration.fenced = true;
@@ -394,6 +393,24 @@ Decision<ApiResult<ProducerIdBlock>> BrokerManager::allocate_producer_ids(const 
   block.first = first;
   block.count = kProducerIdBlockSize;
   decision.reply = block;
+  return decision;
+}
+
+Decision<ApiError> controller_removal(const MetadataImage& image, std::int32_t id, std::int32_t active) {
+  Decision<ApiError> decision;
+  if (id == active) {
+    decision.reply = {ErrorCode::kInvalidRequest, "Controller cannot unregister itself while it is active."};
+  } else if (image.metadata_version() < kLevelControllerRemoval) {
+    decision.reply = {ErrorCode::kUnsupportedVersion,
+                      "The current MetadataVersion is too old to support controller unregistration."};
+  } else if (!image.controllers().contains(id)) {
+    decision.reply = {ErrorCode::kControllerIdNotRegistered,
+                      concat("Controller ID ", id, " is not currently registered.")};
+  } else {
+    protocol::UnregisterControllerRecord record;
+    record.controller_id = id;
+    decision.records.emplace_back(record);
+  }
   return decision;
 }
 

@@ -65,4 +65,7 @@ class BrokerManager {
   const LogElections* const logs_;
 };
 
+// Removes the registration of the controller `id`. `active` is the id of the active controller.
+Decision<ApiError> controller_removal(const MetadataImage& image, std::int32_t id, std::int32_t active);
+
 }  // namespace barnabas::controller

@@ -49,7 +49,9 @@ ApiError check_change(const QuotaChange& change, std::span<const QuotaKey> keys)
   if (!change.value) return {};
   const auto key = std::ranges::find(keys, change.key, &QuotaKey::name);
   if (key == keys.end()) return invalid_quota(concat("Invalid configuration key ", change.key));
-  if (!(*change.value > 0)) return invalid_quota(concat("Quota ", change.key, " must be greater than 0"));
+  if (!std::isfinite(*change.value))
+    return invalid_quota(concat("Quota ", change.key, " must be a finite number"));
+  if (*change.value <= 0) return invalid_quota(concat("Quota ", change.key, " must be greater than 0"));
   if (key->max == 0) return {};
   if (*change.value > key->max)
     return invalid_quota(concat("Proposed value for ", change.key, " is too large for ", key->type, '.'));

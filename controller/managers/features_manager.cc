@@ -30,16 +30,16 @@ std::string unsupported(const MetadataImage& image, const FeatureUpdate& update)
     if (found->second.contains(update.level)) return {};
     return concat(kind, " ", id, " only supports versions ", found->second.min, "-", found->second.max);
   };
-  if (!known_feature(update.name)) return "The controller does not support this feature.";
+  const KnownFeature* known = known_feature(update.name);
+  if (known == nullptr) return "The controller does not support this feature.";
   for (const auto& [id, broker] : image.brokers()) {
     if (std::string why = reason("Broker", id, broker->features); !why.empty()) return why;
   }
   for (const auto& [id, controller] : image.controllers()) {
     if (std::string why = reason("Controller", id, controller->features); !why.empty()) return why;
   }
-  const VersionRange own =
-      supported_features(image.metadata_version()).at(std::string(kMetadataVersionFeature));
-  if (update.name == kMetadataVersionFeature && !own.contains(update.level))
+  const VersionRange own = known->range;
+  if (!own.contains(update.level))
     return concat("The active controller only supports versions ", own.min, "-", own.max);
   return {};
 }

@@ -66,7 +66,8 @@ ApiError ReassignmentManager::alter_one(const MetadataImage& image, const Reassi
   const ClusterView view(image, settings_);
   PartitionChange change = change_of(view, *topic, wanted.partition);
   if (wanted.replicas) {
-    if (ApiError error = check_assignment(image, *wanted.replicas, std::nullopt); !error.ok()) return error;
+    if (ApiError error = check_assignment(image, *wanted.replicas, std::nullopt, is_cordoned_); !error.ok())
+      return error;
     if (!may_change_factor) {
       if (ApiError error = check_factor(*partition, *wanted.replicas); !error.ok()) return error;
     }

@@ -5,6 +5,7 @@
 
 #include "controller/commands.h"
 #include "controller/image/metadata_image.h"
+#include "controller/managers/assignment.h"
 #include "controller/managers/decision.h"
 #include "controller/managers/settings.h"
 
@@ -13,7 +14,8 @@ namespace barnabas::controller {
 // Computes metadata records from an image; has no state of its own. Called on the controller's thread.
 class ReassignmentManager {
  public:
-  explicit ReassignmentManager(const ControllerSettings& settings) : settings_(settings) {}
+  ReassignmentManager(const ControllerSettings& settings, IsCordoned is_cordoned)
+      : settings_(settings), is_cordoned_(std::move(is_cordoned)) {}
 
   // The replies are in the order of the command.
   Decision<std::vector<ReassignedPartition>> alter(const MetadataImage& image,
@@ -24,6 +26,7 @@ class ReassignmentManager {
                      MetadataRecords& records) const;
 
   const ControllerSettings& settings_;
+  const IsCordoned is_cordoned_;
 };
 
 }  // namespace barnabas::controller

@@ -83,7 +83,8 @@ ApiError TopicManager::plan_manual(const MetadataImage& image, const CreateTopic
       return {ErrorCode::kInvalidReplicaAssignment,
               concat("Found multiple manual partition assignments for partition ", assignment.partition)};
     }
-    if (ApiError error = check_assignment(image, assignment.brokers, factor); !error.ok()) return error;
+    if (ApiError error = check_assignment(image, assignment.brokers, factor, is_cordoned_); !error.ok())
+      return error;
     factor = assignment.brokers.size();
     auto partition = new_partition(view, assignment.brokers);
     if (!partition) {
@@ -104,7 +105,6 @@ ApiError TopicManager::plan_manual(const MetadataImage& image, const CreateTopic
   return {};
 }
 
-// Manual assignments ignore cordons, as in Kafka.
 std::vector<UsableBroker> TopicManager::brokers_for_new_partitions(const MetadataImage& image) const {
   std::vector<UsableBroker> brokers = usable_brokers(image);
   std::erase_if(brokers, [this](const UsableBroker& broker) { return is_cordoned_(broker.id); });
@@ -278,14 +278,14 @@ ApiError TopicManager::plan_growth(const MetadataImage& image, const GrowTopic& 
   }
   if (records.size() + static_cast<std::size_t>(added) >
       static_cast<std::size_t>(settings_.max_records_per_batch)) {
-    return too_many_partitions();
+    return {ErrorCode::kPolicyViolation, "Excessively large number of additional partitions per request."};
   }
   const PartitionImage* first = topic->partition(0);
   const std::size_t factor = first ? first->replicas.size() : 1;
   std::vector<std::vector<std::int32_t>> replicas;
   if (wanted.assignments) {
     for (const auto& brokers : *wanted.assignments) {
-      if (ApiError error = check_assignment(image, brokers, factor); !error.ok()) return error;
+      if (ApiError error = check_assignment(image, brokers, factor, is_cordoned_); !error.ok()) return error;
     }
     replicas = *wanted.assignments;
   } else {

@@ -10,6 +10,7 @@
 #include "controller/commands.h"
 #include "controller/config_schema.h"
 #include "controller/image/metadata_image.h"
+#include "controller/managers/assignment.h"
 #include "controller/managers/decision.h"
 #include "controller/managers/placement.h"
 #include "controller/managers/settings.h"
@@ -20,10 +21,9 @@ namespace barnabas::controller {
 // Computes metadata records from an image; has no state of its own. Called on the controller's thread.
 class TopicManager {
  public:
-  // `is_cordoned` says whether all log directories of a broker are cordoned (KIP-1066).
   TopicManager(
       const ControllerSettings& settings, const ConfigSchema& schema, Random& random,
-      std::function<bool(std::int32_t broker)> is_cordoned = [](std::int32_t) { return false; })
+      IsCordoned is_cordoned = [](std::int32_t) { return false; })
       : settings_(settings), schema_(schema), random_(random), is_cordoned_(std::move(is_cordoned)) {}
 
   Decision<std::vector<CreatedTopic>> create(const MetadataImage& image,
@@ -50,7 +50,7 @@ class TopicManager {
   const ControllerSettings& settings_;
   const ConfigSchema& schema_;
   Random& random_;
-  const std::function<bool(std::int32_t broker)> is_cordoned_;
+  const IsCordoned is_cordoned_;
 };
 
 }  // namespace barnabas::controller

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "controller/managers/brokers.h"
 #include "controller/tests/harness.h"
 
 namespace barnabas::controller {
@@ -16,19 +17,43 @@ ApiError upgrade(testing::Node& node, std::int16_t level) {
   return reply ? ApiError() : reply.error();
 }
 
-TEST(FeaturesTest, ClusterIsNotUpgradedBeyondWhatKafka43Opens) {
+TEST(FeaturesTest, OnlyAUserRaisesAClusterBeyondWhatKafka43Opens) {
   storage::SimulatedFileSystem files;
   testing::Node node(files);
   ASSERT_TRUE(node.format());
   ASSERT_TRUE(node.start());
-  EXPECT_EQ(upgrade(node, 31).message,
-            "Invalid update version 31 for feature metadata.version. The active controller only supports "
-            "versions 7-30");
+  EXPECT_EQ(upgrade(node, 34).message,
+            "Invalid update version 34 for feature metadata.version. Controller 1 only supports "
+            "versions 7-33");
   node.join();
-  EXPECT_EQ(upgrade(node, 31).message,
-            "Invalid update version 31 for feature metadata.version. Broker 1 only supports versions 7-30");
-  EXPECT_TRUE(upgrade(node, 30).ok());
-  EXPECT_EQ(node.image().metadata_version(), 30);
+  EXPECT_EQ(node.image().metadata_version(), 25);
+  EXPECT_EQ(node.image().feature("share.version"), 1);
+  EXPECT_EQ(upgrade(node, 34).message,
+            "Invalid update version 34 for feature metadata.version. Broker 1 only supports versions 7-33");
+  EXPECT_TRUE(upgrade(node, 33).ok());
+  EXPECT_EQ(node.image().metadata_version(), 33);
+}
+
+TEST(FeaturesTest, OtherControllersCanBeUnregisteredFromTheirLevelOn) {
+  ImageBuilder builder{MetadataImage()};
+  const auto replay = [&builder](const MetadataRecord& record) { ASSERT_TRUE(builder.apply(record)); };
+  protocol::FeatureLevelRecord level;
+  level.name = kMetadataVersionFeature;
+  level.feature_level = kLevelControllerRemoval - 1;
+  replay(level);
+  protocol::RegisterControllerRecord other;
+  other.controller_id = 2;
+  replay(other);
+  const auto removal = [&builder](std::int32_t id) {
+    return controller_removal(*builder.build(1, 1, 1), id, 1);
+  };
+  EXPECT_EQ(removal(2).reply.code, protocol::ErrorCode::kUnsupportedVersion);
+  level.feature_level = kLevelControllerRemoval;
+  replay(level);
+  EXPECT_EQ(removal(1).reply.code, protocol::ErrorCode::kInvalidRequest);
+  EXPECT_EQ(removal(3).reply.code, protocol::ErrorCode::kControllerIdNotRegistered);
+  replay(removal(2).records.at(0));
+  EXPECT_EQ(removal(2).reply.code, protocol::ErrorCode::kControllerIdNotRegistered);
 }
 
 // Asks for one feature in a cluster of one level of metadata.version.

@@ -276,15 +276,18 @@ TEST_F(ManagersTest, RejectsTopicsWithoutLiveBroker) {
       "log directories cordoned.");
 }
 
-TEST_F(ManagersTest, CordonedBrokerGetsOnlyManualAssignments) {
+TEST_F(ManagersTest, CordonedBrokerGetsNoNewPartitions) {
   create("t");
   schema.cordoned = true;
   const std::string reason = "All brokers are currently fenced, or have all their log directories cordoned.";
   EXPECT_EQ(create("u").error, ApiError(ErrorCode::kInvalidReplicationFactor,
                                         "Unable to replicate the partition 1 time(s): " + reason));
   EXPECT_EQ(grow("t", 2), ApiError(ErrorCode::kInvalidReplicationFactor, reason));
-  EXPECT_TRUE(create_by_hand({{0, {1}}}).error.ok());
-  EXPECT_TRUE(grow("t", 2, {{{1}}}).ok());
+  const ApiError by_hand(ErrorCode::kInvalidReplicaAssignment,
+                         "The manual partition assignment includes broker 1, but all its log directories are "
+                         "cordoned.");
+  EXPECT_EQ(create_by_hand({{0, {1}}}).error, by_hand);
+  EXPECT_EQ(grow("t", 2, {{{1}}}), by_hand);
   schema.cordoned = false;
   EXPECT_TRUE(create("u").error.ok());
 }

@@ -65,7 +65,8 @@ class Reassignments : public ::testing::Test {
   const PartitionImage& partition(const std::string& topic) { return *image->topic(topic)->partition(0); }
 
   ControllerSettings settings;
-  ReassignmentManager manager{settings};
+  std::int32_t cordoned = -1;
+  ReassignmentManager manager{settings, [this](std::int32_t broker) { return broker == cordoned; }};
   std::shared_ptr<const MetadataImage> image;
 };
 
@@ -133,6 +134,10 @@ TEST_F(Reassignments, InvalidReassignmentsGetKafkasErrors) {
   EXPECT_EQ(reassign("t", Brokers{}).code, ErrorCode::kInvalidReplicaAssignment);
   EXPECT_EQ(reassign("t", Brokers{7}).message,
             "The manual partition assignment includes broker 7, but no such broker is registered.");
+  cordoned = 1;
+  EXPECT_EQ(reassign("t", Brokers{1}).message,
+            "The manual partition assignment includes broker 1, but all its log directories are cordoned.");
+  cordoned = -1;
   use_brokers(2);
   create("t", {1});
   const ApiError refused = reassign("t", Brokers{1, 2}, 0, false);

@@ -121,10 +121,14 @@ TEST_F(SecurityManagers, RejectsOnlyInvalidEntries) {
   EXPECT_EQ(image->acls().size(), 1u);
 }
 
-TEST_F(SecurityManagers, RangesOfAddressesMustBeValidFromTheirLevelOn) {
+TEST_F(SecurityManagers, RangesOfAddressesNeedTheirLevelAndMustBeValid) {
   AclEntry from_range = entry("t");
+  from_range.host = "";
+  EXPECT_EQ(refusal(from_range), "Host pattern cannot be null or empty");
   from_range.host = "10.0.0.0/33";
-  EXPECT_EQ(refusal(from_range), "");
+  EXPECT_EQ(create({from_range}).at(0),
+            ApiError(ErrorCode::kUnsupportedVersion,
+                     "CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher."));
   protocol::FeatureLevelRecord level;
   level.name = kMetadataVersionFeature;
   level.feature_level = kLevelAddressRanges;

@@ -10,8 +10,14 @@
 
 namespace barnabas::share {
 
-// The values are those of the persisted state.
-enum class RecordState : std::int8_t { kAvailable = 0, kAcquired = 1, kAcknowledged = 2, kArchived = 4 };
+// The values are those of the persisted state. An archiving record waits for its dead letter (KIP-1191).
+enum class RecordState : std::int8_t {
+  kAvailable = 0,
+  kAcquired = 1,
+  kAcknowledged = 2,
+  kArchiving = 3,
+  kArchived = 4
+};
 
 inline bool is_final(RecordState state) {
   return state == RecordState::kAcknowledged || state == RecordState::kArchived;
@@ -25,6 +31,7 @@ struct DeliveryState {
   RecordState state = RecordState::kAvailable;
   RecordState before = RecordState::kAvailable;  // restored if the current change is not persisted
   bool is_changing = false;                      // true until the persister has responded
+  bool is_rejected = false;                      // by the member that holds it or held it last
   std::int16_t delivery_count = 0;
   std::int64_t deadline_ms = 0;  // monotonic time at which the member's lock expires
   Holder holder;                 // set while acquired, and until the end of the acquisition is persisted

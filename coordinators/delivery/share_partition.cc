@@ -1,10 +1,19 @@
 #include "coordinators/delivery/share_partition.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "coordinators/delivery/share_partition_parts.h"
 
 namespace barnabas::share {
+namespace {
+
+// The state of an acquired record that its member gives back.
+RecordState released(const DeliveryState& state, const ShareLimits& limits) {
+  return state.delivery_count < limits.delivery_count_limit ? RecordState::kAvailable : undeliverable(limits);
+}
+
+}  // namespace
 
 void append_joined(std::vector<StateBatch>& batches, const StateBatch& batch) {
   if (!batches.empty()) {
@@ -31,7 +40,9 @@ SharePartition::SharePartition(std::int64_t start_offset, std::span<const StateB
     InFlightBatch& added = in_flight_[first];
     added.last = last;
     const auto state = static_cast<RecordState>(batch.delivery_state);
-    added.whole.state = is_final(state) ? state : RecordState::kAvailable;
+    const bool is_archiving = state == RecordState::kArchiving;
+    added.whole.state = is_final(state) || is_archiving ? state : RecordState::kAvailable;
+    has_archiving_ |= is_archiving;
     added.whole.delivery_count = batch.delivery_count;
     next_new_offset_ = last + 1;
   }
@@ -66,13 +77,13 @@ void SharePartition::change_state(DeliveryState& state, std::int64_t first, std:
   if (is_final(to)) complete_count_ += counted;
   state.state = to;
   if (to == RecordState::kAvailable) has_free_ = true;
+  if (to == RecordState::kArchiving) has_archiving_ = true;
 }
 
 void SharePartition::begin_change(DeliveryState& state, std::int64_t first, std::int64_t last, RecordState to,
                                   const ShareLimits& limits, std::vector<StateBatch>& changed) {
-  if (to == RecordState::kAvailable && state.delivery_count >= limits.delivery_count_limit) {
-    to = RecordState::kArchived;
-  }
+  state.is_rejected = to == RecordState::kArchiving;
+  if (to == RecordState::kAvailable) to = released(state, limits);
   state.before = state.state;
   state.is_changing = true;
   change_state(state, first, last, to);
@@ -84,12 +95,8 @@ void SharePartition::finish_change(DeliveryState& state, std::int64_t first, std
   if (!state.is_changing) return;  // archived in the meantime
   state.is_changing = false;
   if (!persisted) {
-    RecordState back = state.before;
-    if (now_ms >= state.deadline_ms) {
-      back = state.delivery_count >= limits.delivery_count_limit ? RecordState::kArchived
-                                                                 : RecordState::kAvailable;
-    }
-    change_state(state, first, last, back);
+    state.is_rejected = false;
+    change_state(state, first, last, now_ms >= state.deadline_ms ? released(state, limits) : state.before);
   }
   if (state.is_held()) {
     next_deadline_ms_ = std::min(next_deadline_ms_, state.deadline_ms);
@@ -136,8 +143,7 @@ void SharePartition::expire_one(DeliveryState& state, std::int64_t first, std::i
     next_deadline_ms_ = std::min(next_deadline_ms_, state.deadline_ms);
     return;
   }
-  const bool spent = state.delivery_count >= limits.delivery_count_limit;
-  const RecordState to = spent ? RecordState::kArchived : RecordState::kAvailable;
+  const RecordState to = released(state, limits);
   change_state(state, first, last, to);
   state.holder.reset();
   append_joined(changed, {first, last, static_cast<std::int8_t>(to), state.delivery_count});
@@ -160,7 +166,41 @@ std::vector<StateBatch> SharePartition::expire(const ShareLimits& limits, std::i
   return changed;
 }
 
+std::vector<DeadLetters> SharePartition::dead_letters(const ShareLimits& limits) {
+  std::vector<DeadLetters> out;
+  if (!std::exchange(has_archiving_, false)) return out;
+  for_each(start_offset_, next_new_offset_ - 1, [&](const DeliveryState& state, auto first, auto last) {
+    if (state.state != RecordState::kArchiving) return;
+    has_archiving_ = true;
+    if (state.is_changing) return;
+    const bool is_rejected = state.is_rejected || state.delivery_count < limits.delivery_count_limit;
+    if (!out.empty() && out.back().last_offset + 1 == first &&
+        out.back().delivery_count == state.delivery_count && out.back().is_rejected == is_rejected) {
+      out.back().last_offset = last;
+    } else {
+      out.push_back({first, last, state.delivery_count, is_rejected});
+    }
+  });
+  return out;
+}
+
+std::vector<StateBatch> SharePartition::archive(std::span<const DeadLetters> done) {
+  std::vector<StateBatch> changed;
+  for (const DeadLetters& letters : done) {
+    give_up(letters.first_offset, letters.last_offset, RecordState::kArchiving);
+    append_joined(changed, {letters.first_offset, letters.last_offset,
+                            static_cast<std::int8_t>(RecordState::kArchived), letters.delivery_count});
+  }
+  advance();
+  return changed;
+}
+
 void SharePartition::move_log_start(std::int64_t log_start_offset) {
+  if (has_archiving_) {
+    for_each(start_offset_, log_start_offset - 1, [&](const DeliveryState& state, std::int64_t first, auto) {
+      if (state.state == RecordState::kArchiving) log_start_offset = std::min(log_start_offset, first);
+    });
+  }
   if (log_start_offset <= start_offset_) return;
   cut(log_start_offset);
   while (!in_flight_.empty() && in_flight_.begin()->second.last < log_start_offset) {

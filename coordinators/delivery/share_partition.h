@@ -22,6 +22,7 @@ struct ShareLimits {
   std::int32_t delivery_count_limit = 5;   // share.delivery.count.limit
   std::int64_t lock_duration_ms = 30'000;  // share.record.lock.duration.ms
   bool renew_acknowledge = true;           // share.renew.acknowledge.enable
+  bool has_dead_letters = false;           // records are archiving before they are archived
 };
 
 // The header fields of a batch in the log.
@@ -41,6 +42,15 @@ struct AcquiredRange {
   std::int64_t last_offset = 0;
   std::int16_t delivery_count = 1;
   bool operator==(const AcquiredRange&) const = default;
+};
+
+// Archiving records with the same history.
+struct DeadLetters {
+  std::int64_t first_offset = 0;
+  std::int64_t last_offset = 0;
+  std::int16_t delivery_count = 1;
+  bool is_rejected = false;  // false: they have reached the delivery count limit
+  bool operator==(const DeadLetters&) const = default;
 };
 
 enum class AcknowledgeType : std::int8_t { kGap = 0, kAccept = 1, kRelease = 2, kReject = 3, kRenew = 4 };
@@ -119,7 +129,16 @@ class SharePartition {
   // there are no locks.
   std::int64_t next_deadline_ms() const { return next_deadline_ms_; }
 
-  // Called after the log has deleted the records below the offset.
+  // The archiving records in offset order, except those whose change is pending. They stay in flight until
+  // archive() is called. The persisted state has no cause, so the delivery count decides after a load.
+  std::vector<DeadLetters> dead_letters(const ShareLimits& limits);
+  // False if dead_letters() would certainly return nothing.
+  bool may_have_dead_letters() const { return has_archiving_; }
+  // Archives records of dead_letters(). The caller persists the result without calling finish().
+  std::vector<StateBatch> archive(std::span<const DeadLetters> done);
+
+  // Called after the log has deleted the records below the offset. The start does not pass an archiving
+  // record, which would lose its dead letter.
   void move_log_start(std::int64_t log_start_offset);
 
  private:
@@ -174,7 +193,8 @@ class SharePartition {
   std::int64_t start_offset_;
   std::int64_t next_new_offset_;
   std::int64_t complete_count_ = 0;
-  bool has_free_ = false;  // false: no record in in_flight_ is available; true: there may be one
+  bool has_free_ = false;       // false: no record in in_flight_ is available; true: there may be one
+  bool has_archiving_ = false;  // the same for archiving records
   std::int64_t next_deadline_ms_ = INT64_MAX;
 };
 

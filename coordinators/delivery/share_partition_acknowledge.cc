@@ -21,14 +21,15 @@ constexpr std::string_view kOffsetNotAcquired =
 constexpr std::string_view kOffsetOfAnother = "Member is not the owner of offset";
 constexpr std::string_view kNoRenewal = "Renewing acquisition locks is not enabled for the group.";
 
-RecordState state_after(std::int8_t type) {
+RecordState state_after(std::int8_t type, const ShareLimits& limits) {
   switch (static_cast<AcknowledgeType>(type)) {
     case AcknowledgeType::kAccept:
       return RecordState::kAcknowledged;
     case AcknowledgeType::kRelease:
       return RecordState::kAvailable;
-    case AcknowledgeType::kGap:
     case AcknowledgeType::kReject:
+      return undeliverable(limits);
+    case AcknowledgeType::kGap:
     case AcknowledgeType::kRenew:
       break;
   }
@@ -115,7 +116,7 @@ void SharePartition::acknowledge_each(Acknowledging& work, const AcknowledgeBatc
 void SharePartition::answer_for(Acknowledging& work, DeliveryState& state, std::int64_t first,
                                 std::int64_t last, std::int8_t type) {
   if (static_cast<AcknowledgeType>(type) != AcknowledgeType::kRenew) {
-    return begin_change(state, first, last, state_after(type), work.limits, work.change.batches);
+    return begin_change(state, first, last, state_after(type, work.limits), work.limits, work.change.batches);
   }
   if (!work.limits.renew_acknowledge) return work.fail(ErrorCode::kInvalidRecordState, kNoRenewal);
   state.deadline_ms = work.now_ms + work.limits.lock_duration_ms;

@@ -13,6 +13,11 @@ inline std::size_t index_of(std::int64_t first, std::int64_t offset) {
   return static_cast<std::size_t>(offset - first);
 }
 
+// The state of a record that is rejected or has reached the delivery count limit.
+inline RecordState undeliverable(const ShareLimits& limits) {
+  return limits.has_dead_letters ? RecordState::kArchiving : RecordState::kArchived;
+}
+
 template <class See>
 void SharePartition::for_each(std::int64_t first, std::int64_t last, See&& see) {
   first = std::max(first, start_offset_);

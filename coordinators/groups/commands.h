@@ -140,8 +140,9 @@ struct CommitCommand {
   std::int32_t generation_id = -1;
   std::string member_id;
   std::optional<std::string> instance_id;
-  std::int64_t retention_ms = -1;        // -1: the broker's retention (versions 2-4 can set it)
-  bool expects_group_not_found = false;  // version 9+, required for members of consumer groups
+  std::int64_t retention_ms = -1;  // -1: the broker's retention (versions 2-4 can set it)
+  // OffsetCommit 9+, which members of consumer groups must use, and TxnOffsetCommit 6+.
+  bool expects_group_not_found = false;
   std::vector<CommitTopic> topics;
 };
 

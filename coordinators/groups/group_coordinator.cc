@@ -163,6 +163,18 @@ void GroupCoordinator::streams_heartbeat(streams::HeartbeatCommand&& command,
             [&](ErrorCode error) { answerer({error, ""}); });
 }
 
+void GroupCoordinator::take_topology_description(const streams::DescriptionCommand& command,
+                                                 Answerer<MemberReply> answerer) {
+  if (auto refused = streams::refuse(command, settings_.streams)) return answerer(std::move(*refused));
+  const HostPtr host = host_of(command.group_id);
+  if (host == nullptr) return answerer({ErrorCode::kNotCoordinator, ""});
+  host->run(
+      [&](GroupShard& shard, Instant, Effects& effects) {
+        effects.answer(std::move(answerer), shard.take_topology_description(command));
+      },
+      [&](ErrorCode error) { answerer({error, ""}); });
+}
+
 // The empty group id is valid for offsets, because old consumers had none.
 void GroupCoordinator::commit_offsets(CommitCommand&& command, Answerer<CommitReply> answerer) {
   const HostPtr host = host_of(command.group_id);

@@ -73,6 +73,7 @@ class GroupCoordinator {
   void leave(LeaveCommand&& command, Answerer<LeaveReply> answerer);
   void consumer_heartbeat(consumer::HeartbeatCommand&& command, Answerer<consumer::HeartbeatReply> answerer);
   void streams_heartbeat(streams::HeartbeatCommand&& command, Answerer<streams::HeartbeatReply> answerer);
+  void take_topology_description(const streams::DescriptionCommand& command, Answerer<MemberReply> answerer);
 
   // --- Offsets ---
   void commit_offsets(CommitCommand&& command, Answerer<CommitReply> answerer);

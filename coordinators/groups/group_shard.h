@@ -112,6 +112,7 @@ class GroupShard {
   // group can replace a streams group without members.
   void streams_heartbeat(const streams::HeartbeatCommand& command, Answerer<streams::HeartbeatReply> answerer,
                          Instant now, Effects& effects);
+  MemberReply take_topology_description(const streams::DescriptionCommand& command);
 
   // --- Groups as a whole (group_queries.cc) ---
   std::vector<GroupListing> list(const GroupFilter& filter) const;

@@ -90,7 +90,10 @@ ErrorCode OffsetRules::check_transactional_commit(const CommitCommand& command) 
   if (table_.is_share_group(command.group_id)) return ErrorCode::kGroupIdNotFound;
   const bool without_generation = command.generation_id < 0;
   const ClassicGroup* group = table_.find(command.group_id);
-  if (group == nullptr) return without_generation ? ErrorCode::kNone : ErrorCode::kIllegalGeneration;
+  if (group == nullptr) {
+    if (without_generation) return ErrorCode::kNone;
+    return command.expects_group_not_found ? ErrorCode::kGroupIdNotFound : ErrorCode::kIllegalGeneration;
+  }
   if (without_generation && group->in(GroupState::kEmpty)) return ErrorCode::kNone;
   // Clients from before KIP-447 send no member id.
   if (without_generation && command.member_id.empty() && !command.instance_id) return ErrorCode::kNone;

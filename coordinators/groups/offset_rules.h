@@ -1,5 +1,5 @@
 // Commits, fetches, deletions and expiry of offsets.
-// OffsetCommit 0-10, TxnOffsetCommit 0-5, OffsetFetch 0-10, OffsetDelete 0; KIP-211 (expiry), 447 (stable
+// OffsetCommit 0-10, TxnOffsetCommit 0-6, OffsetFetch 0-10, OffsetDelete 0; KIP-211 (expiry), 447 (stable
 // fetch), 496 (delete), 848's topic ids.
 #pragma once
 

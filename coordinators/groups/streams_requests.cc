@@ -1,4 +1,4 @@
-// StreamsGroupHeartbeat in a shard with groups of other protocols.
+// The requests of streams groups in a shard with groups of other protocols.
 #include "common/logging.h"
 #include "coordinators/groups/group_shard.h"
 #include "coordinators/runtime/log_errors.h"
@@ -34,6 +34,13 @@ void GroupShard::streams_heartbeat(const streams::HeartbeatCommand& command,
   }
   for (streams::Record& record : records) write.records.emplace_back(std::move(record));
   write.done = answer_after_write(std::move(answerer), std::move(reply));
+}
+
+MemberReply GroupShard::take_topology_description(const streams::DescriptionCommand& command) {
+  const std::string& group_id = command.group_id;
+  if (streams_.find(group_id) != nullptr) return streams_.take_description(command);
+  auto refusal = describe_streams(group_id);
+  return {refusal.error, std::move(refusal.error_message)};
 }
 
 void GroupShard::make_way(JoinCommand&& command, JoinAnswerer answerer, const streams::Group& group,

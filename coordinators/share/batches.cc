@@ -76,12 +76,14 @@ std::vector<StateBatch> combine_batches(const std::vector<StateBatch>& so_far,
   Sorted sorted(kept.begin(), kept.end());
   std::vector<StateBatch> done;
   done.reserve(sorted.size());
-  // As in Kafka, a finished batch is not revisited, even if a later merge creates an adjacent batch of equal
-  // rank.
   while (!sorted.empty()) {
     const StateBatch batch = sorted.extract(sorted.begin()).value();
     if (sorted.empty() || !belong_together(batch, *sorted.begin())) {
-      done.push_back(batch);
+      if (!done.empty() && belong_together(done.back(), batch)) {
+        done.back().last_offset = batch.last_offset;
+      } else {
+        done.push_back(batch);
+      }
       continue;
     }
     const StateBatch next = sorted.extract(sorted.begin()).value();

@@ -30,8 +30,8 @@ struct SharePartitionKeyHash {
   }
 };
 
-// The records first_offset..last_offset (inclusive) with the same state: 0 available, 2 acknowledged, 4
-// archived.
+// The records first_offset..last_offset (inclusive) with the same state: 0 available, 2 acknowledged, 3
+// archiving, 4 archived.
 struct StateBatch {
   std::int64_t first_offset = 0;
   std::int64_t last_offset = 0;

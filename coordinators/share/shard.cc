@@ -14,11 +14,13 @@ using protocol::ErrorCode;
 const Logger share_shard_logger("kafka.coordinator.share.ShareCoordinatorShard");
 
 constexpr std::string_view kNegativePartition = "The partition id cannot be a negative number.";
+constexpr std::string_view kNegativeLeaderEpoch = "The leader epoch cannot be a negative number.";
+constexpr std::string_view kNegativeStateEpoch = "The state epoch cannot be a negative number.";
 constexpr std::string_view kWriteUninitialized =
     "Write operation on uninitialized share partition not allowed.";
 constexpr std::string_view kReadUninitialized =
     "Read operation on uninitialized share partition not allowed.";
-constexpr std::int32_t kUncheckedEpoch = -1;
+constexpr std::int32_t kNoEpoch = -1;
 constexpr std::int64_t kNoStartOffset = -1;
 
 StateResult refused(ErrorCode error) {
@@ -34,8 +36,11 @@ std::int32_t next_epoch(std::int32_t epoch) {
   return static_cast<std::int32_t>(static_cast<std::uint32_t>(epoch) + 1);
 }
 
-bool is_old(std::int32_t epoch, std::int32_t highest) {
-  return epoch != kUncheckedEpoch && highest > epoch;
+// A write that arrives late lowers neither the start offset nor the count that belongs to it.
+std::int32_t complete_count_after(const ShareState& current, const StateWrite& write) {
+  if (write.start_offset < current.start_offset) return current.delivery_complete_count;
+  if (write.start_offset > current.start_offset) return write.delivery_complete_count;
+  return std::max(current.delivery_complete_count, write.delivery_complete_count);
 }
 
 }  // namespace
@@ -57,8 +62,9 @@ const ShareState* ShareStateShard::find(const SharePartitionKey& key) const {
 Decision<StateResult> ShareStateShard::initialize(const SharePartitionKey& key, std::int32_t state_epoch,
                                                   std::int64_t start_offset, Instant now) const {
   if (key.partition < 0) return {refused(kNegativePartition)};
+  if (state_epoch < 0) return {refused(kNegativeStateEpoch)};
   const SharePartition* before = partition(key);
-  if (before != nullptr && is_old(state_epoch, before->highest_state_epoch)) {
+  if (before != nullptr && state_epoch < before->highest_state_epoch) {
     share_shard_logger.info("Initialize request state epoch is smaller than last recorded current: ",
                             before->highest_state_epoch, ", requested: ", state_epoch, ".");
     return {refused(ErrorCode::kFencedStateEpoch)};
@@ -79,9 +85,10 @@ Decision<PartitionState> ShareStateShard::read(const SharePartitionKey& key, std
                                                Instant now) const {
   const auto fail = [](StateResult why) { return Decision<PartitionState>{{.result = std::move(why)}, {}}; };
   if (key.partition < 0) return fail(refused(kNegativePartition));
+  if (leader_epoch < 0) return fail(refused(kNegativeLeaderEpoch));
   const SharePartition* known = partition(key);
   if (known == nullptr) return fail(refused(kReadUninitialized));
-  if (is_old(leader_epoch, known->highest_leader_epoch)) {
+  if (leader_epoch < known->highest_leader_epoch) {
     share_shard_logger.error("Read request leader epoch is smaller than last recorded current: ",
                              known->highest_leader_epoch, ", requested: ", leader_epoch, ".");
     return fail(refused(ErrorCode::kFencedLeaderEpoch));
@@ -90,7 +97,7 @@ Decision<PartitionState> ShareStateShard::read(const SharePartitionKey& key, std
   const ShareState& state = known->state;
   Decision<PartitionState> decision;
   decision.answer = {{}, state.state_epoch, state.start_offset, state.batches};
-  if (leader_epoch == kUncheckedEpoch || leader_epoch == known->highest_leader_epoch) return decision;
+  if (leader_epoch == known->highest_leader_epoch) return decision;
   share_shard_logger.info("Read with leader epoch update call for key ", key_text(key),
                           " having new leader epoch ", leader_epoch, ".");
   StateWrite write;
@@ -113,14 +120,16 @@ Decision<StateSummary> ShareStateShard::read_summary(const SharePartitionKey& ke
 Decision<StateResult> ShareStateShard::write(const SharePartitionKey& key, const StateWrite& state,
                                              Instant now) const {
   if (key.partition < 0) return {refused(kNegativePartition)};
+  if (state.leader_epoch < 0) return {refused(kNegativeLeaderEpoch)};
+  if (state.state_epoch < 0) return {refused(kNegativeStateEpoch)};
   const SharePartition* known = partition(key);
   if (known == nullptr) return {refused(kWriteUninitialized)};
-  if (is_old(state.leader_epoch, known->highest_leader_epoch)) {
+  if (state.leader_epoch < known->highest_leader_epoch) {
     share_shard_logger.error("Write request leader epoch is smaller than last recorded current: ",
                              known->highest_leader_epoch, ", requested: ", state.leader_epoch, ".");
     return {refused(ErrorCode::kFencedLeaderEpoch)};
   }
-  if (is_old(state.state_epoch, known->highest_state_epoch)) {
+  if (state.state_epoch < known->highest_state_epoch) {
     share_shard_logger.info("Write request state epoch is smaller than last recorded current: ",
                             known->highest_state_epoch, ", requested: ", state.state_epoch, ".");
     return {refused(ErrorCode::kFencedStateEpoch)};
@@ -135,21 +144,23 @@ ShareStateRecord ShareStateShard::next_record(const SharePartitionKey& key, cons
                                               const StateWrite& write, std::int32_t leader_epoch,
                                               Instant now) const {
   const ShareState& current = known.state;
+  const std::int64_t start_offset = std::max(current.start_offset, write.start_offset);
+  const std::int32_t complete_count = complete_count_after(current, write);
   if (known.updates < settings_.updates_per_snapshot) {
     ShareUpdate update;
     update.snapshot_epoch = current.snapshot_epoch;
     update.leader_epoch = leader_epoch;
-    update.start_offset = write.start_offset;
-    update.delivery_complete_count = write.delivery_complete_count;
-    update.batches = combine_batches({}, write.batches, write.start_offset);
+    update.start_offset = start_offset;
+    update.delivery_complete_count = complete_count;
+    update.batches = combine_batches({}, write.batches, start_offset);
     return {key, std::move(update)};
   }
   ShareState next;
   next.snapshot_epoch = next_epoch(current.snapshot_epoch);
   next.state_epoch = current.state_epoch;
   next.leader_epoch = leader_epoch;
-  next.start_offset = write.start_offset == kNoStartOffset ? current.start_offset : write.start_offset;
-  next.delivery_complete_count = write.delivery_complete_count;
+  next.start_offset = start_offset;
+  next.delivery_complete_count = complete_count;
   next.create_ms = now.wall_ms;
   next.write_ms = now.wall_ms;
   next.batches = combine_batches(current.batches, write.batches, next.start_offset);
@@ -225,7 +236,7 @@ void ShareStateShard::replay_update(const SharePartitionKey& key, const ShareUpd
     state.batches = combine_batches(state.batches, update.batches, start);
   }
   if (update.start_offset != kNoStartOffset) state.start_offset = update.start_offset;
-  if (update.leader_epoch != kUncheckedEpoch) state.leader_epoch = update.leader_epoch;
+  if (update.leader_epoch != kNoEpoch) state.leader_epoch = update.leader_epoch;
   state.delivery_complete_count = update.delivery_complete_count;
   known.highest_leader_epoch = std::max(known.highest_leader_epoch, update.leader_epoch);
   ++known.updates;

@@ -245,6 +245,9 @@ TEST_F(RequestBodies, SeveralAclsAreCreatedOrNone) {
   EXPECT_EQ(get(in_cluster("/acls")).json()["data"].size(), 2u);
 
   Json bad = acl("c", "READ");
+  bad["host"] = "10.0.0.0/8";  // which the level of a new cluster does not allow
+  EXPECT_EQ(ask("POST", kBatch, Json{{"data", {acl("c", "READ"), bad}}}.dump()).status, 400);
+  EXPECT_EQ(get(in_cluster("/acls")).json()["data"].size(), 2u);
   bad.erase("host");
   EXPECT_EQ(error_of("POST", kBatch, Json{{"data", {acl("c", "READ"), bad}}}.dump()),
             "'data[1]': 'host' is missing.");

@@ -31,7 +31,7 @@ struct ApiInfo {
   std::string_view name;
   std::int16_t min_version;  // the codec's range, including versions that Kafka 4 removed
   std::int16_t max_version;
-  std::int16_t kafka_min_version;  // the range that Kafka 4.3.1 serves; 0 to -1 if none
+  std::int16_t kafka_min_version;  // the range that Kafka 4.4 serves; 0 to -1 if none
   std::int16_t kafka_max_version;
   bool kafka_hides_last;  // Kafka serves the last version only with unstable.api.versions.enable
   std::int16_t first_flexible_version;  // 32767: none

@@ -70,7 +70,7 @@ class Api:
     name: str
     key: int
     listeners: list[str]
-    kafka: Versions | None  # the versions that Kafka 4.3.1 serves
+    kafka: Versions | None  # the versions that Kafka 4.4 serves
     unstable: bool  # Kafka serves the last of them only with unstable.api.versions.enable
     request: Message = field(init=False)
     response: Message = field(init=False)

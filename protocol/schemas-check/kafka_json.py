@@ -24,6 +24,8 @@ JARS = {
     "kafka-transaction-coordinator": "common/message/",
     "kafka-share-coordinator": "common/message/",
 }
+# An entry of a transaction index, which `storage` reads and writes itself.
+NOT_MESSAGES = {"AbortedTxn"}
 
 Source = dict[str, Any]  # a definition as Kafka writes it
 
@@ -147,6 +149,8 @@ def all_messages(new_jars: dict[str, pathlib.Path], old_clients: pathlib.Path) -
     loose: list[Message] = []
     for jar, folder in JARS.items():
         for name, source in sorted(definitions(new_jars[jar], folder).items()):
+            if name in NOT_MESSAGES:
+                continue
             if source["validVersions"] == "none":  # left in 4.0
                 source = {**old[name], "listeners": [], "served": "none"}  # noqa: PLW2901
             made = message(source)

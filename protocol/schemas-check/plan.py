@@ -43,7 +43,7 @@ def lines(jar: pathlib.Path) -> Iterator[str]:
     kind = next(name for name in kafka_json.JARS if jar.name.startswith(name + "-"))
     classes, sources = class_names(jar), kafka_json.definitions(jar, kafka_json.JARS[kind])
     for stem, source in sorted(sources.items()):
-        if source["validVersions"] == "none":
+        if source["validVersions"] == "none" or stem in kafka_json.NOT_MESSAGES:
             continue
         versions = (Versions.parse(source["validVersions"]) if "--all" in sys.argv
                     else kafka_json.stable_versions(sources, stem))

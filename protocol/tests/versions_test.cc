@@ -97,17 +97,17 @@ TEST(Header, OfApiVersionsResponsesIsAlwaysVersion0) {
     EXPECT_EQ(response_header_version(*find_api(18), version), 0);
 }
 
-TEST(ApiList, HasEveryKeyOfKafka43) {
-  for (std::int16_t key = -1; key <= 93; ++key) {
-    const bool there = key >= 0 && key <= 92;
+TEST(ApiList, HasEveryKeyOfKafka44) {
+  for (std::int16_t key = -1; key <= 95; ++key) {
+    const bool there = key >= 0 && key <= 94;
     EXPECT_EQ(find_api(key) != nullptr, there) << key;
     if (there) {
       EXPECT_EQ(static_cast<std::int16_t>(find_api(key)->key), key);
     }
   }
-  EXPECT_EQ(kApis.size(), 93u);
+  EXPECT_EQ(kApis.size(), 95u);
   EXPECT_EQ(api_name(ApiKey::kOffsetForLeaderEpoch), "OffsetForLeaderEpoch");
-  EXPECT_EQ(api_name(static_cast<ApiKey>(93)), "");
+  EXPECT_EQ(api_name(static_cast<ApiKey>(95)), "");
 }
 
 TEST(ApiList, IncludesAllVersionsOfKafka) {
@@ -136,11 +136,11 @@ TEST(ErrorCode, NamesAndMessagesAreUnique) {
     EXPECT_TRUE(names.insert(error_name(error)).second) << code;
     EXPECT_TRUE(messages.insert(error_message(error)).second) << code;
   }
-  EXPECT_EQ(kLastErrorCode, 133);
+  EXPECT_EQ(kLastErrorCode, 136);
 }
 
 TEST(ErrorCode, UnknownCodesAreUnknownServerErrors) {
-  EXPECT_EQ(error_from_wire(134), ErrorCode::kUnknownServerError);
+  EXPECT_EQ(error_from_wire(137), ErrorCode::kUnknownServerError);
   EXPECT_EQ(error_from_wire(-2), ErrorCode::kUnknownServerError);
   EXPECT_EQ(error_name(static_cast<ErrorCode>(999)), "UNKNOWN_SERVER_ERROR");
 }

@@ -88,6 +88,9 @@ ShadowConnection::ExchangePtr ShadowConnection::read_request(const CopiedFrame& 
   if (gave_up_ || !request || !header.decode(reader, protocol::request_header_version(*api, version)) ||
       !request->decode(reader))
     return nullptr;
+  // The second cluster would tell a client that names the first one to bootstrap again.
+  if (api->key == ApiKey::kApiVersions && (*request)["node_id"] && (*request)["node_id"].number() != -1)
+    return nullptr;
   if (header.client_id && client_id_.empty()) client_id_ = *header.client_id;
   authenticated_ = authenticated_ || api->key == ApiKey::kSaslAuthenticate;
   auto exchange = std::make_shared<Exchange>(

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "dispatch/facts.h"
+#include "proxy/filters/embedded_names.h"
 #include "proxy/filters/filters.h"
 
 namespace barnabas::proxy {
@@ -87,6 +88,14 @@ class AccessFilter final : public Filter {
       const auto own = topics_.name_of(passage, name);
       if (!own) return passage.refuse(name, {ErrorCode::kUnknownTopicId});
       auto refusal = access_refusal(rules_, passage, *operation, resource_of(name.entity), *own);
+      if (names_config_resources(api)) {
+        visit_dead_letter_topics(name.item, [&](const std::string& topic) {
+          if (!refusal || refusal->reports_only)
+            if (auto own_refusal =
+                    access_refusal(rules_, passage, Operation::kWrite, Resource::kTopic, topic))
+              refusal = std::move(own_refusal);
+        });
+      }
       if (api == ApiKey::kDeleteTopics) return check_deletion(passage, name, *own, std::move(refusal));
       if (refusal && is_indivisible) passage.refuse_all(*refusal);
       return refusal && !is_indivisible ? passage.refuse(name, *refusal) : Fate::kStays;

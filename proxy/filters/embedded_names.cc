@@ -49,4 +49,12 @@ void visit_assignment(Buffer& bytes, FunctionRef<void(std::string&)> visit) {
   });
 }
 
+void visit_dead_letter_topics(const Field& field, FunctionRef<void(std::string&)> visit) {
+  if (field.text() != nullptr || !field.shape().has_text) return;
+  if (field.is(Shape::Kind::kStruct) && field["name"].view() == "errors.deadletterqueue.topic.name" &&
+      !field["value"].view().empty())
+    visit(*field["value"].text());
+  field.for_each([&](const Field& inner) { visit_dead_letter_topics(inner, visit); });
+}
+
 }  // namespace barnabas::proxy

@@ -6,6 +6,7 @@
 #include "proxy/filters/embedded_names.h"
 #include "proxy/filters/filters.h"
 #include "proxy/filters/name_pattern.h"
+#include "proxy/filters/names.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -78,9 +79,11 @@ class PrefixFilter final : public Filter {
         passage.api == ApiKey::kShareFetch)
       return;
     request.is_changed = true;
+    const auto add_prefix = [&](std::string& topic) { topic.insert(0, prefix); };
+    if (names_config_resources(passage.api)) visit_dead_letter_topics(request.root(), add_prefix);
     for_each_text(request.root(), [&](const Field& field) {
       if (is_pattern(field)) field.set(add_prefix_to_pattern(*field.text(), std::string(prefix)));
-      visit_embedded_topics(field, [&](std::string& topic) { topic.insert(0, prefix); });
+      visit_embedded_topics(field, add_prefix);
     });
     add_prefix_to_acls(request, prefix);
     // Pages of all topics begin at the tenant's, which follow each other.
@@ -112,13 +115,15 @@ class PrefixFilter final : public Filter {
       name.text->erase(0, prefix.size());
       return Fate::kStays;
     });
+    const auto remove_prefix = [&](std::string& topic) {
+      if (topic.starts_with(prefix)) topic.erase(0, prefix.size());
+    };
+    if (names_config_resources(passage.api)) visit_dead_letter_topics(response.root(), remove_prefix);
     for_each_text(response.root(), [&](const Field& field) {
       if (is_pattern(field)) field.set(remove_prefix_from_pattern(*field.text(), std::string(prefix)));
       if (field.name().ends_with("error_message") || field.name() == "status_detail")
         remove_from_sentence(*field.text(), prefix);
-      visit_embedded_topics(field, [&](std::string& topic) {
-        if (topic.starts_with(prefix)) topic.erase(0, prefix.size());
-      });
+      visit_embedded_topics(field, remove_prefix);
     });
     remove_prefix_from_acls(response, prefix);
     if (passage.notes.find<ElectsAll>() == nullptr) return;

@@ -49,6 +49,27 @@ std::optional<RecordError> verdict(const Buffer& payload, const ValidationOption
   return result ? std::nullopt : std::optional(result.error().error);
 }
 
+TEST(Validation, LimitsTheSizeOfCompressedRecordsOnly) {
+  // The sizes lie around those at which the length field of a record grows.
+  for (const auto& [value, body] :
+       {std::pair{57, 63}, {58, 64}, {8184, 8191}, {8185, 8192}, {2'000'000, 2'000'009}}) {
+    for (const Codec codec : {Codec::kNone, Codec::kZstd}) {
+      BatchBuilder builder({.codec = codec});
+      builder.add(kNow, std::nullopt, Buffer(static_cast<std::size_t>(value)));
+      const Buffer payload = builder.build();
+      for (const auto stored : {std::optional<Codec>(), std::optional(Codec::kLz4)}) {
+        ValidationOptions options = options_now();
+        options.compression.codec = stored;
+        options.max_message_bytes = INT32_MAX;
+        options.max_decompressed_message_bytes = body;
+        EXPECT_EQ(verdict(payload, options), std::nullopt) << body;
+        options.max_decompressed_message_bytes = body - 1;
+        EXPECT_EQ(verdict(payload, options) == RecordError::kInvalidRecord, codec != Codec::kNone) << body;
+      }
+    }
+  }
+}
+
 TEST(Validation, AcceptsEveryCodecWithoutTouchingTheBytes) {
   for (Codec codec : {Codec::kNone, Codec::kGzip, Codec::kSnappy, Codec::kLz4, Codec::kZstd}) {
     const Buffer payload = three_in(codec);

@@ -27,6 +27,7 @@ struct TokenRules {
   std::int64_t clock_skew_ms = 30'000;      // sasl.oauthbearer.clock.skew.seconds
   // The token needs an issue time, and may name an audience only if `audiences` has one.
   bool is_from_provider = true;
+  bool takes_any_audience = false;  // if `audiences` is empty; sasl.oauthbearer.allow.unverified.audience
 };
 
 // Accepts tokens that a key of the set has signed. `clock` outlives the function.

@@ -13,7 +13,8 @@ using client::StreamsGroup;
 using Subtopology = protocol::StreamsGroupDescribeResponse::Subtopology;
 
 // A group with a topology. Throws Failure with GROUP_ID_NOT_FOUND if it does not exist.
-StreamsGroup describe_streams_group(AdminClient& admin, const std::string& group);
+StreamsGroup describe_streams_group(AdminClient& admin, const std::string& group,
+                                    bool with_description = false);
 
 // The topics that a part of the topology reads.
 std::set<std::string> source_topics(const Subtopology& subtopology, bool with_repartition);

@@ -1,4 +1,6 @@
 // kafka-broker-api-versions
+#include "tools/commands/broker_api_versions.h"
+
 #include <algorithm>
 #include <map>
 
@@ -56,15 +58,8 @@ std::vector<client::Node> find_brokers(AdminClient& admin, const AdminSettings& 
 
 }  // namespace
 
-int run_broker_api_versions(Arguments arguments) {
-  const Options options(versions_syntax(), arguments);
-  require_servers(options);
-  AdminSettings settings = admin_settings(options);
-  settings.retries = false;  // the only tool that does not wait for a broker
-  settings.request_timeout =
-      std::min<std::chrono::milliseconds>(settings.request_timeout, std::chrono::seconds(5));
-  AdminClient admin(settings);
-  for (const client::Node& broker : find_brokers(admin, settings)) {
+void print_api_versions(AdminClient& admin, const std::vector<client::Node>& nodes) {
+  for (const client::Node& broker : nodes) {
     print(concat(broker.address, " (id: ", broker.id, " rack: ", broker.rack.value_or("null"),
                  " isFenced: false) -> "));
     try {
@@ -75,6 +70,17 @@ int run_broker_api_versions(Arguments arguments) {
       print_line("ERROR: ", failure.to_string());
     }
   }
+}
+
+int run_broker_api_versions(Arguments arguments) {
+  const Options options(versions_syntax(), arguments);
+  require_servers(options);
+  AdminSettings settings = admin_settings(options);
+  settings.retries = false;  // the only tool that does not wait for a broker
+  settings.request_timeout =
+      std::min<std::chrono::milliseconds>(settings.request_timeout, std::chrono::seconds(5));
+  AdminClient admin(settings);
+  print_api_versions(admin, find_brokers(admin, settings));
   return 0;
 }
 

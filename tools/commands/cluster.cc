@@ -3,6 +3,7 @@
 
 #include "client/admin/cluster.h"
 #include "tools/admin/client.h"
+#include "tools/commands/broker_api_versions.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/print.h"
 #include "tools/framework/subcommands.h"
@@ -19,13 +20,16 @@ CommandSyntax cluster_syntax() {
       {"--bootstrap-server", 'b', "BOOTSTRAP_SERVER", "The brokers to connect to.", false, 1},
       {"--bootstrap-controller", 'C', "BOOTSTRAP_CONTROLLER", "The controllers to connect to.", false, 1}};
   CommandSyntax syntax{"kafka-cluster",
-                       "Prints facts about a cluster and unregisters brokers.",
+                       "Prints facts about a cluster and unregisters nodes.",
                        {},
                        {{"cluster-id", "Print the id of the cluster.", connection},
                         {"unregister", "Remove a broker that is gone for good.", connection},
-                        {"list-endpoints", "Print the addresses of the brokers.", connection}}};
+                        {"unregister-controller", "Remove a controller that is gone for good.", connection},
+                        {"list-endpoints", "Print the addresses of the brokers.", connection},
+                        {"api-versions", "Print the requests that each node supports.", connection}}};
   syntax.commands[1].flags.push_back({"--id", 'i', "ID", "The id of the broker.", true});
-  syntax.commands[2].flags.push_back({"--include-fenced-brokers", 0, {}, "Print fenced brokers, too."});
+  syntax.commands[2].flags.push_back({"--id", 'i', "ID", "The id of the controller.", true});
+  syntax.commands[3].flags.push_back({"--include-fenced-brokers", 0, {}, "Print fenced brokers, too."});
   return syntax;
 }
 
@@ -41,6 +45,17 @@ void unregister(AdminClient& admin, std::int32_t id) {
     return print_line("The target cluster does not support the broker unregistration API.");
   }
   print_line("Broker ", id, " is no longer registered.");
+}
+
+void unregister_controller(AdminClient& admin, std::int32_t id) {
+  try {
+    admin.call(client::unregister_controller(id));
+  } catch (const Failure& failure) {
+    if (failure.code() == ErrorCode::kUnsupportedVersion)
+      print_line("The target cluster does not support the controller unregistration API.");
+    throw;
+  }
+  print_line("Controller ", id, " is no longer registered.");
 }
 
 void list_endpoints(AdminClient& admin, bool with_fenced) {
@@ -91,6 +106,10 @@ int run_cluster(Arguments arguments) {
     print_line("Cluster ID: ", describe(admin, false).cluster_id);
   else if (line.command() == "unregister")
     unregister(admin, *id);
+  else if (line.command() == "unregister-controller")
+    unregister_controller(admin, *id);
+  else if (line.command() == "api-versions")
+    print_api_versions(admin, client::nodes_in(describe(admin, false)).nodes);
   else
     list_endpoints(admin, line.has("--include-fenced-brokers"));
   return 0;

@@ -6,6 +6,7 @@
 #include "protocol/json/control_records.h"
 #include "records/batch_builder.h"
 #include "tools/commands/dump_log.h"
+#include "tools/console/record_printer.h"
 
 namespace barnabas::tools {
 namespace {
@@ -74,7 +75,8 @@ RecordDecoder coordinator_decoder(CoordinatorLog log) {
         return {.key = concat("Unknown record type ", read.type, " at offset ", offset, ", skipping."),
                 .value = {}};
       return {.key = concat("{\"type\":\"", read.type, "\",\"data\":", read.key, "}"),
-              .value = read.value ? concat("{\"version\":\"", read.version, "\",\"data\":", *read.value, "}")
+              .value = read.value ? concat("{\"version\":\"", read.version,
+                                           "\",\"data\":", with_status_name(*read.value), "}")
                                   : "<DELETE>"};
     } catch (const Failure& error) {
       return {.key = concat("Error at offset ", offset, ", skipping. ", error.message()), .value = {}};

@@ -136,11 +136,12 @@ std::vector<Companion> describe_companions() {
           {"verbose", {"describe"}}};
 }
 
-void check_describe(const Options& options) {
+void check_describe(const Options& options, const std::vector<std::string>& views) {
   if (!options.has_any({"group", "all-groups"}))
     options.refuse("Option [describe] takes one of these options: [all-groups], [group]");
-  if (options.has("members") + options.has("offsets") + options.has("state") > 1)
-    options.refuse("Option [describe] takes at most one of these options: [members], [offsets], [state]");
+  if (std::ranges::count_if(views, [&](const std::string& view) { return options.has(view); }) > 1)
+    options.refuse(
+        concat("Option [describe] takes at most one of these options: [", joined(views, "], ["), "]"));
   if (!options.values("state").empty()) options.refuse("Option [describe] does not take a value for [state]");
 }
 
@@ -158,7 +159,9 @@ Deletion begin_deletion(AdminClient& admin, const Options& options, std::string_
     if (state == states.end()) {
       const std::string_view reason =
           type == "Share" ? "' is not a share group." : "' does not exist or is not a streams group.";
-      deletion.failed.emplace(id, Failure(std::string(kIllegalArgument), concat("Group '", id, reason)));
+      const std::string text = concat("Group '", id, reason);
+      deletion.failed.emplace(id, type == "Share" ? Failure(ErrorCode::kGroupIdNotFound, text)
+                                                  : Failure(std::string(kIllegalArgument), text));
     } else if (state->second == "Dead") {
       deletion.failed.emplace(
           id, Failure("java.lang.IllegalStateException", concat(name, " group state is DEAD.")));
@@ -279,17 +282,19 @@ NewOffsets chosen_offsets(AdminClient& admin, const Options& options, const std:
   }
   if (options.has("to-earliest")) return offsets_at(admin, partitions, kEarliest);
   if (options.has("to-latest")) return offsets_at(admin, partitions, kLatest);
-  if (const auto distance = options.number<std::int64_t>("shift-by"))
-    return shifted(admin, committed(), partitions, *distance);
   if (options.has("to-datetime"))
     return offsets_from(admin, partitions, parse_time(options.value("to-datetime")));
+  if (options.has("from-file")) return from_file(admin, options, group);
+  if (options.knows("to-current") && options.has("to-current"))
+    return current(admin, committed(), partitions);
+  // The tool for share groups does not have the other options.
+  if (const auto distance = options.number<std::int64_t>("shift-by"))
+    return shifted(admin, committed(), partitions, *distance);
   if (options.has("by-duration")) {
     const auto time = std::chrono::system_clock::now() - parse_duration(options.value("by-duration"));
     const auto since_1970 = std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch());
     return offsets_from(admin, partitions, since_1970.count());
   }
-  if (options.has("from-file")) return from_file(admin, options, group);
-  if (options.has("to-current")) return current(admin, committed(), partitions);
   options.refuse(
       "Option '[reset-offsets]' requires one of the following scenarios: [[to-offset], [to-datetime], "
       "[by-duration], [to-earliest], [to-latest], [to-current], [shift-by], [from-file]]");

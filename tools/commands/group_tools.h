@@ -34,7 +34,9 @@ std::string text_or_missing(const std::optional<T>& value) {
 
 // The options of --describe for share and streams groups: what some of them need, and the other rules.
 std::vector<Companion> describe_companions();
-void check_describe(const Options& options);
+// `views` exclude each other.
+void check_describe(const Options& options,
+                    const std::vector<std::string>& views = {"members", "offsets", "state"});
 
 // Prints the ids and the states.
 void print_group_states(const std::vector<GroupListing>& groups);

@@ -34,7 +34,8 @@ CommandSyntax quorum_syntax() {
             {{"--controller-id", 'i', "CONTROLLER_ID", "The node id.", true},
              {"--controller-directory-id", 'd', "CONTROLLER_DIRECTORY_ID",
               "The id of its metadata directory, as describe --replication shows it.", true},
-             {"--dry-run", 0, {}, "Only print what would be done."}}}},
+             {"--dry-run", 0, {}, "Only print what would be done."},
+             {"--unregister", 0, {}, "Then remove its registration, too."}}}},
           0};
 }
 

@@ -40,6 +40,9 @@ const CommandSyntax& perf_producer_syntax() {
        {"--transaction-duration-ms", 0, "MS", "Commit a transaction after this time. Default: 3000."},
        {"--warmup-records", 0, "NUMBER", "Measure also without the first records."},
        {"--reporting-interval", 0, "MS", "Between two lines with results. Default: 5000."},
+       {"--record-key-range", 0, "NUMBER", "The keys are numbers below this one."},
+       {"--key-distribution", 0, "KIND", "none, which is the default; range for keys in turn; or random."},
+       {"--random-seed", 0, "NUMBER", "Decides the random keys and values. Default: 0."},
        {"--record-size", 0, "BYTES", "Random values of this size.", false, 1},
        {"--payload-file", 0, "FILE", "A file with values, of which each record gets a random one.", false, 1},
        {"--payload-monotonic", 0, {}, "The values are numbers from 0 on.", false, 1}}};
@@ -62,10 +65,13 @@ std::vector<std::string> one_value_each(Arguments arguments) {
   return words;
 }
 
-// The values of the records.
+// The keys and values of the records.
 class Payloads {
  public:
-  explicit Payloads(const CommandLine& line) {
+  explicit Payloads(const CommandLine& line)
+      : random_(seeded_random(
+            static_cast<std::uint64_t>(line.number<std::int64_t>("--random-seed").value_or(0)))) {
+    read_keys(line);
     if (const auto file = line.value("--payload-file")) {
       std::string delimiter = line.value("--payload-delimiter").value_or("\\n");
       if (delimiter == "\\n") delimiter = "\n";
@@ -85,6 +91,12 @@ class Payloads {
     }
   }
 
+  std::optional<std::string> key_of(std::int64_t record) {
+    if (key_range_ == 0) return std::nullopt;
+    return std::to_string(has_random_keys_ ? random_->below(key_range_)
+                                           : static_cast<std::uint64_t>(record) % key_range_);
+  }
+
   std::string value_of(std::int64_t record) {
     if (!choices_.empty()) return choices_[random_->below(choices_.size())];
     if (random_value_.empty()) return std::to_string(record);
@@ -98,7 +110,24 @@ class Payloads {
   }
 
  private:
-  const std::unique_ptr<Random> random_ = seeded_random(0);
+  void read_keys(const CommandLine& line) {
+    const std::string kind = line.value("--key-distribution").value_or("none");
+    if (kind != "none" && kind != "range" && kind != "random")
+      line.refuse(concat("argument --key-distribution: invalid choice: '", kind,
+                         "' (choose from {none,range,random})"));
+    const auto range = line.number<std::int32_t>("--record-key-range");
+    if (range && *range <= 0) line.refuse("--record-key-range should be greater than zero.");
+    if (kind != "none" && !range)
+      line.refuse("--record-key-range is required when --key-distribution is 'range' or 'random'.");
+    if (kind == "none" && range)
+      line.refuse("--key-distribution must be 'range' or 'random' when --record-key-range is specified.");
+    key_range_ = static_cast<std::uint64_t>(range.value_or(0));
+    has_random_keys_ = kind == "random";
+  }
+
+  const std::unique_ptr<Random> random_;
+  std::uint64_t key_range_ = 0;  // 0: the records have no keys
+  bool has_random_keys_ = false;
   std::vector<std::string> choices_;
   std::string random_value_;
 };
@@ -262,7 +291,7 @@ int measure_producer(const CommandLine& line) {
     const Pace pace(plan.throughput);
     auto transaction_began = steady_clock::now();
     for (std::int64_t i = 0; i < plan.records; ++i) {
-      producer.add({.key = std::nullopt, .value = payloads.value_of(i)}, i);
+      producer.add({.key = payloads.key_of(i), .value = payloads.value_of(i)}, i);
       if (settings.transactional_id && steady_clock::now() - transaction_began >= plan.transaction) {
         producer.commit();
         transaction_began = steady_clock::now();

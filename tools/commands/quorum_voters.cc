@@ -119,9 +119,28 @@ void remove_controller(AdminClient& admin, const CommandLine& line) {
   const auto directory = Uuid::parse(text);
   if (!directory) refuse_voter(concat("Failed to parse --controller-directory-id: ", text));
   const bool is_trial = line.has("--dry-run");
-  if (!is_trial) admin.call(client::remove_voter(id, *directory));
+  const bool unregisters = line.has("--unregister");
+  const auto refuse_with_advice = [id](std::string_view step, const Failure& failure) {
+    refuse_voter(concat("Failed to ", step, " ", id, ": ", failure.message(),
+                        ". To unregister the controller from the cluster, run `kafka-cluster.sh ",
+                        "unregister-controller --id ", id, "`."));
+  };
+  try {
+    if (!is_trial) admin.call(client::remove_voter(id, *directory));
+  } catch (const Failure& failure) {
+    using enum protocol::ErrorCode;
+    if (!unregisters || (failure.code() != kUnsupportedVersion && failure.code() != kVoterNotFound)) throw;
+    refuse_with_advice("remove KRaft voter", failure);
+  }
   print_line(is_trial ? "DRY RUN of removing " : "Removed ", " KRaft controller ", id, " with directory id ",
              *directory);
+  if (!unregisters) return;
+  try {
+    if (!is_trial) admin.call(client::unregister_controller(id));
+  } catch (const Failure& failure) {
+    refuse_with_advice("unregister controller", failure);
+  }
+  print_line(is_trial ? "DRY RUN of unregistering " : "Unregistered ", "KRaft controller ", id);
 }
 
 }  // namespace barnabas::tools

@@ -4,10 +4,8 @@
 #include <algorithm>
 #include <set>
 
-#include "tools/admin/offsets.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/group_tools.h"
-#include "tools/framework/java_time.h"
 #include "tools/framework/print.h"
 
 namespace barnabas::tools {
@@ -37,10 +35,24 @@ Syntax share_syntax() {
        {"verbose", {}, "With --describe: more columns."},
        {"dry-run", {}, "With --reset-offsets: only print the new offsets."},
        {"execute", {}, "With --reset-offsets: change the offsets."},
+       {"export", {}, "With --reset-offsets: print the new offsets as CSV."},
+       {"to-offset", "offset", "To this offset."},
+       {"to-current", {}, "To the current offset."},
+       {"from-file", "file", "To the offsets in a file that --export has written."},
        {"to-earliest", {}, "To the first offset."},
        {"to-latest", {}, "To the end."},
        {"to-datetime", "time", "To the first record from 2026-12-31T23:59:59.999 on, in UTC."},
        {"timeout", "milliseconds", "The longest time to wait for an answer; 30000 without it."}});
+}
+
+// Exactly one of `names`, which are in the order of Kafka's checks.
+void require_one_of(const Options& options, std::vector<std::string_view> names) {
+  for (const std::string_view name : names)
+    for (const std::string_view other : names)
+      if (other != name) options.forbid(name, {other});
+  if (std::ranges::any_of(names, [&](std::string_view name) { return options.has(name); })) return;
+  std::ranges::sort(names);
+  options.refuse(concat("Option [reset-offsets] takes one of these options: [", joined(names, "], ["), "]"));
 }
 
 void check_share_reset(const Options& options) {
@@ -49,24 +61,18 @@ void check_share_reset(const Options& options) {
   if (!options.has_any({"dry-run", "execute"}))
     options.refuse("Option [reset-offsets] takes the option: [execute] or [dry-run]");
   if (!options.has("group")) options.refuse("Option [reset-offsets] takes the option: [group]");
-  if (!options.has_any({"topic", "all-topics"}))
-    options.refuse("Option [reset-offsets] takes one of these options: [all-topics], [topic]");
-  constexpr std::string_view kScenarios[] = {"to-datetime", "to-earliest", "to-latest"};
-  if (!options.has_any(kScenarios)) {
-    options.refuse(
-        "Option [reset-offsets] takes one of these options: [to-datetime], [to-earliest], [to-latest]");
-  }
-  for (const std::string_view scenario : kScenarios)
-    for (const std::string_view other : kScenarios)
-      if (other != scenario) options.forbid(scenario, {other});
+  require_one_of(options, {"topic", "all-topics", "from-file"});
+  require_one_of(options,
+                 {"to-offset", "to-datetime", "to-earliest", "to-latest", "to-current", "from-file"});
 }
 
 void check_share_delete(const Options& options) {
   if (!options.has_any({"group", "all-groups"}))
-    options.refuse("Option [delete] takes the options [group] or [all-groups]");
+    options.refuse("Option [delete] takes the options [group] or [all-groups].");
   if (options.has("group") && options.has("all-groups"))
     options.refuse("Option [delete] takes either [group] or [all-groups], not both.");
-  if (options.has("topic")) options.refuse("Option [delete] does not take the option: [topic]");
+  if (options.has_any({"topic", "all-topics"}))
+    options.refuse("Option [delete] does not take the options [topic] or [all-topics].");
 }
 
 void check_share_options(const Options& options) {
@@ -77,7 +83,7 @@ void check_share_options(const Options& options) {
     options.refuse("Option [delete-offsets] takes the following options: [group], [topic]");
   if (options.has("reset-offsets")) check_share_reset(options);
   options.forbid("group", {"all-groups", "list"});
-  options.forbid("topic", {"list", "describe"});
+  options.forbid("topic", {"list", "describe", "delete"});
   constexpr std::string_view kActions[] = {"list", "describe", "delete", "reset-offsets", "delete-offsets"};
   if (std::ranges::count_if(kActions, [&](std::string_view action) { return options.has(action); }) != 1)
     options.refuse(concat("Command must include exactly one action: --", joined(kActions, ", --"), "."));
@@ -221,12 +227,15 @@ void reset_share_offsets(AdminClient& admin, const Options& options) {
       partitions.push_back(offset.partition);
   }
   check_partitions(admin, partitions);
-  NewOffsets offsets;
-  if (options.has("to-datetime"))
-    offsets = offsets_from(admin, partitions, parse_time(options.value("to-datetime")));
-  else
-    offsets = offsets_at(admin, partitions, options.has("to-earliest") ? kEarliest : kLatest);
+  const NewOffsets offsets = chosen_offsets(admin, options, group, partitions, [&] {
+    CommittedOffsets current;
+    for (const client::ShareOffset& one : unwrapping_errors([&] { return share_offsets(admin, group); }))
+      if (one.start_offset) current[one.partition] = {.offset = *one.start_offset};
+    return current;
+  });
   if (!options.has("dry-run")) unwrapping_errors([&] { alter_share_offsets(admin, group, offsets); });
+  if (options.has("export")) return export_new_offsets({{group, offsets}}, false);
+  if (offsets.empty()) return print("\n");
   print_table(new_offset_rows({{group, offsets}}), {15, 15, 10, 0});
 }
 

@@ -21,7 +21,7 @@ Syntax streams_syntax() {
   return connecting(
       "Lists, describes and deletes streams groups, and resets and deletes their offsets.",
       {{"list", {}, "Print the names of the groups."},
-       {"describe", {}, "Print the offsets, the members or the state of groups."},
+       {"describe", {}, "Print the offsets, the members, the state or the topology of groups."},
        {"delete", {}, "Delete groups without members."},
        {"reset-offsets", {}, "Change the offsets of groups without members; see the options --to-..."},
        {"delete-offsets", {}, "Delete the offsets of topics."},
@@ -34,6 +34,7 @@ Syntax streams_syntax() {
        {"members", {}, "With --describe: the members."},
        {"state", "state,...", "With --describe: the state. With --list: the states; only groups in them.",
         true},
+       {"topology", {}, "With --describe: the sources, processors and sinks, if the broker keeps them."},
        {"verbose", {}, "With --describe: more columns."},
        {"dry-run", {}, "With --reset-offsets: only print the new offsets."},
        {"execute", {}, "With --reset-offsets: change the offsets."},
@@ -109,7 +110,7 @@ void check_internal_topics(const Options& options) {
 
 void check_streams_options(const Options& options) {
   require_servers(options);
-  if (options.has("describe")) check_describe(options);
+  if (options.has("describe")) check_describe(options, {"members", "offsets", "state", "topology"});
   check_streams_deletion(options);
   if (options.has("reset-offsets")) check_streams_reset(options);
   check_internal_topics(options);
@@ -177,18 +178,20 @@ void delete_streams_offsets(AdminClient& admin, const Options& options) {
   delete_offsets_of(admin, group, partitions, {});
 }
 
-void act_on_streams_groups(const Options& options) {
+// Returns the exit code.
+int act_on_streams_groups(const Options& options) {
   AdminClient admin(group_connection(options));
   if (options.has("list"))
     list_streams_groups(admin, options);
   else if (options.has("describe"))
-    describe_streams_groups(admin, options);
+    return describe_streams_groups(admin, options) ? 0 : 1;
   else if (options.has("reset-offsets"))
     reset_streams_offsets(admin, options);
   else if (options.has("delete"))
     delete_streams_groups(admin, options);
   else
     delete_streams_offsets(admin, options);
+  return 0;
 }
 
 }  // namespace
@@ -200,10 +203,11 @@ std::vector<std::string> chosen_streams_groups(AdminClient& admin, const Options
 int run_streams_groups(Arguments arguments) {
   const Options options = options_or_help(streams_syntax(), arguments);
   try {
-    check_available(options, describe_companions());
+    std::vector<Companion> companions = describe_companions();
+    companions.push_back({"topology", {"describe"}});
+    check_available(options, companions);
     check_streams_options(options);
-    act_on_streams_groups(options);
-    return 0;
+    return act_on_streams_groups(options);
   } catch (const Failure& failure) {
     if (failure.type() == kIllegalArgument || failure.type().starts_with("joptsimple."))
       options.refuse(failure.message());

@@ -130,30 +130,86 @@ void print_streams_state(AdminClient& admin, const StreamsGroup& group, bool ver
   const client::Node node = admin.call(client::find_coordinator({group.group_id}));
   const std::string coordinator = concat(node.address.host, ":", node.address.port, " (", node.id, ")");
   std::vector<Row> rows{
-      {"GROUP", "COORDINATOR (ID)", "STATE", "GROUP-EPOCH", "TARGET-ASSIGNMENT-EPOCH", "#MEMBERS"},
-      {group.group_id, coordinator, group.group_state, concat(group.group_epoch),
-       concat(group.assignment_epoch), concat(group.members.size())}};
-  std::vector<std::size_t> widths{15, 25, 25, 15, 25, 0};
+      {"GROUP", "COORDINATOR (ID)", "ASSIGNOR", "STATE", "GROUP-EPOCH", "TARGET-ASSIGNMENT-EPOCH",
+       "#MEMBERS"},
+      {group.group_id, coordinator, group.assignor_name.value_or(""), group.group_state,
+       concat(group.group_epoch), concat(group.assignment_epoch), concat(group.members.size())}};
+  std::vector<std::size_t> widths{15, 25, 15, 25, 15, 25, 0};
   if (!verbose) {
-    for (Row& row : rows) row.erase(row.begin() + 3, row.begin() + 5);
-    widths = {15, 25, 25, 0};
+    for (Row& row : rows) row.erase(row.begin() + 4, row.begin() + 6);
+    widths = {15, 25, 15, 25, 0};
   }
   print_streams_table(rows, std::move(widths));
 }
 
+using TopologyNode = protocol::StreamsGroupDescribeResponse::TopologyDescriptionNode;
+
+std::string sorted_names(const std::vector<std::string>& names, std::string_view if_empty) {
+  const std::set<std::string> ordered(names.begin(), names.end());
+  return names.empty() ? std::string(if_empty) : joined(ordered, ", ");
+}
+
+// In the format of Topology.describe() of Kafka Streams.
+void print_topology_nodes(const std::vector<TopologyNode>& nodes) {
+  constexpr std::int8_t kSource = 1, kSink = 3;
+  std::map<std::string, std::vector<std::string>> predecessors;
+  for (const TopologyNode& node : nodes)
+    for (const std::string& successor : node.successors) predecessors[successor].push_back(node.name);
+  for (const TopologyNode& node : nodes) {
+    if (node.node_type == kSource)
+      print_line("    Source: ", node.name, " (topics: [", sorted_names(node.source_topics, ""), "])");
+    else if (node.node_type == kSink)
+      print_line("    Sink: ", node.name, " (topic: ", node.sink_topic.value_or("null"), ")");
+    else
+      print_line("    Processor: ", node.name, " (stores: [", sorted_names(node.stores, ""), "])");
+    if (node.node_type != kSink) print_line("      --> ", sorted_names(node.successors, "none"));
+    if (node.node_type != kSource) print_line("      <-- ", sorted_names(predecessors[node.name], "none"));
+  }
+  print_line("");
+}
+
+// False if the group has no description.
+bool print_streams_topology(const StreamsGroup& group) {
+  constexpr std::int8_t kFailed = 2;
+  if (!group.topology_description) {
+    print_group_error(
+        group.topology_description_status == kFailed
+            ? concat("The broker failed to fetch the topology description for streams group '",
+                     group.group_id, "'. See the broker logs for details.")
+            : concat("No topology description is stored for streams group '", group.group_id, "'."));
+    return false;
+  }
+  print_line("Topologies:");
+  for (const auto& subtopology : group.topology_description->subtopologies) {
+    print_line("   Sub-topology: ", subtopology.subtopology_id);
+    print_topology_nodes(subtopology.nodes);
+  }
+  std::size_t id = group.topology_description->subtopologies.size();
+  for (const auto& store : group.topology_description->global_stores) {
+    print_line("   Sub-topology: ", id++, " for global store (will not generate tasks)");
+    print_topology_nodes({store.source, store.processor});
+  }
+  print_line("");
+  return true;
+}
+
 }  // namespace
 
-void describe_streams_groups(AdminClient& admin, const Options& options) {
+bool describe_streams_groups(AdminClient& admin, const Options& options) {
   const bool verbose = options.has("verbose");
+  bool has_all = true;
   for (const std::string& id : chosen_streams_groups(admin, options)) {
-    const StreamsGroup group = describe_streams_group(admin, id);
-    if (options.has("members"))
+    const StreamsGroup group = describe_streams_group(admin, id, options.has("topology"));
+    if (options.has("topology"))
+      has_all &= print_streams_topology(group);
+    else if (options.has("members"))
       print_streams_members(group, verbose);
     else if (options.has("state"))
       print_streams_state(admin, group, verbose);
     else
       print_streams_offsets(admin, group, verbose);
   }
+  return has_all;
 }
 
 }  // namespace barnabas::tools

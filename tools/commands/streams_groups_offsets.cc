@@ -31,7 +31,7 @@ Partitions input_partitions(AdminClient& admin, const Options& options, const st
       partitions.clear();
     }
   } else if (!options.has("from-file")) {
-    options.refuse("One of the reset scopes should be defined: --all-topics, --topic.");
+    options.refuse("One of the reset scopes should be defined: --all-input-topics, --input-topic.");
   }
   return partitions;
 }

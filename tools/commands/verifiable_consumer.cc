@@ -33,6 +33,7 @@ const CommandSyntax& verifiable_consumer_syntax() {
        {"--group-instance-id", 0, "ID", "Makes the consumer a static member of the group."},
        {"--max-messages", 0, "NUMBER", "How many records to read. Default: until it is stopped."},
        {"--session-timeout", 0, "MS", "After this time without heartbeats, others get the partitions."},
+       {"--close-timeout", 0, "MS", "Has no effect: request.timeout.ms limits the last requests."},
        {"--verbose", 0, {}, "Print each record."},
        {"--enable-autocommit", 0, {}, "Commit offsets every 5 seconds, not after each read."},
        {"--reset-policy", 0, "POLICY", "Where to begin without a committed offset: earliest, latest, none."},

@@ -74,11 +74,28 @@ void print_internal(const InternalFormatter& formatter, const ReceivedRecord& re
   if (read.key_name.starts_with("Legacy")) read.key_name.remove_prefix(std::string_view("Legacy").size());
   if (read.key_name.empty() || !read.key_name.starts_with(formatter.keys)) return;
   out += concat("{\"key\":{\"type\":", read.type, ",\"data\":", read.key, "},\"value\":",
-                read.value ? concat("{\"version\":", read.version, ",\"data\":", *read.value, "}") : "null",
+                read.value
+                    ? concat("{\"version\":", read.version, ",\"data\":", with_status_name(*read.value), "}")
+                    : "null",
                 "}\n");
 }
 
 }  // namespace
+
+std::string with_status_name(std::string json) {
+  constexpr std::string_view kField = "\"transactionStatus\":";
+  constexpr std::string_view kNames[] = {"Empty",        "Ongoing",          "PrepareCommit",
+                                         "PrepareAbort", "CompleteCommit",   "CompleteAbort",
+                                         "Dead",         "PrepareEpochFence"};
+  const std::size_t field = json.find(kField);
+  if (field == std::string::npos) return json;
+  const std::size_t begin = field + kField.size();
+  const std::string number = json.substr(begin, json.find_first_of(",}", begin) - begin);
+  const std::size_t status = parse_number<std::size_t>(number).value_or(SIZE_MAX);
+  return json.replace(
+      begin, number.size(),
+      concat('"', status < std::size(kNames) ? kNames[status] : std::string_view(number), '"'));
+}
 
 RecordPrinter::RecordPrinter(std::string_view formatter, const Properties& properties) {
   const std::string_view name = formatter.substr(formatter.rfind('.') + 1);

@@ -66,4 +66,7 @@ void add_printer_options(Syntax& syntax);
 // The printer that they describe. Refuses the command line if they are invalid.
 RecordPrinter printer_of(const Options& options);
 
+// Replaces the number of a transaction's state with its name in the JSON of a coordinator's record.
+std::string with_status_name(std::string json);
+
 }  // namespace barnabas::tools

@@ -11,17 +11,17 @@
 namespace barnabas::tools {
 namespace {
 
-// The tools of Kafka 4.3 know the levels up to 4.4-IV0, and ours print what they do.
-constexpr auto kReleases = std::span(protocol::kMetadataLevelNames).first<25>();
+constexpr auto kReleases = std::span(protocol::kMetadataLevelNames);
 
 struct FeatureSince {
   std::string_view name;
   std::int16_t level;
   std::int16_t metadata_version;  // the lowest with this level
 };
-constexpr FeatureSince kFeatures[] = {{"kraft.version", 1, 21}, {"transaction.version", 2, 24},
-                                      {"group.version", 1, 22}, {"eligible.leader.replicas.version", 1, 26},
-                                      {"share.version", 1, 28}, {"streams.version", 1, 29}};
+constexpr FeatureSince kFeatures[] = {{"kraft.version", 1, 21},  {"transaction.version", 2, 24},
+                                      {"group.version", 1, 22},  {"eligible.leader.replicas.version", 1, 26},
+                                      {"share.version", 1, 28},  {"share.version", 2, 31},
+                                      {"streams.version", 1, 29}};
 
 }  // namespace
 
@@ -47,8 +47,10 @@ std::int16_t level_of_release(std::string_view release) {
 
 std::vector<std::pair<std::string_view, std::int16_t>> feature_levels(std::int16_t metadata_version) {
   std::vector<std::pair<std::string_view, std::int16_t>> out;
-  for (const FeatureSince& feature : kFeatures)
-    out.emplace_back(feature.name, metadata_version >= feature.metadata_version ? feature.level : 0);
+  for (const FeatureSince& feature : kFeatures) {
+    if (out.empty() || out.back().first != feature.name) out.emplace_back(feature.name, 0);
+    if (metadata_version >= feature.metadata_version) out.back().second = feature.level;
+  }
   return out;
 }
 

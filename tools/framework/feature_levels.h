@@ -10,7 +10,7 @@
 namespace barnabas::tools {
 
 inline constexpr std::string_view kMetadataVersion = "metadata.version";
-inline constexpr std::string_view kLatestRelease = "4.3-IV0";
+inline constexpr std::string_view kLatestRelease = "4.4-IV2";
 
 // "4.3-IV0" for a level of metadata.version; "UNKNOWN 99" for others.
 std::string release_of_level(std::int16_t level);

@@ -11,7 +11,7 @@
 namespace barnabas::tools {
 namespace {
 
-constexpr std::string_view kKafkaVersion = "4.3.1";
+constexpr std::string_view kKafkaVersion = "4.4.0";
 constexpr std::size_t kHelpWidth = 100;
 
 // Whether an option can take the word although its value is optional: "-1" is a value.

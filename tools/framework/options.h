@@ -62,6 +62,7 @@ class Options {
   static Result<Options, Misuse> strict(std::vector<Option> options, Arguments arguments);
 
   bool has(std::string_view name) const;
+  bool knows(std::string_view name) const { return find(name) != nullptr; }
   bool has_any(Names names) const;
   // The value; empty if the option is missing. Throws Failure if it was given twice.
   std::string value(std::string_view name) const;

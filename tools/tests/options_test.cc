@@ -108,7 +108,7 @@ TEST(Options, VersionIsThatOfKafka) {
   ::testing::internal::CaptureStdout();
   EXPECT_THROW(Options(syntax(), words), Exit);
   std::fflush(stdout);
-  EXPECT_EQ(::testing::internal::GetCapturedStdout(), "4.3.1\n");
+  EXPECT_EQ(::testing::internal::GetCapturedStdout(), "4.4.0\n");
 }
 
 }  // namespace

@@ -111,7 +111,7 @@ TEST(DescribeBrokerDefaults, ShowsOnlyClusterWideSettings) {
 TEST(DescribeTopic, ShowsItsOwnSettingsBeforeTheBrokers) {
   const auto configs = describe_topic(scenario().layers,
                                       {{"cleanup.policy", "delete,delete"}, {"index.interval.bytes", " 7 "}});
-  EXPECT_EQ(configs.size(), 33u);
+  EXPECT_EQ(configs.size(), 37u);
   EXPECT_EQ(find(configs, "cleanup.policy"), "delete 1 cleanup.policy=delete:1 log.cleanup.policy=delete:5");
   EXPECT_EQ(find(configs, "index.interval.bytes"),
             "7 1 index.interval.bytes=7:1 log.index.interval.bytes=4096:5");
@@ -131,7 +131,10 @@ TEST(DescribeTopic, ShowsItsOwnSettingsBeforeTheBrokers) {
 
 TEST(DescribeGroup, ShowsDefaultsOfTheBroker) {
   const auto configs = describe_group(scenario().layers, {{"share.auto.offset.reset", "earliest"}});
-  EXPECT_EQ(configs.size(), 17u);
+  EXPECT_EQ(configs.size(), 21u);
+  EXPECT_EQ(find(configs, "streams.assignor.name"), "sticky 5 group.streams.assignors=sticky:5");
+  EXPECT_EQ(describe_group(scenario().layers, {{"streams.num.warmup.replicas", "1"}}).size(),
+            configs.size() + 1);
   EXPECT_EQ(find(configs, "consumer.session.timeout.ms"),
             "50000 4 group.consumer.session.timeout.ms=50000:4 group.consumer.session.timeout.ms=45000:5");
   EXPECT_EQ(find(configs, "share.auto.offset.reset"),

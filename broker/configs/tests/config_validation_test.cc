@@ -206,17 +206,20 @@ TEST(CheckBrokerConfigs, KeepsLocalRetentionWithinRetention) {
 TEST(CheckGroupConfigs, KeepsValuesWithinTheBrokersBounds) {
   EXPECT_EQ(refusal(Type::kGroup, "g", {{"foo", "1"}}),
             concat(kInvalidConfig, "Unknown group config name: foo"));
-  const auto bound = [](std::string_view key, std::string_view value, std::string_view which,
-                        std::string_view limit) {
-    EXPECT_EQ(refusal(Type::kGroup, "g", {{std::string(key), std::string(value)}}),
-              concat(kInvalidConfig, key, " must be ", which, " than or equal to ", limit));
+  const auto refuses = [](const std::string& key, const std::string& value, std::string_view why) {
+    EXPECT_EQ(refusal(Type::kGroup, "g", {{key, value}}), concat(kInvalidConfig, key, " ", why));
   };
-  bound("consumer.session.timeout.ms", "1", "greater", "group.consumer.min.session.timeout.ms");
-  bound("consumer.session.timeout.ms", "100000", "less", "group.consumer.max.session.timeout.ms");
-  bound("consumer.heartbeat.interval.ms", "1", "greater", "group.consumer.min.heartbeat.interval.ms");
-  bound("share.record.lock.duration.ms", "100000", "less", "group.share.max.record.lock.duration.ms");
-  bound("share.delivery.count.limit", "100", "less", "group.share.max.delivery.count.limit");
-  bound("streams.num.standby.replicas", "5", "less", "group.streams.max.standby.replicas");
+  refuses("consumer.session.timeout.ms", "1", "must be in the range 45000 to 60000 inclusive.");
+  refuses("consumer.session.timeout.ms", "100000", "must be in the range 45000 to 60000 inclusive.");
+  refuses("consumer.heartbeat.interval.ms", "1", "must be in the range 5000 to 15000 inclusive.");
+  refuses("share.record.lock.duration.ms", "100000", "must be in the range 15000 to 60000 inclusive.");
+  refuses("share.delivery.count.limit", "100", "must be in the range 2 to 10 inclusive.");
+  refuses("streams.num.standby.replicas", "5", "must be less than or equal to 2");
+  refuses("streams.num.warmup.replicas", "21", "must be less than or equal to 20");
+  refuses("streams.task.offset.interval.ms", "1", "must be greater than or equal to 15000");
+  refuses("streams.rack.aware.assignment.tags", "a, b,a", "must not contain duplicate tag keys.");
+  refuses("streams.assignor.name", "x",
+          "'x' is not a registered task assignor. Registered assignors are: [sticky].");
   EXPECT_EQ(refusal(Type::kGroup, "g",
                     {{"streams.heartbeat.interval.ms", "15000"}, {"streams.session.timeout.ms", "45000"}}),
             "ok");

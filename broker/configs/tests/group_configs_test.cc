@@ -63,7 +63,8 @@ TEST_F(GroupConfigs, AreLimitedToCurrentBounds) {
 TEST_F(GroupConfigs, HaveBoundsThatExist) {
   for (const GroupBound& bound : group_bounds()) {
     EXPECT_NE(registry_.find(OptionScope::kGroup, bound.key), nullptr) << bound.key;
-    EXPECT_NE(registry_.find(OptionScope::kBroker, bound.most), nullptr) << bound.most;
+    EXPECT_TRUE(bound.most.empty() || registry_.find(OptionScope::kBroker, bound.most) != nullptr)
+        << bound.most;
     EXPECT_TRUE(bound.least.empty() || registry_.find(OptionScope::kBroker, bound.least) != nullptr)
         << bound.least;
   }

@@ -94,6 +94,14 @@ TEST(CheckStaticConfigs, RefusesWhatKafkaRefuses) {
   EXPECT_EQ(static_error({{"group.share.heartbeat.interval.ms", "60000"}}),
             "group.share.heartbeat.interval.ms must be less than or equal to "
             "group.share.max.heartbeat.interval.ms");
+  EXPECT_EQ(static_error({{"group.streams.task.offset.interval.ms", "1"}}),
+            "group.streams.task.offset.interval.ms must be greater than or equal to "
+            "group.streams.min.task.offset.interval.ms");
+  EXPECT_EQ(
+      static_error({{"group.streams.num.warmup.replicas", "21"}}),
+      "group.streams.num.warmup.replicas must be less than or equal to group.streams.max.warmup.replicas");
+  EXPECT_EQ(static_error({{"group.streams.rack.aware.assignment.tags", "a,a"}}),
+            "group.streams.rack.aware.assignment.tags must not contain duplicate tag keys.");
   EXPECT_EQ(static_error({{"group.coordinator.rebalance.protocols", "consumer"}}),
             "Disabling the 'classic' protocol is not supported.");
 }

@@ -147,12 +147,12 @@ TEST_F(Configs, DescribeReturnsRequestedKeys) {
 }
 
 TEST_F(Configs, DescribeWithoutKeysReturnsAll) {
-  EXPECT_EQ(describe(kTopic, "t1").configs.size(), 33u);
-  EXPECT_EQ(describe(kTopic, "t1", std::vector<std::string>{}).configs.size(), 33u);
-  EXPECT_EQ(describe(kTopic, "t1", std::nullopt, 1).configs.size(), 33u);
+  EXPECT_EQ(describe(kTopic, "t1").configs.size(), 37u);
+  EXPECT_EQ(describe(kTopic, "t1", std::vector<std::string>{}).configs.size(), 37u);
+  EXPECT_EQ(describe(kTopic, "t1", std::nullopt, 1).configs.size(), 37u);
   EXPECT_GT(describe(kBroker, "1").configs.size(), 340u);
   EXPECT_EQ(describe(kBroker, "").configs.size(), 1u);
-  EXPECT_EQ(describe(kGroup, "any").configs.size(), 17u);
+  EXPECT_EQ(describe(kGroup, "any").configs.size(), 21u);
   EXPECT_EQ(describe(kMetrics, "any").configs.size(), 3u);
 }
 
@@ -164,7 +164,7 @@ TEST_F(Configs, DescribeRemovesDuplicates) {
   }
   const auto results = caller.call<protocol::DescribeConfigsResponse>(request, 4).results;
   ASSERT_EQ(results.size(), 2u);
-  EXPECT_EQ(results[0].configs.size(), 33u);
+  EXPECT_EQ(results[0].configs.size(), 37u);
   EXPECT_EQ(results[1].resource_name, "nope");
 }
 

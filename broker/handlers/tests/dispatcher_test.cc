@@ -18,7 +18,7 @@ class DispatcherTest : public ::testing::Test {
   void SetUp() override {
     apis.add<ApiVersionsRequest, ApiVersionsResponse>(
         [this](const auto& context, auto&& request, auto reply) {
-          handle_api_versions(context, apis, image, telemetry, std::move(request), std::move(reply));
+          handle_api_versions(context, apis, image, node, std::move(request), std::move(reply));
         });
   }
   static ApiVersionsRequest hello() {
@@ -29,7 +29,7 @@ class DispatcherTest : public ::testing::Test {
   }
 
   controller::MetadataImage image;
-  bool telemetry = false;
+  AnsweringNode node{.is_broker = true, .id = 1};
   ManualClock clock;
   dispatch::ApiTable apis;
   dispatch::Dispatcher dispatcher{apis, clock, nullptr};
@@ -37,12 +37,12 @@ class DispatcherTest : public ::testing::Test {
 };
 
 TEST_F(DispatcherTest, AdvertisesExactlyWhatIsServed) {
-  for (std::int16_t version = 0; version <= 4; ++version) {
+  for (std::int16_t version = 0; version <= 5; ++version) {
     const auto response = caller.call<ApiVersionsResponse>(hello(), version);
     EXPECT_EQ(response.error_code, 0);
     ASSERT_EQ(response.api_keys.size(), 1u);
     EXPECT_EQ(response.api_keys[0].api_key, 18);
-    EXPECT_EQ(response.api_keys[0].max_version, 4);
+    EXPECT_EQ(response.api_keys[0].max_version, 5);
   }
   EXPECT_EQ(caller.client().software_name, "test-client");
 }
@@ -51,7 +51,7 @@ TEST_F(DispatcherTest, AdvertisesTelemetryWithSubscriptions) {
   apis.add<protocol::PushTelemetryRequest, protocol::PushTelemetryResponse>(
       [](const auto&, auto&&, auto reply) { reply.send({}); });
   EXPECT_EQ(caller.call<ApiVersionsResponse>(hello(), 4).api_keys.size(), 1u);
-  telemetry = true;
+  node.has_telemetry = true;
   EXPECT_EQ(caller.call<ApiVersionsResponse>(hello(), 4).api_keys.size(), 2u);
 }
 
@@ -62,7 +62,23 @@ TEST_F(DispatcherTest, AnUnknownVersionOfApiVersionsIsAnsweredAtVersionZero) {
   const auto response = dispatch::testing::Caller::decode<ApiVersionsResponse>(*outcome, 0);
   EXPECT_EQ(response.error_code, static_cast<std::int16_t>(ErrorCode::kUnsupportedVersion));
   ASSERT_EQ(response.api_keys.size(), 1u);
-  EXPECT_EQ(response.api_keys[0].max_version, 4);
+  EXPECT_EQ(response.api_keys[0].max_version, 5);
+}
+
+TEST_F(DispatcherTest, AClientThatExpectsAnotherBrokerIsToldToBootstrapAgain) {
+  const auto answer = [this](std::optional<std::string> cluster_id, std::int32_t node_id) {
+    auto request = hello();
+    request.cluster_id = std::move(cluster_id);
+    request.node_id = node_id;
+    return static_cast<ErrorCode>(caller.call<ApiVersionsResponse>(request, 5).error_code);
+  };
+  EXPECT_EQ(answer(image.cluster_id(), 1), ErrorCode::kNone);
+  EXPECT_EQ(answer(image.cluster_id(), 2), ErrorCode::kRebootstrapRequired);
+  EXPECT_EQ(answer("other", 1), ErrorCode::kRebootstrapRequired);
+  EXPECT_EQ(answer("other", -1), ErrorCode::kInvalidRequest);
+  EXPECT_EQ(answer(std::nullopt, 1), ErrorCode::kInvalidRequest);
+  node.is_broker = false;
+  EXPECT_EQ(answer("other", 2), ErrorCode::kNone);
 }
 
 TEST_F(DispatcherTest, RejectsInvalidSoftwareNames) {

@@ -71,13 +71,13 @@ class ShareStateApis : public ::testing::Test {
         0);
   }
   WriteShareGroupStateResponse write(std::int32_t partition, std::int64_t first, std::int64_t last,
-                                     std::int16_t version = 1) {
+                                     std::int16_t version = 1, std::int64_t start_offset = 10) {
     return caller->call<WriteShareGroupStateResponse>(
         about<WriteShareGroupStateRequest>({partition},
                                            [&](auto& out) {
                                              out.state_epoch = 2;
                                              out.leader_epoch = 0;
-                                             out.start_offset = -1;
+                                             out.start_offset = start_offset;
                                              if (version >= 1) out.delivery_complete_count = 4;
                                              auto& batch = out.state_batches.emplace_back();
                                              batch.first_offset = first;
@@ -159,7 +159,7 @@ TEST_F(ShareStateApis, ReturnSummariesAtBothVersions) {
 
 TEST_F(ShareStateApis, WritesWithoutCountLeaveItUnknown) {
   initialize({0});
-  write(0, 12, 15, 0);
+  write(0, 12, 15, 0, 11);
   EXPECT_EQ(summary(0).results[0].partitions[0].delivery_complete_count, -1);
 }
 

@@ -28,6 +28,8 @@
 #include "protocol/messages/streams_group_describe_response.h"
 #include "protocol/messages/streams_group_heartbeat_request.h"
 #include "protocol/messages/streams_group_heartbeat_response.h"
+#include "protocol/messages/streams_group_topology_description_update_request.h"
+#include "protocol/messages/streams_group_topology_description_update_response.h"
 
 namespace barnabas::broker {
 namespace {
@@ -297,6 +299,23 @@ TEST_F(StreamsGroupApis, OnlyEmptyGroupsChangeTheirType) {
   EXPECT_TRUE(list({}).empty());
   EXPECT_EQ(beat(joining("m")).error_message, "Group g is not a streams group.");
   EXPECT_EQ(remove(), code(ErrorCode::kNonEmptyGroup));
+}
+
+TEST_F(StreamsGroupApis, WithoutAPluginNoDescriptionIsAskedForOrTaken) {
+  const auto joined = call<StreamsGroupHeartbeatResponse>(joining("m"), 1);
+  EXPECT_EQ(joined.acceptable_recovery_lag, 10'000);
+  EXPECT_EQ(joined.task_offset_interval_ms, 60'000);
+  EXPECT_FALSE(joined.topology_description_required);
+  EXPECT_EQ(
+      call<StreamsGroupTopologyDescriptionUpdateResponse>(StreamsGroupTopologyDescriptionUpdateRequest())
+          .error_code,
+      code(ErrorCode::kUnsupportedVersion));
+  StreamsGroupDescribeRequest request;
+  request.group_ids = {"g"};
+  request.include_topology_description = true;
+  const auto group = call<StreamsGroupDescribeResponse>(request, 1).groups.at(0);
+  EXPECT_EQ(group.topology_description_status, 1);
+  EXPECT_EQ(group.assignor_name, "sticky");
 }
 
 TEST_F(StreamsGroupApis, AnEmptyGroupIsDeletedWithItsOffsets) {

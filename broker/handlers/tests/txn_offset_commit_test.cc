@@ -21,7 +21,7 @@ using protocol::TxnOffsetCommitResponse;
 using transactions::TransactionGate;
 
 constexpr std::int32_t kCommitPartitions = 2;
-constexpr std::int16_t kOldErrors = 3, kAbortable = 4, kAdding = 5;
+constexpr std::int16_t kOldErrors = 3, kAbortable = 4, kAdding = 5, kByTopicId = 6;
 
 ErrorCode commit_error_of(std::int16_t code) {
   return static_cast<ErrorCode>(code);
@@ -247,6 +247,24 @@ TEST_F(TxnOffsetCommit, SkipsVerificationWithoutExistingPartitions) {
   for (const auto& partition : response.topics.at(0).partitions)
     EXPECT_EQ(commit_error_of(partition.error_code), ErrorCode::kUnknownTopicOrPartition);
   EXPECT_EQ(gate.asked, 0);
+}
+
+TEST_F(TxnOffsetCommit, NamesTopicsByIdFromVersion6) {
+  auto request = request_of(5);
+  const Uuid id = request.topics[0].topic_id = world.image()->topic("orders")->id;
+  EXPECT_EQ(commit(request, kByTopicId), ErrorCode::kNone);
+  EXPECT_EQ(end(true), ErrorCode::kNone);
+  EXPECT_EQ(fetched().committed_offset, 5);
+
+  request.generation_id_or_member_epoch = 3;
+  request.group_id = "unknown";
+  EXPECT_EQ(commit(request, kAdding), ErrorCode::kIllegalGeneration);
+  EXPECT_EQ(commit(request, kByTopicId), ErrorCode::kGroupIdNotFound);
+
+  EXPECT_EQ(caller.call<TxnOffsetCommitResponse>(request, kByTopicId).topics.at(0).topic_id, id);
+  request.topics[0].topic_id = Uuid::random(*world.random);
+  const auto unknown = caller.call<TxnOffsetCommitResponse>(request, kByTopicId).topics.at(0);
+  EXPECT_EQ(commit_error_of(unknown.partitions.at(0).error_code), ErrorCode::kUnknownTopicId);
 }
 
 }  // namespace

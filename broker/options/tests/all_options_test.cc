@@ -14,18 +14,18 @@ std::size_t count(const OptionRegistry& options, OptionScope scope) {
   }));
 }
 
-// The number that Kafka 4.3.1 defines: 360 static ones of the broker and 3 that are dynamic only.
+// The number that Kafka 4.4.0 defines: 379 static ones of the broker and 3 that are dynamic only.
 TEST(AllOptions, HoldsEveryOptionOfKafka) {
   const OptionRegistry options = all_options();
-  EXPECT_EQ(count(options, OptionScope::kBroker), 363u);
-  EXPECT_EQ(count(options, OptionScope::kTopic), 34u);
-  EXPECT_EQ(count(options, OptionScope::kGroup), 17u);
+  EXPECT_EQ(count(options, OptionScope::kBroker), 382u);
+  EXPECT_EQ(count(options, OptionScope::kTopic), 38u);
+  EXPECT_EQ(count(options, OptionScope::kGroup), 27u);
   EXPECT_EQ(count(options, OptionScope::kClientMetrics), 3u);
-  // Kafka has 102; here, advertised.listeners can be changed, too.
+  // Kafka has 110; here, advertised.listeners can be changed, too.
   EXPECT_EQ(
       std::ranges::count_if(options.all(OptionScope::kBroker),
                             [](const Option* option) { return option->update != OptionUpdate::kReadOnly; }),
-      103);
+      111);
 }
 
 TEST(AllOptions, HaveDefaultsThatPassTheirOwnChecks) {

@@ -114,7 +114,7 @@ TEST_F(ShareCoordinatorTest, RespondsAfterTheCommit) {
   std::optional<StateResult> written;
   coordinator.write(key(), batch(0, 3), into(written));
   std::optional<PartitionState> read;
-  coordinator.read(key(), -1, into(read));
+  coordinator.read(key(), 0, into(read));
   std::optional<StateSummary> summary;
   coordinator.read_summary(key(), -1, into(summary));
   EXPECT_FALSE(written || read || summary);
@@ -147,7 +147,7 @@ TEST_F(ShareCoordinatorTest, ReturnsErrorsOfTheLog) {
   EXPECT_TRUE(written->error_message.starts_with("Unable to write share group state: "));
   log.append_error = ErrorCode::kNone;
   std::optional<PartitionState> read;
-  coordinator.read(key(), -1, into(read));
+  coordinator.read(key(), 0, into(read));
   EXPECT_TRUE(read->batches.empty()) << "nothing is left of it";
 }
 
@@ -201,7 +201,7 @@ TEST_F(ShareCoordinatorTest, DeletesStatesOfDeletedTopics) {
   coordinator.on_topics_deleted({orders.topic_id});
   EXPECT_FALSE(log.partitions[coordinator.partition_for(orders)].back().value) << "a tombstone";
   std::optional<PartitionState> read;
-  coordinator.read(key("bills"), -1, into(read));
+  coordinator.read(key("bills"), 0, into(read));
   EXPECT_EQ(read->result.error, ErrorCode::kNone);
 }
 
@@ -220,7 +220,7 @@ TEST_F(ShareCoordinatorTest, PrunesOnlyAfterTheNewSnapshotCommits) {
   coordinator.on_resign(at);
   lead();
   std::optional<PartitionState> read;
-  coordinator.read(key(), -1, into(read));
+  coordinator.read(key(), 0, into(read));
   EXPECT_EQ(read->batches, (std::vector<StateBatch>{{0, 3, 2, 1}}));
 }
 

@@ -61,6 +61,7 @@ def test_refusals_between_the_two_group_protocols(service, name):
             "GroupId": group, "MemberId": "new", "MemberEpoch": 0, "RebalanceTimeoutMs": 30_000,
             "SubscribedTopicNames": [name], "TopicPartitions": []})
 
+    wait("the group has a coordinator", lambda: calls.coordinator(service.address, name), despite=(OSError,))
     with Connection(calls.coordinator(service.address, name)) as broker:
         wait("the coordinator has loaded", lambda: heartbeat(f"{name}-new")["ErrorCode"] == 0)
         refused = join(f"{name}-new", "connect", "somebody")

@@ -10,7 +10,7 @@ import pytest
 from cluster.brokers import BROKERS
 from cluster.layouts import CONTROLLERS, LAYOUTS, Cluster
 from harness import calls
-from harness.broker import ROOT, Kafka, run
+from harness.broker import run
 from harness.layouts import AUTHORIZER
 from harness.nodes import CLUSTER_ID
 
@@ -24,9 +24,7 @@ RANGES = {"127.0.0.0/8": True, "127.0.0.2/31": False, "0.0.0.0/0": True, "::/0":
 
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
-    with pytest.MonkeyPatch.context() as patch, Cluster(tmp_path_factory.mktemp("levels"),
-                                                        LAYOUTS["mixed"]) as made:
-        patch.setattr(Kafka, "home", ROOT / "build/kafka-4.4.0")
+    with Cluster(tmp_path_factory.mktemp("levels"), LAYOUTS["mixed"]) as made:
         ours, kafka = made.programs[CONTROLLERS[0]]
         for node in (ours, kafka, *made.brokers.values()):
             node.change({**AUTHORIZER, "allow.everyone.if.no.acl.found": "true",

@@ -44,8 +44,10 @@ def test_quorum_forms(cluster, note):
     first, _, third = cluster.nodes()
     start_all(cluster.nodes())
     note(f"three voters after {wait_for_voters(cluster, 3):.1f} s")
-    cluster.tool("metadata-quorum remove-controller --controller-id 3 "
-                 f"--controller-directory-id {replicas(cluster)[3][0]}")
+    cluster.tool("features upgrade --release-version 4.4")
+    assert "Unregistered KRaft controller 3" in cluster.tool(
+        "metadata-quorum remove-controller --controller-id 3 --unregister "
+        f"--controller-directory-id {replicas(cluster)[3][0]}")
     wait_for_voters(cluster, 2)
     cluster.tool(f"metadata-quorum --command-config {third.config} add-controller")
     wait_for_voters(cluster, 3)

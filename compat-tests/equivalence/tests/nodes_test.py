@@ -13,14 +13,15 @@ import pytest
 from harness import calls
 from harness.broker import Broker, Kafka
 from harness.codec import APIS
-from harness.layouts import Service, start_brokers
+from harness.layouts import TOPOLOGY_PLUGIN, Service, start_brokers
 from harness.nodes import new_nodes
 from harness.records import batch_of
 from harness.waiting import wait
 from harness.wire import Connection
 
 INTERNAL = ["__consumer_offsets", "__transaction_state", "__share_group_state"]
-SETTINGS = {"offsets.topic.num.partitions": 3, "transaction.state.log.num.partitions": 3,
+SETTINGS = {**TOPOLOGY_PLUGIN,
+            "offsets.topic.num.partitions": 3, "transaction.state.log.num.partitions": 3,
             "share.coordinator.state.topic.num.partitions": 3, "min.insync.replicas": 1,
             "group.initial.rebalance.delay.ms": 0, "group.streams.initial.rebalance.delay.ms": 0,
             "auto.create.topics.enable": "false", "log.retention.ms": -1}
@@ -193,6 +194,37 @@ def newer_groups(c):
         c.each(f"{kind}GroupHeartbeat", leave)
 
 
+def streams_members(c):
+    """A static member with task offsets, which sends the description of its topology."""
+    member = {"GroupId": "static", "MemberId": "m"}
+    joining = {**member, "InstanceId": "i", "RebalanceTimeoutMs": 60_000, "ProcessId": "p",
+               "Topology": {"Subtopologies": [{"SubtopologyId": "0", "SourceTopics": ["t"]}]},
+               "ActiveTasks": [], "StandbyTasks": [], "WarmupTasks": [],
+               "UserEndpoint": {"Host": "h", "Port": 1}}
+    offsets = {"TaskOffsets": [{"SubtopologyId": "0", "Partition": 1, "Offset": 7}]}
+    source = {"Name": "in", "NodeType": 1, "SourceTopics": ["t", "t"], "Stores": ["s"], "Successors": ["out"]}
+    sink = {"Name": "out", "NodeType": 3, "SinkTopic": "r"}
+    store = {"Source": source, "Processor": {"Name": "keeps", "NodeType": 2, "Stores": ["s"]}}
+    describe = {"GroupIds": ["static", "missing"], "IncludeTopologyDescription": True}
+    c.each("StreamsGroupHeartbeat", joining)
+    c.each("StreamsGroupHeartbeat", {**member, **offsets, "MemberEpoch": 2})
+    c.each("StreamsGroupDescribe", describe)
+    for wrong in ({"GroupId": "missing"}, {"GroupId": "Consumer"}, {"MemberId": "n"}, {"MemberId": ""},
+                  {"TopologyEpoch": 1}, {"TopologyDescription": {"Subtopologies": [{"Nodes": [{}]}]}},
+                  {"TopologyDescription": {"GlobalStores": [{**store, "Processor": sink}]}}, {}):
+        c.each("StreamsGroupTopologyDescriptionUpdate", {**member, "TopologyDescription": {
+            "Subtopologies": [{"SubtopologyId": "0", "Nodes": [source, sink]}], "GlobalStores": [store]},
+            **wrong})
+    c.each("StreamsGroupDescribe", describe)
+    successor = {**joining, **offsets, "MemberId": "n"}
+    for beat in (successor, {**member, "InstanceId": "i", "MemberEpoch": -2}, successor,
+                 {**member, "InstanceId": "i", "MemberEpoch": 2},
+                 {**member, "MemberId": "n", "InstanceId": "i", "MemberEpoch": -1}):
+        c.each("StreamsGroupHeartbeat", beat)
+        c.each("StreamsGroupDescribe", describe)
+    c.each("DeleteGroups", {"GroupsNames": ["static"]})
+
+
 def share_groups(c):
     group, member = {"GroupId": "share"}, "AAAAAAAAAAAAAAAAAAAAAQ"
     starts = c.topics(lambda number: {"PartitionIndex": number, "StartOffset": 1}, "TopicName")
@@ -241,8 +273,9 @@ def transactions(c):
         produce(c, batch_of(10, 5000, found["ProducerId"], 0, 0), 11 if is_old else 12, TransactionalId=name)
         c.each("AddPartitionsToTxn",
                {"Transactions": [{**producer, "VerifyOnly": True, "Topics": c.topics(int)}]})
-        offsets = c.topics(lambda number, end=end: {"PartitionIndex": number, "CommittedOffset": end})
-        c.each("TxnOffsetCommit", {**producer, "GroupId": "c", "Topics": offsets}, 4 if is_old else 5)
+        offsets = c.topics(lambda number, end=end: {"PartitionIndex": number, "CommittedOffset": end},
+                           "Name" if is_old else "TopicId")
+        c.each("TxnOffsetCommit", {**producer, "GroupId": "c", "Topics": offsets}, 4 if is_old else 6)
         fetch_offsets(c, "c", RequireStable=True)
         list_offsets(c, -1, isolation=1)
         c.each("DescribeTransactions", {"TransactionalIds": [name, "missing"]})
@@ -281,6 +314,8 @@ def metadata(c):
     c.each("UpdateFeatures", {"ValidateOnly": True,
                               "FeatureUpdates": [{"Feature": "group.version", "MaxVersionLevel": 1}]})
     c.each("UnregisterBroker", {"BrokerId": 9})
+    c.at(1, "UpdateFeatures", {"FeatureUpdates": [{"Feature": "metadata.version", "MaxVersionLevel": 33}]})
+    c.each("UnregisterController", {"ControllerId": 9})
     c.each("AlterClientQuotas", {"Entries": [{"Entity": [{"EntityType": "user", "EntityName": "u"}],
                                               "Ops": [{"Key": "producer_byte_rate", "Value": 9}]}]})
     c.each("AlterUserScramCredentials", {"Upsertions": [
@@ -314,8 +349,8 @@ def responses(tmp_path_factory):
                 stack.callback(end)
             start_brokers(service, nodes)
             cluster = Cluster(service.addresses, stack)
-            for steps in (set_up, records, classic_groups, newer_groups, share_groups, share_state,
-                          transactions, metadata):
+            for steps in (set_up, records, classic_groups, newer_groups, streams_members, share_groups,
+                          share_state, transactions, metadata):
                 steps(cluster)
         (service.folder / "responses.txt").write_text(pprint.pformat(cluster.responses, width=110))
         both.append(cluster.responses)

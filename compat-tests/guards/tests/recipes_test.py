@@ -11,6 +11,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from guards.stage import Guard, create, errors, pages, recipe, succeed, topics, writing
 from harness.broker import PROGRAM, broker_kind, write_properties
 from harness.codec import frame, parse
+from harness.layouts import TOPOLOGY_PLUGIN
 from harness.records import batch_of
 from harness.rest import ask, call, cluster_url
 from harness.secured import PLAIN
@@ -18,7 +19,7 @@ from harness.waiting import wait
 from harness.wire import Connection, User
 
 pytestmark = [pytest.mark.quick, pytest.mark.xdist_group("recipes")]
-SETTINGS = {"offsets.topic.num.partitions": 1, "log.retention.ms": -1}
+SETTINGS = {**TOPOLOGY_PLUGIN, "offsets.topic.num.partitions": 1, "log.retention.ms": -1}
 USERS = ("admin", "red-1", "red-2", "carol", "dave.x")
 
 
@@ -86,6 +87,33 @@ def test_a_regular_expression_is_assigned_no_hidden_topic(cluster, start):
             return answer["Assignment"] and answer["Assignment"]["TopicPartitions"]
         wait("the member has partitions", has_partitions)
     assert [topic["TopicId"] for topic in answer["Assignment"]["TopicPartitions"]] == [shown]
+
+
+def test_a_topology_description_has_the_prefix_and_shows_no_hidden_topic(cluster, start):
+    create(cluster, "lime.lines")
+    member = {"GroupId": "counts", "MemberId": "m"}
+    describe = {"GroupIds": ["counts"], "IncludeTopologyDescription": True}
+
+    def named_topics(group):
+        return [(node["SourceTopics"], node["SinkTopic"])
+                for node in group["TopologyDescription"]["Subtopologies"][0]["Nodes"]]
+    with Connection(start("name_prefix: lime.\naccess: deny topic=pii").address) as client:
+        succeed(client, "FindCoordinator", {"CoordinatorKeys": ["counts"]})
+        succeed(client, "StreamsGroupHeartbeat", {
+            **member, "RebalanceTimeoutMs": 10_000, "ActiveTasks": [], "StandbyTasks": [], "WarmupTasks": [],
+            "Topology": {"Subtopologies": [{"SourceTopics": ["lines"]}]}})
+
+        def described_with(sink):
+            succeed(client, "StreamsGroupTopologyDescriptionUpdate", {**member, "TopologyDescription": {
+                "Subtopologies": [{"Nodes": [{"NodeType": 1, "SourceTopics": ["lines"]},
+                                             {"NodeType": 3, "SinkTopic": sink}]}]}})
+            return client.call("StreamsGroupDescribe", describe)["Groups"][0]
+        assert named_topics(described_with("words")) == [(["lines"], None), ([], "words")]
+        stored = cluster.call("StreamsGroupDescribe", {**describe, "GroupIds": ["lime.counts"]})["Groups"][0]
+        assert named_topics(stored) == [(["lime.lines"], None), ([], "lime.words")]
+        hidden = described_with("pii")
+        assert (hidden["ErrorCode"], hidden["TopologyDescription"]) == (29, None)
+        assert not errors(client.call("StreamsGroupDescribe", {"GroupIds": ["counts"]}))
 
 
 def test_an_id_from_elsewhere_is_looked_up_and_the_order_stays(cluster, start):

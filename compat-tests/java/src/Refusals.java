@@ -231,9 +231,9 @@ public final class Refusals {
                         .setPartitionIndex(0).setCommittedOffset(9)))));
             Checks.equal(producer.wire.errors(commit, 3), "INVALID_TXN_STATE", "nothing was added, version 3");
             Checks.equal(producer.wire.errors(commit, 4), "TRANSACTION_ABORTABLE", "nothing was added, version 4");
-            Checks.equal(producer.wire.errors(commit.setGenerationId(4).setMemberId("nobody"), 5), "UNKNOWN_MEMBER_ID",
-                "member");
-            Checks.equal(producer.wire.errors(commit.setGenerationId(-1).setMemberId("")
+            Checks.equal(producer.wire.errors(commit.setGenerationIdOrMemberEpoch(4).setMemberId("nobody"), 5),
+                "UNKNOWN_MEMBER_ID", "member");
+            Checks.equal(producer.wire.errors(commit.setGenerationIdOrMemberEpoch(-1).setMemberId("")
                 .setProducerEpoch((short) (producer.epoch + 1)), 5), "INVALID_PRODUCER_EPOCH", "epoch from the future");
             Checks.equal(clients.admin().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get()
                 .get(new TopicPartition(topic, 0)).offset(), 1L, "the group's offset");

@@ -8,14 +8,17 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.DescribeStreamsGroupsOptions;
 import org.apache.kafka.clients.admin.ListGroupsOptions;
 import org.apache.kafka.clients.admin.ListStreamsGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.StreamsGroupDescription;
@@ -33,6 +36,7 @@ import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.ThreadMetadata;
+import org.apache.kafka.streams.Topology;
 import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
 import org.apache.kafka.streams.kstream.Grouped;
 import org.apache.kafka.streams.kstream.Produced;
@@ -47,6 +51,7 @@ public final class StreamsGroups {
     private static final class Instance implements AutoCloseable {
         private final Path state;
         private final KafkaStreams streams;
+        private final Map<String, Set<String>> processors = new TreeMap<>();
 
         Instance(Clients clients, String application, String from, String to) throws Exception {
             state = Files.createTempDirectory("streams-group");
@@ -70,7 +75,10 @@ public final class StreamsGroups {
                 StreamsConfig.DEFAULT_VALUE_SERDE_CLASS_CONFIG, Serdes.StringSerde.class,
                 "auto.offset.reset", "earliest")));
             settings.put(StreamsConfig.producerPrefix("transaction.timeout.ms"), "10000");
-            streams = new KafkaStreams(builder.build(), settings);
+            Topology topology = builder.build();
+            topology.describe().subtopologies().forEach(part -> part.nodes().forEach(node -> processors.put(
+                node.name(), node.successors().stream().map(next -> next.name()).collect(Collectors.toSet()))));
+            streams = new KafkaStreams(topology, settings);
             streams.setUncaughtExceptionHandler(failure -> StreamThreadExceptionResponse.REPLACE_THREAD);
             streams.start();
         }
@@ -157,6 +165,9 @@ public final class StreamsGroups {
                 "subtopologies with tasks of the member");
             Checks.equal(group.subtopologies().stream().flatMap(one -> one.stateChangelogTopics().values().stream())
                 .mapToInt(topic -> topic.partitions()).sum(), 2, "partitions of changelogs");
+            Checks.equal(group.assignorName(), Optional.of("sticky"), "assignor");
+            Checks.eventually("a description of the topology", 30, () -> processors(clients, application).isPresent());
+            Checks.equal(processors(clients, application).get(), only.processors, "processors and their successors");
             Checks.equal(clients.admin().listGroups(ListGroupsOptions.forStreamsGroups()).all().get().stream()
                 .anyMatch(one -> one.groupId().equals(application)), true, "is listed");
             Checks.fails("deleting a group with members",
@@ -177,6 +188,15 @@ public final class StreamsGroups {
 
     private static StreamsGroupDescription describe(Clients clients, String group) throws Exception {
         return clients.admin().describeStreamsGroups(List.of(group)).describedGroups().get(group).get();
+    }
+
+    /** The successors of each node in the description of the topology, if the coordinator has one. */
+    private static Optional<Map<String, Set<String>>> processors(Clients clients, String group) throws Exception {
+        return clients.admin()
+            .describeStreamsGroups(List.of(group), new DescribeStreamsGroupsOptions().includeTopologyDescription(true))
+            .describedGroups().get(group).get().topologyDescription()
+            .map(topology -> topology.subtopologies().stream().flatMap(part -> part.nodes().stream())
+                .collect(Collectors.toMap(node -> node.name(), node -> node.successors())));
     }
 
     /** Writes lines and returns the number of words in all lines so far. */

@@ -6,8 +6,10 @@ import re
 import pytest
 
 from harness import jvm
+from harness.layouts import TOPOLOGY_PLUGIN
 
 SETTINGS = {
+    **TOPOLOGY_PLUGIN,
     "group.initial.rebalance.delay.ms": 0,
     # The broker checks for timed-out transactions twice a second instead of every ten seconds.
     "transaction.abort.timed.out.transaction.cleanup.interval.ms": 500,

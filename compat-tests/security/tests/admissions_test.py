@@ -67,9 +67,20 @@ def test_claims_of_tokens(at):
 
 @pytest.mark.kafka
 def test_tokens_for_other_services(at):
-    """A listener without an audience of its own accepts only tokens that name none."""
+    """A listener that allows unverified audiences accepts them all."""
     assert at.admits_token(at.token(aud=None), "NOAUDIENCE")
-    assert not at.admits_token(at.token(aud="payroll"), "NOAUDIENCE")
+    assert at.admits_token(at.token(aud="payroll"), "NOAUDIENCE")
+
+
+def test_tokens_without_a_rule_for_audiences(options, tmp_path):
+    """Apache Kafka does not start with these settings. Barnabas accepts only tokens that name no audience."""
+    other = Guarded(broker_kind(options.peer), tmp_path)
+    del other.broker.settings["listener.name.noaudience.sasl.oauthbearer.allow.unverified.audience"]
+    other.broker.change({})
+    with other:
+        assert other.admits("USERS", "PLAIN", ALICE)  # all ports are open then
+        assert other.admits_token(other.token(aud=None), "NOAUDIENCE")
+        assert not other.admits_token(other.token(aud="payroll"), "NOAUDIENCE")
 
 
 @pytest.mark.parametrize("is_trusted", [True, False])

@@ -150,6 +150,12 @@ def test_signatures_of_tokens(at):
     assert "needs sasl.oauthbearer.jwks.endpoint.url" in log, log
 
 
+@pytest.mark.parametrize("claim", ["audience", "issuer"])
+def test_a_claim_that_must_be_verified_needs_its_value(at, claim):
+    log = refusal_to_start(at, f"listener.name.noaudience.sasl.oauthbearer.allow.unverified.{claim}=false")
+    assert f"sasl.oauthbearer.expected.{claim} must be set" in log, log
+
+
 def test_addresses_of_providers(at):
     """CVE-2025-27817, CVE-2025-27818: settings from clients made the server read files and addresses."""
     other = (at.broker.folder / "other.json").as_uri()

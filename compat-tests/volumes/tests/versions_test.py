@@ -12,7 +12,7 @@ from harness.broker import Broker, Kafka, install_kafka
 from harness.steps import Steps
 from harness.waiting import wait
 
-VERSIONS = ("3.3.2", "3.5.2", "3.7.2", "3.9.1", "4.2.0")
+VERSIONS = ("3.3.2", "3.5.2", "3.7.2", "3.9.1", "4.2.0", "4.3.1")
 SETTINGS = {"offsets.topic.num.partitions": 2}
 # What a broker shows. Leader epochs rise with each start, and each version has defaults of its own.
 VIEWS = (
@@ -84,7 +84,7 @@ def pytest_generate_tests(metafunc):
     given = metafunc.config.option
     metafunc.parametrize("version", scope="module", argvalues=[
         pytest.param(version, marks=pytest.mark.xdist_group(version))
-        for version in given.word or (["3.9.1"] if given.quick_part else VERSIONS)])
+        for version in given.word or (["3.9.1", "4.3.1"] if given.quick_part else VERSIONS)])
 
 
 @pytest.fixture(scope="module")

@@ -320,5 +320,62 @@ TEST_F(SharePartitionRules, DoesNotSplitLargeGaps) {
   EXPECT_EQ(partition.start_offset(), kFar + 10);
 }
 
+using Letters = std::vector<DeadLetters>;
+
+TEST_F(SharePartitionRules, RejectedRecordsStayInFlightUntilTheirDeadLettersAreWritten) {
+  limits.has_dead_letters = true;
+  take("a", {{0, 4}});
+  const auto change = say("a", 0, 4, {kGap, kReject, kReject, kAccept, kRelease});
+  EXPECT_EQ(change.batches, (Batches{{0, 0, 4, 1}, {1, 2, 3, 1}, {3, 3, 2, 1}, {4, 4, 0, 1}}));
+  EXPECT_EQ(partition.dead_letters(limits), Letters()) << "not persisted yet";
+  settle(change);
+  EXPECT_EQ(partition.start_offset(), 1);
+  EXPECT_EQ(partition.delivery_complete_count(), 1);
+  EXPECT_EQ(take("b", {{0, 4}}), (Ranges{{4, 4, 2}}));
+  EXPECT_EQ(partition.dead_letters(limits), (Letters{{1, 2, 1, true}}));
+  EXPECT_EQ(partition.archive(Letters{{1, 1, 1, true}}), (Batches{{1, 1, 4, 1}}));
+  EXPECT_EQ(partition.dead_letters(limits), (Letters{{2, 2, 1, true}}));
+  partition.archive(partition.dead_letters(limits));
+  EXPECT_EQ(partition.start_offset(), 4);
+  EXPECT_EQ(partition.dead_letters(limits), Letters());
+  EXPECT_FALSE(partition.may_have_dead_letters());
+}
+
+TEST_F(SharePartitionRules, EveryEndOfTheLastDeliveryMakesADeadLetter) {
+  limits.has_dead_letters = true;
+  limits.delivery_count_limit = 1;
+  take("a", {{0, 1}});
+  take("b", {{2, 2}});
+  take("c", {{3, 3}});
+  settle(say("a", 0, 1, {kReject, kRelease}));
+  settle(partition.release("b", limits));
+  EXPECT_EQ(partition.expire(limits, now_ms + limits.lock_duration_ms), (Batches{{3, 3, 3, 1}}));
+  EXPECT_EQ(partition.dead_letters(limits), (Letters{{0, 0, 1, true}, {1, 3, 1, false}}));
+}
+
+TEST_F(SharePartitionRules, RejectionThatIsNotPersistedMakesNoDeadLetter) {
+  limits.has_dead_letters = true;
+  take("a", {{0, 1}});
+  settle(say("a", 0, 1, {kReject}), false);
+  EXPECT_EQ(partition.dead_letters(limits), Letters());
+  settle(say("a", 0, 1, {kAccept}));
+  EXPECT_EQ(partition.start_offset(), 2);
+}
+
+TEST_F(SharePartitionRules, LoadedArchivingRecordsAreDeadLetters) {
+  partition = SharePartition(0, Batches{{0, 1, 3, 2}, {2, 2, 3, 5}});
+  EXPECT_EQ(partition.next_fetch_offset(), 3);
+  EXPECT_EQ(partition.dead_letters(limits), (Letters{{0, 1, 2, true}, {2, 2, 5, false}}));
+}
+
+TEST_F(SharePartitionRules, DeletedRecordsKeepTheirDeadLetters) {
+  partition = SharePartition(0, Batches{{2, 3, 3, 1}});
+  partition.move_log_start(10);
+  EXPECT_EQ(partition.start_offset(), 2);
+  EXPECT_EQ(partition.archive(partition.dead_letters(limits)), (Batches{{2, 3, 4, 1}}));
+  partition.move_log_start(10);
+  EXPECT_EQ(partition.start_offset(), 10);
+}
+
 }  // namespace
 }  // namespace barnabas::share

@@ -154,10 +154,7 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
   // A new process replaces the static member and inherits its assignment.
   std::optional<MemberReply> replace_static_member(const Member& old) {
     if (!command_.classic && !old.is_classic() && old.epoch != kStaticLeaveEpoch) {
-      return MemberReply(
-          ErrorCode::kUnreleasedInstanceId,
-          concat("Static member ", id_, " with instance id ", *old.instance_id,
-                 " cannot join the group because the instance id is owned by ", old.id, " member."));
+      return unreleased_instance(old, id_, *old.instance_id);
     }
     fresh_ = old;
     fresh_.id = id_;

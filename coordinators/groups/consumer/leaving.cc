@@ -1,6 +1,5 @@
 // Members that leave or time out, and the deadlines of consumer groups.
 #include "common/logging.h"
-#include "common/text.h"
 #include "coordinators/groups/consumer/classic_bridge.h"
 #include "coordinators/groups/consumer/protocol.h"
 #include "coordinators/groups/heartbeats/member_records.h"
@@ -15,17 +14,6 @@ const Logger consumer_leave_logger("broker.groups.consumer.Protocol");
 constexpr std::size_t kRememberedLeavers = 16;
 
 }  // namespace
-
-std::optional<MemberReply> refuse_instance(const Member* holder, const std::string& member_id,
-                                           const std::string& instance_id) {
-  if (holder == nullptr) {
-    return MemberReply(ErrorCode::kUnknownMemberId, concat("Instance id ", instance_id, " is unknown."));
-  }
-  if (holder->id == member_id) return std::nullopt;
-  return MemberReply(ErrorCode::kFencedInstanceId,
-                     concat("Static member ", member_id, " with instance id ", instance_id,
-                            " was fenced by member ", holder->id, "."));
-}
 
 HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Instant now, Records& records) {
   const Group* known = find(command.group_id);

@@ -114,11 +114,6 @@ class Protocol : public ShardGroups<Group, SoftState> {
 // Validates a heartbeat before any group is looked up. nullopt if it is valid.
 std::optional<MemberReply> refuse(const HeartbeatCommand& command, const Settings& settings);
 
-// Refuses the request of a static member if another one has its instance id. `holder` is the member with this
-// instance id, or null.
-std::optional<MemberReply> refuse_instance(const Member* holder, const std::string& member_id,
-                                           const std::string& instance_id);
-
 // Whether the only member of a group, which was assigned everything when it joined, should return at the next
 // assignment: members that started together with it may wait for its partitions (steady.cc).
 bool may_get_company(const Group& group, const Timing& timing, Instant now);

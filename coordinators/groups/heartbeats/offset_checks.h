@@ -8,10 +8,10 @@
 
 namespace barnabas::groups {
 
-// The error for an outdated epoch. Classic members and transactions know epochs as generations.
+// The error for an outdated epoch. Classic members and old requests know epochs as generations.
 template <class Member>
-ErrorCode stale_epoch(const Member& member, bool transactional) {
-  return member.is_classic() || transactional ? ErrorCode::kIllegalGeneration : ErrorCode::kStaleMemberEpoch;
+ErrorCode stale_epoch(const Member& member, bool is_old_request) {
+  return member.is_classic() || is_old_request ? ErrorCode::kIllegalGeneration : ErrorCode::kStaleMemberEpoch;
 }
 
 // Accepts a commit with an older epoch if the member has owned everything in it since that epoch:
@@ -31,8 +31,9 @@ ErrorCode check_commit(const Group& group, const CommitCommand& command, bool tr
     return ErrorCode::kUnsupportedVersion;
   }
   if (epoch == member->epoch) return ErrorCode::kNone;
-  return epoch < member->epoch && has_owned_all(*member) ? ErrorCode::kNone
-                                                         : stale_epoch(*member, transactional);
+  return epoch < member->epoch && has_owned_all(*member)
+             ? ErrorCode::kNone
+             : stale_epoch(*member, !command.expects_group_not_found);
 }
 
 // Whether the member has owned all partitions of the commit since the epoch of the commit. `find_id(topic)`

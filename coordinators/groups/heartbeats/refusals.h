@@ -11,6 +11,7 @@
 
 #include "common/text.h"
 #include "coordinators/groups/heartbeats/commands.h"
+#include "coordinators/groups/heartbeats/member.h"
 
 namespace barnabas::groups {
 
@@ -41,6 +42,28 @@ inline MemberReply not_found(std::string_view what, const std::string& group_id)
 inline MemberReply unknown_member(const std::string& member_id, const std::string& group_id) {
   return {protocol::ErrorCode::kUnknownMemberId,
           concat("Member ", member_id, " is not a member of group ", group_id, ".")};
+}
+
+// Refuses the request of a static member if another one has its instance id. `holder` is the member with this
+// instance id, or null.
+inline std::optional<MemberReply> refuse_instance(const HeartbeatMember* holder, const std::string& member_id,
+                                                  const std::string& instance_id) {
+  if (holder == nullptr) {
+    return MemberReply(protocol::ErrorCode::kUnknownMemberId,
+                       concat("Instance id ", instance_id, " is unknown."));
+  }
+  if (holder->id == member_id) return std::nullopt;
+  return MemberReply(protocol::ErrorCode::kFencedInstanceId,
+                     concat("Static member ", member_id, " with instance id ", instance_id,
+                            " was fenced by member ", holder->id, "."));
+}
+
+// For a static member that joins while `holder` has not left.
+inline MemberReply unreleased_instance(const HeartbeatMember& holder, const std::string& member_id,
+                                       const std::string& instance_id) {
+  return {protocol::ErrorCode::kUnreleasedInstanceId,
+          concat("Static member ", member_id, " with instance id ", instance_id,
+                 " cannot join the group because the instance id is owned by ", holder.id, " member.")};
 }
 
 inline MemberReply group_is_full(std::string_view type, std::int32_t max_size) {

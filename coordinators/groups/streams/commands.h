@@ -13,11 +13,19 @@
 #include "coordinators/groups/streams/member.h"
 #include "coordinators/groups/streams/tasks.h"
 #include "coordinators/groups/streams/topology.h"
+#include "coordinators/groups/streams/topology_description.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::groups::streams {
 
 using protocol::ErrorCode;
+
+struct TaskOffset {
+  std::string subtopology;
+  std::int32_t number = 0;
+  std::int64_t offset = 0;
+};
+inline constexpr std::size_t kMaxTaskOffsets = 100'000;  // in one list of a heartbeat
 
 struct HeartbeatCommand : MemberHeartbeat {
   HeartbeatCommand() = default;
@@ -34,9 +42,10 @@ struct HeartbeatCommand : MemberHeartbeat {
   std::optional<std::string> process_id;
   std::optional<Endpoint> endpoint;
   std::optional<std::map<std::string, std::string>> client_tags;
-  bool has_task_offsets = false;
-  bool has_task_end_offsets = false;
+  std::optional<std::vector<TaskOffset>> task_offsets;
+  std::optional<std::vector<TaskOffset>> task_end_offsets;
   bool shuts_application_down = false;
+  bool is_of_version_1 = false;  // the member knows kMissingClientTags and descriptions of topologies
 };
 
 struct EndpointTopic {
@@ -62,11 +71,15 @@ struct HeartbeatReply : MemberReply {
   std::int32_t endpoint_epoch = 0;
   std::optional<std::vector<EndpointPartitions>> endpoints;  // nullopt: the member has them
   std::vector<InternalTopic> missing_topics;                 // for the broker to create
+  std::int32_t task_offset_interval_ms = 0;
+  std::int64_t acceptable_recovery_lag = -1;
+  bool asks_for_description = false;
 };
 
 struct DescribedMember {
   Member member;
   Tasks target;
+  MemberOffsets reported;
 };
 
 struct DescribedSubtopology {
@@ -81,6 +94,7 @@ struct Description : DescribedGroup {
   std::optional<std::int32_t> topology_epoch = {};
   std::vector<DescribedSubtopology> subtopologies = {};
   std::vector<DescribedMember> members = {};
+  EncodedDescription topology_description = {};  // null if there is none
 };
 
 }  // namespace barnabas::groups::streams

@@ -1,5 +1,6 @@
 // Endpoints for interactive queries, and the partitions that each of them serves.
 #include <algorithm>
+#include <utility>
 
 #include "coordinators/groups/streams/protocol.h"
 
@@ -25,8 +26,9 @@ std::vector<EndpointTopic> topics_of(const TaskSet& tasks, const ConfiguredTopol
     std::set<std::string> topics = found->second.source_topics;
     for (const auto& [name, topic] : found->second.repartition_sources) topics.insert(name);
     for (const std::string& topic : topics) {
-      if (const auto known = cluster.topic(topic))
-        out.push_back(partitions_of(topic, known->partitions, numbers));
+      const auto known = cluster.topic(topic);
+      EndpointTopic served = partitions_of(topic, known ? known->partitions : 0, numbers);
+      if (!served.partitions.empty()) out.push_back(std::move(served));
     }
   }
   return out;
@@ -35,6 +37,7 @@ std::vector<EndpointTopic> topics_of(const TaskSet& tasks, const ConfiguredTopol
 }  // namespace
 
 std::vector<EndpointPartitions> Protocol::endpoints_of(const Group& group, const Member& updated,
+                                                       std::string_view former_id,
                                                        const ConfiguredTopology& topology,
                                                        const consumer::ClusterView& cluster) {
   std::vector<EndpointPartitions> out;
@@ -44,7 +47,7 @@ std::vector<EndpointPartitions> Protocol::endpoints_of(const Group& group, const
                    topics_of(member.assigned.standby, topology, cluster)});
   };
   for (const auto& [id, member] : group.members()) {
-    if (id != updated.id) add(member);
+    if (id != former_id) add(member);
   }
   add(updated);
   return out;

@@ -68,6 +68,15 @@ bool Group::subscribes(std::string_view topic) const {
   return !members_.empty() && topology_ != nullptr && topology_->reader_of(topic) != nullptr;
 }
 
+const Member* Group::static_member(const std::string& instance_id, const std::string& likely_id) const {
+  const Member* likely = find(likely_id);
+  if (likely != nullptr && likely->instance_id == instance_id) return likely;
+  for (const auto& [id, member] : members_) {
+    if (member.instance_id == instance_id) return &member;
+  }
+  return nullptr;
+}
+
 const std::string* Group::active_process(const std::string& subtopology, std::int32_t number) const {
   const auto found = active_processes_.find(subtopology);
   if (found == active_processes_.end()) return nullptr;
@@ -109,9 +118,20 @@ void Group::replay(const EpochRecord& record) {
   if (!record.value) return;
   replay_epoch(record);
   validated_topology_epoch_ = record.value->validated_topology_epoch;
+  stored_description_epoch_ = record.value->stored_description_topology_epoch;
+  failed_description_epoch_ = record.value->failed_description_topology_epoch;
   last_configs_.clear();
   if (!record.value->last_assignment_configs) return;
   for (const auto& config : *record.value->last_assignment_configs) last_configs_[config.key] = config.value;
+}
+
+Record Group::next_epoch_record(std::uint64_t metadata_hash, std::int32_t validated_topology_epoch,
+                                const AssignmentConfigs& configs) const {
+  Record record = epoch_record(id_, epoch_ + 1, metadata_hash, validated_topology_epoch, configs);
+  auto& value = *std::get<EpochRecord>(record).value;
+  value.stored_description_topology_epoch = stored_description_epoch_;
+  value.failed_description_topology_epoch = failed_description_epoch_;
+  return record;
 }
 
 void Group::add_tombstones(Records& records) const {

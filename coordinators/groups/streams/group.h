@@ -34,6 +34,10 @@ class Group : public HeartbeatGroup<Member, Tasks> {
   // Whether the group has members and its topology reads the topic.
   bool subscribes(std::string_view topic) const;
 
+  // --- Members ---
+  // The member with this instance id, or null. Needs no search if it is `likely_id`.
+  const Member* static_member(const std::string& instance_id, const std::string& likely_id) const;
+
   // --- Assignment ---
   const AssignmentConfigs& last_configs() const { return last_configs_; }
 
@@ -50,6 +54,9 @@ class Group : public HeartbeatGroup<Member, Tasks> {
   void replay(const TargetEpochRecord& record) { replay_target_epoch(record); }
   void replay(const TopologyRecord& record);
   void replay(const EpochRecord& record);
+  // The record of the group's next epoch.
+  Record next_epoch_record(std::uint64_t metadata_hash, std::int32_t validated_topology_epoch,
+                           const AssignmentConfigs& configs) const;
   // Adds tombstones for all records of the group.
   void add_tombstones(Records& records) const;
 
@@ -65,6 +72,10 @@ class Group : public HeartbeatGroup<Member, Tasks> {
 
   std::int32_t validated_topology_epoch_ = 0;
   AssignmentConfigs last_configs_;
+  // What Apache Kafka has noted about the descriptions in its plugin. It is only passed on: if Barnabas noted
+  // its own descriptions here, a Kafka broker that takes the group over would never ask for them.
+  std::int32_t stored_description_epoch_ = -1;
+  std::int32_t failed_description_epoch_ = -1;
   std::shared_ptr<const Topology> topology_;
   std::map<std::string, std::map<std::int32_t, std::string>> active_processes_;
   Processes standby_processes_;

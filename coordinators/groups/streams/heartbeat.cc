@@ -5,7 +5,9 @@
 #include "common/text.h"
 #include "coordinators/groups/heartbeats/assignment.h"
 #include "coordinators/groups/heartbeats/heartbeat.h"
+#include "coordinators/groups/heartbeats/member_records.h"
 #include "coordinators/groups/heartbeats/next_heartbeat.h"
+#include "coordinators/groups/heartbeats/refusals.h"
 #include "coordinators/groups/streams/protocol.h"
 #include "coordinators/groups/streams/reconciliation.h"
 #include "coordinators/groups/streams/target_assignment.h"
@@ -34,6 +36,20 @@ std::optional<MemberReply> check_tasks(const std::optional<TaskSet>& owned,
   return std::nullopt;
 }
 
+// Leaves out unknown subtopologies, whose names could take any amount of memory.
+TaskOffsets by_task(const std::vector<TaskOffset>& listed, const Topology& topology) {
+  TaskOffsets out;
+  for (const TaskOffset& task : listed)
+    if (topology.subtopologies().contains(task.subtopology)) out[task.subtopology][task.number] = task.offset;
+  return out;
+}
+
+// Whether a static member has changed in a way that an assignor could care about.
+bool needs_assignment(const Member& before, const Member& after) {
+  return before.topology_epoch != after.topology_epoch || before.rack_id != after.rack_id ||
+         before.client_tags != after.client_tags || before.process_id != after.process_id;
+}
+
 }  // namespace
 
 class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
@@ -55,13 +71,15 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
     }
     if (auto refused = take_topology()) return std::move(*refused);
     if (auto refused = configure_topology()) return std::move(*refused);
-    update_epoch(changed);
+    take_offsets();
+    update_epoch(command_.instance_id ? needs_assignment(*before_, updated_) : changed);
     update_target();
     if (auto refused = take_assignment()) return std::move(*refused);
     start_session(updated_.id, config_.session_timeout_ms);
     if (command_.shuts_application_down) protocol_.ask_to_shut_down(group_.id(), updated_.id);
     HeartbeatReply out = reply();
     if (records_.empty() && out.statuses.empty() && out.missing_topics.empty()) settle();
+    add_standing_parts(updated_, *topology_, out);
     return out;
   }
 
@@ -77,10 +95,36 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
 
   std::optional<MemberReply> find_member() {
     const std::int32_t limit = protocol_.settings_.max_size;
-    if (joins() && group_.is_full(limit)) return group_is_full(kGroupType, limit);
-    if (auto refused = start_from(group_.find(command_.member_id), command_.member_id)) return refused;
+    const Member* known = group_.find(command_.member_id);
+    const std::optional<std::string>& instance_id = command_.instance_id;
+    const Member* holder = instance_id ? group_.static_member(*instance_id, command_.member_id) : nullptr;
+    if (joins() && holder != nullptr) return replace(*holder, known);
+    if (joins() && known == nullptr && group_.is_full(limit)) return group_is_full(kGroupType, limit);
+    if (!joins() && instance_id) {
+      if (auto refused = refuse_instance(holder, command_.member_id, *instance_id)) return refused;
+    }
+    if (auto refused = start_from(known, command_.member_id)) return refused;
     if (joins()) log(" Member joins the streams group.");
     return check_epoch(kGroupType, *before_, command_.member_epoch, [&] { return owns_nothing_else(); });
+  }
+
+  // A static member comes back and inherits the tasks of `holder`. `known` is the member with the new id.
+  std::optional<MemberReply> replace(const Member& holder, const Member* known) {
+    const std::string& id = command_.member_id;
+    if (holder.epoch != kStaticLeaveEpoch) return unreleased_instance(holder, id, *command_.instance_id);
+    if (known != nullptr && known != &holder) return invalid(concat("Another member has the id ", id, "."));
+    former_id_ = holder.id;
+    fresh_ = holder;
+    fresh_.id = id;
+    fresh_.epoch = 0;
+    fresh_.previous_epoch = 0;
+    before_ = &fresh_;
+    add_member_tombstones<CurrentRecord, TargetRecord, MemberRecord>(group_.id(), holder.id, records_);
+    records_.push_back(member_record(group_.id(), fresh_));
+    records_.push_back(target_record(group_.id(), id, group_.target(holder.id)));
+    records_.push_back(current_record(group_.id(), fresh_));
+    log(" Static member with instance id ", *command_.instance_id, " replaces the member ", holder.id, ".");
+    return std::nullopt;
   }
 
   // Whether the member reports its tasks, and all of them are assigned to it.
@@ -97,7 +141,15 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
     if (command_.topology) updated_.topology_epoch = command_.topology->epoch;
     if (command_.process_id) updated_.process_id = *command_.process_id;
     if (command_.client_tags) updated_.client_tags = *command_.client_tags;
-    if (command_.endpoint) updated_.endpoint = command_.endpoint;
+    if (command_.instance_id) updated_.instance_id = command_.instance_id;
+    if (command_.endpoint || joins()) updated_.endpoint = command_.endpoint;
+  }
+
+  void take_offsets() {
+    if (command_.task_offsets)
+      soft_.reported[updated_.id].offsets = by_task(*command_.task_offsets, *topology_);
+    if (command_.task_end_offsets)
+      soft_.reported[updated_.id].end_offsets = by_task(*command_.task_end_offsets, *topology_);
   }
 
   // --- The topology ---
@@ -166,13 +218,18 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
   void update_epoch(bool member_changed) {
     const std::int32_t validated = configured_->is_ready() ? topology_->epoch() : -1;
     configs_[std::string(kStandbyReplicasConfig)] = std::to_string(config_.standby_replicas);
+    for (const std::string& tag : config_.rack_aware_tags) {
+      std::string& tags = configs_[std::string(kRackAwareTagsConfig)];
+      tags += concat(tags.empty() ? "" : ",", tag);
+    }
     epoch_ = group_.epoch();
     // The heartbeat can no longer be refused here.
     if (is_checked_) soft_.set_checked(cluster_->version(), epoch_);
     const bool raise = member_changed || hash_ != group_.metadata_hash() ||
                        validated != group_.validated_topology_epoch() || configs_ != group_.last_configs();
     if (!raise) return;
-    records_.push_back(epoch_record(group_.id(), ++epoch_, hash_, validated, configs_));
+    records_.push_back(group_.next_epoch_record(hash_, validated, configs_));
+    ++epoch_;
     count_rebalance(member_changed);
     soft_.checked_epoch = epoch_;
     log(" Bumped streams group epoch to ", epoch_, " with metadata hash ", static_cast<std::int64_t>(hash_),
@@ -191,16 +248,17 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
                         "Assignment delayed due to the configured initial rebalance delay.");
     }
     if (target_epoch_ >= epoch_) {
-      target_ = group_.target(updated_.id);
+      target_ = group_.target(std::string(former_id_));
       return;
     }
     if (group_.is_too_early(config_.assignment_interval_ms, now_.wall_ms)) {
-      target_ = group_.target(updated_.id);
+      target_ = group_.target(std::string(former_id_));
       return add_status(StatusCode::kAssignmentDelayed,
                         "Assignment delayed due to the configured assignment interval.");
     }
     target_epoch_ = epoch_;
-    target_ = assign_target(group_, &updated_, epoch_, *configured_, configs_, now_.wall_ms, records_);
+    target_ = assign_target({group_, *configured_, configs_, soft_.reported, &updated_, former_id_}, epoch_,
+                            now_.wall_ms, records_);
     log(" Computed a new target assignment for epoch ", epoch_, " with 'sticky' assignor.");
   }
 
@@ -243,13 +301,14 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
     auto out = accepted<HeartbeatReply>(updated_.id, updated_.epoch,
                                         next_heartbeat_ms(config_.heartbeat_interval_ms, wait_ms()));
     std::int32_t endpoint_epoch = soft_.endpoint_epoch;
-    if (joins() || updated_.assigned != before_->assigned) {
+    const bool has_other_tasks = updated_.assigned != before_->assigned;
+    if (joins() || has_other_tasks) {
       out.assignment =
           Tasks{numbers_of(updated_.assigned.active), updated_.assigned.standby, updated_.assigned.warmup};
-      if (updated_.endpoint) ++endpoint_epoch;
     }
+    if (updated_.endpoint != before_->endpoint || (has_other_tasks && updated_.endpoint)) ++endpoint_epoch;
     if (endpoint_epoch != command_.endpoint_epoch) {
-      out.endpoints = Protocol::endpoints_of(group_, updated_, *configured_, *cluster_);
+      out.endpoints = Protocol::endpoints_of(group_, updated_, former_id_, *configured_, *cluster_);
     }
     // The endpoint epoch starts only after the group's first records are replayed.
     if (!is_new_group()) {
@@ -267,11 +326,33 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
     return out;
   }
 
+  // Adds what the fast path has to answer, too.
+  void add_standing_parts(const Member& member, const Topology& topology, HeartbeatReply& out) {
+    out.task_offset_interval_ms = config_.task_offset_interval_ms;
+    out.acceptable_recovery_lag = config_.acceptable_recovery_lag;
+    if (!command_.is_of_version_1) return;
+    std::string missing;
+    for (const std::string& tag : config_.rack_aware_tags) {
+      if (!member.client_tags.contains(tag)) missing += concat(missing.empty() ? "" : ", ", tag);
+    }
+    if (!missing.empty()) {
+      out.statuses.push_back(
+          {StatusCode::kMissingClientTags,
+           concat("Missing required client tags for rack-aware standby assignment: [", missing,
+                  "]. Configure them via 'client.tag.<tagKey>' in your Streams config.")});
+    }
+    out.asks_for_description = protocol_.settings_.descriptions != nullptr &&
+                               member.topology_epoch >= topology.epoch() &&
+                               soft_.description.asks(topology.epoch(), now_.mono_ms);
+  }
+
   // --- The fast path for heartbeats that change nothing ---
 
   bool tells_something(const Member& member) const {
     return command_.topology || command_.active || command_.standby || command_.warmup ||
-           command_.process_id || command_.endpoint || command_.client_tags ||
+           command_.process_id || command_.endpoint || command_.client_tags || command_.task_offsets ||
+           command_.task_end_offsets ||
+           (command_.instance_id && command_.instance_id != member.instance_id) ||
            command_.shuts_application_down || !member.has(command_) ||
            (command_.rebalance_timeout_ms != -1 &&
             command_.rebalance_timeout_ms != member.rebalance_timeout_ms);
@@ -297,15 +378,18 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
     soft_.settled_standby_replicas = config_.standby_replicas;
   }
 
-  HeartbeatReply idle_reply(const Member& member) const {
+  HeartbeatReply idle_reply(const Member& member) {
     auto out = accepted<HeartbeatReply>(member.id, member.epoch, idle_heartbeat_ms(config_, now_.mono_ms));
     out.endpoint_epoch = soft_.endpoint_epoch;
+    add_standing_parts(member, *group_.topology(), out);
     return out;
   }
 
   const consumer::ClusterViewPtr cluster_ = protocol_.view_();
   const GroupConfig config_ = cluster_->streams_config(group_.id());
 
+  // The id that the group has for this member. It differs if a static member comes back.
+  std::string_view former_id_ = command_.member_id;
   std::shared_ptr<const Topology> topology_;
   std::shared_ptr<const ConfiguredTopology> configured_;
   std::uint64_t hash_ = 0;

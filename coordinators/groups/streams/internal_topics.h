@@ -21,7 +21,8 @@ enum class StatusCode : std::int8_t {
   kIncorrectlyPartitionedTopics = 2,
   kMissingInternalTopics = 3,
   kShutdownApplication = 4,
-  kAssignmentDelayed = 5
+  kAssignmentDelayed = 5,
+  kMissingClientTags = 6
 };
 
 struct Status {

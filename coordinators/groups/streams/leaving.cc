@@ -10,6 +10,16 @@ namespace {
 
 const Logger streams_leave_logger("broker.groups.streams.Protocol");
 
+// A static member keeps its tasks until its successor joins or its session ends.
+Member while_away(Member member) {
+  member.epoch = kStaticLeaveEpoch;
+  member.pending_revocation.clear();
+  for (auto& [subtopology, numbers] : member.assigned.active) {
+    for (auto& [number, since] : numbers) since = 0;
+  }
+  return member;
+}
+
 }  // namespace
 
 HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Instant now, Records& records) {
@@ -17,7 +27,18 @@ HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Instant now, Rec
   if (group == nullptr) return not_found("Group", command.group_id);
   if (command.shuts_application_down) ask_to_shut_down(group->id(), command.member_id);
   const Member* member = group->find(command.member_id);
+  if (command.instance_id) {
+    member = group->static_member(*command.instance_id, command.member_id);
+    if (auto refused = refuse_instance(member, command.member_id, *command.instance_id)) return *refused;
+  }
   if (member == nullptr) return unknown_member(command.member_id, group->id());
+  if (command.member_epoch == kStaticLeaveEpoch) {
+    streams_leave_logger.info("[GroupId ", group->id(), "][MemberId ", member->id, "] Static member ",
+                              member->id, " with instance id ", *member->instance_id,
+                              " temporarily left the streams group.");
+    records.push_back(current_record(group->id(), while_away(*member)));
+    return accepted<HeartbeatReply>(command.member_id, command.member_epoch);
+  }
   streams_leave_logger.info("[GroupId ", group->id(), "][MemberId ", member->id, "] Member ", member->id,
                             " left the streams group.");
   note_left(group->id(), *member, now);
@@ -27,8 +48,12 @@ HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Instant now, Rec
 
 void Protocol::fence(const Group& group, const Member& member, Records& records) {
   add_member_tombstones<CurrentRecord, TargetRecord, MemberRecord>(group.id(), member.id, records);
-  records.push_back(epoch_record(group.id(), group.epoch() + 1, group.metadata_hash(),
-                                 group.validated_topology_epoch(), group.last_configs()));
+  records.push_back(
+      group.next_epoch_record(group.metadata_hash(), group.validated_topology_epoch(), group.last_configs()));
+  // The empty assignment is complete, and without a time it does not delay the next one.
+  if (group.members().size() == 1) {
+    records.push_back(target_epoch_record<TargetEpochRecord>(group.id(), group.epoch() + 1, 0));
+  }
   cancel(group.id(), member.id);
 }
 
@@ -50,7 +75,8 @@ void Protocol::assign_after_delay(const Group& group, Instant now, Records& reco
   const auto topology = soft_[group.id()].topology;
   if (topology == nullptr || group.epoch() <= group.target_epoch()) return;
   if (group.is_too_early(view_()->streams_config(group.id()).assignment_interval_ms, now.wall_ms)) return;
-  assign_target(group, nullptr, group.epoch(), *topology, group.last_configs(), now.wall_ms, records);
+  assign_target({group, *topology, group.last_configs(), soft_[group.id()].reported}, group.epoch(),
+                now.wall_ms, records);
   streams_leave_logger.info("[GroupId ", group.id(), "] Computed a new target assignment for epoch ",
                             group.epoch(), " with 'sticky' assignor.");
 }
@@ -65,7 +91,7 @@ void Protocol::run(const TimerEvent& event, Instant now, Records& records) {
     return assign_after_delay(*group, now, records);
   }
   const Member* member = overdue_member(event);
-  if (member == nullptr) return;
+  if (member == nullptr) return forget_offsets(event.group_id, event.member_id);
   streams_leave_logger.info("[GroupId ", event.group_id,
                             event.timer == Timer::kSession ? "] Streams member " : "] Member ", member->id,
                             " fenced from the group because ", timeout_reason(event, *member));

@@ -1,9 +1,10 @@
-// The rules of streams groups (KIP-1071), as in Kafka 4.3's coordinator: StreamsGroupHeartbeat 0, the removal
+// The rules of streams groups (KIP-1071), as in Kafka 4.4's coordinator: StreamsGroupHeartbeat, the removal
 // of members, and descriptions of groups. Rules read the state of the groups, write records and answer. The
 // state changes when the records are replayed.
 //
 // heartbeat.cc: joining and staying. leaving.cc: leaving, sessions and all deadlines. endpoints.cc: endpoints
-// for interactive queries. queries.cc: replay and descriptions.
+// for interactive queries. queries.cc: replay and descriptions of groups. topology_description.cc:
+// descriptions of topologies.
 #pragma once
 
 #include <functional>
@@ -18,6 +19,7 @@
 #include "coordinators/groups/streams/group.h"
 #include "coordinators/groups/streams/internal_topics.h"
 #include "coordinators/groups/streams/settings.h"
+#include "coordinators/groups/streams/topology_description.h"
 
 namespace barnabas::groups::streams {
 
@@ -35,6 +37,8 @@ struct SoftState : GroupSoftState {
   std::int32_t settled_standby_replicas = 0;
   std::int32_t endpoint_epoch = 0;
   std::optional<std::string> shut_down_by;  // the member that asked for the shutdown
+  GroupOffsets reported;
+  DescriptionSlot description;
 };
 
 // The streams groups of one shard. Used under the shard's lock. The constructor's references must outlive
@@ -48,6 +52,8 @@ class Protocol : public ShardGroups<Group, SoftState> {
   // --- Requests ---
   // Handles a member that joins, stays or leaves. The answer is valid once the records are in the log.
   HeartbeatReply heartbeat(const HeartbeatCommand& command, Instant now, Records& records);
+  // Keeps the description of the group's topology. Writes no record.
+  MemberReply take_description(const DescriptionCommand& command);
 
   // --- Groups ---
   Description describe(const Group& group) const;
@@ -68,9 +74,11 @@ class Protocol : public ShardGroups<Group, SoftState> {
   void fence(const Group& group, const Member& member, Records& records);
   void assign_after_delay(const Group& group, Instant now, Records& records);
   void ask_to_shut_down(const std::string& group_id, const std::string& member_id);
+  void forget_offsets(const std::string& group_id, const std::string& member_id);
   std::uint64_t hash_of(const Topology& topology, const consumer::ClusterView& cluster);
-  // The endpoints of all members, where `updated` replaces the member with its id.
+  // The endpoints of all members, where `updated` replaces the member `former_id`.
   static std::vector<EndpointPartitions> endpoints_of(const Group& group, const Member& updated,
+                                                      std::string_view former_id,
                                                       const ConfiguredTopology& topology,
                                                       const consumer::ClusterView& cluster);
 
@@ -81,5 +89,6 @@ class Protocol : public ShardGroups<Group, SoftState> {
 
 // Validates a heartbeat before any group is looked up. nullopt if it is valid.
 std::optional<MemberReply> refuse(const HeartbeatCommand& command);
+std::optional<MemberReply> refuse(const DescriptionCommand& command, const Settings& settings);
 
 }  // namespace barnabas::groups::streams

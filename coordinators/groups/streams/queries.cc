@@ -50,12 +50,23 @@ void Protocol::replay(const Record& record) {
   Group* group = group_for<EpochRecord>(record);
   if (group == nullptr) return;
   std::visit([&](const auto& one) { group->replay(one); }, record);
-  if (!is_tombstone(record) || !group->members().empty()) return;
+  if (!is_tombstone(record)) return;
+  if (const auto* member = std::get_if<MemberRecord>(&record))
+    forget_offsets(group->id(), member->key.member_id);
+  if (!group->members().empty()) return;
   const auto soft = soft_.find(group->id());
   if (soft == soft_.end() || !soft->second.shut_down_by) return;
   streams_queries_logger.info("[GroupId ", group->id(),
                               "] Clearing shutdown requested for the streams application.");
   soft->second.shut_down_by.reset();
+}
+
+// Does nothing while the member is in the group.
+void Protocol::forget_offsets(const std::string& group_id, const std::string& member_id) {
+  const Group* group = find(group_id);
+  const auto soft = soft_.find(group_id);
+  if (group == nullptr || soft == soft_.end() || group->find(member_id) != nullptr) return;
+  soft->second.reported.erase(member_id);
 }
 
 std::uint64_t Protocol::hash_of(const Topology& topology, const consumer::ClusterView& cluster) {
@@ -79,7 +90,13 @@ Description Protocol::describe(const Group& group) const {
       out.subtopologies.push_back(described(id, subtopology));
     }
   }
-  for (const auto& [id, member] : group.members()) out.members.push_back({member, group.target(id)});
+  for (const auto& [id, member] : group.members()) out.members.push_back({member, group.target(id), {}});
+  if (soft == soft_.end()) return out;
+  for (DescribedMember& one : out.members) {
+    const auto reported = soft->second.reported.find(one.member.id);
+    if (reported != soft->second.reported.end()) one.reported = reported->second;
+  }
+  if (out.topology_epoch) out.topology_description = soft->second.description.of(*out.topology_epoch);
   return out;
 }
 

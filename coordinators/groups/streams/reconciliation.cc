@@ -1,5 +1,6 @@
 #include "coordinators/groups/streams/reconciliation.h"
 
+#include <iterator>
 #include <utility>
 
 #include "coordinators/groups/heartbeats/assignment.h"
@@ -53,24 +54,61 @@ void merge(ByTask& into, const ByTask& from) {
   }
 }
 
-Member towards_target(const Member& member, std::int32_t epoch_while_revoking, const Reconciliation& by) {
+// Removes the tasks that are also in `among`, and returns them.
+template <class Among>
+TaskSet take_common(TaskSet& tasks, const Among& among) {
+  TaskSet common;
+  for (auto entry = tasks.begin(); entry != tasks.end();) {
+    std::erase_if(entry->second, [&](std::int32_t number) {
+      return contains(among, entry->first, number) && common[entry->first].insert(number).second;
+    });
+    entry = entry->second.empty() ? tasks.erase(entry) : std::next(entry);
+  }
+  return common;
+}
+
+struct Steps {
+  Step<TaskEpochs> active;
+  Step<TaskSet> standby;
+  Step<TaskSet> warmup;
+};
+
+// A process has a task in one role at most. What the member itself has is not in its way.
+Steps steps_of(const Member& member, const Reconciliation& by) {
   const std::string& process = member.process_id;
-  const auto is_copy_here = [&](const std::string& subtopology, std::int32_t number) {
-    return by.group.has_standby(process, subtopology, number) ||
-           by.group.has_warmup(process, subtopology, number);
+  const AssignedTasks& has = member.assigned;
+  const auto is_copied_here = [&](const std::string& subtopology, std::int32_t number) {
+    return (by.group.has_standby(process, subtopology, number) &&
+            !contains(has.standby, subtopology, number)) ||
+           (by.group.has_warmup(process, subtopology, number) && !contains(has.warmup, subtopology, number));
   };
   const auto is_here = [&](const std::string& subtopology, std::int32_t number) {
     const std::string* active = by.group.active_process(subtopology, number);
-    return (active != nullptr && *active == process) || is_copy_here(subtopology, number);
+    return (active != nullptr && *active == process) || is_copied_here(subtopology, number);
+  };
+  const auto blocks_standby = [&](const std::string& subtopology, std::int32_t number) {
+    return contains(has.active, subtopology, number) ? is_copied_here(subtopology, number)
+                                                     : is_here(subtopology, number);
   };
   const auto is_owned = [&](const std::string& subtopology, std::int32_t number) {
-    return by.group.active_process(subtopology, number) != nullptr || is_copy_here(subtopology, number);
+    return by.group.active_process(subtopology, number) != nullptr || is_copied_here(subtopology, number);
   };
   const auto since_now = [&](std::int32_t number) { return std::pair(number, by.target_epoch); };
   const auto without_epoch = [](std::int32_t number) { return number; };
-  const auto active = step_of(member.assigned.active, by.target.active, is_owned, since_now);
-  const auto standby = step_of(member.assigned.standby, by.target.standby, is_here, without_epoch);
-  const auto warmup = step_of(member.assigned.warmup, by.target.warmup, is_here, without_epoch);
+  return {step_of(has.active, by.target.active, is_owned, since_now),
+          step_of(has.standby, by.target.standby, blocks_standby, without_epoch),
+          step_of(has.warmup, by.target.warmup, is_here, without_epoch)};
+}
+
+// A task that changes its role within a member does so in one assignment, so that its stores stay open.
+Member towards_target(const Member& member, std::int32_t epoch_while_revoking, const Reconciliation& by) {
+  auto [active, standby, warmup] = steps_of(member, by);
+  merge(standby.keeps, take_common(standby.gets, member.assigned.active));
+  merge(standby.keeps, take_common(warmup.gives_back, standby.gets));
+  merge(warmup.keeps, take_common(standby.gives_back, warmup.gets));
+  // A copy stays until the member gets the active task.
+  merge(standby.keeps, take_common(standby.gives_back, by.target.active));
+  merge(warmup.keeps, take_common(warmup.gives_back, by.target.active));
 
   Member next = member;
   next.assigned = {active.keeps, standby.keeps, warmup.keeps};
@@ -82,6 +120,8 @@ Member towards_target(const Member& member, std::int32_t epoch_while_revoking, c
     next.pending_revocation = std::move(gives_back);
     return next;
   }
+  take_common(next.assigned.standby, active.gets);
+  take_common(next.assigned.warmup, active.gets);
   merge(next.assigned.active, active.gets);
   merge(next.assigned.standby, standby.gets);
   merge(next.assigned.warmup, warmup.gets);

@@ -1,5 +1,5 @@
 // The records of __consumer_offsets that describe streams groups (key types 17 and 19 to 23), byte for byte
-// Kafka 4.3's.
+// Kafka 4.4's. Kafka 4.3 reads them, too.
 #pragma once
 
 #include <map>

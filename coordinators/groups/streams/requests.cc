@@ -1,5 +1,9 @@
 // Validation of StreamsGroupHeartbeat requests before any group is looked up.
 #include <algorithm>
+#include <set>
+#include <string_view>
+#include <utility>
+#include <vector>
 
 #include "common/text.h"
 #include "coordinators/groups/heartbeats/refusals.h"
@@ -9,10 +13,6 @@ namespace barnabas::groups::streams {
 namespace {
 
 std::optional<MemberReply> refuse_unsupported(const HeartbeatCommand& command) {
-  if (command.instance_id) return invalid("Static membership is not yet supported.");
-  if (command.has_task_offsets) return invalid("TaskOffsets are not supported yet.");
-  if (command.has_task_end_offsets) return invalid("TaskEndOffsets are not supported yet.");
-  if (command.warmup && !command.warmup->empty()) return invalid("WarmupTasks are not supported yet.");
   if (!command.topology) return std::nullopt;
   for (const Subtopology& subtopology : command.topology->subtopologies) {
     if (subtopology.source_topic_regex.empty()) continue;
@@ -37,6 +37,20 @@ std::optional<MemberReply> refuse_topology(const TopologyValue& topology) {
   return std::nullopt;
 }
 
+std::optional<MemberReply> refuse_offsets(const std::optional<std::vector<TaskOffset>>& offsets) {
+  if (!offsets) return std::nullopt;
+  if (offsets->size() > kMaxTaskOffsets) {
+    return invalid(concat("Task offsets contain more than ", kMaxTaskOffsets, " entries."));
+  }
+  std::set<std::pair<std::string_view, std::int32_t>> seen;
+  for (const TaskOffset& task : *offsets) {
+    if (seen.emplace(task.subtopology, task.number).second) continue;
+    return invalid(concat("Task offsets contain a duplicate entry for subtopology ", task.subtopology,
+                          " and partition ", task.number, "."));
+  }
+  return std::nullopt;
+}
+
 std::optional<MemberReply> refuse_join(const HeartbeatCommand& command) {
   const auto has_some = [](const std::optional<TaskSet>& tasks) { return !tasks || !tasks->empty(); };
   if (command.rebalance_timeout_ms == -1) {
@@ -55,9 +69,10 @@ std::optional<MemberReply> refuse(const HeartbeatCommand& command) {
   if (auto refused = refuse_unsupported(command)) return refused;
   const std::int32_t epoch = command.member_epoch;
   if (auto refused = refuse_blank(command)) return refused;
+  if (command.instance_id && is_blank(*command.instance_id)) return invalid("InstanceId can't be empty.");
   if (epoch == kJoinEpoch) {
     if (auto refused = refuse_join(command)) return refused;
-  } else if (epoch == kStaticLeaveEpoch) {
+  } else if (epoch == kStaticLeaveEpoch && !command.instance_id) {
     return invalid("InstanceId can't be null.");
   } else if (epoch < kStaticLeaveEpoch) {
     return invalid(concat("MemberEpoch is ", epoch, ", but must be greater than or equal to -2."));
@@ -72,7 +87,9 @@ std::optional<MemberReply> refuse(const HeartbeatCommand& command) {
   if (std::max(command.group_id.size(), command.member_id.size()) > kMaxKeyTextBytes) {
     return invalid("GroupId or MemberId is too long.");
   }
-  return std::nullopt;
+  if (command.leaves()) return std::nullopt;
+  if (auto refused = refuse_offsets(command.task_offsets)) return refused;
+  return refuse_offsets(command.task_end_offsets);
 }
 
 }  // namespace barnabas::groups::streams

@@ -3,8 +3,13 @@
 
 #include <cstdint>
 #include <limits>
+#include <memory>
+#include <string>
+#include <vector>
 
 namespace barnabas::groups::streams {
+
+class DescriptionMemory;
 
 // Settings of the broker. Read-only, as in Kafka.
 struct Settings {
@@ -12,6 +17,8 @@ struct Settings {
 
   bool enabled = true;  // group.coordinator.rebalance.protocols
   std::int32_t max_size = std::numeric_limits<std::int32_t>::max();
+  // Null unless group.streams.topology.description.plugin.class names Kafka's in-memory plugin.
+  std::shared_ptr<DescriptionMemory> descriptions;
 };
 
 // The effective settings of one group.
@@ -21,7 +28,10 @@ struct GroupConfig {
   std::int32_t assignment_interval_ms = 1'000;
   std::int32_t initial_rebalance_delay_ms = 3'000;
   std::int32_t standby_replicas = 0;
-  bool prompt = false;  // barnabas.group.prompt.rebalance
+  std::int32_t task_offset_interval_ms = 60'000;
+  std::int64_t acceptable_recovery_lag = 10'000;
+  std::vector<std::string> rack_aware_tags = {};  // the client tags that members should have
+  bool prompt = false;                            // barnabas.group.prompt.rebalance
 };
 
 }  // namespace barnabas::groups::streams

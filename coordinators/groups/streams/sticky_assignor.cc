@@ -22,6 +22,13 @@ bool by_number(const TaskId& one, const TaskId& other) {
   return std::tie(one.number, one.subtopology) < std::tie(other.number, other.subtopology);
 }
 
+// The state of a task on a member's disk. A greater one is likely to be restored sooner.
+struct StateCopy {
+  bool is_standby = false;
+  std::int64_t offset = 0;
+  auto operator<=>(const StateCopy&) const = default;
+};
+
 // The number of tasks that one member may get. Members that have reached it are taken out, and the remaining
 // tasks are divided among the others.
 class Quota {
@@ -98,6 +105,7 @@ class Assignment {
     std::map<std::string_view, std::size_t> places;
     for (std::size_t i = 0; i < group_.subtopologies.size(); ++i) places[group_.subtopologies[i].id] = i;
     std::map<std::string_view, std::size_t> known;
+    std::map<TaskId, std::map<std::size_t, StateCopy>> copies;  // by task and member
     const auto for_each_task = [&](const TaskSet& tasks, auto see) {
       for (const auto& [subtopology, numbers] : tasks) {
         const auto place = places.find(subtopology);
@@ -112,7 +120,20 @@ class Assignment {
       process_of_[i] = process->second;
       processes_[process->second].members.push_back(i);
       for_each_task(member.previous->active, [&](TaskId task) { previous_active_[task] = i; });
-      for_each_task(member.previous->standby, [&](TaskId task) { previous_standby_[task].push_back(i); });
+      for_each_task(member.previous->standby, [&](TaskId task) { copies[task][i].is_standby = true; });
+      if (member.offsets == nullptr) continue;
+      for (const auto& [subtopology, offsets] : *member.offsets) {
+        const auto place = places.find(subtopology);
+        if (place == places.end()) continue;
+        for (const auto& [number, offset] : offsets) copies[TaskId{place->second, number}][i].offset = offset;
+      }
+    }
+    for (const auto& [task, by_member] : copies) {
+      std::vector<std::size_t>& members = previous_standby_[task];
+      for (const auto& [member, copy] : by_member) members.push_back(member);
+      std::stable_sort(members.begin(), members.end(), [&of = by_member](std::size_t one, std::size_t other) {
+        return of.at(one) > of.at(other);
+      });
     }
   }
 
@@ -159,7 +180,7 @@ class Assignment {
     }
   }
 
-  // Among the members that had a standby of the task and whose process does not have the task now.
+  // Among the members that have a copy of the task's state and whose process does not have the task now.
   std::optional<std::size_t> least_loaded_with_standby(TaskId task) {
     std::optional<std::size_t> best;
     const auto previous = previous_standby_.find(task);
@@ -233,7 +254,7 @@ class Assignment {
   std::vector<Process> processes_;
   std::set<std::pair<double, std::size_t>> by_load_;
   std::map<TaskId, std::size_t> previous_active_;
-  std::map<TaskId, std::vector<std::size_t>> previous_standby_;
+  std::map<TaskId, std::vector<std::size_t>> previous_standby_;  // the best copy first
   Quota active_quota_;
   Quota quota_;
 };

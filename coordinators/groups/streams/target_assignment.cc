@@ -1,6 +1,7 @@
 #include "coordinators/groups/streams/target_assignment.h"
 
 #include <algorithm>
+#include <deque>
 
 #include "common/text.h"
 #include "coordinators/groups/streams/assignor.h"
@@ -8,24 +9,30 @@
 namespace barnabas::groups::streams {
 namespace {
 
-GroupSpec specification(const Group& group, const Member* updated, const ConfiguredTopology& topology,
-                        const AssignmentConfigs& configs) {
+// The result points into `current`, which receives the tasks of the members.
+GroupSpec specification(const AssignmentInput& input, std::deque<Tasks>& current) {
   GroupSpec spec;
-  const auto standbys = configs.find(std::string(kStandbyReplicasConfig));
-  if (standbys != configs.end()) {
+  const auto standbys = input.configs.find(std::string(kStandbyReplicasConfig));
+  if (standbys != input.configs.end()) {
     spec.standby_replicas = parse_number<std::int32_t>(standbys->second).value_or(0);
   }
-  if (topology.subtopologies) {
-    for (const auto& [id, subtopology] : *topology.subtopologies) {
+  if (input.topology.subtopologies) {
+    for (const auto& [id, subtopology] : *input.topology.subtopologies) {
       spec.subtopologies.push_back({id, subtopology.tasks, subtopology.is_stateful()});
     }
   }
-  for (const auto& [id, member] : group.members()) {
-    if (updated != nullptr && id == updated->id) continue;
-    spec.members.push_back({id, member.process_id, &group.target(id)});
+  const auto add = [&](const Member& member) {
+    const AssignedTasks& has = member.assigned;
+    const auto reported = input.reported.find(member.id);
+    spec.members.push_back({member.id, member.process_id,
+                            &current.emplace_back(Tasks{numbers_of(has.active), has.standby, has.warmup}),
+                            reported != input.reported.end() ? &reported->second.offsets : nullptr});
+  };
+  for (const auto& [id, member] : input.group.members()) {
+    if (input.updated == nullptr || id != input.former_id) add(member);
   }
-  if (updated == nullptr) return spec;
-  spec.members.push_back({updated->id, updated->process_id, &group.target(updated->id)});
+  if (input.updated == nullptr) return spec;
+  add(*input.updated);
   std::sort(spec.members.begin(), spec.members.end(),
             [](const MemberSpec& one, const MemberSpec& other) { return one.id < other.id; });
   return spec;
@@ -33,13 +40,13 @@ GroupSpec specification(const Group& group, const Member* updated, const Configu
 
 }  // namespace
 
-Tasks assign_target(const Group& group, const Member* updated, std::int32_t epoch,
-                    const ConfiguredTopology& topology, const AssignmentConfigs& configs, std::int64_t now_ms,
-                    Records& records) {
-  const GroupSpec spec = specification(group, updated, topology, configs);
+Tasks assign_target(const AssignmentInput& input, std::int32_t epoch, std::int64_t now_ms, Records& records) {
+  const Group& group = input.group;
+  std::deque<Tasks> current;
+  const GroupSpec spec = specification(input, current);
   std::vector<Tasks> assignment =
-      topology.is_ready() ? assign_sticky(spec) : std::vector<Tasks>(spec.members.size());
-  const std::string updated_id = updated != nullptr ? updated->id : "";
+      input.topology.is_ready() ? assign_sticky(spec) : std::vector<Tasks>(spec.members.size());
+  const std::string updated_id = input.updated != nullptr ? input.updated->id : "";
   Tasks of_updated =
       write_targets(group, spec.members, std::move(assignment), updated_id, target_record, records);
   records.push_back(target_epoch_record<TargetEpochRecord>(group.id(), epoch, now_ms));

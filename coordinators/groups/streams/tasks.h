@@ -15,6 +15,16 @@ using TaskSet = std::map<std::string, std::set<std::int32_t>>;
 // The same, with the group epoch at which the member got each task.
 using TaskEpochs = std::map<std::string, std::map<std::int32_t, std::int32_t>>;
 
+// For each task whose state a member has on disk, the sum of the offsets of its changelogs.
+using TaskOffsets = std::map<std::string, std::map<std::int32_t, std::int64_t>>;
+
+// What a member has last reported. It is in no record.
+struct MemberOffsets {
+  TaskOffsets offsets;
+  TaskOffsets end_offsets;
+};
+using GroupOffsets = std::map<std::string, MemberOffsets>;  // by member
+
 // A target assignment, or the tasks that a member reports.
 struct Tasks {
   TaskSet active;

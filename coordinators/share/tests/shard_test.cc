@@ -60,7 +60,32 @@ TEST(ShareState, RejectsInitializationWithOlderEpoch) {
   harness.initialize(kKeyA, 5, -1);
   EXPECT_EQ(harness.initialize(kKeyA, 4, -1).error, ErrorCode::kFencedStateEpoch);
   EXPECT_EQ(harness.initialize(kKeyA, 5, 1).error, ErrorCode::kNone) << "same epoch";
-  EXPECT_EQ(harness.initialize(kKeyA, -1, 2).error, ErrorCode::kNone) << "not checked";
+}
+
+TEST(ShareState, RefusesNegativeEpochs) {
+  ShardHarness harness;
+  const std::string leader = "The leader epoch cannot be a negative number.";
+  const std::string state = "The state epoch cannot be a negative number.";
+  EXPECT_EQ(harness.initialize(kKeyA, -1, 2).error_message, state);
+  EXPECT_EQ(harness.read(kKeyA, -1).result.error_message, leader);
+  EXPECT_EQ(harness.write(kKeyA, written({}, 0, -1, -1)).error_message, leader);
+  EXPECT_EQ(harness.write(kKeyA, written({}, 0, 0, -1)).error_message, state);
+}
+
+TEST(ShareState, LateWriteLowersNeitherStartNorCount) {
+  ShardHarness harness;
+  harness.initialize(kKeyA, 0, 0);
+  const auto after = [&](std::int64_t start, std::int32_t count) {
+    StateWrite write = written({}, start);
+    write.delivery_complete_count = count;
+    harness.write(kKeyA, write);
+    const StateSummary summary = harness.summary(kKeyA);
+    return std::vector<std::int64_t>{summary.start_offset, summary.delivery_complete_count};
+  };
+  EXPECT_EQ(after(10, 5), (std::vector<std::int64_t>{10, 5}));
+  EXPECT_EQ(after(4, 9), (std::vector<std::int64_t>{10, 5}));
+  EXPECT_EQ(after(10, 3), (std::vector<std::int64_t>{10, 5}));
+  EXPECT_EQ(after(12, 1), (std::vector<std::int64_t>{12, 1}));
 }
 
 TEST(ShareState, NeedsAnExistingPartition) {
@@ -92,15 +117,16 @@ TEST(ShareState, ContainsAllWrites) {
   harness.write(kKeyA, written({{0, 9, 0, 1}}, 0, 0, 1));
   harness.write(kKeyA, written({{3, 5, 2, 1}}, -1, 0, 1));
   ShareUpdate wanted;
+  wanted.start_offset = 0;
   wanted.delivery_complete_count = 0;
   wanted.batches = {{3, 5, 2, 1}};
   EXPECT_EQ(harness.last_record(), (ShareStateRecord{kKeyA, wanted})) << "only what changed";
-  PartitionState read = harness.read(kKeyA, -1);
+  PartitionState read = harness.read(kKeyA, 0);
   EXPECT_EQ(read.state_epoch, 1);
   EXPECT_EQ(read.start_offset, 0);
   EXPECT_EQ(read.batches, (std::vector<StateBatch>{{0, 2, 0, 1}, {3, 5, 2, 1}, {6, 9, 0, 1}}));
   harness.write(kKeyA, written({}, 4, 0, 1));
-  read = harness.read(kKeyA, -1);
+  read = harness.read(kKeyA, 0);
   EXPECT_EQ(read.start_offset, 4);
   EXPECT_EQ(read.batches, (std::vector<StateBatch>{{4, 5, 2, 1}, {6, 9, 0, 1}}));
 }
@@ -112,7 +138,6 @@ TEST(ShareState, FencesWritersOfOlderEpochs) {
   EXPECT_EQ(harness.write(kKeyA, written({}, 0, 6, 5)).error, ErrorCode::kFencedLeaderEpoch);
   EXPECT_EQ(harness.write(kKeyA, written({}, 0, 7, 4)).error, ErrorCode::kFencedStateEpoch);
   EXPECT_EQ(harness.write(kKeyA, written({}, 0, 7, 5)).error, ErrorCode::kNone);
-  EXPECT_EQ(harness.write(kKeyA, written({}, 0, -1, -1)).error, ErrorCode::kNone);
   EXPECT_EQ(harness.read(kKeyA, 6).result.error, ErrorCode::kFencedLeaderEpoch);
 }
 
@@ -129,7 +154,6 @@ TEST(ShareState, ReadRecordsNewLeaderEpoch) {
   wanted.delivery_complete_count = 0;
   EXPECT_EQ(harness.last_record(), (ShareStateRecord{kKeyA, wanted}));
   harness.read(kKeyA, 3);
-  harness.read(kKeyA, -1);
   EXPECT_EQ(harness.log.size(), before + 1);
   EXPECT_EQ(harness.summary(kKeyA).leader_epoch, 3);
   // A write's own epoch is checked and not recorded.

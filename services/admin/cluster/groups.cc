@@ -80,6 +80,10 @@ Group info_of(Group&& group, std::int32_t) {
   return std::move(group);
 }
 
+auto describe_streams(client::Destination coordinator, GroupIds ids) {
+  return client::describe_streams_groups(std::move(coordinator), std::move(ids));
+}
+
 template <class Info, class T>
 Outcome<std::vector<Info>> described(Requester& requester, const Outcome<WantedGroups>& wanted,
                                      client::AdminCall<client::Described<T>> (*describe)(client::Destination,
@@ -157,13 +161,11 @@ Outcome<ShareGroup> share_group(Requester& requester, const std::string& group_i
 }
 
 Outcome<std::vector<StreamsGroupInfo>> streams_groups(Requester& requester) {
-  return described<StreamsGroupInfo>(requester, all_of_type(requester, "streams"),
-                                     client::describe_streams_groups);
+  return described<StreamsGroupInfo>(requester, all_of_type(requester, "streams"), describe_streams);
 }
 
 Outcome<StreamsGroupInfo> streams_group(Requester& requester, const std::string& group_id) {
-  return first_of(described<StreamsGroupInfo>(requester, one_group(requester, group_id),
-                                              client::describe_streams_groups));
+  return first_of(described<StreamsGroupInfo>(requester, one_group(requester, group_id), describe_streams));
 }
 
 Outcome<void> check_coordinator(Requester& requester, const std::string& group_id) {

@@ -113,12 +113,14 @@ void await_acls(Job& job, const std::vector<Acl>& acls, bool exist) {
 
 // Invalid entries are rejected here, so that the cluster creates all entries or none.
 void create_all(Job& job, const std::vector<Acl>& acls) {
-  // Whether the cluster knows ranges of addresses is left to it, unless it would create only some entries.
   for (const Acl& acl : acls)
-    if (std::string fault = protocol::acl_fault(acl, acls.size() > 1); !fault.empty())
-      job.refuse(std::move(fault));
-  job.ask(client::create_acls(acls));
-  await_acls(job, acls, true);
+    if (std::string fault = protocol::acl_fault(acl); !fault.empty()) job.refuse(std::move(fault));
+  // The cluster's level may not allow ranges of addresses, so these go first.
+  std::vector<Acl> ranges, others;
+  for (const Acl& acl : acls) (acl.host.contains('/') ? ranges : others).push_back(acl);
+  if (!ranges.empty()) job.ask(client::create_acls(ranges));
+  if (!others.empty()) job.ask(client::create_acls(others));
+  await_acls(job, others.empty() ? ranges : others, true);
 }
 
 Json search_acls(Job& job) {

@@ -443,7 +443,12 @@ TEST(ConsumerGroupOffsets, ACommitWithAnOlderEpochNeedsPartitionsOwnedSince) {
     CommitTopic& topic = command.topics.emplace_back();
     topic.name = "t";
     topic.partitions.push_back({partition, 1, -1, std::nullopt});
-    return check_commit(*harness.protocol, harness.group(), command, false);
+    const ErrorCode error = check_commit(*harness.protocol, harness.group(), command, false);
+    EXPECT_EQ(check_commit(*harness.protocol, harness.group(), command, true), error);
+    command.expects_group_not_found = false;  // a transaction with an older version of the request
+    EXPECT_EQ(check_commit(*harness.protocol, harness.group(), command, true),
+              error == ErrorCode::kNone ? error : ErrorCode::kIllegalGeneration);
+    return error;
   };
   const std::int32_t kept = one.owned().at(kTopic).front();
   const std::int32_t moved = two.owned().at(kTopic).front();

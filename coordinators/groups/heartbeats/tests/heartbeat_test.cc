@@ -3,7 +3,6 @@
 
 #include <cctype>
 #include <string>
-#include <type_traits>
 
 #include "common/text.h"
 #include "coordinators/groups/consumer/tests/harness.h"
@@ -85,9 +84,7 @@ TYPED_TEST(HeartbeatTest, FullGroupsRefuseNewMembers) {
   EXPECT_EQ(refused.error, ErrorCode::kGroupMaxSizeReached);
   EXPECT_EQ(refused.error_message,
             concat("The ", type_of(harness), " group has reached its maximum capacity of 1 members."));
-  // As in Kafka, members of a full streams group cannot join again either.
-  const bool can_rejoin = !std::is_same_v<TypeParam, streams::Harness>;
-  EXPECT_EQ(this->join(harness, "m").error, can_rejoin ? ErrorCode::kNone : ErrorCode::kGroupMaxSizeReached);
+  EXPECT_EQ(this->join(harness, "m").error, ErrorCode::kNone);
 }
 
 TYPED_TEST(HeartbeatTest, SilentMembersAreRemovedAfterTheirSession) {

@@ -39,11 +39,11 @@ TEST(StreamsGroupHeartbeat, RequestsThatMissSomethingAreInvalid) {
     EXPECT_EQ(harness.protocol->find("g"), nullptr);
   };
   const auto with = [](auto change) { return changed(joining("m"), change); };
-  expect_invalid(with([](auto& c) { c.instance_id = "i"; }), "Static membership is not yet supported.");
-  expect_invalid(with([](auto& c) { c.has_task_offsets = true; }), "TaskOffsets are not supported yet.");
-  expect_invalid(with([](auto& c) { c.has_task_end_offsets = true; }),
-                 "TaskEndOffsets are not supported yet.");
-  expect_invalid(with([](auto& c) { c.warmup = TaskSet{{"0", {0}}}; }), "WarmupTasks are not supported yet.");
+  expect_invalid(with([](auto& c) { c.instance_id = ""; }), "InstanceId can't be empty.");
+  expect_invalid(with([](auto& c) { c.task_end_offsets.emplace(2, TaskOffset{"0", 1, 5}); }),
+                 "Task offsets contain a duplicate entry for subtopology 0 and partition 1.");
+  expect_invalid(with([](auto& c) { c.task_offsets.emplace(kMaxTaskOffsets + 1); }),
+                 "Task offsets contain more than 100000 entries.");
   expect_invalid(with([](auto& c) { c.topology->subtopologies[0].source_topic_regex = {"t.*"}; }),
                  "Regular expressions for source topics are not supported yet.");
   expect_invalid(with([](auto& c) { c.member_id = " "; }), "MemberId can't be empty.");
@@ -292,7 +292,7 @@ TEST(StreamsGroupHeartbeat, TheInitialDelayEndsEvenIfTheGroupIsEmpty) {
   one.beat();
   one.leave();
   harness.advance(3'000);
-  EXPECT_EQ(harness.group().target_epoch(), 1);
+  EXPECT_EQ(harness.group().target_timestamp_ms(), 0);
   one.beat();
   harness.advance(3'000);
   one.beat();
@@ -333,7 +333,8 @@ TEST(StreamsGroupHeartbeat, ASilentMemberCanJoinAgain) {
   TestMember member(harness, joining("m"));
   member.beat();
   harness.advance(45'000);
-  EXPECT_EQ(harness.last_types(), (std::vector{kCurrentType, kTargetType, kMemberType, kEpochType}));
+  EXPECT_EQ(harness.last_types(),
+            (std::vector{kCurrentType, kTargetType, kMemberType, kEpochType, kTargetEpochType}));
   EXPECT_EQ(member.beat().error, ErrorCode::kUnknownMemberId);
   member.beat();
   EXPECT_EQ(member.active_tasks(), 4u);
@@ -480,7 +481,10 @@ TEST(StreamsGroupOffsets, ACommitWithAnOlderEpochNeedsTasksOwnedSince) {
   EXPECT_EQ(check(), ErrorCode::kNone);
   command.generation_id = 3;
   EXPECT_EQ(check(), ErrorCode::kStaleMemberEpoch);
-  EXPECT_EQ(check_commit(harness.group(), command, true), ErrorCode::kIllegalGeneration);
+  EXPECT_EQ(check_commit(harness.group(), command, true), ErrorCode::kStaleMemberEpoch);
+  CommitCommand old_request = command;
+  old_request.expects_group_not_found = false;
+  EXPECT_EQ(check_commit(harness.group(), old_request, true), ErrorCode::kIllegalGeneration);
   take_turns(3, two, one);
   ASSERT_EQ(harness.member("m").epoch, 3);
   command.generation_id = 2;

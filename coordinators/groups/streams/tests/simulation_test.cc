@@ -110,7 +110,8 @@ class Simulation {
     if (harness_.protocol->find("g") == nullptr) return;
     const Group& group = harness_.group();
     std::set<std::pair<std::string, std::int32_t>> active;
-    std::map<std::string, std::set<std::pair<std::string, std::int32_t>>> by_process;
+    // A member gets the standby of a task while it revokes the active task.
+    std::map<std::string, std::map<std::pair<std::string, std::int32_t>, std::string>> by_process;
     for (const auto& [id, member] : group.members()) {
       for (const AssignedTasks* some : {&member.assigned, &member.pending_revocation}) {
         const TaskSet owned = numbers_of(some->active);
@@ -123,8 +124,10 @@ class Simulation {
         for (const TaskSet* tasks : {&owned, &some->standby}) {
           for (const auto& [subtopology, numbers] : *tasks) {
             for (const std::int32_t number : numbers) {
-              const bool fresh = by_process[member.process_id].insert({subtopology, number}).second;
-              ASSERT_TRUE(fresh) << "NoTaskTwiceInAProcess: " << subtopology << "_" << number;
+              const auto [owner, fresh] = by_process[member.process_id].insert({{subtopology, number}, id});
+              const bool is_demoted =
+                  owner->second == id && some == &member.pending_revocation && tasks == &owned;
+              ASSERT_TRUE(fresh || is_demoted) << "NoTaskTwiceInAProcess: " << subtopology << "_" << number;
             }
           }
         }

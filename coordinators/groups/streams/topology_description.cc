@@ -1,0 +1,87 @@
+#include "coordinators/groups/streams/topology_description.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/logging.h"
+#include "common/text.h"
+#include "coordinators/groups/heartbeats/refusals.h"
+#include "coordinators/groups/streams/protocol.h"
+
+namespace barnabas::groups::streams {
+namespace {
+
+const Logger streams_description_logger("broker.groups.streams.Protocol");
+
+MemberReply description_not_kept(const std::string& group_id, std::string reason) {
+  streams_description_logger.warn("[GroupId ", group_id, "] ", reason);
+  return {ErrorCode::kStreamsTopologyDescriptionUpdateFailed, std::move(reason)};
+}
+
+}  // namespace
+
+EncodedDescription DescriptionMemory::keep(ByteView description) {
+  std::size_t free_bytes = free_bytes_.load();
+  do {
+    if (free_bytes < description.size()) return nullptr;
+  } while (!free_bytes_.compare_exchange_weak(free_bytes, free_bytes - description.size()));
+  return {new Buffer(description.begin(), description.end()),
+          [memory = shared_from_this()](const Buffer* kept) {
+            memory->free_bytes_ += kept->size();
+            delete kept;
+          }};
+}
+
+bool DescriptionSlot::asks(std::int32_t topology_epoch, std::int64_t now_ms) {
+  constexpr std::int64_t kFirstPauseMs = 30'000;
+  constexpr std::int64_t kLongestPauseMs = 3'600'000;
+  if (topology_epoch < 0 || topology_epoch == epoch_ || (pause_ms_ != 0 && now_ms < next_request_ms_)) {
+    return false;
+  }
+  pause_ms_ = std::clamp(2 * pause_ms_, kFirstPauseMs, kLongestPauseMs);
+  next_request_ms_ = now_ms + pause_ms_;
+  return true;
+}
+
+void DescriptionSlot::settle(std::int32_t topology_epoch, EncodedDescription description) {
+  epoch_ = topology_epoch;
+  description_ = std::move(description);
+  pause_ms_ = 0;
+}
+
+std::optional<MemberReply> refuse(const DescriptionCommand& command, const Settings& settings) {
+  if (settings.descriptions == nullptr) {
+    return MemberReply(ErrorCode::kUnsupportedVersion,
+                       "The broker has no streams group topology description plugin configured.");
+  }
+  if (is_blank(command.member_id)) return invalid("MemberId can't be empty.");
+  if (is_blank(command.group_id)) return invalid("GroupId can't be empty.");
+  return std::nullopt;
+}
+
+MemberReply Protocol::take_description(const DescriptionCommand& command) {
+  const Group* group = find(command.group_id);
+  if (group == nullptr) return not_found("Group", command.group_id);
+  if (group->find(command.member_id) == nullptr) return unknown_member(command.member_id, group->id());
+  const std::int32_t epoch = group->topology() != nullptr ? group->topology()->epoch() : -1;
+  if (command.topology_epoch != epoch) {
+    return invalid(concat("Topology epoch ", command.topology_epoch,
+                          " does not match the group's current topology epoch ", epoch, "."));
+  }
+  if (!command.fault.empty()) return invalid(command.fault);
+  DescriptionSlot& slot = soft_[group->id()].description;
+  if (command.description.size() > kMaxDescriptionBytes) {
+    slot.settle(epoch, slot.of(epoch));
+    return description_not_kept(group->id(),
+                                concat("The topology description has ", command.description.size(),
+                                       " bytes, but the limit is ", kMaxDescriptionBytes, "."));
+  }
+  EncodedDescription kept = settings_.descriptions->keep(command.description);
+  if (kept == nullptr) {
+    return description_not_kept(group->id(), "The broker's memory for topology descriptions is full.");
+  }
+  slot.settle(epoch, std::move(kept));
+  return {};
+}
+
+}  // namespace barnabas::groups::streams
