@@ -328,7 +328,8 @@ def cluster_rows() -> Iterator[Case]:
     yield Case("update features", "UpdateFeatures", lambda _: {"ValidateOnly": True, "FeatureUpdates": [
         {"Feature": "unknown.version", "MaxVersionLevel": 1, "UpgradeType": 1}]})
     yield Case("unregister a broker", "UnregisterBroker", lambda _: {"BrokerId": 99})
-    yield Case("unregister a controller", "UnregisterController", lambda _: {"ControllerId": 99})
+    # Only the level of a new cluster of Apache Kafka allows this request.
+    yield Case("unregister a controller", "UnregisterController", lambda _: {"ControllerId": 99}, loose=True)
     voter = {"ClusterId": "another", "VoterId": 99, "VoterDirectoryId": NO_DIRECTORY}
     yield Case("add a voter", "AddRaftVoter", lambda _: {**voter, "TimeoutMs": 1000, "Listeners": [
         {"Name": "CONTROLLER", "Host": "127.0.0.1", "Port": 1}]}, loose=True)
