@@ -11,7 +11,7 @@
 namespace barnabas::broker {
 
 struct AnsweringNode {
-  // On the listener of a broker, a client that expects another cluster or node is told to bootstrap again.
+  // If true, a request that names another cluster id or node id gets REBOOTSTRAP_REQUIRED.
   bool is_broker = false;
   std::int32_t id = -1;
   // Without a client metrics subscription (KIP-714), the telemetry APIs are not advertised.

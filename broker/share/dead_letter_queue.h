@@ -34,8 +34,8 @@ struct DeadLetterJob {
   std::function<void(std::span<const DeadLetters>)> done;
 };
 
-// Thread-safe; the mutex is never held during a callback. A job is one Produce request with
-// acks=all, whose batch is built on the blocking pool. Each attempt reads the settings and the leader anew.
+// Thread-safe; the mutex is never held during a callback. Each attempt of a job looks up the settings and the
+// leader, builds a batch on the blocking pool, and sends it in one Produce request with acks=all.
 // The queue and the referenced objects must outlive the last callback.
 class DeadLetterQueue {
  public:
