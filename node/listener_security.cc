@@ -60,6 +60,10 @@ Result<security::TlsSettings, std::string> tls_in(const broker::ConfigLayers& la
       security::read_tls_settings([&](std::string_view name) { return setting_in(layers, listener, name); });
   if (tls && has_passwords && !layers.is_set(prefix_of(listener) + "ssl.client.auth"))
     tls->client_auth = security::ClientAuth::kNone;
+  if (tls) {
+    const auto listeners = broker::parse_listeners(layers);
+    tls->serves_brokers = listeners && listeners->inter_broker_name == listener;
+  }
   return tls;
 }
 

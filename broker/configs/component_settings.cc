@@ -249,15 +249,11 @@ controller::ControllerConfig controller_config(const ConfigLayers& layers) {
   config.settings.balance_after_ms = layers.flag("auto.leader.rebalance.enable")
                                          ? layers.integer("leader.imbalance.check.interval.seconds") * 1000
                                          : 0;
-  // Java's largest number stands for "never".
-  const auto token_time = [&](std::string_view key) {
-    constexpr std::int64_t kLongestMs = 100LL * 365 * 24 * 3600 * 1000;
-    return std::min(layers.integer(key), kLongestMs);
-  };
   config.settings.tokens.secret = token_secret(layers);
-  config.settings.tokens.max_lifetime_ms = token_time("delegation.token.max.lifetime.ms");
-  config.settings.tokens.renewal_ms = token_time("delegation.token.expiry.time.ms");
-  config.settings.tokens.check_after_ms = token_time("delegation.token.expiry.check.interval.ms");
+  config.settings.tokens.max_lifetime_ms = layers.integer("delegation.token.max.lifetime.ms");
+  config.settings.tokens.renewal_ms = layers.integer("delegation.token.expiry.time.ms");
+  config.settings.tokens.check_after_ms =
+      std::min(layers.integer("delegation.token.expiry.check.interval.ms"), kCenturyMs);
   // Shorter times would only cause elections.
   const auto time = [&](std::string_view key) { return std::max<std::int64_t>(layers.integer(key), 10); };
   config.quorum_times.election_ms = time("controller.quorum.election.timeout.ms");

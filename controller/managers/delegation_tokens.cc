@@ -1,6 +1,7 @@
 #include "controller/managers/delegation_tokens.h"
 
 #include <algorithm>
+#include <limits>
 
 #include "common/digest.h"
 
@@ -30,6 +31,11 @@ protocol::RemoveDelegationTokenRecord removal_of(const std::string& id) {
   return record;
 }
 
+// The largest number stands for "never".
+std::int64_t after(std::int64_t now_ms, std::int64_t period_ms) {
+  return now_ms + std::min(period_ms, std::numeric_limits<std::int64_t>::max() - now_ms);
+}
+
 bool is_over(const DelegationToken& token, std::int64_t now_ms) {
   return token.max_ms < now_ms || token.expiration_ms < now_ms;
 }
@@ -42,7 +48,7 @@ Decision<ApiResult<std::int64_t>> refused(ApiError error) {
 Decision<ApiResult<std::int64_t>> ends_in(TokenMap::const_iterator place, std::int64_t now_ms,
                                           std::int64_t period_ms) {
   DelegationToken token = place->second;
-  token.expiration_ms = now_ms + std::min(period_ms, token.max_ms - now_ms);
+  token.expiration_ms = std::min(token.max_ms, after(now_ms, period_ms));
   return {.records = {record_of(place->first, token)}, .reply = token.expiration_ms};
 }
 
@@ -97,8 +103,8 @@ Decision<ApiResult<NewToken>> DelegationTokenManager::create(const MetadataImage
   token.requester = command.requester;
   token.renewers = command.renewers;
   token.issue_ms = now_ms;
-  token.max_ms = now_ms + std::min(wanted_ms, settings_.max_lifetime_ms);
-  token.expiration_ms = std::min(token.max_ms, now_ms + settings_.renewal_ms);
+  token.max_ms = after(now_ms, std::min(wanted_ms, settings_.max_lifetime_ms));
+  token.expiration_ms = std::min(token.max_ms, after(now_ms, settings_.renewal_ms));
   return {.records = {record_of(created.id, token)}, .reply = std::move(created)};
 }
 

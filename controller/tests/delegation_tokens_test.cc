@@ -69,7 +69,7 @@ class DelegationTokenTest : public ::testing::Test {
   Answer expire(const ChangeTokenCommand& command) { return answer(manager.expire(*image, command)); }
 
   ManualClock clock{kStartMs};
-  const TokenSettings settings = make_settings();
+  TokenSettings settings = make_settings();
   std::unique_ptr<Random> random = seeded_random(3);
   DelegationTokenManager manager{settings, clock, *random};
   std::shared_ptr<const MetadataImage> image = std::make_shared<const MetadataImage>();
@@ -89,6 +89,14 @@ TEST_F(DelegationTokenTest, AreSignedAndLimited) {
     EXPECT_EQ(stored.expiration_ms - kStartMs, expiration_ms) << wanted_ms;
   }
   EXPECT_EQ(image->delegation_tokens().size(), 5u);
+}
+
+TEST_F(DelegationTokenTest, MayLastForever) {
+  settings.max_lifetime_ms = settings.renewal_ms = kForever;
+  const NewToken token = create(kForever);
+  EXPECT_EQ(token.token.expiration_ms, kForever);
+  EXPECT_EQ(renew(change(token, kForever)), (Answer{kForever - kStartMs}));
+  EXPECT_EQ(expire(change(token, kForever)), (Answer{kForever - kStartMs}));
 }
 
 TEST_F(DelegationTokenTest, OwnerAndRenewersMayRenew) {

@@ -328,6 +328,25 @@ TEST_F(TlsTest, SubjectAndNamesMayChangeSeparately) {
   EXPECT_EQ(renewed->conflict_with(*old, {.subject = true, .names = true}), "");
 }
 
+TEST_F(TlsTest, BrokersChangeTheirAuthorityInThreeSteps) {
+  const TestAuthority next("next");
+  const TestCertificate renewed = next.issue("broker");
+  const auto broker_with = [](const TestCertificate& own, const std::string& trusted) {
+    TlsSettings settings = settings_of(own, trusted);
+    settings.serves_brokers = true;
+    return *TlsContext::for_server(settings);
+  };
+  const std::string both = authority_.certificate() + next.certificate();
+  const auto first = broker_with(broker_, authority_.certificate()), second = broker_with(broker_, both),
+             third = broker_with(renewed, both), last = broker_with(renewed, next.certificate());
+  EXPECT_EQ(second->distrust_of(*first), "");
+  EXPECT_EQ(third->distrust_of(*second), "");
+  EXPECT_EQ(last->distrust_of(*third), "");
+  EXPECT_TRUE(third->distrust_of(*first).contains("refuses the new certificate"));
+  EXPECT_TRUE(last->distrust_of(*second).contains("refuses the certificate in use"));
+  EXPECT_EQ(last->distrust_of(*broker_with(broker_, next.certificate())), "");
+}
+
 TEST_F(TlsTest, ListenersFollowTheirFiles) {
   const std::string path = ::testing::TempDir() + "renewed.pem";
   const auto write = [&](const TestCertificate& one) { std::ofstream(path) << one.key << one.certificate; };

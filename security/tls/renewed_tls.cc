@@ -80,7 +80,11 @@ std::shared_ptr<const TlsContext> RenewedTls::current() const {
 std::string RenewedTls::objection(const Result<TlsSettings, std::string>& wanted) const {
   if (!wanted) return wanted.error();
   const auto context = load(*wanted);
-  return context ? std::string() : context.error();
+  if (!context) return context.error();
+  if (!wanted->serves_brokers) return {};
+  const std::string stamp = stamp_of(*wanted);
+  const MutexLock lock(mutex_);
+  return stamp == stamp_ ? std::string() : (*context)->distrust_of(*context_);
 }
 
 network::TransportFactory RenewedTls::transports() {

@@ -12,6 +12,7 @@
 
 #include "common/text.h"
 #include "security/tls/algorithms.h"
+#include "security/tls/java_trust.h"
 #include "security/tls/key_material.h"
 #include "security/tls/own_keys.h"
 #include "security/tls/subject.h"
@@ -56,6 +57,21 @@ std::set<std::string> names_in(const X509* certificate) {
   return names;
 }
 
+// Why the trust store of `judge` refuses the certificate of `owner`; empty if it does not.
+std::string distrust(SSL_CTX& judge, SSL_CTX& owner, bool checks_time) {
+  STACK_OF(X509)* issuers = nullptr;
+  SSL_CTX_get0_chain_certs(&owner, &issuers);
+  const std::unique_ptr<X509_STORE_CTX, OpensslDeleter<X509_STORE_CTX_free>> chain(X509_STORE_CTX_new());
+  X509_STORE_CTX_init(chain.get(), SSL_CTX_get_cert_store(&judge), SSL_CTX_get0_certificate(&owner), issuers);
+  if (!checks_time) X509_STORE_CTX_set_flags(chain.get(), X509_V_FLAG_NO_CHECK_TIME);
+  X509_STORE_CTX_set_verify_cb(chain.get(), [](int is_valid, X509_STORE_CTX* step) {
+    return java_accepts(is_valid == 1, *step) ? 1 : 0;
+  });
+  const bool is_trusted = X509_verify_cert(chain.get()) == 1;
+  ERR_clear_error();
+  return is_trusted ? "" : X509_verify_cert_error_string(X509_STORE_CTX_get_error(chain.get()));
+}
+
 bool is_address(const std::string& host) {
   std::array<std::uint8_t, 16> bytes{};
   return ::inet_pton(AF_INET, host.c_str(), bytes.data()) == 1 ||
@@ -98,9 +114,12 @@ Result<std::shared_ptr<const TlsContext>, std::string> TlsContext::for_server(co
   auto made = make(TLS_server_method(), settings);
   if (!made) return unexpected(std::move(made.error()));
   SSL_CTX* const context = (*made)->native();
-  if (settings.client_auth != ClientAuth::kNone) {
-    if (std::string wrong = set_trusted(*context, settings, true); !wrong.empty())
+  const bool asks_clients = settings.client_auth != ClientAuth::kNone;
+  if (asks_clients || settings.serves_brokers) {
+    if (std::string wrong = set_trusted(*context, settings, asks_clients); !wrong.empty())
       return unexpected(std::move(wrong));
+  }
+  if (asks_clients) {
     const int required = settings.client_auth == ClientAuth::kRequired ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | required, TlsTransport::check_certificate);
   }
@@ -138,6 +157,18 @@ std::unique_ptr<network::Transport> TlsContext::connect(int socket, const std::s
     if (checks_host_) SSL_set1_host(ssl.get(), host.c_str());
   }
   return std::make_unique<TlsTransport>(std::move(ssl), socket);
+}
+
+std::string TlsContext::distrust_of(const TlsContext& old) const {
+  // The old certificate may have expired. If it was never trusted, any change can only help.
+  if (!distrust(*old.native(), *old.native(), false).empty()) return {};
+  if (const std::string why = distrust(*old.native(), *native(), true); !why.empty())
+    return concat("The trust store in use refuses the new certificate (", why,
+                  "). Add its issuer to the trust stores of all brokers first");
+  if (const std::string why = distrust(*native(), *old.native(), false); !why.empty())
+    return concat("The new trust store refuses the certificate in use (", why,
+                  "). Replace the certificates of all brokers first");
+  return {};
 }
 
 std::string TlsContext::conflict_with(const TlsContext& old, AllowedChanges allowed) const {

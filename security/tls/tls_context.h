@@ -33,6 +33,9 @@ class TlsContext {
   // Why the own certificate must not replace that of `old`, or an empty string. As Kafka, it keeps the
   // subject and the alternative names, so that peers go on trusting it.
   std::string conflict_with(const TlsContext& old, AllowedChanges allowed) const;
+  // Why a broker with these stores and one with those of `old` could not connect to each other, or an empty
+  // string. Both contexts serve brokers.
+  std::string distrust_of(const TlsContext& old) const;
 
  private:
   TlsContext() = default;

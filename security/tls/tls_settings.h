@@ -39,7 +39,8 @@ struct TlsSettings {
   std::vector<std::string> ciphers = {};    // ssl.cipher.suites; empty: the library's
   bool checks_host = true;                  // ssl.endpoint.identification.algorithm is https
   AllowedChanges allowed_changes = {};
-  bool uses_kernel = true;  // a server lets the kernel encrypt if it can
+  bool serves_brokers = false;  // the inter-broker listener, whose clients have the same stores
+  bool uses_kernel = true;      // a server lets the kernel encrypt if it can
 };
 
 // Java's system properties apply where it would use them. The error names the setting, also one that would

@@ -156,15 +156,9 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
     if (!command_.classic && !old.is_classic() && old.epoch != kStaticLeaveEpoch) {
       return unreleased_instance(old, id_, *old.instance_id);
     }
-    fresh_ = old;
-    fresh_.id = id_;
-    fresh_.epoch = 0;
-    fresh_.previous_epoch = 0;
+    fresh_ =
+        replace_member<CurrentRecord, TargetRecord, MemberRecord>(group_, old, id_, target_record, records_);
     before_ = &fresh_;
-    add_member_tombstones<CurrentRecord, TargetRecord, MemberRecord>(group_.id(), old.id, records_);
-    records_.push_back(member_record(group_.id(), fresh_));
-    records_.push_back(target_record(group_.id(), id_, group_.target(old.id)));
-    records_.push_back(current_record(group_.id(), fresh_));
     consumer_heartbeat_logger.info("[GroupId ", group_.id(), "] Static member with instance id ",
                                    *old.instance_id,
                                    " re-joins the consumer group using the consumer protocol. "

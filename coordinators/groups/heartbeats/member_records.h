@@ -70,4 +70,20 @@ void add_member_tombstones(const std::string& group_id, const std::string& membe
   records.push_back(tombstone<MemberRecord>(group_id, member_id));
 }
 
+// A static member comes back with the id `id`. Returns the member that inherits everything from `old`.
+template <class CurrentRecord, class TargetRecord, class MemberRecord, class Group, class Member,
+          class Record>
+Member replace_member(const Group& group, const Member& old, const std::string& id, const auto& target_record,
+                      std::vector<Record>& records) {
+  Member fresh = old;
+  fresh.id = id;
+  fresh.epoch = 0;
+  fresh.previous_epoch = 0;
+  add_member_tombstones<CurrentRecord, TargetRecord, MemberRecord>(group.id(), old.id, records);
+  records.push_back(member_record(group.id(), fresh));
+  records.push_back(target_record(group.id(), id, group.target(old.id)));
+  records.push_back(current_record(group.id(), fresh));
+  return fresh;
+}
+
 }  // namespace barnabas::groups

@@ -114,15 +114,9 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
     if (holder.epoch != kStaticLeaveEpoch) return unreleased_instance(holder, id, *command_.instance_id);
     if (known != nullptr && known != &holder) return invalid(concat("Another member has the id ", id, "."));
     former_id_ = holder.id;
-    fresh_ = holder;
-    fresh_.id = id;
-    fresh_.epoch = 0;
-    fresh_.previous_epoch = 0;
+    fresh_ = replace_member<CurrentRecord, TargetRecord, MemberRecord>(group_, holder, id, target_record,
+                                                                       records_);
     before_ = &fresh_;
-    add_member_tombstones<CurrentRecord, TargetRecord, MemberRecord>(group_.id(), holder.id, records_);
-    records_.push_back(member_record(group_.id(), fresh_));
-    records_.push_back(target_record(group_.id(), id, group_.target(holder.id)));
-    records_.push_back(current_record(group_.id(), fresh_));
     log(" Static member with instance id ", *command_.instance_id, " replaces the member ", holder.id, ".");
     return std::nullopt;
   }
