@@ -95,11 +95,14 @@ Result<std::shared_ptr<security::RenewedTls>, std::string> open_tls(broker::Live
   return tls;
 }
 
-Result<std::shared_ptr<const security::ClientSecurity>, std::string> secure_client(
-    const broker::LiveConfigs& configs, const std::string& listener, const std::string& protocol_name,
-    std::string_view mechanism_key) {
-  const auto protocol = security::protocol_by_name(protocol_name).value_or(security::Protocol::kPlaintext);
-  if (protocol == security::Protocol::kPlaintext) return nullptr;
+std::string of_connections(std::string_view listener, std::string_view problem) {
+  return concat("Connections to other nodes through listener ", listener, ": ", problem);
+}
+
+// The login to other nodes, without a transport.
+Result<security::ClientSecurity, std::string> login_to_nodes(const broker::LiveConfigs& configs,
+                                                             const std::string& listener,
+                                                             std::string_view mechanism_key) {
   const security::SettingLookup settings = settings_of(configs, listener);
   const std::string mechanism = security::setting_or(settings, mechanism_key, "GSSAPI");
   const auto contexts = security::jaas_contexts_of_environment();
@@ -111,24 +114,40 @@ Result<std::shared_ptr<const security::ClientSecurity>, std::string> secure_clie
     if (name != "sasl.jaas.config") return settings(name);
     return uses_file ? std::nullopt : settings(jaas);
   };
-  auto security = security::read_client_security(protocol, mechanism, own, *contexts,
-                                                 security::contexts_of_listener(listener));
-  if (security) return security;
-  std::string problem =
-      concat("Connections to other nodes through listener ", listener, ": ", security.error());
-  if (security.error() != security::kNoTokenSource) return unexpected(std::move(problem));
+  const auto login = security::read_client_security(security::Protocol::kSaslPlaintext, mechanism, own,
+                                                    *contexts, security::contexts_of_listener(listener));
+  if (login) return **login;
+  if (login.error() != security::kNoTokenSource) return unexpected(login.error());
   // As in Kafka, the node starts and only its logins fail: a single node never makes one.
-  listener_security_logger.warn(problem);
-  const auto transport = security::read_client_security(
-      security::uses_tls(protocol) ? security::Protocol::kSsl : security::Protocol::kPlaintext, mechanism,
-      own, {}, {});
-  if (!transport) return transport;
-  security::ClientSecurity failing = *transport ? **transport : security::ClientSecurity();
-  failing.mechanism = mechanism;
-  failing.begin_login = [](const std::string&, security::LoginBegun done) {
+  listener_security_logger.warn(of_connections(listener, login.error()));
+  const auto fail = [](const std::string&, security::LoginBegun done) {
     done(unexpected(std::string(security::kNoTokenSource)));
   };
-  return std::make_shared<const security::ClientSecurity>(std::move(failing));
+  return security::ClientSecurity{.mechanism = mechanism, .begin_login = fail};
+}
+
+Result<std::shared_ptr<const security::ClientSecurity>, std::string> secure_client(
+    const broker::LiveConfigs& configs, const std::string& listener, const std::string& protocol_name,
+    std::string_view mechanism_key) {
+  const auto protocol = security::protocol_by_name(protocol_name).value_or(security::Protocol::kPlaintext);
+  if (protocol == security::Protocol::kPlaintext) return nullptr;
+  const bool has_passwords = security::uses_sasl(protocol);
+  security::ClientSecurity client;
+  if (has_passwords) {
+    auto login = login_to_nodes(configs, listener, mechanism_key);
+    if (!login) return unexpected(of_connections(listener, login.error()));
+    client = std::move(*login);
+  }
+  if (security::uses_tls(protocol)) {
+    // With the settings of the listener, so that both sides keep their stores if new ones are refused.
+    auto tls = security::RenewedTls::for_client(
+        [=, &configs] { return tls_in(*configs.layers(), listener, has_passwords); });
+    if (!tls) return unexpected(of_connections(listener, tls.error()));
+    client.make_transport = [tls = std::move(*tls)](int socket, const std::string& host) {
+      return tls->connect(socket, host);
+    };
+  }
+  return std::make_shared<const security::ClientSecurity>(std::move(client));
 }
 
 std::unexpected<std::string> failure_of(const broker::ListenerEndpoint& endpoint, std::string_view error) {

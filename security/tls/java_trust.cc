@@ -3,6 +3,8 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
+#include <memory>
+
 #include "common/function_ref.h"
 
 namespace barnabas::security {
@@ -69,6 +71,30 @@ bool java_accepts(bool is_valid, X509_STORE_CTX& chain) {
   const bool may_sign = X509_STORE_CTX_get_error_depth(&chain) == 0 || is_authority(*certificate);
   X509_STORE_CTX_set_error(&chain, may_sign ? X509_V_OK : X509_V_ERR_INVALID_CA);
   return may_sign;
+}
+
+std::string distrust(SSL_CTX& judge, SSL_CTX& owner, bool is_mutual, bool checks_time) {
+  STACK_OF(X509)* issuers = nullptr;
+  SSL_CTX_get0_chain_certs(&owner, &issuers);
+  for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
+    if (purpose == X509_PURPOSE_SSL_CLIENT && !is_mutual) break;
+    const std::unique_ptr<X509_STORE_CTX, OpensslDeleter<X509_STORE_CTX_free>> chain(X509_STORE_CTX_new());
+    X509_STORE_CTX_init(chain.get(), SSL_CTX_get_cert_store(&judge), SSL_CTX_get0_certificate(&owner),
+                        issuers);
+    X509_STORE_CTX_set_purpose(chain.get(), purpose);
+    if (!checks_time) X509_STORE_CTX_set_flags(chain.get(), X509_V_FLAG_NO_CHECK_TIME);
+    X509_STORE_CTX_set_verify_cb(chain.get(), [](int is_valid, X509_STORE_CTX* step) {
+      return java_accepts(is_valid == 1, *step) ? 1 : 0;
+    });
+    const bool is_trusted = X509_verify_cert(chain.get()) == 1;
+    ERR_clear_error();
+    if (is_trusted) continue;
+    const int error = X509_STORE_CTX_get_error(chain.get());
+    if (error != X509_V_ERR_INVALID_PURPOSE) return X509_verify_cert_error_string(error);
+    return purpose == X509_PURPOSE_SSL_CLIENT ? "its key usage excludes clients"
+                                              : "its key usage excludes servers";
+  }
+  return {};
 }
 
 }  // namespace barnabas::security

@@ -5,6 +5,7 @@
 #include "common/file_reader.h"
 #include "common/logging.h"
 #include "common/text.h"
+#include "security/tls/java_trust.h"
 
 namespace barnabas::security {
 namespace {
@@ -61,7 +62,14 @@ Result<std::shared_ptr<const TlsContext>, std::string> RenewedTls::load(const Tl
   if (!context || !old) return context;
   if (std::string wrong = (*context)->conflict_with(*old, allowed_); !wrong.empty())
     return unexpected(std::move(wrong));
-  return context;
+  // Brokers usually have the same trust store, unless this one has never trusted itself.
+  const bool is_mutual = settings.client_auth != ClientAuth::kNone;
+  if (!settings.serves_brokers || SSL_CTX_get0_certificate(old->native()) == nullptr ||
+      !distrust(*old->native(), *old->native(), is_mutual).empty())
+    return context;
+  const std::string why = distrust(*(*context)->native(), *(*context)->native(), is_mutual);
+  if (why.empty()) return context;
+  return unexpected(concat("Brokers with this trust store would refuse this certificate (", why, ")"));
 }
 
 void RenewedTls::adopt(std::shared_ptr<const TlsContext> context) {
@@ -82,9 +90,10 @@ std::string RenewedTls::objection(const Result<TlsSettings, std::string>& wanted
   const auto context = load(*wanted);
   if (!context) return context.error();
   if (!wanted->serves_brokers) return {};
-  const std::string stamp = stamp_of(*wanted);
-  const MutexLock lock(mutex_);
-  return stamp == stamp_ ? std::string() : (*context)->distrust_of(*context_);
+  // Files that were replaced a moment ago count as in use, since the next look takes them.
+  const auto now = settings_();
+  const auto in_use = (now ? load(*now) : unexpected(now.error())).value_or(current());
+  return (*context)->distrust_of(*in_use);
 }
 
 network::TransportFactory RenewedTls::transports() {

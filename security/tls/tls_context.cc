@@ -57,21 +57,6 @@ std::set<std::string> names_in(const X509* certificate) {
   return names;
 }
 
-// Why the trust store of `judge` refuses the certificate of `owner`; empty if it does not.
-std::string distrust(SSL_CTX& judge, SSL_CTX& owner, bool checks_time) {
-  STACK_OF(X509)* issuers = nullptr;
-  SSL_CTX_get0_chain_certs(&owner, &issuers);
-  const std::unique_ptr<X509_STORE_CTX, OpensslDeleter<X509_STORE_CTX_free>> chain(X509_STORE_CTX_new());
-  X509_STORE_CTX_init(chain.get(), SSL_CTX_get_cert_store(&judge), SSL_CTX_get0_certificate(&owner), issuers);
-  if (!checks_time) X509_STORE_CTX_set_flags(chain.get(), X509_V_FLAG_NO_CHECK_TIME);
-  X509_STORE_CTX_set_verify_cb(chain.get(), [](int is_valid, X509_STORE_CTX* step) {
-    return java_accepts(is_valid == 1, *step) ? 1 : 0;
-  });
-  const bool is_trusted = X509_verify_cert(chain.get()) == 1;
-  ERR_clear_error();
-  return is_trusted ? "" : X509_verify_cert_error_string(X509_STORE_CTX_get_error(chain.get()));
-}
-
 bool is_address(const std::string& host) {
   std::array<std::uint8_t, 16> bytes{};
   return ::inet_pton(AF_INET, host.c_str(), bytes.data()) == 1 ||
@@ -160,15 +145,18 @@ std::unique_ptr<network::Transport> TlsContext::connect(int socket, const std::s
 }
 
 std::string TlsContext::distrust_of(const TlsContext& old) const {
+  const bool is_mutual = (SSL_CTX_get_verify_mode(native()) & SSL_VERIFY_PEER) != 0;
   // The old certificate may have expired. If it was never trusted, any change can only help.
-  if (!distrust(*old.native(), *old.native(), false).empty()) return {};
-  if (const std::string why = distrust(*old.native(), *native(), true); !why.empty())
+  if (!distrust(*old.native(), *old.native(), is_mutual).empty()) return {};
+  if (const std::string why = distrust(*old.native(), *native(), is_mutual); !why.empty())
     return concat("The trust store in use refuses the new certificate (", why,
                   "). Add its issuer to the trust stores of all brokers first");
-  if (const std::string why = distrust(*native(), *old.native(), false); !why.empty())
+  if (const std::string why = distrust(*native(), *old.native(), is_mutual); !why.empty())
     return concat("The new trust store refuses the certificate in use (", why,
                   "). Replace the certificates of all brokers first");
-  return {};
+  if (X509_cmp(SSL_CTX_get0_certificate(native()), SSL_CTX_get0_certificate(old.native())) == 0) return {};
+  const std::string why = distrust(*old.native(), *native(), is_mutual, /*checks_time=*/true);
+  return why.empty() ? why : concat("The new certificate is not valid now (", why, ")");
 }
 
 std::string TlsContext::conflict_with(const TlsContext& old, AllowedChanges allowed) const {
