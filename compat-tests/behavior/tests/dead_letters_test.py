@@ -125,13 +125,34 @@ def start_offset(service):
     return [one["StartOffset"] for topic in answer["Groups"][0]["Topics"] for one in topic["Partitions"]]
 
 
+def raise_level(service):
+    upgrade = [{"Feature": "share.version", "MaxVersionLevel": 2, "UpgradeType": 1}]
+    assert not call(service, "UpdateFeatures", {"FeatureUpdates": upgrade})["ErrorCode"]
+
+
+def create_group(service):
+    begin = {"GroupId": "workers", "Topics": [{"TopicName": "orders", "Partitions": [{"PartitionIndex": 3}]}]}
+    eventually("the group exists", lambda: start_offset(service) == [0]
+               or not call_coordinator(service, "AlterShareGroupOffsets", begin))
+
+
+def prepare(service):
+    """The group writes to dlq.kept on the last broker. Returns the id of "orders"."""
+    raise_level(service)
+    orders = create(service, "orders", [[1]] * 4)
+    create(service, "dlq.kept", [[len(service.brokers)]], **{"errors.deadletterqueue.group.enable": "true"})
+    configure(service, GROUP, "workers", {"errors.deadletterqueue.topic.name": "dlq.kept",
+                                          "share.delivery.count.limit": "2"})
+    create_group(service)
+    return orders
+
+
 @pytest.mark.not_on(against="kills nodes", separate="is the same as three", proxy="is the same as three",
                     tenant="is the same as one")
 def test_rejected_and_undeliverable_records_become_dead_letters(new_service, layout):
     service = new_service(SETTINGS | (ALONE if layout in ("one", "kafka") else {}))
     first, last = service.brokers[0], service.brokers[-1]
-    upgrade = [{"Feature": "share.version", "MaxVersionLevel": 2, "UpgradeType": 1}]
-    assert not call(service, "UpdateFeatures", {"FeatureUpdates": upgrade})["ErrorCode"]
+    raise_level(service)
     refused = alter(service, GROUP, "workers", "errors.deadletterqueue.topic.name", "__mine")
     assert (refused["ErrorCode"], refused["ErrorMessage"]) == (
         40, "errors.deadletterqueue.topic.name: DLQ topic name must not start with '__'")
@@ -140,9 +161,7 @@ def test_rejected_and_undeliverable_records_become_dead_letters(new_service, lay
     configure(service, BROKER, "", {"errors.deadletterqueue.auto.create.topics.enable": "true"})
     configure(service, GROUP, "workers", {"errors.deadletterqueue.topic.name": "dlq.new",
                                           "share.delivery.count.limit": "2"})
-    begin = {"GroupId": "workers", "Topics": [{"TopicName": "orders", "Partitions": [{"PartitionIndex": 3}]}]}
-    eventually("the group exists", lambda: start_offset(service) == [0]
-               or not call_coordinator(service, "AlterShareGroupOffsets", begin))
+    create_group(service)
 
     # The topic is created, and its letters have only headers.
     produce(service, range(4))
@@ -168,6 +187,52 @@ def test_rejected_and_undeliverable_records_become_dead_letters(new_service, lay
 
     assert read(service, "dlq.kept", 0, 2, come_back) == {
         4: letter(4, 1, REJECTED), 6: letter(6, 1, REJECTED)}
+
+
+@pytest.mark.parametrize("layout", ["one"])
+def test_transaction_markers_get_no_letters(new_service):
+    service = new_service(SETTINGS | ALONE)
+    orders = prepare(service)
+    producer = Producer(service.of_librdkafka(transactional_id="shop"))
+    producer.init_transactions(30)
+    for _ in range(2):  # the markers get the offsets 1 and 3
+        producer.begin_transaction()
+        producer.produce("orders", "value", "key", 3)
+        producer.commit_transaction(30)
+    produce(service, [4])
+
+    def crash():
+        """A member acquires the records and disconnects."""
+        with service.connect() as node:
+            fetch(node, orders, uuid.uuid4().hex[:22])
+
+    eventually("the records are given up", lambda: crash() or start_offset(service) == [5])
+    assert read(service, "dlq.kept", 0, 3) == {at: letter(at, 2, EXCEEDED, False) for at in (0, 2, 4)}
+
+
+@pytest.mark.parametrize("layout", ["secured"])
+def test_letters_wait_while_the_login_between_brokers_fails(new_service):
+    service = new_service(SETTINGS | {"broker.session.timeout.ms": 9000})
+    orders = prepare(service)
+    produce(service, range(2))
+    last = service.brokers[-1]
+    key = "listener.name.sasl_ssl.plain.sasl.jaas.config"
+    users = last.settings[key]
+
+    def restart_with(entry):
+        last.stop()
+        last.change({key: entry})
+        last.start()
+
+    restart_with(users.replace('user_admin="admin-secret"', 'user_admin="another"'))
+    asked = {"Topics": [{"Name": "dlq.kept"}]}
+    eventually("the topic has its leader",
+               lambda: call(service, "Metadata", asked)["Topics"][0]["Partitions"][0]["LeaderId"] == 3)
+    consume(service, orders, 0, [REJECT, ACCEPT])
+    time.sleep(3)
+    assert start_offset(service) == [0], "the record is not archived without its letter"
+    restart_with(users)
+    assert read(service, "dlq.kept", 0, 1) == {0: letter(0, 1, REJECTED, False)}
 
 
 @pytest.mark.parametrize("layout", ["tenant"])
