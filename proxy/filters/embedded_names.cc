@@ -52,8 +52,14 @@ void visit_assignment(Buffer& bytes, FunctionRef<void(std::string&)> visit) {
 void visit_dead_letter_topics(const Field& field, FunctionRef<void(std::string&)> visit) {
   if (field.text() != nullptr || !field.shape().has_text) return;
   if (field.is(Shape::Kind::kStruct) && field["name"].view() == "errors.deadletterqueue.topic.name" &&
-      !field["value"].view().empty())
-    visit(*field["value"].text());
+      !field["value"].view().empty()) {
+    // Brokers ignore blanks around the value, and Apache Kafka also control characters.
+    std::string& topic = *field["value"].text();
+    const auto is_shown = [](unsigned char letter) { return letter > ' '; };
+    topic.erase(std::find_if(topic.rbegin(), topic.rend(), is_shown).base(), topic.end());
+    topic.erase(topic.begin(), std::ranges::find_if(topic, is_shown));
+    if (!topic.empty()) visit(topic);
+  }
   field.for_each([&](const Field& inner) { visit_dead_letter_topics(inner, visit); });
 }
 

@@ -248,5 +248,5 @@ def test_a_client_of_the_proxy_needs_write_on_the_topic(new_service):
     service = new_service({})
     add_proxy(service, "--access", "deny topic=dlq.pay")
     errors = [alter(service, GROUP, "workers", "errors.deadletterqueue.topic.name", topic)["ErrorCode"]
-              for topic in ("dlq.pay", "dlq.other")]
-    assert errors == [29, 0]  # TOPIC_AUTHORIZATION_FAILED
+              for topic in ("dlq.pay", " dlq.pay", "dlq.pay\t", "dlq.other", " ")]
+    assert errors == [29, 29, 29, 0, 0]  # TOPIC_AUTHORIZATION_FAILED
