@@ -41,7 +41,7 @@ RUN if [ -z "$PREBUILT" ]; then \
 FROM scratch
 COPY --from=build /rootfs /
 # The server's process becomes the owner of its data; see apps/container/user.h.
-ENV PATH=/usr/bin:/bin:/usr/sbin KAFKA_HOME=/opt/kafka
+ENV PATH=/usr/local/bin:/usr/bin:/bin:/usr/sbin:/opt/kafka/bin KAFKA_HOME=/opt/kafka
 WORKDIR /opt/kafka
 VOLUME /var/lib/barnabas
 EXPOSE 9092

@@ -57,6 +57,8 @@ constexpr Option kOptions[] = {
      "Whether other controllers can be added to a node whose configuration names none."},
     {"barnabas.leader.epoch.min", kInt, "0", at_least(0), kReadOnly, kActs,
      "Lowest leader epoch of all partitions; the test controls raise it at each reset and restore."},
+    {"barnabas.new.cluster.id", kString, "", any_value(), kReadOnly, kActs,
+     "Id of a new cluster without barnabas.cluster.id; an existing cluster keeps its own."},
     {"barnabas.metadata.log.cut.at", kLong, "-1", at_least(-1), kReadOnly, kActs,
      "Lets a sole controller start without the metadata from this offset on, if its log is damaged there."},
     {"barnabas.replication.factor.cap", kBoolean, "false", any_value(), kReadOnly, kActs,

@@ -8,13 +8,13 @@ program=$1
 root=$2
 here=$(cd "$(dirname "$0")" && pwd)
 
-mkdir -p "$root"/{bin,usr/bin,usr/sbin,etc/barnabas,etc/kafka/secrets,etc/ssl/certs,var/lib/barnabas}
+mkdir -p "$root"/{usr/bin,usr/sbin,usr/local/bin,etc/barnabas,etc/kafka/secrets,etc/ssl/certs,var/lib/barnabas}
 mkdir -p "$root"/opt/kafka/{bin,config/kraft}
+ln -s usr/bin "$root/bin"
 mkdir -m 1777 "$root/tmp"
 strip -o "$root/usr/bin/barnabas" "$program"
 chmod 755 "$root/usr/bin/barnabas"
 install "$(command -v bash)" "$root/bin/bash"
-ln -s /bin/bash "$root/usr/bin/bash"
 others=(curl ss pgrep openssl) # for health checks and init containers
 for name in "${others[@]}"; do install "$(command -v "$name")" "$root/usr/bin/"; done
 ln -s pgrep "$root/usr/bin/pkill"
@@ -27,10 +27,8 @@ ldd "$program" "$root/bin/bash" "${others[@]/#/$root/usr/bin/}" |
 
 install "$(command -v busybox)" "$root/bin/busybox"
 "$root/bin/busybox" --list | while read -r name; do
-  [ -e "$root/bin/$name" ] || ln -s busybox "$root/bin/$name"
-  [[ $name = nc || -e $root/usr/bin/$name || -L $root/usr/bin/$name ]] || ln -s "/bin/$name" "$root/usr/bin/$name"
+  [[ $name = nc || -e $root/bin/$name ]] || ln -s busybox "$root/bin/$name" # see scripts/bin/nc
 done
-ln -sf /usr/bin/nc "$root/bin/nc" # see scripts/bin/nc
 ln -sf bash "$root/bin/sh" # the shell of busybox would run its own nc
 cp /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"
 # OpenSSL looks here for the public authorities, and loads the ciphers of older PKCS #12 stores from a module.
@@ -73,11 +71,16 @@ place() { # SCRIPT PATH...
   shift
   for path in "$@"; do install -D "$here/scripts/$script" "$root$path"; done
 }
-place start.sh /etc/kafka/docker/run /opt/bitnami/scripts/kafka/run.sh /run.sh /usr/bin/start-kafka.sh
-place entrypoint.sh /opt/bitnami/scripts/kafka/entrypoint.sh /entrypoint.sh
+place start.sh /etc/kafka/docker/{run,launch} /usr/bin/start-kafka.sh
+place entrypoint.sh /opt/bitnami/scripts/kafka/entrypoint.sh /entrypoint.sh /__cacert_entrypoint.sh
+place apache/configureDefaults /etc/kafka/docker/configureDefaults
+place confluent/bash-config /etc/kafka/docker/{bash-config,configure} # the broker checks its variables itself
+place bitnami/run.sh /opt/bitnami/scripts/kafka/run.sh /run.sh
+place bitnami/setup.sh /opt/bitnami/scripts/kafka/setup.sh
+place bitnami/kafka-env.sh /opt/bitnami/scripts/kafka-env.sh
 place debezium-entrypoint.sh /docker-entrypoint.sh
 for name in create-topics.sh broker-list.sh versions.sh; do place "wurstmeister/$name" "/usr/bin/$name"; done
-place bitnami/library.sh /opt/bitnami/scripts/lib{kafka,os,file,log,validations}.sh
+place bitnami/library.sh /opt/bitnami/scripts/lib{bitnami,kafka,os,file,fs,log,net,validations}.sh
 for name in bash-config run configure ensure launch; do place "confluent/$name" "/etc/confluent/docker/$name"; done
 
 # Kafka's tools: with and without .sh, on the PATH and in the folders of other images
@@ -88,11 +91,17 @@ ln -s cub "$root/usr/bin/ub"
 for tool in "$root"/usr/bin/{kafka-,zookeeper-}*; do
   name=$(basename "$tool")
   ln -s "$name" "$root/usr/bin/$name.sh"
-  ln -s "/usr/bin/$name" "$root/opt/kafka/bin/$name.sh"
+  for link in "$name" "$name.sh"; do ln -s "/usr/bin/$name" "$root/opt/kafka/bin/$link"; done
 done
-mkdir -p "$root/opt/bitnami" "$root/kafka"
+mkdir -p "$root/opt/bitnami" "$root/opt/redpanda"
 ln -s /opt/kafka "$root/opt/bitnami/kafka"
-ln -s /opt/kafka/bin "$root/kafka/bin"
+ln -s /usr/bin "$root/opt/redpanda/bin"
+for folder in kafka opt/{landoop/kafka,lensesio/kafka,kafka_2.13-2.8.1,kafka_2.11-0.10.1.0}; do
+  mkdir -p "$root/$folder"
+  ln -s /opt/kafka/bin "$root/$folder/bin"
+done
+# Most other images have / as their working folder, and stacks use paths relative to it.
+for name in opt usr etc kafka {entrypoint,run,__cacert_entrypoint}.sh; do ln -s "/$name" "$root/opt/kafka/$name"; done
 
 # Start scripts edit these as user 1000, or as any user with group 0.
 mkdir -p "$root"/{home/appuser,var/log/kafka,opt/kafka/logs,mnt/shared/config,etc/redpanda,kafka/logs}

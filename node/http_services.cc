@@ -200,7 +200,22 @@ void HttpServices::start(Logins logins, const security::LoginEnvironment& scram_
       http_logger.warn("Changes over HTTP are not possible until the next start: ", published.error());
 }
 
+// The broker is of use without this port, so a failure does not end the start.
+void HttpServices::open_metrics() {
+  const auto layers = parts_.configs.layers();
+  http::ServerOptions options{.listeners = layers->list("barnabas.metrics.listeners"),
+                              .access = service_access(*layers, parts_.listeners)};
+  if (options.listeners.empty()) return;
+  metrics_router_ = admin::make_exporter(*service_);
+  if (const auto added = add_certificate(options); !added) return http_logger.warn(added.error());
+  auto started = http::Server::start(options, metrics_router_);
+  if (!started) return http_logger.warn(started.error(), ". The address is from barnabas.metrics.listeners");
+  metrics_server_ = std::move(*started);
+  http_logger.info("The metrics are at ", metrics_server_->addresses().front(), "/metrics");
+}
+
 Result<void, std::string> HttpServices::open_others() {
+  open_metrics();
   if (registry_)
     if (auto opened =
             open_other(registry_server_, "registry", {}, "GET,POST,PUT,DELETE", registry_->router());
@@ -249,6 +264,7 @@ void HttpServices::stop_others() {
 }
 
 void HttpServices::stop_admin() {
+  if (metrics_server_) metrics_server_->stop();
   if (admin_server_) admin_server_->stop();
   if (parts_.kept_endpoint != nullptr) parts_.kept_endpoint->detach();
   own_token_.reset();

@@ -57,7 +57,7 @@ class HttpServices {
   Result<void, std::string> open_admin();
   // After the node has started: the registry begins to read its topic. `logins` are those of the listeners.
   void start(Logins logins, const security::LoginEnvironment& scram_users);
-  // Opens the ports of the registry and the REST Proxy.
+  // Opens the ports of the metrics, the registry and the REST Proxy.
   Result<void, std::string> open_others();
   // Before the first client of the broker, which may ask HTTP next.
   void serve();
@@ -85,6 +85,7 @@ class HttpServices {
   Result<void, std::string> open_other(std::unique_ptr<http::Server>& server, std::string_view name,
                                        http::ServerOptions options, std::string methods,
                                        const http::Router& router);
+  void open_metrics();
   void check_user(std::string authorization, http::UserAnswer answer);
 
   const Parts parts_;
@@ -92,12 +93,12 @@ class HttpServices {
   const std::unique_ptr<admin::Workers> workers_;
   std::shared_ptr<client::RegistryClient> schemas_;
   std::shared_ptr<admin::Service> service_;
-  http::Router router_;
+  http::Router router_, metrics_router_;
   std::optional<AdminToken> own_token_;  // none if admin.token is set
   std::shared_ptr<admin::Users> users_;  // null if no request needs a user
   std::unique_ptr<registry::Service> registry_;
   std::unique_ptr<admin::rest::RestProxy> rest_proxy_;
-  std::unique_ptr<http::Server> admin_server_, registry_server_, rest_server_;
+  std::unique_ptr<http::Server> admin_server_, metrics_server_, registry_server_, rest_server_;
   std::vector<std::string> admin_addresses_;
 };
 

@@ -1,5 +1,6 @@
 #include "node/quorum_search.h"
 
+#include <algorithm>
 #include <thread>
 #include <utility>
 
@@ -7,6 +8,7 @@
 #include "broker/configs/component_settings.h"
 #include "common/logging.h"
 #include "controller/format.h"
+#include "storage/file_system.h"
 
 namespace barnabas::node {
 namespace {
@@ -19,7 +21,7 @@ const Logger search_logger("kafka.server.BrokerServer");
 constexpr std::chrono::seconds kTimeForOthers(10);
 constexpr std::chrono::milliseconds kBetweenSurveys(20);
 
-// For the first of the bootstrap servers. Returns the id of the others' cluster; nullopt: found one.
+// Returns the id of the others' cluster, or nullopt if none of them tells one.
 std::optional<std::string> find_earlier_cluster(broker::RemoteCluster& others, std::size_t count) {
   const auto deadline = std::chrono::steady_clock::now() + kTimeForOthers;
   search_logger.info("Asking the other controllers whether they have a cluster");
@@ -28,9 +30,7 @@ std::optional<std::string> find_earlier_cluster(broker::RemoteCluster& others, s
     if (survey.cluster_id || survey.empty_nodes == count) return survey.cluster_id;
     std::this_thread::sleep_for(kBetweenSurveys);
   } while (std::chrono::steady_clock::now() < deadline);
-  search_logger.warn(
-      "Not all of controller.quorum.bootstrap.servers answer, so this node founds a cluster. If they "
-      "turn out to have one, it joins them while it holds no data");
+  search_logger.warn("Not all other controllers answer, so this node assumes that the cluster is new");
   return std::nullopt;
 }
 
@@ -86,6 +86,34 @@ Result<void, std::string> find_founder(broker::SharedParts& shared, const Nodes&
   return {};
 }
 
+bool has_no_identity(const broker::SharedParts& shared) {
+  std::vector<std::string> directories = broker::log_manager_config(*shared.configs.layers()).directories;
+  directories.push_back(shared.logs.metadata_directory());
+  return std::ranges::all_of(directories, [&](const std::string& one) {
+    const auto read =
+        storage::read_file(shared.environment.files, storage::join_path(one, "meta.properties"));
+    return !read && read.error().is_not_found();
+  });
+}
+
+// Gives an empty controller the id of barnabas.new.cluster.id. One of several fixed voters may only have lost
+// its disk, so it asks the others first.
+void name_new_cluster(broker::SharedParts& shared, const QuorumPlace& place,
+                      FunctionRef<void()> answer_surveys) {
+  const auto layers = shared.configs.layers();
+  std::string id = layers->text("barnabas.new.cluster.id");
+  if (id.empty() || !shared.identity.cluster_id.empty() || !has_no_identity(shared)) return;
+  if (auto others = broker::quorum_nodes(*layers, place.static_voters);
+      others && place.static_voters.size() > 1) {
+    std::erase_if(*others, [&](const auto& one) { return one.id == shared.identity.node_id; });
+    answer_surveys();
+    broker::RemoteCluster cluster(shared.environment.scheduler, shared.metadata, *others,
+                                  shared.identity.node_id, shared.environment.controller_security);
+    id = find_earlier_cluster(cluster, others->size()).value_or(id);
+  }
+  shared.identity.cluster_id = std::move(id);
+}
+
 }  // namespace
 
 // A broker joins the cluster of the quorum that it is configured with, unless its own controller is all of
@@ -103,12 +131,14 @@ Result<FoundQuorum, std::string> find_quorum(broker::SharedParts& shared,
   const bool names_others = !is_dynamic || !layers->list("controller.quorum.bootstrap.servers").empty();
   place.may_have_peers =
       place.static_voters.size() > 1 || (is_dynamic && layers->flag("barnabas.controllers.may.join"));
+  if (place.controls && (!is_dynamic || !names_others)) name_new_cluster(shared, place, answer_surveys);
   if (place.controls && !names_others && !place.may_have_peers) return found;
   auto quorum = names_others ? broker::quorum_nodes(*layers, place.static_voters) : own_quorum_node(shared);
   if (!quorum) return unexpected(std::move(quorum.error()));
   if (place.controls && is_dynamic)
     if (auto known = find_founder(shared, *quorum, place, answer_surveys); !known)
       return unexpected(std::move(known.error()));
+  if (place.controls && is_dynamic && !place.joins) name_new_cluster(shared, place, answer_surveys);
   if (place.controls && (!place.may_have_peers || !shared.is_broker())) return found;
   if (place.controls && is_dynamic)
     if (const auto own = own_quorum_node(shared)) quorum->push_back(own->front());  // it knows the others

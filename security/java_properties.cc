@@ -75,13 +75,20 @@ std::optional<std::string> built_in(std::string_view name) {
 
 }  // namespace
 
+std::vector<std::string> java_options() {
+  std::vector<std::string> all;
+  for (const auto& [holder, has_quotes] : kVariables)
+    for (std::string& word : words_of(variable(holder).value_or(""), has_quotes))
+      all.push_back(std::move(word));
+  return all;
+}
+
 std::optional<std::string> java_property(std::string_view name) {
   const std::string option = concat("-D", name);
   std::optional<std::string> value;
-  for (const auto& [holder, has_quotes] : kVariables)
-    for (const std::string& word : words_of(variable(holder).value_or(""), has_quotes))
-      if (word.substr(0, word.find('=')) == option)
-        value = word.substr(std::min(option.size() + 1, word.size()));
+  for (const std::string& word : java_options())
+    if (word.substr(0, word.find('=')) == option)
+      value = word.substr(std::min(option.size() + 1, word.size()));
   return value ? value : built_in(name);
 }
 

@@ -118,7 +118,7 @@ bool is_for_rpk(const Words& words) {
   const Words first = split(joined(words, " "), ' ');
   if (first.size() > 1 && first[0] == "cluster")
     return first[1] == "info" || first[1] == "health" || first[1] == "config";
-  return !first.empty() && (first[0] == "redpanda" || first[0] == "topic");
+  return !first.empty() && (first[0] == "redpanda" || first[0] == "topic" || first[0] == "group");
 }
 
 Words split_at_blanks(const Words& words) {

@@ -20,7 +20,7 @@ constexpr std::uint16_t kKafkaPort = 9092, kRpcPort = 33145;
 constexpr std::string_view kRegistryKey = "schema_registry.schema_registry_api";
 constexpr std::string_view kRestProxyKey = "pandaproxy.pandaproxy_api";
 
-// What runs beside the broker if a flag or a section of the file asks for it.
+// What runs beside the broker, unless the owner's file lacks the section and no flag asks for it.
 struct Service {
   const char* section;
   std::string_view key;
@@ -217,6 +217,7 @@ Result<ContainerSettings, std::string> settings_from(Values values, std::vector<
   ContainerSettings settings;
   settings.texts = {{"log.dirs", facts.data_directory},
                     {"admin.listeners", "auto,auto:9644"},
+                    {"barnabas.dynamic.topic.defaults", "true"},
                     {"group.initial.rebalance.delay.ms", "0"}};
   complete_single_node(settings.texts);
   if (auto added = add_addresses(values, facts, settings.texts); !added) return unexpected(added.error());
@@ -258,6 +259,8 @@ Result<ContainerSettings, std::string> redpanda_settings(std::span<const std::st
       if (std::string error = check_access(of_file); !error.empty()) return unexpected(std::move(error));
       values.merge(of_file);
     }
+    if (!facts.exists(file))  // that of Redpanda's image has both sections
+      for (const Service& service : kServices) values.try_emplace(std::string(service.key), "0.0.0.0");
     return settings_from(std::move(values), std::move(unused), facts);
   } catch (const YAML::Exception& error) {
     return unexpected(concat(source, ": ", error.what()));

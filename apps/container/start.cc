@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "apps/container/data_directory.h"
+#include "apps/container/exporter.h"
 #include "apps/container/init_scripts.h"
 #include "apps/container/listeners.h"
 #include "apps/container/redpanda.h"
@@ -41,7 +42,7 @@ const Logger start_logger("apps.Container");
 
 constexpr std::chrono::seconds kTimeForOtherBrokers(10);
 constexpr const char* kInitScripts = "/docker-entrypoint-initdb.d";
-// The file that CUSTOM_INIT_SCRIPT of wurstmeister/kafka may change before the server reads it.
+// The file that stacks of wurstmeister/kafka and bitnami/kafka may change before the server reads it.
 constexpr const char* kChangeableFile = "/opt/kafka/config/server.properties";
 
 std::string run_command(const std::string& command) {
@@ -157,6 +158,18 @@ int format(const node::ConfigSources& sources, const broker::ConfigTexts& texts,
   return code;
 }
 
+// Adds the settings in which the image differs from the program, unless they are set.
+void add_defaults(node::ConfigSources& sources, const node::ServerConfig& config) {
+  std::vector<std::string> warnings;
+  const broker::ConfigTexts defaults{
+      {"admin.listeners", "auto"},
+      {"barnabas.metrics.listeners", exporter_addresses(security::java_options(), find_facts(), warnings)},
+      {"barnabas.new.cluster.id", config.stack ? "" : default_cluster_id(process_variables())}};
+  for (const auto& [key, value] : defaults)
+    if (!value.empty() && !config.texts.contains(key)) sources.overrides.emplace_back(key, value);
+  for (const std::string& warning : warnings) start_logger.warn(warning);
+}
+
 // Of `settings`, `sources` has the texts already. Ends if one of the `files` has no effect although it
 // restricts access. Logs `last_words` when the server is about to serve.
 int run(node::ConfigSources sources, const ContainerSettings& settings,
@@ -168,7 +181,7 @@ int run(node::ConfigSources sources, const ContainerSettings& settings,
   if (std::string error = check_unused(files, sources.properties_file.value_or(""), config->texts);
       !error.empty())
     return fail(error);
-  if (!config->texts.contains("admin.listeners")) sources.overrides.emplace_back("admin.listeners", "auto");
+  add_defaults(sources, *config);
   const std::vector<std::string> directories = node::log_directory_paths(config->texts);
   if (const auto done = become_owner_of(directories, paths_in(sources, config->texts)); !done)
     return fail(done.error());
@@ -185,8 +198,9 @@ int run(node::ConfigSources sources, const ContainerSettings& settings,
 
 // Writes the settings of the variables to `path`, after those of the owner's `file`, which may be null.
 int write_settings(const std::string& path, const std::vector<OwnersFile>& files, const OwnersFile* file) {
-  const auto settings = read_environment(file);
+  auto settings = read_environment(file);
   if (!settings) return fail(settings.error());
+  if (file != nullptr && file->use == OwnersFile::Use::kAlone) settings->texts.clear();
   broker::ConfigTexts all = settings->texts;
   if (file != nullptr) all.insert(file->texts.begin(), file->texts.end());
   if (std::string error = check_unused(files, file == nullptr ? "" : file->path, all); !error.empty())
@@ -213,7 +227,10 @@ bool has_server_settings(const Variables& variables) {
 
 int configure(const std::string& path) {
   const auto files = find_owners_files();
-  return files ? write_settings(path, *files, nullptr) : fail(files.error());
+  if (!files) return fail(files.error());
+  return write_settings(
+      path, *files,
+      path == kChangeableFile ? choose_file(*files, has_server_settings(process_variables())) : nullptr);
 }
 
 int launch(const std::string& path) {

@@ -17,7 +17,7 @@ int start_with_arguments(node::ConfigSources sources);
 // `words` follow "redpanda start".
 int start_as_redpanda(std::span<const std::string> words);
 
-// The two steps of confluentinc/cp-kafka, which reads only variables: writes them to a file; starts with it.
+// The two steps of confluentinc/cp-kafka and bitnami/kafka: writes the variables to a file; starts with it.
 int configure(const std::string& path);
 int launch(const std::string& path);
 

@@ -194,6 +194,15 @@ Variables process_variables() {
   return variables;
 }
 
+std::string default_cluster_id(const Variables& variables) {
+  const auto has = [&variables](const char* name) { return variables.contains(name); };
+  if (has("NODE_ID") || has("NODE_ROLE") || has("BROKER_ID"))
+    return "ldlg5yhkQeWtnUrZrC6edg";  // debezium/kafka
+  // Only confluent-local starts with listeners but without roles.
+  if (has("KAFKA_ADVERTISED_LISTENERS") && !has("KAFKA_PROCESS_ROLES")) return "4L6g3nShT-eMCtK--X86sw";
+  return "5L6g3nShT-eMCtK--X86sw";  // apache/kafka
+}
+
 VariableMeaning meaning_of(std::string_view variable) {
   const auto row = std::ranges::find(kRows, variable, &Row::variable);
   if (row != std::end(kRows)) return {row->kind, std::string(row->target)};

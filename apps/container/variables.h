@@ -30,4 +30,8 @@ VariableMeaning meaning_of(std::string_view variable);
 // The variable for a setting: KAFKA_LOG_RETENTION_HOURS.
 std::string variable_of(std::string_view setting);
 
+// The id that the replaced image gives a cluster without CLUSTER_ID. That image refuses a volume with
+// another.
+std::string default_cluster_id(const Variables& variables);
+
 }  // namespace barnabas::apps

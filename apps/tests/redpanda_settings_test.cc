@@ -40,9 +40,10 @@ redpanda:
   EXPECT_EQ(found->texts.at("advertised.listeners"), "PLAINTEXT://flag:1");
 }
 
-TEST(RedpandaSettings, RegistryRunsOnlyIfItIsAskedFor) {
+TEST(RedpandaSettings, RegistryRunsUnlessTheFileLacksIt) {
   const std::string key = "barnabas.registry.listeners", file = "/etc/redpanda/redpanda.yaml";
-  EXPECT_FALSE(start("--smp 1")->texts.contains(key));
+  EXPECT_EQ(start("--smp 1")->texts.at(key), "http://0.0.0.0:8081");
+  EXPECT_FALSE(start("", {{file, "redpanda: {}"}})->texts.contains(key));
   EXPECT_EQ(start("--schema-registry-addr in://0.0.0.0:8081,out://0.0.0.0:18081")->texts.at(key),
             "http://0.0.0.0:8081,http://0.0.0.0:18081");
   EXPECT_EQ(start("", {{file, "schema_registry: {}"}})->texts.at(key), "http://0.0.0.0:8081");
@@ -52,9 +53,10 @@ TEST(RedpandaSettings, RegistryRunsOnlyIfItIsAskedFor) {
                            "[{address: a, port: 1, authentication_method: http_basic}]}"}}));
 }
 
-TEST(RedpandaSettings, RestProxyRunsOnlyIfItIsAskedFor) {
+TEST(RedpandaSettings, RestProxyRunsUnlessTheFileLacksIt) {
   const std::string key = "barnabas.rest.listeners", file = "/etc/redpanda/redpanda.yaml";
-  EXPECT_FALSE(start("--smp 1")->texts.contains(key));
+  EXPECT_EQ(start("--smp 1")->texts.at(key), "http://0.0.0.0:8082");
+  EXPECT_FALSE(start("", {{file, "redpanda: {}"}})->texts.contains(key));
   EXPECT_EQ(start("", {{file, "pandaproxy: {}"}})->texts.at(key), "http://0.0.0.0:8082");
   EXPECT_FALSE(start("", {{file, "pandaproxy: {pandaproxy_api_tls: [{enabled: true}]}"}}));
   EXPECT_FALSE(

@@ -50,8 +50,14 @@ std::vector<std::string_view> keys_that(const ConfigTexts& all, Wanted wanted) {
   return keys;
 }
 
-ConfigVerdict check_broker_keys(const OptionRegistry& registry, bool per_broker, const ConfigTexts& all) {
+bool is_topic_default(std::string_view key) {
+  return key == "auto.create.topics.enable" || key == "num.partitions" || key == "default.replication.factor";
+}
+
+ConfigVerdict check_broker_keys(const ConfigLayers& layers, bool per_broker, const ConfigTexts& all) {
+  const OptionRegistry& registry = layers.registry();
   const auto is_read_only = [&](std::string_view key) {
+    if (!per_broker && is_topic_default(key) && layers.flag("barnabas.dynamic.topic.defaults")) return false;
     const Option* option = registry.find(OptionScope::kBroker, key);
     return option != nullptr && option->update == OptionUpdate::kReadOnly;
   };
@@ -183,10 +189,9 @@ ConfigVerdict check_local_retention(const ConfigLayers& after) {
 
 }  // namespace
 
-ConfigVerdict check_broker_values(const OptionRegistry& registry, bool per_broker,
-                                  const ConfigTexts& changed) {
-  if (auto refused = check_broker_keys(registry, per_broker, changed)) return refused;
-  const ConfigLayers alone(registry, nullptr, nullptr, std::make_shared<const ConfigTexts>(changed));
+ConfigVerdict check_broker_values(const ConfigLayers& layers, bool per_broker, const ConfigTexts& changed) {
+  if (auto refused = check_broker_keys(layers, per_broker, changed)) return refused;
+  const ConfigLayers alone(layers.registry(), nullptr, nullptr, std::make_shared<const ConfigTexts>(changed));
   if (auto broken = broken_bounds(alone)) return invalid_request(std::move(*broken));
   return check_connections(changed);
 }
@@ -195,7 +200,7 @@ ConfigVerdict check_broker_configs(const ConfigLayers& layers, bool per_broker, 
                                    const controller::ConfigNames& named) {
   ConfigTexts changed = all;
   std::erase_if(changed, [&](const auto& setting) { return !named.contains(setting.first); });
-  if (auto refused = check_broker_values(layers.registry(), per_broker, changed)) return refused;
+  if (auto refused = check_broker_values(layers, per_broker, changed)) return refused;
   const auto resource = std::make_shared<const ConfigTexts>(all);
   const auto fixed = std::make_shared<const ConfigTexts>(layers.fixed());
   const ConfigLayers after(layers.registry(), fixed, per_broker ? layers.cluster_values() : resource,

@@ -48,7 +48,7 @@ controller::ApiError BrokerConfigSchema::validate(const controller::ConfigResour
     ConfigTexts changed = settings;
     std::erase_if(changed,
                   [&](const auto& one) { return !named.contains(one.first) || has_reference(one.second); });
-    refused = check_broker_values(layers->registry(), !resource.name.empty(), changed);
+    refused = check_broker_values(*layers, !resource.name.empty(), changed);
   } else {
     refused = check_configs(*layers, resource, settings, named);
   }

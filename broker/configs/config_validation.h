@@ -31,8 +31,7 @@ const Option* config_option(const OptionRegistry& registry, controller::ConfigRe
 ConfigVerdict check_topic_configs(const ConfigLayers& layers, const ConfigTexts& all);
 // What is wrong on every node, whatever its other settings are. `per_broker` is false for the cluster-wide
 // defaults. `changed` contains only the keys that the change sets.
-ConfigVerdict check_broker_values(const OptionRegistry& registry, bool per_broker,
-                                  const ConfigTexts& changed);
+ConfigVerdict check_broker_values(const ConfigLayers& layers, bool per_broker, const ConfigTexts& changed);
 // The same, and what is wrong on the node whose configuration before the change is `layers`. `named` contains
 // the keys that the change sets: a rule that was already broken does not block a change of other keys.
 ConfigVerdict check_broker_configs(const ConfigLayers& layers, bool per_broker, const ConfigTexts& all,

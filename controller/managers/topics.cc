@@ -18,6 +18,13 @@ using protocol::ErrorCode;
 
 namespace {
 
+// The cluster's metadata has such a default only with barnabas.dynamic.topic.defaults.
+template <class T>
+T topic_default(const MetadataImage& image, std::string_view key, T fixed) {
+  return parse_number<T>(trim(image.config({ConfigResourceType::kBroker, ""}, key).value_or("")))
+      .value_or(fixed);
+}
+
 ApiError too_many_partitions() {
   return {ErrorCode::kPolicyViolation, "Excessively large number of partitions per request."};
 }
@@ -120,9 +127,13 @@ ApiError TopicManager::plan_placed(const MetadataImage& image, const CreateTopic
     return {ErrorCode::kInvalidPartitions, "Number of partitions was set to an invalid non-positive value."};
   }
   PlacementRequest request;
-  request.partitions = topic.partitions == -1 ? settings_.default_partitions : topic.partitions;
+  request.partitions = topic.partitions == -1
+                           ? topic_default(image, "num.partitions", settings_.default_partitions)
+                           : topic.partitions;
   request.replication_factor =
-      topic.replication_factor == -1 ? settings_.default_replication_factor : topic.replication_factor;
+      topic.replication_factor == -1
+          ? topic_default(image, "default.replication.factor", settings_.default_replication_factor)
+          : topic.replication_factor;
   std::vector<UsableBroker> brokers = brokers_for_new_partitions(image);
   if (topic.cap_replication_factor && !brokers.empty() &&
       static_cast<std::size_t>(request.replication_factor) > brokers.size()) {
@@ -182,10 +193,12 @@ void TopicManager::write_topic(const MetadataImage& image, const CreateTopic& to
 
 // Counts the partitions of the whole request before any replica is placed. A topic with a non-positive
 // partition count counts as one partition, since checking it costs time as well.
-bool TopicManager::asks_for_too_many(const CreateTopicsCommand& command) const {
+bool TopicManager::asks_for_too_many(const MetadataImage& image, const CreateTopicsCommand& command) const {
   std::int64_t partitions = 0;
   for (const CreateTopic& topic : command.topics) {
-    std::int64_t wanted = topic.partitions == -1 ? settings_.default_partitions : topic.partitions;
+    std::int64_t wanted = topic.partitions == -1
+                              ? topic_default(image, "num.partitions", settings_.default_partitions)
+                              : topic.partitions;
     if (!topic.assignments.empty()) wanted = static_cast<std::int64_t>(topic.assignments.size());
     partitions += std::max<std::int64_t>(wanted, 1);
   }
@@ -195,7 +208,7 @@ bool TopicManager::asks_for_too_many(const CreateTopicsCommand& command) const {
 Decision<std::vector<CreatedTopic>> TopicManager::create(const MetadataImage& image,
                                                          const CreateTopicsCommand& command) const {
   Decision<std::vector<CreatedTopic>> decision;
-  if (asks_for_too_many(command)) {
+  if (asks_for_too_many(image, command)) {
     for (const CreateTopic& topic : command.topics) {
       CreatedTopic& refused = decision.reply.emplace_back();
       refused.name = topic.name;

@@ -36,7 +36,7 @@ class TopicManager {
  private:
   struct Plan;
   std::vector<UsableBroker> brokers_for_new_partitions(const MetadataImage& image) const;
-  bool asks_for_too_many(const CreateTopicsCommand& command) const;
+  bool asks_for_too_many(const MetadataImage& image, const CreateTopicsCommand& command) const;
   ApiError check(const MetadataImage& image, const CreateTopic& topic) const;
   ApiError check_configs(const CreateTopic& topic, ConfigMap& configs) const;
   ApiError plan_manual(const MetadataImage& image, const CreateTopic& topic, Plan& plan) const;

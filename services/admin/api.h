@@ -22,7 +22,10 @@ void add_readiness_route(Router& router, const Bind& bind);  // /readyz
 // /livez, /v1/status/ready, /metrics, and "/", which links to the parts of the API.
 void add_own_routes(Router& router, Service& service);
 
-// All of these, /openapi.json, /console/, and the routes of `more`.
+// For a port of its own: the metrics at the paths of Prometheus' JMX exporter, for everybody.
+Router make_exporter(Service& service);
+
+// All of these except the exporter, Redpanda's routes, /openapi.json, /console/, and the routes of `more`.
 Router make_api(Service& service, const Router& more = {});
 
 }  // namespace barnabas::admin

@@ -121,7 +121,9 @@ Json operation_json(const Route& route) {
   }
   Json success{{"description", route.success_status == 204 ? "Done." : "The answer."}};
   if (!route.response_schema.empty()) {
-    success["content"] = content(route.content_type, reference(route.response_schema));
+    const std::string_view name = route.response_schema.substr(0, route.response_schema.find("[]"));
+    success["content"] = content(
+        route.content_type, field_json({.name = {}, .type = name, .list = name != route.response_schema}));
   } else if (route.success_status != 204) {
     const bool document = route.content_type == "application/json";
     success["content"] =

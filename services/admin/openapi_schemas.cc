@@ -253,6 +253,12 @@ constexpr SchemaRow kSchemas[] = {
      "kind:string! metadata:ResourceMetadata! openapi:Relationship! metrics:Relationship! "
      "readiness:Relationship! clusters:Relationship! console:Relationship!"},
     {"Status", "Whether clients can be served: ready or booting.", "status:string!"},
+    {"RedpandaBroker", "A broker, as in Redpanda's admin API.",
+     "node_id:integer! membership_status:string! is_alive:boolean! rack:string!?"},
+    {"HealthOverview", "What does not work. The lists have only the partitions that the user may see.",
+     "is_healthy:boolean! unhealthy_reasons:string[]! controller_id:integer! all_nodes:integer[]! "
+     "nodes_down:integer[]! leaderless_partitions:string[]! leaderless_count:integer! "
+     "under_replicated_partitions:string[]! under_replicated_count:integer!"},
     {"Wait", "A condition that holds.", "waited_ms:int64!"},
     {"Liveness", "The process responds.", "alive:boolean!"},
     {"Readiness", "Whether clients can be served.", "ready:boolean! reason:string!"},

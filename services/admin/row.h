@@ -24,7 +24,8 @@ struct Row {
   // Returns the response, which is ignored if the job has failed. Below /barnabas/v1, it may be only the
   // fields besides kind, metadata and cluster_id, or an array for the field `data`.
   Json (*run)(Job&);
-  // Names in openapi_schemas(). The body of a request may have only the fields that its schema lists.
+  // Names in openapi_schemas(), with "[]" for an array. The body of a request may have only the fields that
+  // its schema lists.
   std::string_view response_schema;
   std::string_view request_schema = {};
   std::vector<QueryParameter> query = {};  // a list also gets those of list_parameters()
@@ -54,6 +55,8 @@ Rows share_group_rows();
 Rows streams_group_rows();
 Rows tail_rows();
 Rows topic_rows();
+
+const Rows& redpanda_rows();  // not in all_rows(), since only nodes have them
 
 Rows wait_rows();    // in waits/
 Rows doctor_rows();  // in services/doctor

@@ -131,4 +131,22 @@ void print_columns(const std::vector<Row>& rows) {
   for (const Row& row : rows) print_line(aligned(row, widths));
 }
 
+int change_each(const Call& call, const std::string& heading,
+                FunctionRef<void(AdminClient&, const std::string&)> change) {
+  AdminClient admin(call.admin());
+  std::vector<Row> rows{{heading, "STATUS"}};
+  int code = 0;
+  for (const std::string& name : call.arguments()) {
+    try {
+      change(admin, name);
+      rows.push_back({name, "OK"});
+    } catch (const Failure& failure) {
+      rows.push_back({name, concat(protocol::error_name(failure.code()), ": ", failure.message())});
+      code = 1;
+    }
+  }
+  print_columns(rows);
+  return code;
+}
+
 }  // namespace barnabas::tools::rpk

@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "common/function_ref.h"
+#include "tools/admin/client.h"
 #include "tools/admin/settings.h"
 
 namespace barnabas::tools::rpk {
@@ -46,10 +48,19 @@ class Call {
 // Columns with two blanks between them.
 void print_columns(const std::vector<std::vector<std::string>>& rows);
 
+// Calls `change` for each argument, and prints a table of the outcomes. Returns the exit code.
+int change_each(const Call& call, const std::string& heading,
+                FunctionRef<void(AdminClient&, const std::string&)> change);
+
 // Each returns the exit code, or throws Failure or Exit.
 int cluster_info(const Call& call);
 int cluster_health(const Call& call);
 int set_property(const Call& call);
+int get_property(const Call& call);
+int group_list(const Call& call);
+int group_describe(const Call& call);
+int group_delete(const Call& call);
+int topic_add_partitions(const Call& call);
 int topic_create(const Call& call);
 int topic_delete(const Call& call);
 int topic_list(const Call& call);

@@ -3,6 +3,7 @@
 #include <thread>
 
 #include "client/admin/cluster.h"
+#include "client/admin/health.h"
 #include "tools/admin/topics.h"
 #include "tools/framework/print.h"
 #include "tools/rpk/call.h"
@@ -14,22 +15,7 @@ namespace {
 // Prints the overview, and returns whether the cluster is healthy.
 bool print_health(AdminClient& admin) {
   const auto cluster = admin.call(client::describe_cluster({.with_fenced = true}));
-  std::set<std::int32_t> all, down;
-  for (const auto& broker : cluster.brokers) {
-    all.insert(broker.broker_id);
-    if (broker.is_fenced) down.insert(broker.broker_id);
-  }
-  std::vector<std::string> leaderless, behind, reasons;
-  for (const Topic& topic : list_topics(admin, true)) {
-    for (const Partition& partition : topic.partitions) {
-      const std::string name = concat("kafka/", topic.name, "/", partition.index);
-      if (partition.leader < 0) leaderless.push_back(name);
-      if (partition.isr.size() < partition.replicas.size()) behind.push_back(name);
-    }
-  }
-  if (!leaderless.empty()) reasons.emplace_back("leaderless_partitions");
-  if (!down.empty()) reasons.emplace_back("nodes_down");
-  if (!behind.empty()) reasons.emplace_back("under_replicated_partitions");
+  const auto [all, down, leaderless, behind, reasons] = client::health_of(cluster, list_topics(admin, true));
   const auto list = [](const auto& items) { return concat("[", joined(items, " "), "]"); };
   print("CLUSTER HEALTH OVERVIEW\n=======================\n");
   print_columns({{"Healthy:", concat(reasons.empty())},
@@ -41,6 +27,14 @@ bool print_health(AdminClient& admin) {
                  {concat("Under-replicated partitions (", behind.size(), "):"), list(behind)}});
   std::fflush(stdout);
   return reasons.empty();
+}
+
+// As a broker has it now.
+ConfigEntry find_setting(AdminClient& admin, std::string_view setting) {
+  const std::string id = concat(admin.nodes().nodes.at(0).id);
+  const auto all = describe_configs(admin, ConfigType::kBroker, {id}, false).at(id);
+  const auto found = std::ranges::find(all, setting, &ConfigEntry::name);
+  return found == all.end() ? ConfigEntry() : *found;
 }
 
 }  // namespace
@@ -84,12 +78,33 @@ int set_property(const Call& call) {
     return 0;
   }
   AdminClient admin(call.admin());
+  const ConfigEntry before = find_setting(admin, setting);
   // Kafka cannot change some settings while it runs, but stacks often set them to what they are.
-  const std::string id = concat(admin.nodes().nodes.at(0).id);
-  if (std::ranges::none_of(describe_configs(admin, ConfigType::kBroker, {id}, false).at(id),
-                           [&](const ConfigEntry& one) { return one.name == setting && one.value == value; }))
-    alter_configs(admin, ConfigType::kBroker, "", {.set = {{setting, value}}, .removed = {}});
+  if (before.value != value) {
+    try {
+      alter_configs(admin, ConfigType::kBroker, "", {.set = {{setting, value}}, .removed = {}});
+    } catch (const Failure& failure) {
+      if (!failure.message().starts_with("Cannot update these configs dynamically")) throw;
+      refuse(concat(property, " can be set only at the start: redpanda start --set ", property, "=", value));
+    }
+  }
   print_line("Successfully updated configuration.");
+  return 0;
+}
+
+int get_property(const Call& call) {
+  const std::string& property = call.arguments().front();
+  const std::string_view setting = setting_of_property(property);
+  if (setting.empty()) refuse(concat("property '", property, "' not found"));
+  AdminClient admin(call.admin());
+  std::optional<std::string> value = find_setting(admin, setting).value;
+  // These two have their defaults in hours.
+  if (!value && (setting == "log.retention.ms" || setting == "log.roll.ms")) {
+    const auto hours = find_setting(admin, concat(setting.substr(0, setting.size() - 2), "hours")).value;
+    value = concat(
+        std::max<std::int64_t>(parse_number<std::int64_t>(hours.value_or("")).value_or(-1) * 3'600'000, -1));
+  }
+  print_line(value.value_or("null"));
   return 0;
 }
 

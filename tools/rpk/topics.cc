@@ -1,8 +1,13 @@
 // rpk topic, without produce and consume
 #include "tools/admin/topics.h"
 
+#include <algorithm>
+#include <utility>
+
+#include "tools/admin/offsets.h"
 #include "tools/framework/print.h"
 #include "tools/rpk/call.h"
+#include "tools/rpk/properties.h"
 
 namespace barnabas::tools::rpk {
 namespace {
@@ -19,28 +24,67 @@ std::map<std::string, std::string> pairs_of(const Call& call, Names flags) {
   return pairs;
 }
 
-// Calls `change` for each topic of the call, and prints a table of the outcomes.
-template <class Change>
-int change_each(const Call& call, const Change& change) {
-  AdminClient admin(call.admin());
-  std::vector<Row> rows{{"TOPIC", "STATUS"}};
-  int code = 0;
-  for (const std::string& name : call.arguments()) {
-    try {
-      change(admin, name);
-      rows.push_back({name, "OK"});
-    } catch (const Failure& failure) {
-      rows.push_back({name, concat(protocol::error_name(failure.code()), ": ", failure.message())});
-      code = 1;
-    }
-  }
-  print_columns(rows);
-  return code;
+// The topic's settings in the flags, with Kafka's names.
+std::map<std::string, std::string> topic_settings(const Call& call, Names flags) {
+  std::map<std::string, std::string> settings = pairs_of(call, flags);
+  if (const auto caching = settings.extract("write.caching"))
+    settings.try_emplace("flush.messages", caching.mapped() == "true" ? concat(INT64_MAX) : "1");
+  std::erase_if(settings, [](const auto& one) {
+    const bool is_unused = is_only_tuning(one.first);
+    if (is_unused) print_error_line(one.first, " has no effect here");
+    return is_unused;
+  });
+  return settings;
 }
 
 std::string replicas_of(const Topic& topic) {
   return concat(topic.partitions.empty() ? 0 : topic.partitions.front().replicas.size());
 }
+
+std::vector<Row> summary_of(AdminClient&, const Topic& topic) {
+  return {{"NAME", topic.name},
+          {"PARTITIONS", concat(topic.partitions.size())},
+          {"REPLICAS", replicas_of(topic)}};
+}
+
+std::vector<Row> configs_of(AdminClient& admin, const Topic& topic) {
+  std::vector<Row> rows{{"KEY", "VALUE", "SOURCE"}};
+  const auto configs = describe_configs(admin, ConfigType::kTopic, {topic.name}, false);
+  for (const ConfigEntry& entry : configs.at(topic.name)) {
+    const bool is_own = static_cast<ConfigSource>(entry.config_source) == ConfigSource::kTopic;
+    rows.push_back(
+        {entry.name, entry.value.value_or(""), is_own ? "DYNAMIC_TOPIC_CONFIG" : "DEFAULT_CONFIG"});
+  }
+  return rows;
+}
+
+std::vector<Row> partitions_of(AdminClient& admin, const Topic& topic) {
+  std::vector<TopicPartition> led;
+  for (const Partition& one : topic.partitions)
+    if (one.leader >= 0) led.push_back({topic.name, one.index});
+  const auto starts = list_offsets(admin, led, kEarliest), ends = list_offsets(admin, led, kLatest);
+  std::vector<Row> rows{{"PARTITION", "LEADER", "EPOCH", "REPLICAS", "LOG-START-OFFSET", "HIGH-WATERMARK"}};
+  for (const Partition& one : topic.partitions) {
+    const auto offset_in = [&](const auto& offsets) {
+      const auto found = offsets.find({topic.name, one.index});
+      return found != offsets.end() && found->second ? concat(*found->second) : "-";
+    };
+    const std::set<std::int32_t> replicas(one.replicas.begin(), one.replicas.end());
+    rows.push_back({concat(one.index), concat(one.leader), concat(one.leader_epoch),
+                    concat("[", joined(replicas, " "), "]"), offset_in(starts), offset_in(ends)});
+  }
+  return rows;
+}
+
+struct Section {
+  std::string_view title;
+  std::string_view flag;
+  bool is_default;
+  std::vector<Row> (*rows)(AdminClient&, const Topic&);
+};
+constexpr Section kSections[] = {{"SUMMARY", "print-summary", true, summary_of},
+                                 {"CONFIGS", "print-configs", true, configs_of},
+                                 {"PARTITIONS", "print-partitions", false, partitions_of}};
 
 }  // namespace
 
@@ -49,9 +93,9 @@ int topic_create(const Call& call) {
                          .partitions_count = call.number<std::int32_t>("partitions", -1),
                          .replication_factor = call.number<std::int16_t>("replicas", -1),
                          .validate_only = call.is_on("dry")};
-  for (const auto& [name, value] : pairs_of(call, {"topic-config", "config"}))
+  for (const auto& [name, value] : topic_settings(call, {"topic-config", "config"}))
     topic.configs.emplace_back(name, value);
-  return change_each(call, [&](AdminClient& admin, const std::string& name) {
+  return change_each(call, "TOPIC", [&](AdminClient& admin, const std::string& name) {
     topic.name = name;
     const auto created = admin.attempt(client::create_topic(topic));
     const bool exists = !created && created.error().code == protocol::ErrorCode::kTopicAlreadyExists;
@@ -60,15 +104,15 @@ int topic_create(const Call& call) {
 }
 
 int topic_delete(const Call& call) {
-  return change_each(call, [](AdminClient& admin, const std::string& name) {
+  return change_each(call, "TOPIC", [](AdminClient& admin, const std::string& name) {
     if (const auto errors = delete_topics(admin, {name}); !errors.empty())
       throw Failure(errors.front().second);
   });
 }
 
 int topic_alter_config(const Call& call) {
-  const ConfigChanges changes{.set = pairs_of(call, {"set"}), .removed = call.values("delete")};
-  return change_each(call, [&changes](AdminClient& admin, const std::string& name) {
+  const ConfigChanges changes{.set = topic_settings(call, {"set"}), .removed = call.values("delete")};
+  return change_each(call, "TOPIC", [&changes](AdminClient& admin, const std::string& name) {
     alter_configs(admin, ConfigType::kTopic, name, changes);
   });
 }
@@ -83,22 +127,31 @@ int topic_list(const Call& call) {
   return 0;
 }
 
+int topic_add_partitions(const Call& call) {
+  const auto added = call.number<std::int16_t>("num", 0);
+  if (added <= 0) refuse("--num must be positive");
+  return change_each(call, "TOPIC", [added](AdminClient& admin, const std::string& name) {
+    const auto count = static_cast<std::int32_t>(describe_topics(admin, {name}).front().partitions.size());
+    admin.call(client::create_partitions({{.topic = name, .count = count + added}}));
+  });
+}
+
 int topic_describe(const Call& call) {
+  const bool has_choice =
+      std::ranges::any_of(kSections, [&](const Section& one) { return call.is_on(one.flag); });
+  std::vector<Section> shown;
+  for (const Section& one : kSections)
+    if (call.is_on("print-all") || call.arguments().size() > 1 ||
+        (has_choice ? call.is_on(one.flag) : one.is_default))
+      shown.push_back(one);
   AdminClient admin(call.admin());
+  bool is_first = true;
   for (const Topic& topic : describe_topics(admin, call.arguments())) {
-    print("SUMMARY\n=======\n");
-    print_columns({{"NAME", topic.name},
-                   {"PARTITIONS", concat(topic.partitions.size())},
-                   {"REPLICAS", replicas_of(topic)}});
-    print("\nCONFIGS\n=======\n");
-    std::vector<Row> rows{{"KEY", "VALUE", "SOURCE"}};
-    const auto configs = describe_configs(admin, ConfigType::kTopic, {topic.name}, false);
-    for (const ConfigEntry& entry : configs.at(topic.name)) {
-      const bool is_own = static_cast<ConfigSource>(entry.config_source) == ConfigSource::kTopic;
-      rows.push_back(
-          {entry.name, entry.value.value_or(""), is_own ? "DYNAMIC_TOPIC_CONFIG" : "DEFAULT_CONFIG"});
+    for (const Section& section : shown) {
+      if (!std::exchange(is_first, false)) print("\n");
+      if (shown.size() > 1) print_line(section.title, "\n", std::string(section.title.size(), '='));
+      print_columns(section.rows(admin, topic));
     }
-    print_columns(rows);
   }
   return 0;
 }

@@ -38,7 +38,7 @@ REDPANDA = """
     rpk topic create a b -p 2 -c cleanup.policy=compact | grep -x 'b      OK'
     fails rpk topic create a
     rpk topic create a --if-not-exists
-    rpk topic list | grep -x 'a     2           1'
+    rpk topic list | grep -xE 'a +2 +1'
     rpk topic alter-config a --set retention.ms=99999
     rpk topic describe a | grep 'retention.ms *99999 *DYNAMIC'
     printf 'k 1\\nk 2\\nk 3\\n' | rpk topic produce a -f '%k %v\\n' -p 1 -H h:x |
@@ -52,11 +52,48 @@ REDPANDA = """
     fails rpk topic consume a -f '%v{hex}'
     fails rpk topic consume missing
     rpk -X brokers=localhost:29092 topic delete b
-    rpk cluster config set auto_create_topics_enabled true
+    rpk topic add-partitions a -n 1
+    rpk topic describe a -p | grep -E '^1 +0 +[0-9]+ +.0. +0 +3$'
+    is 4 bash -c 'rpk topic describe a -p | wc -l'
+    rpk group list | grep -E '^0 +readers +Empty$'
+    rpk group describe readers | grep -x 'TOTAL-LAG *1'
+    barnabas container group delete readers
+    rpk topic create synced -c write.caching=false -c redpanda.remote.write=false
+    rpk topic describe synced -c | grep 'flush.messages *1 *DYNAMIC'
+    fails rpk topic create checked -c redpanda.value.schema.id.validation=true
+    rpk cluster config set default_topic_partitions 4
+    is 4 rpk cluster config get default_topic_partitions
+    is 604800000 rpk cluster config get log_retention_ms
+    rpk topic create four
+    echo x | rpk topic produce auto --allow-auto-topic-creation
+    is 2 bash -c "rpk topic list | grep -cE '^(four|auto) +4 '"
+    rpk cluster config set auto_create_topics_enabled false
+    fails rpk topic produce other --allow-auto-topic-creation <<<x
+    fails rpk cluster config set group_topic_partitions 7
+    curl -fs localhost:9644/v1/brokers | grep '"is_alive":true'
+    curl -fs localhost:9644/v1/cluster/health_overview | grep '"is_healthy":true'
+    is '[]' curl -fs localhost:8081/subjects
+    curl -fs localhost:8082/topics | grep four
     rpk cluster config set kafka_batch_max_bytes 2000000
     fails rpk cluster config set enable_sasl true
     fails rpk acl create"""
+BITNAMI = f"""
+    . /opt/bitnami/scripts/kafka-env.sh
+    KAFKA_CFG_NUM_PARTITIONS=7 /opt/bitnami/scripts/kafka/setup.sh
+    echo log.retention.hours=5 >>$KAFKA_CONF_FILE
+    ./opt/bitnami/scripts/kafka/run.sh & {READY}
+    {RESULT} ' num.partitions=7'
+    {RESULT} ' log.retention.hours=5'"""
 CHECKS = {
+    "apache/configureDefaults": f"""
+        export KAFKA_OPTS=-javaagent:/jmx_prometheus_javaagent.jar=7071:/rules.yml
+        /__cacert_entrypoint.sh bash -c 'cd /etc/kafka/docker; . configureDefaults; . configure; . launch' &
+        {READY}
+        ./opt/kafka/bin/kafka-cluster.sh cluster-id -b localhost:9092 | grep 5L6g3nShT-eMCtK--X86sw
+        /bin/kafka-topics --bootstrap-server localhost:9092 --list
+        /bin/curl -fs localhost:7071/metrics | grep kafka_server
+        fails curl -fs localhost:7071/v3/clusters""",
+    **{f"bitnami/{name}.sh": BITNAMI for name in ("kafka-env", "run", "setup")},
     "bin/barnabas-health": SERVER,
     "bin/kafka-server-start": SERVER,
     "bin/kafka-server-stop": SERVER,

@@ -90,6 +90,20 @@ void add_readiness_route(Router& router, const Bind& bind) {
        .response_schema = "Readiness"});
 }
 
+Router make_exporter(Service& service) {
+  Router router;
+  const auto add = [&router](std::string_view path, Handler handler) {
+    router.add({.method = "GET",
+                .path = path,
+                .handler = std::move(handler),
+                .audience = Audience::kEverybody,
+                .ignores_unknown_query = true});
+  };
+  for (const std::string_view path : {"/", "/metrics"}) add(path, bound_to(service)(get_metrics));
+  add("/-/healthy", bound_to(service)(get_status));
+  return router;
+}
+
 void add_own_routes(Router& router, Service& service) {
   const Bind bind = bound_to(service);
   router.add(

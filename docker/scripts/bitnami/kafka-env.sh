@@ -1,0 +1,7 @@
+# Sourced by start scripts. The variables are not exported, because the broker would take them for settings.
+KAFKA_BASE_DIR=/opt/bitnami/kafka
+KAFKA_CONF_DIR=$KAFKA_BASE_DIR/config
+KAFKA_CONF_FILE=$KAFKA_CONF_DIR/server.properties
+KAFKA_CERTS_DIR=$KAFKA_CONF_DIR/certs
+KAFKA_VOLUME_DIR=/bitnami/kafka
+KAFKA_DATA_DIR=$KAFKA_VOLUME_DIR/data
