@@ -7,8 +7,7 @@
 namespace barnabas::apps {
 namespace {
 
-tools::AdminSettings foreign_settings(const tools::Options& options, std::string client_id) {
-  tools::AdminSettings settings = tools::admin_settings(options);
+tools::AdminSettings foreign_settings(tools::AdminSettings settings, std::string client_id) {
   if (settings.client_id == tools::AdminSettings().client_id) settings.client_id = std::move(client_id);
   // Shorter than the time that a route has, so that its response has the reason.
   settings.request_timeout = std::chrono::seconds(5);
@@ -16,24 +15,33 @@ tools::AdminSettings foreign_settings(const tools::Options& options, std::string
   return settings;
 }
 
-std::shared_ptr<client::RegistryClient> registry_of(const tools::Options& options) {
+client::RegistryTransport registry_of(const tools::Options& options) {
   if (std::ranges::count(options.order(), "schema-registry") == 0)
     return nullptr;  // not all commands have it
   auto transport = client::registry_transport(options.value("schema-registry"));
   if (!transport) options.refuse(transport.error());
-  return std::make_shared<client::RegistryClient>(admin::Workers::stepping_aside(std::move(*transport)));
+  return std::move(*transport);
 }
 
 }  // namespace
 
 ForeignCluster::ForeignCluster(const tools::Options& options, std::string client_id,
                                std::chrono::milliseconds history_interval)
-    : client_(foreign_settings(options, std::move(client_id))),
+    : ForeignCluster(tools::admin_settings(options), std::move(client_id), history_interval,
+                     registry_of(options), {}) {}
+
+ForeignCluster::ForeignCluster(tools::AdminSettings settings, std::string client_id,
+                               std::chrono::milliseconds history_interval, client::RegistryTransport registry,
+                               std::string name)
+    : client_(foreign_settings(std::move(settings), std::move(client_id))),
       service_(std::make_shared<admin::Service>(admin::ServiceParts{
           .sender = std::shared_ptr<client::Sender>(&client_.sender(), [](client::Sender*) {}),
           .workers = &workers_,
+          .name = std::move(name),
           .history_interval = history_interval,
-          .schemas = registry_of(options)})),
+          .schemas = registry ? std::make_shared<client::RegistryClient>(
+                                    admin::Workers::stepping_aside(std::move(registry)))
+                              : nullptr})),
       router_(admin::make_api(*service_)) {}
 
 ForeignCluster::~ForeignCluster() {

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <memory>
 
+#include "client/registry/registry_client.h"
 #include "network/http/router.h"
 #include "services/admin/service.h"
 #include "tools/admin/client.h"
@@ -16,6 +17,10 @@ class ForeignCluster {
   // `options` has --bootstrap-server and --command-config. Throws tools::Failure for invalid ones.
   ForeignCluster(const tools::Options& options, std::string client_id,
                  std::chrono::milliseconds history_interval);
+  // `name` stands for the cluster's id in paths. `registry` may be empty.
+  ForeignCluster(tools::AdminSettings settings, std::string client_id,
+                 std::chrono::milliseconds history_interval, client::RegistryTransport registry,
+                 std::string name);
   ~ForeignCluster();
   ForeignCluster(const ForeignCluster&) = delete;
 

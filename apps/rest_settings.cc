@@ -1,11 +1,9 @@
 #include "apps/rest_settings.h"
 
 #include <algorithm>
-#include <map>
 #include <thread>
 
-#include "common/base64.h"
-#include "common/digest.h"
+#include "apps/passwords.h"
 #include "common/host_port.h"
 #include "common/joined.h"
 #include "common/letter_case.h"
@@ -13,7 +11,6 @@
 #include "network/socket_address.h"
 #include "security/sasl/jaas.h"
 #include "security/tls/renewed_tls.h"
-#include "serde/framing.h"
 #include "tools/admin/zookeeper_brokers.h"
 #include "tools/framework/property_options.h"
 
@@ -21,7 +18,6 @@ namespace barnabas::apps {
 namespace {
 
 using tools::text_property;
-using Passwords = std::map<std::string, std::string, std::less<>>;  // by user
 
 // The users with one of the roles in the file of Jetty's PropertyFileLoginModule: "alice: secret,admin".
 Result<Passwords, std::string> read_passwords(const SettingsReader& properties) {
@@ -48,31 +44,13 @@ Result<Passwords, std::string> read_passwords(const SettingsReader& properties) 
       return unexpected(
           concat("The password of the user ", user, " is a placeholder that nothing has replaced"));
     passwords.erase(user);
-    if (is_admitted) passwords[user] = words[0];
+    if (!is_admitted) continue;
+    constexpr std::string_view kHashed = "MD5:";
+    passwords[user] = words[0].starts_with(kHashed)
+                          ? Password{Password::Form::kMd5, words[0].substr(kHashed.size())}
+                          : Password{.text = words[0]};
   }
   return passwords;
-}
-
-Result<http::User, http::Response> user_of(const Passwords& passwords, const std::string& authorization) {
-  constexpr std::string_view kBasic = "basic ", kHashed = "MD5:";
-  const auto decoded = lower_case(authorization).starts_with(kBasic)
-                           ? base64_decode(trim(authorization.substr(kBasic.size())), Base64::kStandard)
-                           : std::nullopt;
-  const std::string_view login = decoded ? as_text(*decoded) : "";
-  const auto user = passwords.find(login.substr(0, login.find(':')));
-  if (login.contains(':') && user != passwords.end()) {
-    std::string given(login.substr(login.find(':') + 1)), wanted = user->second;
-    if (wanted.starts_with(kHashed)) {
-      wanted = lower_case(wanted.substr(kHashed.size()));
-      given = serde::guid_text(md5(as_bytes(given)));
-      std::erase(given, '-');
-    }
-    if (http::equal_in_constant_time(wanted, given)) return http::User{"User:" + user->first};
-  }
-  http::Response refusal =
-      http::error_response(401, "This request needs the name and the password of a user.");
-  refusal.headers.emplace_back("WWW-Authenticate", R"(Basic realm="Barnabas", charset="UTF-8")");
-  return unexpected(std::move(refusal));
 }
 
 Result<void, std::string> add_tls(const SettingsReader& properties, Scheduler& scheduler,

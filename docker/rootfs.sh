@@ -81,6 +81,11 @@ place bitnami/kafka-env.sh /opt/bitnami/scripts/kafka-env.sh
 place debezium-entrypoint.sh /docker-entrypoint.sh
 for name in create-topics.sh broker-list.sh versions.sh; do place "wurstmeister/$name" "/usr/bin/$name"; done
 place bitnami/library.sh /opt/bitnami/scripts/lib{bitnami,kafka,os,file,fs,log,net,validations}.sh
+place service.sh {/app,/opt/kafka}/{console,akhq} /kafdrop.sh /usr/bin/{java,kafka-mirror-maker}
+for name in connect-{distributed,standalone,mirror-maker}; do
+  place service.sh "/usr/bin/$name"{,.sh} "/opt/kafka/bin/$name.sh"
+done
+install -d -o 1000 -g 0 -m 775 "$root/app"
 for name in bash-config run configure ensure launch; do place "confluent/$name" "/etc/confluent/docker/$name"; done
 
 # Kafka's tools: with and without .sh, on the PATH and in the folders of other images

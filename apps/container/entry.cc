@@ -8,10 +8,13 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <optional>
 #include <vector>
 
 #include "apps/container/registry.h"
 #include "apps/container/sample_file.h"
+#include "apps/container/services.h"
+#include "apps/container/settings_files.h"
 #include "apps/container/start.h"
 #include "apps/container/status.h"
 #include "apps/container/user.h"
@@ -20,9 +23,12 @@
 #include "apps/proxy_settings.h"
 #include "apps/server_program.h"
 #include "apps/storage_tool.h"
+#include "common/file_reader.h"
 #include "common/joined.h"
 #include "common/logging.h"
 #include "common/text.h"
+#include "network/socket_address.h"
+#include "node/machine_name.h"
 #include "proxy/cluster_security.h"
 #include "tools/rpk/rpk.h"
 
@@ -57,18 +63,55 @@ std::string own_program() {
   return std::filesystem::read_symlink("/proc/self/exe", ignored);
 }
 
-// Runs this command again under the name of a server, unless the process has it.
-void take_name_of_server(const Words& words) {
-  if (std::strcmp(program_invocation_name, kNameOfServer) != 0)
-    replace_process(own_program(), with_first({kNameOfServer, "container"}, words));
+bool has_name_of_server() {
+  return std::strcmp(program_invocation_name, kNameOfServer) == 0;
 }
 
-// Runs a program of the container, or else a command of this one.
+// Runs this command again under the name of a server, unless the process has it.
+void take_name_of_server(const Words& words) {
+  if (!has_name_of_server()) replace_process(own_program(), with_first({kNameOfServer, "container"}, words));
+}
+
+// Runs a program of the container, or else the service of another image or a command of this program.
 int execute(const Words& words) {
   replace_process(words[0], words);
-  if (errno == ENOENT) replace_process(own_program(), with_first({"barnabas"}, words));
-  std::fprintf(stderr, "cannot run %s: %s\n", words[0].c_str(), std::strerror(errno));
+  const int error = errno;
+  if (error == ENOENT) {
+    if (const auto service = service_of_command(words)) return start_beside_broker(*service, words);
+    if (!words[0].contains('/')) replace_process(own_program(), with_first({"barnabas"}, words));
+  }
+  std::fprintf(stderr, "cannot run %s: %s\n", words[0].c_str(), std::strerror(error));
   return kCannotRun;
+}
+
+Surroundings find_surroundings() {
+  const auto has_broker_file = [] {
+    const auto files = find_owners_files();
+    return !files || !files->empty();
+  };
+  const auto is_own = [](const std::string& host) {
+    const auto addresses = network::resolve_for_connecting(host, 0);
+    return addresses && std::ranges::any_of(*addresses, network::is_of_this_machine);
+  };
+  return {node::machine_name(), path_exists, has_broker_file, is_own};
+}
+
+// For a command that any service may have: none, or a step of Confluent's start script. Returns the exit
+// code, or nullopt in a broker's container.
+std::optional<int> run_unless_broker(const std::string& step) {
+  const Logger logger("apps.Container");
+  if (step != "configure") (void)Status();  // the health check must fail while names are looked up
+  const auto service = choose_service(process_variables(), find_surroundings(), !step.empty());
+  if (!service) {
+    logger.fatal(service.error());
+    return EXIT_FAILURE;
+  }
+  if (*service == StackService::kBroker) return std::nullopt;
+  if (step == "configure") return EXIT_SUCCESS;  // the variables need no file
+  if (*service != StackService::kNeedsJava)
+    logger.info("This container is ", name_of(*service),
+                "; the variable BARNABAS_SERVICE chooses another service");
+  return start_beside_broker(*service, {});
 }
 
 // server [server.properties] [--override KEY=VALUE]...
@@ -155,16 +198,13 @@ int run_container(std::span<const std::string> given) {
   }
   const Words words(given.begin(), given.end());
   const std::string first = words.empty() ? "" : words[0];
-  if (first == "registry") return start_registry(after(words, 1));
-  if (describes_registry(process_variables())) {
-    if (first == "configure") return EXIT_SUCCESS;  // the variables need no file
-    if (words.empty() || first == "launch") return start_registry({});
-  }
-  if (first == "rest-proxy") return start_rest_proxy(after(words, 1));
-  if (describes_rest_proxy(process_variables())) {
-    if (first == "configure") return EXIT_SUCCESS;
-    if (words.empty() || first == "launch") return start_rest_proxy({});
-  }
+  if (first == "registry") return start_beside_broker(StackService::kRegistry, after(words, 1));
+  if (first == "rest-proxy") return start_beside_broker(StackService::kRestProxy, after(words, 1));
+  // docker/scripts/service.sh passes the path by which it was called.
+  if (first == "in-place-of")
+    if (const auto service = service_of_command(after(words, 1))) return start_beside_broker(*service, words);
+  if ((words.empty() || first == "configure" || first == "launch") && !has_name_of_server())
+    if (const auto code = run_unless_broker(first)) return *code;
   if (words.empty() || (words.size() == 2 && first == "launch")) {
     take_name_of_server(words);
     return words.empty() ? start_with_variables() : launch(words[1]);

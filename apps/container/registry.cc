@@ -2,21 +2,33 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
+#include <functional>
+#include <vector>
 
+#include "apps/container/consoles/inputs.h"
+#include "apps/container/consoles/products.h"
+#include "apps/container/consoles/server.h"
+#include "apps/container/consoles/settings.h"
+#include "apps/container/settings.h"
 #include "apps/container/status.h"
 #include "apps/container/user.h"
 #include "apps/registry_program.h"
 #include "apps/rest_proxy_program.h"
+#include "common/file_reader.h"
 #include "common/joined.h"
 #include "common/letter_case.h"
 #include "common/logging.h"
+#include "common/text.h"
 
 namespace barnabas::apps {
 
 Properties properties_of_variables(const Variables& variables, std::string_view prefix) {
   Properties properties;
   for (const auto& [name, value] : variables) {
-    if (!name.starts_with(prefix) || value.empty()) continue;
+    std::string start = upper_case(name.substr(0, prefix.size()));
+    std::ranges::replace(start, '.', '_');
+    if (start != prefix || value.empty()) continue;
     std::string key;
     for (std::string_view rest = std::string_view(name).substr(prefix.size()); !rest.empty();) {
       const std::size_t lines = std::min({rest.find_first_not_of('_'), rest.size(), std::size_t{3}});
@@ -30,16 +42,18 @@ Properties properties_of_variables(const Variables& variables, std::string_view 
 
 namespace {
 
-// The containers of a stack may share one file of variables.
-bool describes_broker(const Variables& variables) {
-  return std::ranges::any_of(variables, [](const auto& one) {
-    const std::string key = meaning_of(one.first).target;
-    return key == "listeners" || key == "advertised.listeners" || key == "process.roles";
-  });
-}
-
 Properties service_properties(const Variables& variables, std::string_view prefix, std::uint16_t usual_port) {
   Properties properties = properties_of_variables(variables, prefix);
+  for (auto& [key, value] : properties) {
+    const bool names_file = key.ends_with(".servers.file") || key.ends_with(".password.file") ||
+                            key.ends_with(".jaas.config.file") || key.ends_with(".connect.file") ||
+                            key.ends_with(".url.file");
+    if (!names_file) continue;
+    const auto content = read_file_text(value);
+    if (!content) throw consoles::Refusal(concat(key, ": ", content.error()));
+    key.erase(key.rfind('.'));
+    value = trim(*content);
+  }
   // Kubernetes sets this variable to "tcp://..." for a service of that name.
   const std::string* port = find_property(properties, "port");
   const auto number = port != nullptr ? parse_number<std::uint16_t>(*port) : std::nullopt;
@@ -48,51 +62,86 @@ Properties service_properties(const Variables& variables, std::string_view prefi
   return properties;
 }
 
-// The variable `options` may name the JAAS file.
-int start_service(decltype(run_registry)& run, std::span<const std::string> arguments, Properties properties,
-                  std::string_view options) {
+using OnReady = std::function<void(const std::vector<std::string>&)>;
+
+// The variable `options` may name the JAAS file, and `paths` other files that `run` reads.
+int start_service(std::string paths, std::string_view options,
+                  const std::function<int(const OnReady&)>& run) {
   Status status;
   const Variables variables = process_variables();
   if (const auto given = variables.find(options); given != variables.end())
     ::setenv("KAFKA_OPTS", given->second.c_str(), 1);
-  std::string paths = joined(arguments, " ");
   for (const auto& [name, value] : variables) paths += concat(" ", value);
   if (const auto done = become_owner_of({}, paths); !done) {
     Logger("apps.Container").fatal(done.error());
     return EXIT_FAILURE;
   }
-  return run(arguments, std::move(properties), [&status](std::vector<std::string> addresses) {
+  return run([&status](std::vector<std::string> addresses) {
     // The health check has no certificate for a listener that demands one.
     std::erase_if(addresses, [](const std::string& one) { return one.starts_with("https://"); });
     status.set_running(addresses);
   });
 }
 
-}  // namespace
-
-bool describes_registry(const Variables& variables) {
-  return !describes_broker(variables) &&
-         (variables.contains("SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS") ||
-          variables.contains("SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL"));
+int start_with_properties(decltype(run_registry)& run, std::span<const std::string> arguments,
+                          const Properties& properties, std::string_view options) {
+  return start_service(joined(arguments, " "), options,
+                       [&](const OnReady& on_ready) { return run(arguments, properties, on_ready); });
 }
+
+// Relative paths begin at `folder`, the working directory of the product's image, unless the stack sets one.
+int start_console(decltype(consoles::of_akhq)& translate, std::span<const std::string> arguments,
+                  const char* folder, std::string_view options) {
+  std::error_code ignored;
+  if (std::filesystem::current_path(ignored) == "/opt/kafka") std::filesystem::current_path(folder, ignored);
+  const ContainerFacts facts{.read = [](const std::string& path) { return read_file_text(path); },
+                             .exists = path_exists};
+  const consoles::Settings settings = translate({process_variables(), arguments, facts});
+  std::string paths;
+  for (const consoles::Cluster& cluster : settings.clusters)
+    for (const Properties& properties : {cluster.client, cluster.registry})
+      for (const auto& [key, value] : properties)
+        paths += concat(
+            " ", key.ends_with(".location") ? std::filesystem::absolute(value, ignored).string() : value);
+  return start_service(paths, options, std::bind_front(consoles::serve, std::cref(settings)));
+}
+
+}  // namespace
 
 Properties registry_properties(const Variables& variables) {
   return service_properties(variables, "SCHEMA_REGISTRY_", 8081);
 }
 
-int start_registry(std::span<const std::string> arguments) {
-  return start_service(run_registry, arguments, registry_properties(process_variables()),
-                       "SCHEMA_REGISTRY_OPTS");
-}
-
-bool describes_rest_proxy(const Variables& variables) {
-  return !describes_broker(variables) && (variables.contains("KAFKA_REST_BOOTSTRAP_SERVERS") ||
-                                          variables.contains("KAFKA_REST_ZOOKEEPER_CONNECT"));
-}
-
-int start_rest_proxy(std::span<const std::string> arguments) {
-  return start_service(run_rest_proxy, arguments,
-                       service_properties(process_variables(), "KAFKA_REST_", 8082), "KAFKAREST_OPTS");
+int start_beside_broker(StackService service, std::span<const std::string> arguments) {
+  const Logger logger("apps.Container");
+  try {
+    switch (service) {
+      case StackService::kRegistry:
+        return start_with_properties(run_registry, arguments, registry_properties(process_variables()),
+                                     "SCHEMA_REGISTRY_OPTS");
+      case StackService::kRestProxy:
+        return start_with_properties(run_rest_proxy, arguments,
+                                     service_properties(process_variables(), "KAFKA_REST_", 8082),
+                                     "KAFKAREST_OPTS");
+      case StackService::kKafkaUi:
+        return start_console(consoles::of_kafka_ui, arguments, "/", "JAVA_OPTS");
+      case StackService::kKafdrop:
+        return start_console(consoles::of_kafdrop, arguments, "/", "JVM_OPTS");
+      case StackService::kAkhq:
+        return start_console(consoles::of_akhq, arguments, "/app", "JAVA_OPTS");
+      case StackService::kRedpandaConsole:
+        return start_console(consoles::of_redpanda_console, arguments, "/app", {});
+      case StackService::kBroker:
+      case StackService::kNeedsJava:
+        break;
+    }
+    logger.fatal(
+        "This service needs Java, as Kafka Connect, MirrorMaker and ksqlDB do, and this image has none. "
+        "Keep the image that the service had");
+  } catch (const consoles::Refusal& refusal) {
+    logger.fatal("This image cannot take the place of ", name_of(service), ": ", refusal.what());
+  }
+  return EXIT_FAILURE;
 }
 
 }  // namespace barnabas::apps

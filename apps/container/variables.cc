@@ -26,6 +26,7 @@ constexpr std::string_view kJvm = "there is no JVM";
 constexpr std::string_view kJmx = "there is no JMX; metrics are at /metrics of the HTTP endpoint";
 constexpr std::string_view kZooKeeper = "only its address, time-outs and security matter";
 constexpr std::string_view kOnlyBroker = "this image has only the broker";
+constexpr std::string_view kOfConsole = "it is of a console";
 constexpr std::string_view kOfImage = "it is of the other image's scripts";
 
 // Names that do not follow the rule for all others.
@@ -153,6 +154,9 @@ constexpr Prefix kIgnoredPrefixes[] = {
     {"KAFKA_CONFLUENT_", "it is of Confluent Server"},
     {"CONFLUENT_", "it is of Confluent Server"},
     {"KAFKA_REST_", "a broker's REST Proxy needs barnabas.rest.listeners"},
+    {"KAFKA_CLUSTERS_", kOfConsole},
+    {"KAFKA_BROKERCONNECT", kOfConsole},
+    {"KAFKA_BROKERS", kOfConsole},
     {"KAFKA_PORT_", "Docker sets it for links"},
 };
 

@@ -13,12 +13,13 @@ TEST(ContainerRegistry, VariablesBecomeProperties) {
   EXPECT_EQ(properties, (Properties{{"listeners", "http://0.0.0.0:9"}, {"a.b_c-d", "1"}, {"port", "9"}}));
 }
 
-TEST(ContainerRegistry, VariablesOfABrokerWin) {
-  Variables variables = {{"SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS", "k:1"}, {"KAFKA_OPTS", "-Da=b"}};
-  EXPECT_TRUE(describes_registry(variables));
-  variables["KAFKA_ADVERTISED_LISTENERS"] = "PLAINTEXT://k:1";
-  EXPECT_FALSE(describes_registry(variables));
-  EXPECT_FALSE(describes_registry({{"SCHEMA_REGISTRY_URL", "http://r:8081"}}));
+TEST(ContainerRegistry, NamesMayHaveDotsAndValuesMayBeInFiles) {
+  const Properties properties = registry_properties(
+      {{"schema.registry.kafkastore.topic", "a"}, {"SCHEMA_REGISTRY_SSL_KEY_PASSWORD_FILE", "/dev/null"}});
+  EXPECT_EQ(properties,
+            (Properties{
+                {"listeners", "http://0.0.0.0:8081"}, {"ssl.key.password", ""}, {"kafkastore.topic", "a"}}));
+  EXPECT_ANY_THROW(registry_properties({{"SCHEMA_REGISTRY_SSL_KEY_PASSWORD_FILE", "/nowhere"}}));
 }
 
 }  // namespace

@@ -11,6 +11,20 @@ interface List<Item> {
   total_count: number;
 }
 
+type Change =
+  | "create-topics"
+  | "delete-topics"
+  | "topics"
+  | "records"
+  | "groups"
+  | "schemas"
+  | "brokers"
+  | "acls"
+  | "quotas"
+  | "users"
+  | "transactions"
+  | "faults";
+
 interface PartitionName {
   topic_name: string;
   partition_id: number;

@@ -154,6 +154,12 @@ CHECKS = {
     "wurstmeister/create-topics.sh": BROKER + """
         KAFKA_CREATE_TOPICS=a:2:1 create-topics.sh
         is a kafka-topics --bootstrap-server localhost:9092 --list""",
+    "service.sh": """
+        /kafdrop.sh --server.port=9001 & cub http-ready localhost:9001/health_check 20
+        java -Dserver.port=9002 -jar kafka-ui-api.jar & cub http-ready localhost:9002/actuator/health 20
+        ./akhq & cub http-ready localhost:28081/health 20
+        bin/connect-distributed.sh a.properties 2>&1 | grep 'needs Java'
+        kafka-mirror-maker.sh 2>&1 | grep 'needs Java'""",
     "wurstmeister/versions.sh": ". versions.sh; test $MAJOR_VERSION -ge 4",
 }
 FUNCTIONS = """

@@ -13,11 +13,13 @@ export class ApiError extends Error {
   }
 }
 
-/** What `discover` has found out. `cluster` is an id or, in a proxy, a name. */
+/** What `discover` has found out. `cluster` is an id or, if `hasNames`, a name. */
 export const endpoint = {
   isProxy: false,
   isUserOfProxy: false, // sees neither the proxy's own state nor the users of the brokers
   isReadOnly: false,
+  changes: /** @type {Change[] | null} */ (null), // null for all
+  hasNames: false,
   cluster: "",
   clusters: /** @type {string[]} */ ([]),
 };
@@ -120,11 +122,27 @@ export function get(path, query, signal) {
   return call("GET", path, { query, signal });
 }
 
-/** Fills `endpoint`. A proxy's cluster is that of the page's query, or the first one. */
+/** The image in place of another console knows its clusters without asking them. */
+async function discoverConsole() {
+  /** @type {{name: string, changes: Change[]}[]} */
+  const list = await get("api/clusters");
+  const wanted = new URLSearchParams(location.search).get("cluster");
+  const chosen = list.find((one) => one.name === wanted) ?? (wanted === null ? list[0] : undefined);
+  if (list.length === 0) throw new ApiError(501, "The variables and files of this container name no cluster.");
+  if (!chosen) throw new ApiError(404, "The console has no cluster of that name.");
+  endpoint.hasNames = true;
+  endpoint.clusters = list.map((one) => one.name);
+  endpoint.cluster = chosen.name;
+  endpoint.changes = chosen.changes;
+  endpoint.isReadOnly = chosen.changes.length === 0;
+}
+
+/** Fills `endpoint`. Of several clusters, it chooses that of the page's query, or the first one. */
 export async function discover() {
   /** @type {{kind: string}} */
   const root = await get("");
-  endpoint.isProxy = root.kind === "BarnabasProxy";
+  if (root.kind === "BarnabasConsole") return discoverConsole();
+  endpoint.hasNames = endpoint.isProxy = root.kind === "BarnabasProxy";
   /** @type {List<{name?: string, metadata?: {self: string}}>} */
   const list = await get(endpoint.isProxy ? "barnabas/v1/proxy/clusters" : "v3/clusters").catch((error) => {
     if (!endpoint.isProxy || error.status !== 403) throw error;

@@ -64,8 +64,8 @@ export function settings(page, kind, id) {
         label: "",
         look: "buttons",
         cell: (row) => [
-          row.source === ownSource && action("Reset", () => reset(row), "quiet", row.name),
-          !row.is_read_only && action("Change", () => edit(row), "quiet", row.name),
+          row.source === ownSource && action(kind, "Reset", () => reset(row), "quiet", row.name),
+          !row.is_read_only && action(kind, "Change", () => edit(row), "quiet", row.name),
         ],
       },
     ]);

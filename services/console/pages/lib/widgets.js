@@ -25,17 +25,17 @@ export function section(title, ...content) {
 }
 
 /**
- * A button that changes something; there is none in read-only mode.
+ * A button that changes something; there is none if the endpoint does not allow that.
+ * @param {Change} change
  * @param {string} label
  * @param {() => unknown} onclick
  * @param {"" | "primary" | "risky" | "quiet" | "quiet risky"} look
  * @param {string} [subject] For screen readers, if the label is repeated in each row.
  */
-export function action(label, onclick, look = "", subject) {
+export function action(change, label, onclick, look = "", subject) {
   const name = subject && `${label} ${subject}`;
-  return (
-    !endpoint.isReadOnly && h("button", { type: "button", class: `action ${look}`, onclick, "aria-label": name }, label)
-  );
+  const isAllowed = !endpoint.isReadOnly && (endpoint.changes?.includes(change) ?? true);
+  return isAllowed && h("button", { type: "button", class: `action ${look}`, onclick, "aria-label": name }, label);
 }
 
 /**

@@ -258,8 +258,8 @@ export class RecordBrowser {
     const reading = () => this.#reading(this.#page.signal);
     const transfers = [
       button("Export", () => exportRecords(reading(), this.#selection(), this.#columns())),
-      action("Import", async () => (await importRecords(reading())) && this.#written()),
-      action("Send all again", () => sendAll(reading(), this.#selection())),
+      action("records", "Import", async () => (await importRecords(reading())) && this.#written()),
+      action("records", "Send all again", () => sendAll(reading(), this.#selection())),
     ];
     const form = h(
       "form",
@@ -272,7 +272,7 @@ export class RecordBrowser {
         this.#partition,
         text,
         part,
-        h("div", "actions", this.#live, action("Write record", write, "primary")),
+        h("div", "actions", this.#live, action("records", "Write record", write, "primary")),
       ),
       h("div", "toolbar", where, columns, h("button", "", "Apply"), h("div", "actions", transfers)),
     );

@@ -138,7 +138,7 @@ export class RecordTable {
         "",
         h("h2", "", h("a", { href: link }, `Partition ${record.partition_id}, offset ${record.offset}`)),
         copyButton("link", () => new URL(link, location.href).href),
-        action("Send again", () => this.#resend(record)),
+        action("records", "Send again", () => this.#resend(record)),
         close,
       ),
       h("p", "muted", record.timestamp, record.is_aborted && badge("Its transaction was aborted", "bad")),

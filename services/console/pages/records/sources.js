@@ -20,7 +20,7 @@ export const PAGE = 50;
  * @returns {[string, Query]}
  */
 export function request({ topic, query: common }, route, query) {
-  const cluster = endpoint.isProxy ? endpoint.cluster : null;
+  const cluster = endpoint.hasNames ? endpoint.cluster : null;
   return [`barnabas/v1/topics/${encodeURIComponent(topic)}/${route}`, { ...common, cluster, ...query }];
 }
 

@@ -92,11 +92,15 @@ export function view(page) {
         sort: (row) => row.resource_name,
         look: "text",
       },
-      { label: "", cell: (row) => action("Delete", () => remove(row), "quiet risky", sentence(row)), look: "buttons" },
+      {
+        label: "",
+        cell: (row) => action("acls", "Delete", () => remove(row), "quiet risky", sentence(row)),
+        look: "buttons",
+      },
     ]);
   };
   return [
-    heading("ACLs", { actions: action("Create ACL", () => create(page), "primary") }),
+    heading("ACLs", { actions: action("acls", "Create ACL", () => create(page), "primary") }),
     h("div", "toolbar", filterBox(page, "Filter ACLs")),
     page.part(load, show, 30),
   ];

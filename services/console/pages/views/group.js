@@ -219,8 +219,8 @@ export function view(page) {
     if (!latest)
       fill(
         actions,
-        action("Reset offsets", () => reset(page, latest)),
-        action("Delete", remove, "risky"),
+        action("groups", "Reset offsets", () => reset(page, latest)),
+        action("groups", "Delete", remove, "risky"),
       );
     latest = group;
     return [

@@ -39,7 +39,11 @@ export function view(page) {
       { label: "Ports and brokers", cell: (row) => lines(row.brokers.map((one) => `${one.port} → ${one.upstream}`)) },
       { label: "Faults", cell: (row) => lines(row.faults), look: "text" },
       { label: "Connections", cell: (row) => integer(row.connections), look: "number" },
-      { label: "", cell: (row) => action("Change faults", () => setFaults(row), "quiet", row.name), look: "buttons" },
+      {
+        label: "",
+        cell: (row) => action("faults", "Change faults", () => setFaults(row), "quiet", row.name),
+        look: "buttons",
+      },
     ]);
   /** @param {List<Refusal>} list */
   const refusals = ({ data }) => {

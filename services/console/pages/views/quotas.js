@@ -72,15 +72,15 @@ export function view(page) {
       {
         label: "",
         cell: (row) => [
-          action("Change", () => set(row), "quiet", label(row)),
-          action("Remove", () => remove(row), "quiet risky", label(row)),
+          action("quotas", "Change", () => set(row), "quiet", label(row)),
+          action("quotas", "Remove", () => remove(row), "quiet risky", label(row)),
         ],
         look: "buttons",
       },
     ]);
   };
   return [
-    heading("Quotas", { actions: action("Set quota", () => set(), "primary") }),
+    heading("Quotas", { actions: action("quotas", "Set quota", () => set(), "primary") }),
     page.part(() => page.get(own("quotas")), show, 30),
   ];
 }

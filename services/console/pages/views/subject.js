@@ -90,7 +90,7 @@ export function view(page) {
           "div",
           "actions",
           copyButton("schema", () => linesOf(shown).join("\n")),
-          action("Edit", () => edit(shown)),
+          action("schemas", "Edit", () => edit(shown)),
         ),
       ),
       block,

@@ -13,7 +13,7 @@ export function view(page) {
     const subject = await registerSchema();
     if (subject !== null) location.hash = href(["subjects", subject]);
   };
-  const actions = h("div", { hidden: true }, action("Register schema", register, "primary"));
+  const actions = h("div", { hidden: true }, action("schemas", "Register schema", register, "primary"));
   /** @returns {Promise<List<SubjectSummary> | string>} A text says how to get a registry. */
   const load = async () => {
     try {

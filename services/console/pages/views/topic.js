@@ -63,7 +63,7 @@ function partitions(page, topic) {
     h(
       "div",
       "toolbar",
-      action("Add partitions", () => addPartitions(page, topic)),
+      action("topics", "Add partitions", () => addPartitions(page, topic)),
     ),
   ];
 }
@@ -169,8 +169,8 @@ export function view(page) {
     tab === "partitions" && historyPlots(page, { topic: name }),
     (tab === "partitions" || tab === "groups") && details,
   );
-  const deletion = action("Delete", remove, "risky");
-  const actions = h("div", "actions", action("Empty", empty, "risky"), deletion);
+  const deletion = action("delete-topics", "Delete", remove, "risky");
+  const actions = h("div", "actions", action("topics", "Empty", empty, "risky"), deletion);
   let isUnlocked = false;
   /** @param {boolean} isProtected */
   const lock = (isProtected) => {
@@ -191,7 +191,7 @@ export function view(page) {
     if (!topic.is_protected) return null;
     if (deletion) deletion.remove(); // also if it is unlocked, because the route deletes any topic
     if (isUnlocked) return notice("bad", `This topic has ${content}, and is unlocked.`);
-    return notice("", `This topic has ${content}, so it is protected. `, action("Unlock", open, "quiet"));
+    return notice("", `This topic has ${content}, so it is protected. `, action("topics", "Unlock", open, "quiet"));
   };
   const load = async () => {
     /** @type {TopicDetails} */

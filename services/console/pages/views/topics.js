@@ -68,7 +68,9 @@ export function view(page) {
   /** @param {List<TopicSummary>} list */
   const show = ({ data, total_count: total }) => {
     if (total === 0)
-      return noMatch(page) || emptyState("No topics yet", advice, action("Create the first topic", create));
+      return (
+        noMatch(page) || emptyState("No topics yet", advice, action("create-topics", "Create the first topic", create))
+      );
     /** @type {import("../lib/table.js").Column<TopicSummary>[]} */
     const columns = [
       { label: "Name", cell: nameOf, look: "name" },
@@ -97,7 +99,7 @@ export function view(page) {
     return table(page, "topics", data, columns, total);
   };
   return [
-    heading("Topics", { actions: action("Create topic", create, "primary") }),
+    heading("Topics", { actions: action("create-topics", "Create topic", create, "primary") }),
     h("div", "toolbar", filterBox(page, "Filter topics"), checkBox(page, "internal", "Internal topics")),
     page.part(
       () => page.get(own("topics"), { ...wantedRows(page, "topics"), internal: page.query.has("internal") }),

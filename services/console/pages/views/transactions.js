@@ -40,7 +40,7 @@ export function view(page) {
       {
         label: "",
         cell: ({ state, transactional_id: id }) =>
-          state === "ONGOING" && action("Abort", () => abort(id), "quiet risky", id),
+          state === "ONGOING" && action("transactions", "Abort", () => abort(id), "quiet risky", id),
         look: "buttons",
       },
     ]);

@@ -37,14 +37,14 @@ export function view(page) {
         label: "",
         look: "buttons",
         cell: ({ user_name: name }) => [
-          action("Change password", () => setPassword(name), "quiet", name),
-          action("Delete", () => remove(name), "quiet risky", name),
+          action("users", "Change password", () => setPassword(name), "quiet", name),
+          action("users", "Delete", () => remove(name), "quiet risky", name),
         ],
       },
     ]);
   };
   return [
-    heading("Users", { actions: action("Create user", () => setPassword(), "primary") }),
+    heading("Users", { actions: action("users", "Create user", () => setPassword(), "primary") }),
     h("div", "toolbar", filterBox(page, "Filter users")),
     page.part(() => page.get(own("users"), { filter: page.query.get("filter") }), show, 30),
   ];

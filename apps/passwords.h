@@ -1,0 +1,27 @@
+// HTTP's Basic login against a fixed list of users.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+
+#include "common/result.h"
+#include "network/http/access.h"
+#include "network/http/message.h"
+
+namespace barnabas::apps {
+
+struct Password {
+  enum class Form : std::uint8_t { kPlain, kMd5, kSha256 };
+  Form form = Form::kPlain;
+  std::string text = {};  // a hash has hexadecimal digits
+};
+using Passwords = std::map<std::string, Password, std::less<>>;  // by user
+
+// `authorization` is the header. The principal is "User:NAME"; the error is login_request().
+Result<http::User, http::Response> user_of(const Passwords& passwords, const std::string& authorization);
+// Status 401.
+http::Response login_request();
+
+}  // namespace barnabas::apps

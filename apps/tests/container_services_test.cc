@@ -1,0 +1,112 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "apps/container/services.h"
+
+namespace barnabas::apps {
+namespace {
+
+using enum StackService;
+
+const Variables kOfBroker = {{"KAFKA_ADVERTISED_LISTENERS", "A://kafka:29092,B://localhost:9092"}};
+const Variables kOfRegistry = {{"SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS", "PLAINTEXT://kafka:29092"},
+                               {"SCHEMA_REGISTRY_HOST_NAME", "schemas"}};
+const Variables kOfRest = {{"KAFKA_REST_BOOTSTRAP_SERVERS", "kafka:29092"}, {"KAFKA_REST_HOST_NAME", "http"}};
+const Variables kOfUi = {{"KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS", "kafka:29092"}};
+
+Variables shared_file(std::initializer_list<Variables> parts) {
+  Variables all;
+  for (const Variables& part : parts) all.insert(part.begin(), part.end());
+  return all;
+}
+
+// The name of the service, or the error. `alias` is the container's name in its network.
+std::string service_for(const Variables& variables, const std::string& alias = "other",
+                        const std::string& host_name = "0123abcd", const std::string& file = "") {
+  const auto service =
+      choose_service(variables, {.host_name = host_name,
+                                 .exists = [&](const std::string& path) { return path == file; },
+                                 .has_broker_file = [&] { return file == "server.properties"; },
+                                 .is_own = [&](const std::string& host) { return host == alias; }});
+  return service ? std::string(name_of(*service)) : service.error();
+}
+
+TEST(ContainerServices, VariablesOfOneServiceChooseItInAnySpelling) {
+  const std::pair<Variables, std::string> cases[] = {
+      {{}, "broker"},
+      {{{"SCHEMA_REGISTRY_URL", "http://r:8081"}, {"KAFKA_BROKERS", ""}, {"KAFKA_BROKERS_COUNT", "3"}},
+       "broker"},
+      {kOfRegistry, "registry"},
+      {{{"schema_registry_kafkastore_bootstrap_servers_file", "/a"}}, "registry"},
+      {kOfRest, "rest-proxy"},
+      {kOfUi, "kafka-ui"},
+      {{{"kafka.clusters[0].bootstrap-servers", "k:1"}}, "kafka-ui"},
+      {{{"DYNAMIC_CONFIG_ENABLED", "true"}}, "kafka-ui"},
+      {{{"SPRING_CONFIG_ADDITIONAL-LOCATION", "/config.yml"}}, "kafka-ui"},
+      {{{"SPRING_APPLICATION_JSON", R"({"kafka": {"clusters": [{}]}})"}}, "kafka-ui"},
+      {{{"KAFKA_BROKER_CONNECT", "k:1"}, {"ZOOKEEPER_CONNECT", "z:2181"}}, "kafdrop"},
+      {{{"CMD_ARGS", "--kafka.brokerConnect=k:1"}}, "kafdrop"},
+      {{{"AKHQ_CONFIGURATION", "akhq:"}}, "akhq"},
+      {{{"KAFKA_BROKERS", "localhost:9092"}}, "redpanda-console"},
+      {{{"CONFIG_FILEPATH", "/a.yml"}}, "redpanda-console"},
+      {{{"CONNECT_BOOTSTRAP_SERVERS", "k:1"}}, "a service that needs Java"}};
+  for (const auto& [variables, service] : cases)
+    EXPECT_EQ(service_for(variables), service) << testing::PrintToString(variables);
+}
+
+TEST(ContainerServices, NamesInTheNetworkTellContainersWithSharedVariablesApart) {
+  const Variables all =
+      shared_file({kOfBroker, kOfRegistry, kOfRest, kOfUi, {{"KAFKA_BROKERS", "kafka:29092"}}});
+  EXPECT_EQ(service_for(all, "kafka"), "broker");
+  EXPECT_EQ(service_for(all, "schemas"), "registry");
+  EXPECT_EQ(service_for(all, "http"), "rest-proxy");
+  EXPECT_EQ(service_for(all, "web"), "kafka-ui");
+}
+
+TEST(ContainerServices, ABrokerStaysOneIfNoNameCanTell) {
+  for (const Variables& own : {Variables{{"KAFKA_ADVERTISED_LISTENERS", "A://10.0.0.1:9092"}},
+                               Variables{{"KAFKA_CFG_PROCESS_ROLES", "controller"}},
+                               Variables{{"KAFKA_ADVERTISED_LISTENERS_FILE", "/run/secrets/a"}},
+                               shared_file({kOfBroker, {{"KUBERNETES_SERVICE_HOST", "10.0.0.1"}}})})
+    EXPECT_EQ(service_for(shared_file({own, kOfRegistry})), "broker") << testing::PrintToString(own);
+}
+
+TEST(ContainerServices, AnApplicationsListOfBrokersDoesNotMakeTheBrokerAConsole) {
+  EXPECT_EQ(service_for({{"KAFKA_BROKERS", "kafka:9092"}}, "kafka"), "broker");
+  EXPECT_EQ(service_for({{"KAFKA_BROKERS", "localhost:9092"}, {"KAFKA_NODE_ID", "1"}}), "broker");
+  EXPECT_EQ(service_for({{"KAFKA_BROKERS", "localhost:9092"}}, "", "a", "server.properties"), "broker");
+}
+
+TEST(ContainerServices, AServiceInTheNetworkOfItsBrokerIsNoBroker) {
+  EXPECT_EQ(service_for(kOfRegistry, "kafka", "kafka"), "registry");
+}
+
+TEST(ContainerServices, HostNameMountedFileOrVariableDecideBetweenConsoles) {
+  Variables all = shared_file({kOfBroker, kOfUi, {{"KAFKA_BROKERCONNECT", "kafka:29092"}}});
+  EXPECT_THAT(service_for(all), testing::HasSubstr("kafka-ui and kafdrop. Set BARNABAS_SERVICE"));
+  EXPECT_EQ(service_for(all, "other", "kafdrop-1"), "kafdrop");
+  EXPECT_EQ(service_for(all, "other", "a", "/app/application.yml"), "akhq");
+  all["BARNABAS_SERVICE"] = "broker";
+  EXPECT_EQ(service_for(all), "broker");
+  all["BARNABAS_SERVICE"] = "ui";
+  EXPECT_THAT(service_for(all), testing::HasSubstr("must be one of"));
+}
+
+TEST(ContainerServices, ConfluentsScriptStartsNoConsole) {
+  EXPECT_EQ(choose_service(kOfUi, {}, true), kBroker);
+}
+
+TEST(ContainerServices, CommandsOfOtherImagesNameTheirService) {
+  const auto of = [](std::vector<std::string> words) { return service_of_command(words); };
+  EXPECT_EQ(of({"./console"}), kRedpandaConsole);
+  EXPECT_EQ(of({"--config.filepath=/a.yml"}), kRedpandaConsole);
+  EXPECT_EQ(of({"console", "--bootstrap-server", "k:1"}), std::nullopt);
+  EXPECT_EQ(of({"/app/akhq"}), kAkhq);
+  EXPECT_EQ(of({"/kafdrop.sh"}), kKafdrop);
+  EXPECT_EQ(of({"java", "-Xmx1g", "-jar", "kafka-ui-api.jar"}), kKafkaUi);
+  EXPECT_EQ(of({"java", "-jar", "own.jar"}), kNeedsJava);
+  EXPECT_EQ(of({"/opt/kafka_2.13-3.7.0/bin/connect-mirror-maker.sh", "a.properties"}), kNeedsJava);
+}
+
+}  // namespace
+}  // namespace barnabas::apps
