@@ -1,3 +1,3 @@
 #!/bin/bash
 # Starts the broker with the settings in the environment. Stands in for the start scripts of other images.
-exec barnabas container "$@"
+BARNABAS_SERVICE=broker exec barnabas container "$@"
