@@ -109,7 +109,7 @@ bool Broker::may_be_in_sync(std::int32_t broker, std::int64_t broker_epoch) cons
 }
 
 // With only one log directory the controller already knows where the replicas are, unless it has replaced
-// another one. A replica that is noted in the old directory cannot lead.
+// another one or the replicas were imported. A replica that is noted in the old directory cannot lead.
 void Broker::assign_directories(const controller::ImageChanges& changes) {
   if (changes.topics.empty()) return;
   const bool has_several = logs_.online_directory_ids().size() > 1;
@@ -122,7 +122,7 @@ void Broker::assign_directories(const controller::ImageChanges& changes) {
       const auto* known = topic->partition(number);
       if (known == nullptr || !known->has_replica(node_id_)) continue;
       const Uuid directory = known->directory_of(node_id_);
-      if (!has_several && !controller::names_directory(directory)) continue;
+      if (!has_several && directory == controller::kDirectoryMigrating) continue;
       const auto actual = logs_.directory_of({topic->name, number});
       if (!actual || directory == *actual) continue;
       // A damaged replica names its directory when it is repaired.

@@ -1,11 +1,13 @@
 // ActiveController: start, from loading the files to becoming leader.
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "common/logging.h"
 #include "common/text.h"
 #include "controller/active_controller.h"
 #include "controller/features.h"
+#include "controller/format.h"
 #include "controller/image/image_records.h"
 #include "controller/managers/cluster_view.h"
 
@@ -292,13 +294,22 @@ Result<void, std::string> ActiveController::append_leader_change(const AppendLea
 }
 
 Result<MetadataRecords, std::string> ActiveController::bootstrap_records() const {
-  const std::string path = storage::join_path(config_.metadata_directory, "bootstrap.checkpoint");
-  const auto bytes = storage::read_file(environment_.files, path);
-  if (!bytes && bytes.error().is_not_found()) return format_features();
-  if (!bytes) return unexpected(bytes.error().to_string());
-  auto content = read_snapshot(*bytes);
-  if (!content) return unexpected(concat(path, ": ", content.error()));
-  return std::move(content->records);
+  const auto read = [this](std::string_view name,
+                           MetadataRecords if_missing) -> Result<MetadataRecords, std::string> {
+    const std::string path = storage::join_path(config_.metadata_directory, name);
+    const auto bytes = storage::read_file(environment_.files, path);
+    if (!bytes && bytes.error().is_not_found()) return if_missing;
+    if (!bytes) return unexpected(bytes.error().to_string());
+    auto content = read_snapshot(*bytes);
+    if (!content) return unexpected(concat(path, ": ", content.error()));
+    return std::move(content->records);
+  };
+  auto records = read("bootstrap.checkpoint", format_features());
+  if (!records) return records;
+  auto imported = read(kImportFile, {});
+  if (!imported) return imported;
+  std::ranges::move(*imported, std::back_inserter(*records));
+  return records;
 }
 
 ControllerRegistration ActiveController::own_registration() const {
@@ -349,6 +360,10 @@ Result<void, std::string> ActiveController::write_first_records() {
     if (ApiError error = append(std::move(raised)); !error.ok()) return unexpected(error.message);
   }
   if (ApiError error = commit(); !error.ok()) return unexpected(error.message);
+  // A metadata log that is lost later must not begin with these records again. The next start tries again.
+  if (const std::string path = storage::join_path(config_.metadata_directory, kImportFile);
+      storage::exists(environment_.files, path))
+    (void)environment_.files.remove_file(path);
   begin_sessions();
   has_new_settings_ = true;
   start_logger.info("Active controller of cluster ", config_.cluster_id, ", metadata up to offset ",

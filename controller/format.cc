@@ -132,12 +132,12 @@ Result<std::string, std::string> choose_cluster_id(storage::FileSystem& files,
     if (!wanted.empty() && wanted != *found) {
       const std::string* version = find_property(properties, "version");
       const bool has_zookeeper = version == nullptr || *version == "0";
-      return unexpected(
-          concat("Invalid cluster.id in: ", path, ". Expected ", wanted, ", but read ", *found,
-                 has_zookeeper ? ". The directory belongs to a cluster with ZooKeeper: migrate that to KRaft "
-                                 "with Kafka 3.9 first, or choose an empty directory"
-                               : ". The directory belongs to another cluster: start with its id or with "
-                                 "another directory"));
+      return unexpected(concat("Invalid cluster.id in: ", path, ". Expected ", wanted, ", but read ", *found,
+                               has_zookeeper
+                                   ? ". The directory belongs to a cluster with ZooKeeper: to import it, set "
+                                     "zookeeper.connect and no settings of KRaft"
+                                   : ". The directory belongs to another cluster: start with its id or with "
+                                     "another directory"));
     }
     return *found;
   }
@@ -145,6 +145,15 @@ Result<std::string, std::string> choose_cluster_id(storage::FileSystem& files,
   // The unreadable directory may hold the cluster's id.
   if (!unreadable.empty()) return unexpected(std::move(unreadable));
   return Uuid::random(random).to_string();
+}
+
+Result<void, std::string> write_import(storage::FileSystem& files, const std::string& metadata_directory,
+                                       const MetadataRecords& records) {
+  SnapshotBuilder builder(0, 0, 0, {}, kFormatMetadataVersion);
+  for (const MetadataRecord& record : records) builder.add(record);
+  const auto content = builder.finish();
+  if (!content) return unexpected(content.error());
+  return write(files, storage::join_path(metadata_directory, kImportFile), *content);
 }
 
 Result<bool, std::string> is_formatted(storage::FileSystem& files, const std::string& metadata_directory) {
@@ -158,7 +167,8 @@ Result<void, std::string> format_directories(storage::FileSystem& files, const F
   const auto started = has_metadata(files, metadata);
   if (!started) return unexpected(started.error());
   if (*started) return {};
-  if (!request.follows_others)
+  if (!request.follows_others &&
+      !storage::exists(files, storage::join_path(request.metadata_directory, kImportFile)))
     if (auto unused = find_orphaned_data(files, request); !unused) return unused;
   const std::string last = storage::join_path(request.metadata_directory, kBootstrap);
   if (storage::exists(files, last)) return {};

@@ -26,6 +26,12 @@ std::uint64_t fingerprint_of(const std::vector<Voter>& voters);
 // An empty file in the metadata directory of a controller that adds itself to the voters, until it is one.
 inline constexpr std::string_view kJoiningFile = "barnabas.joining";
 
+// Records that describe partitions which are in the log directories before the metadata log begins. The file
+// is in the metadata directory. The controller adds them to its first records, and then deletes the file.
+inline constexpr std::string_view kImportFile = "barnabas.import";
+Result<void, std::string> write_import(storage::FileSystem& files, const std::string& metadata_directory,
+                                       const MetadataRecords& records);
+
 struct FormatRequest {
   std::vector<std::string> directories;  // log.dirs and metadata.log.dir
   std::string metadata_directory;
@@ -46,7 +52,8 @@ Result<bool, std::string> is_formatted(storage::FileSystem& files, const std::st
 // meta.properties.
 //
 // Fails if the metadata log is in another directory, or is missing while directories hold partition data: a
-// new, empty metadata log would not know those partitions, unless it follows others. Checked at every start.
+// new, empty metadata log would not know those partitions, unless it follows others or there is kImportFile.
+// Checked at every start.
 Result<void, std::string> format_directories(storage::FileSystem& files, const FormatRequest& request);
 
 }  // namespace barnabas::controller

@@ -92,6 +92,12 @@ std::optional<std::string_view> temporary_folder(const std::string& path) {
   return std::nullopt;
 }
 
+storage::LogManagerConfig directories_in(const broker::ConfigTexts& texts) {
+  const OptionRegistry options = broker::all_options();
+  return broker::log_manager_config(
+      {options, std::make_shared<const broker::ConfigTexts>(texts), nullptr, nullptr});
+}
+
 }  // namespace
 
 Result<void, std::string> keep_earlier_directories(const broker::ConfigTexts& earlier,
@@ -165,14 +171,17 @@ DirectoryReport report_directories(const broker::ConfigLayers& layers) {
 }
 
 std::vector<std::string> log_directory_paths(const broker::ConfigTexts& texts) {
-  const OptionRegistry options = broker::all_options();
-  const storage::LogManagerConfig config = broker::log_manager_config(
-      {options, std::make_shared<const broker::ConfigTexts>(texts), nullptr, nullptr});
+  const storage::LogManagerConfig config = directories_in(texts);
   std::vector<std::string> paths = config.directories;
   if (!config.metadata_directory.empty() &&
       std::ranges::find(paths, config.metadata_directory) == paths.end())
     paths.push_back(config.metadata_directory);
   return paths;
+}
+
+std::string metadata_directory_path(const broker::ConfigTexts& texts) {
+  const storage::LogManagerConfig config = directories_in(texts);
+  return config.metadata_directory.empty() ? config.directories.front() : config.metadata_directory;
 }
 
 }  // namespace barnabas::node

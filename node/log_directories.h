@@ -25,5 +25,6 @@ DirectoryReport report_directories(const broker::ConfigLayers& layers);
 
 // The directories of a valid static configuration, that of the metadata included.
 std::vector<std::string> log_directory_paths(const broker::ConfigTexts& texts);
+std::string metadata_directory_path(const broker::ConfigTexts& texts);
 
 }  // namespace barnabas::node

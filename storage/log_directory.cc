@@ -83,7 +83,7 @@ StorageResult<std::optional<LogDirectory::Identity>> LogDirectory::read_identity
         StorageErrorCode::kInvalidFile,
         concat(path_,
                " belongs to a Kafka cluster with ZooKeeper, which holds the names and settings of its ",
-               "topics. Migrate that cluster to KRaft with Kafka 3.9 first, or choose an empty directory"));
+               "topics. To import it, start the broker with zookeeper.connect and no settings of KRaft"));
   }
   Identity identity;
   identity.cluster_id = value("cluster.id");

@@ -49,5 +49,5 @@ REFUSALS = [
             "belongs to node 1, not to 2", first=Stack("before", KRAFT)),
     Refusal(Stack("a volume of a broker with ZooKeeper", KRAFT, options=ON_VOLUME,
                   files={f"{DATA}/meta.properties": "version=0\nbroker.id=1\ncluster.id=abc\n"}),
-            "ZooKeeper: migrate"),
+            "ZooKeeper: to import it"),
 ]

@@ -39,6 +39,21 @@ std::string field_of(const std::string& data, const char* key) {
 
 }  // namespace
 
+bool is_written_by_barnabas(const client::zookeeper::Node& node) {
+  return field_of(node.data, "writer") == kWriter;
+}
+
+Result<std::optional<std::string>, Error> find_foreign_broker(const client::zookeeper::Nodes& nodes) {
+  const auto ids = nodes.children(kBrokers);
+  if (has_failed(ids)) return unexpected(ids.error());
+  for (const std::string& id : ids.value_or(std::vector<std::string>())) {
+    const auto node = nodes.get(concat(kBrokers, "/", id));
+    if (has_failed(node)) return unexpected(node.error());
+    if (node && !is_written_by_barnabas(*node)) return id;
+  }
+  return std::nullopt;
+}
+
 std::string broker_json(const controller::BrokerRegistration& registration, std::int64_t now_ms,
                         const std::string& bound_address) {
   Json protocols = Json::object();
@@ -122,10 +137,10 @@ Result<Publication::Place, Error> Publication::examine(const std::string& cluste
   const auto node = nodes_.get(kClusterId);
   if (!node && node.error().kind != Error::Kind::kNoNode) return unexpected(node.error());
   if (node) {
-    if (field_of(node->data, "writer") != kWriter) {
-      const auto is_used = has_foreign_broker();
-      if (!is_used) return unexpected(is_used.error());
-      return *is_used ? Place::kUsedByKafka : Place::kLeftByKafka;
+    if (!is_written_by_barnabas(*node)) {
+      const auto foreign = find_foreign_broker(nodes_);
+      if (!foreign) return unexpected(foreign.error());
+      return *foreign ? Place::kUsedByKafka : Place::kLeftByKafka;
     }
     if (field_of(node->data, "id") == cluster_id) return Place::kOurs;
   }
@@ -134,17 +149,6 @@ Result<Publication::Place, Error> Publication::examine(const std::string& cluste
   const std::string text = json::print({{"version", "1"}, {"id", cluster_id}, {"writer", kWriter}});
   if (auto done = put_node(nodes_, kClusterId, text); !done) return unexpected(done.error());
   return Place::kOurs;
-}
-
-Result<bool, Error> Publication::has_foreign_broker() const {
-  const auto ids = nodes_.children(kBrokers);
-  if (!ids && ids.error().kind != Error::Kind::kNoNode) return unexpected(ids.error());
-  for (const std::string& id : ids.value_or(std::vector<std::string>())) {
-    const auto node = nodes_.get(concat(kBrokers, "/", id));
-    if (!node && node.error().kind != Error::Kind::kNoNode) return unexpected(node.error());
-    if (node && field_of(node->data, "writer") != kWriter) return true;
-  }
-  return false;
 }
 
 Result<void, Error> Publication::register_broker(const controller::MetadataImage& image) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -38,7 +39,6 @@ class Publication {
 
   enum class Place : std::uint8_t { kOurs, kLeftByKafka, kUsedByKafka };
   Result<Place, client::zookeeper::Error> examine(const std::string& cluster_id, bool has_controller);
-  Result<bool, client::zookeeper::Error> has_foreign_broker() const;
   Done register_broker(const controller::MetadataImage& image);
   Done register_controller(bool counts_epoch);
   Done update_topics(const controller::MetadataImage& image);
@@ -55,6 +55,12 @@ class Publication {
   std::map<std::string, std::uint64_t, std::less<>> topics_;  // hashes of what was written
   std::shared_ptr<const controller::MetadataImage> written_;  // whose topics are all in ZooKeeper
 };
+
+// For /cluster/id and /brokers/ids/N.
+bool is_written_by_barnabas(const client::zookeeper::Node& node);
+// The id of a broker of Apache Kafka that is registered.
+Result<std::optional<std::string>, client::zookeeper::Error> find_foreign_broker(
+    const client::zookeeper::Nodes& nodes);
 
 // The data of /brokers/ids/N. `registration` has at least one endpoint. `bound_address`, which may be empty,
 // is where a PLAINTEXT listener accepts connections, for tools that cannot reach the advertised addresses.

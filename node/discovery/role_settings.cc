@@ -12,6 +12,7 @@
 #include "controller/format.h"
 #include "network/socket_address.h"
 #include "network/unique_socket.h"
+#include "node/discovery/kafka_directories.h"
 #include "node/log_directories.h"
 
 namespace barnabas::node {
@@ -162,21 +163,25 @@ HeldData held_data(const broker::ConfigTexts& texts) {
   const std::vector<std::string> directories = log_directory_paths(texts);
   for (const std::string& directory : directories) {
     const fs::path path(directory);
-    if (is_file(path / "bootstrap.checkpoint") || is_file(path / "__cluster_metadata-0"))
+    if (is_file(path / "bootstrap.checkpoint") || is_file(path / "__cluster_metadata-0") ||
+        is_file(path / controller::kImportFile))
       held.kind = HeldData::Kind::kMetadata;
     is_joining |= is_file(path / controller::kJoiningFile);
-    if (held.kind == HeldData::Kind::kNothing && is_file(path / "recovery-point-offset-checkpoint"))
+    held.is_imported |= is_file(path / kKafkaIdentityFile);
+    if (held.kind == HeldData::Kind::kNothing &&
+        (held.is_imported || is_file(path / "recovery-point-offset-checkpoint")))
       held.kind = HeldData::Kind::kRecords;
     const std::string content = read_file_bytes(path / "meta.properties").value_or("");
     if (content.empty()) continue;
     const Properties properties = parse_properties(content);
     const std::string* version = find_property(properties, "version");
-    // A volume of a broker with ZooKeeper
-    if (version == nullptr || *version == "0") held.kind = HeldData::Kind::kMetadata;
+    const bool is_old = version == nullptr || *version == "0";
+    if (is_old) held.kind = HeldData::Kind::kMetadata;
     if (const std::string* id = find_property(properties, "cluster.id"); id && held.cluster_id.empty())
       held.cluster_id = *id;
-    if (const std::string* id = find_property(properties, "node.id"); id && !held.node_id)
-      held.node_id = parse_number<std::int32_t>(*id);
+    const std::string* node = find_property(properties, is_old ? "broker.id" : "node.id");
+    if (node != nullptr && !held.node_id) held.node_id = parse_number<std::int32_t>(trim(*node));
+    held.needs_import |= is_old && node != nullptr;
   }
   if (is_joining) held.kind = HeldData::Kind::kRecords;
   return held;

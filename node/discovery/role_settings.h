@@ -38,6 +38,8 @@ struct HeldData {
   Kind kind{};
   std::string cluster_id = {};  // empty if unknown
   std::optional<std::int32_t> node_id = {};
+  bool needs_import = false;  // a directory is that of a Kafka with ZooKeeper
+  bool is_imported = false;   // a directory was
 };
 HeldData held_data(const broker::ConfigTexts& texts);
 

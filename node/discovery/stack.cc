@@ -115,7 +115,10 @@ void Stack::connect() {
 }
 
 Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
+  if (const HeldData old = held_data(texts); old.needs_import)
+    if (auto imported = import_cluster(texts, old); !imported) return imported;
   const HeldData held = held_data(texts);
+  if (held.is_imported) texts.erase("barnabas.cluster.id");  // Kafka had its id from ZooKeeper
   memory_ = concat(log_directory_paths(texts).front(), "/barnabas.founder");
   bound_address_ = plain_address(texts, host_name_);
   broker::ConfigTexts of_founder = texts;

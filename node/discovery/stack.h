@@ -18,6 +18,7 @@
 #include "common/result.h"
 #include "network/io_threads.h"
 #include "node/discovery/founding.h"
+#include "node/discovery/kafka_metadata.h"
 #include "node/discovery/local_claim.h"
 #include "node/discovery/publication.h"
 #include "node/discovery/role_settings.h"
@@ -39,7 +40,8 @@ class Stack {
   Stack(const Stack&) = delete;
 
   // Completes the static configuration of the server. Waits for ZooKeeper unless the broker has the metadata
-  // or is known to be alone. The error is a sentence for the operator.
+  // or is known to be alone. Imports the directories of a Kafka with ZooKeeper first. The error is a sentence
+  // for the operator.
   Result<void, std::string> choose_role(broker::ConfigTexts& texts);
   // Where a member that cannot start has searched its controller; empty for a founder.
   std::string advice() const;
@@ -68,6 +70,13 @@ class Stack {
 
  private:
   void connect();
+  // Leaves directories with which the broker starts as a founder or as a member.
+  Result<void, std::string> import_cluster(const broker::ConfigTexts& texts, const HeldData& held);
+  // Repeats `look` until it returns no reason to wait, or until the time is over. Returns the last reason.
+  std::string wait_until_empty(const std::function<std::string()>& look) const;
+  // These two return why the import has to wait, or nothing.
+  std::string read_stopped_cluster(KafkaNodes& found);
+  std::string look_for_import(const std::string& mark, bool& founds);
   // For a broker without an id in its settings: sets `node_id_`.
   Result<void, std::string> choose_id(const HeldData& held);
   bool may_be_alone(const HeldData& held) const;

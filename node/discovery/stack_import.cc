@@ -1,0 +1,125 @@
+// Stack: takes over the log directories of a broker of Apache Kafka, with the metadata in ZooKeeper.
+#include <algorithm>
+#include <chrono>
+#include <thread>
+#include <utility>
+
+#include "client/listens.h"
+#include "common/letter_case.h"
+#include "common/logging.h"
+#include "common/text.h"
+#include "node/discovery/kafka_directories.h"
+#include "node/discovery/kafka_metadata.h"
+#include "node/discovery/stack.h"
+#include "node/log_directories.h"
+#include "storage/posix_file_system.h"
+
+namespace barnabas::node {
+namespace {
+
+const Logger import_logger("apps.Import");
+
+// The cluster id and the controller epoch of the metadata that the founder has imported.
+constexpr const char* kImportPath = "/barnabas/import";
+constexpr std::chrono::milliseconds kBetweenImportLooks{100};
+
+}  // namespace
+
+Result<void, std::string> Stack::import_cluster(const broker::ConfigTexts& texts, const HeldData& held) {
+  if (settings_.lowest_id) node_id_ = held.node_id.value_or(node_id_);
+  const std::vector<std::string> paths = log_directory_paths(texts);
+  const auto refuse = [&paths](const std::string& why) {
+    return unexpected(
+        concat("The data of a Kafka with ZooKeeper in ", paths.front(), " is not imported. ", why));
+  };
+  broker::ConfigTexts of_founder = texts;
+  auto controller = make_founder(of_founder, host_name_);
+  if (!controller) return unexpected(std::move(controller.error()));
+  connect();
+  KafkaNodes nodes;
+  if (const std::string why = wait_until_empty([&] { return read_stopped_cluster(nodes); }); !why.empty())
+    return refuse(why);
+  if (!nodes.contains("/cluster/id") || is_written_by_barnabas(nodes.at("/cluster/id")))
+    return refuse(concat("ZooKeeper at ", settings_.ensemble.to_string(), " has no cluster of Apache Kafka. ",
+                         "Check zookeeper.connect and ZooKeeper's volume, or start with an empty directory"));
+  const auto deletes = texts.find("delete.topic.enable");
+  const auto metadata =
+      translate_nodes(nodes, deletes == texts.end() || lower_case(trim(deletes->second)) != "false");
+  if (!metadata) return refuse(metadata.error());
+  const auto files = storage::posix_file_system();
+  KafkaDirectories directories(*files, paths, node_id_, *metadata);
+  if (const auto checked = directories.check(); !checked) return refuse(checked.error());
+
+  self_ = {metadata->cluster_id, node_id_, std::move(*controller)};
+  const std::string mark = concat(metadata->cluster_id, " ", metadata->controller_epoch);
+  bool founds = false;
+  if (const std::string why = wait_until_empty([&] { return look_for_import(mark, founds); }); !why.empty())
+    return refuse(why);
+  if (const auto done = directories.convert(metadata_directory_path(texts), founds); !done)
+    return refuse(done.error());
+  for (const std::string& warning : metadata->warnings) import_logger.warn(warning);
+  import_logger.info("Broker ", node_id_, " has taken over its log directories of cluster ",
+                     metadata->cluster_id, ", which has ", metadata->image->topic_count(),
+                     " topics in ZooKeeper");
+  return {};
+}
+
+std::string Stack::wait_until_empty(const std::function<std::string()>& look) const {
+  const auto deadline = std::chrono::steady_clock::now() + settings_.start_timeout;
+  for (std::string told;; std::this_thread::sleep_for(kBetweenImportLooks)) {
+    std::string why = look();
+    if (why.empty() || std::chrono::steady_clock::now() >= deadline) return why;
+    if (std::exchange(told, why) != why) import_logger.info("The import of Kafka's data waits. ", why);
+  }
+}
+
+// ZooKeeper keeps the registration of a broker that was killed until its session ends.
+std::string Stack::read_stopped_cluster(KafkaNodes& found) {
+  if (!connects_at_once()) {
+    const MutexLock lock(mutex_);
+    return concat("ZooKeeper at ", settings_.ensemble.to_string(), " has the topics, but does not answer",
+                  failure_.empty() ? "" : ": ", failure_, ". Start it with its own image and volume");
+  }
+  const auto foreign = find_foreign_broker(*nodes_);
+  if (!foreign) return foreign.error().message;
+  if (*foreign)
+    return concat("Broker ", **foreign, " of Apache Kafka is still registered in ZooKeeper. ",
+                  "Stop all of Kafka's brokers");
+  auto read = read_kafka_nodes(*nodes_);
+  if (!read) return read.error().message;
+  found = std::move(*read);
+  return {};
+}
+
+std::string Stack::look_for_import(const std::string& mark, bool& founds) {
+  constexpr std::string_view kAdvice = "stop all brokers and delete /barnabas in ZooKeeper";
+  const Founding founding(*nodes_);
+  const auto outcome = decide({});
+  if (!outcome) return outcome.error().message;
+  const bool is_founder = outcome->kind == Founding::Outcome::Kind::kFounds;
+  const Founder& founder = is_founder ? self_ : outcome->founder;
+  if (founder.cluster_id != self_.cluster_id) {
+    // A founder without data gives way. A failure is repeated with the next look.
+    (void)founding.note_rival(self_);
+    return concat("Broker ", founder.node_id, " has founded the new cluster ", founder.cluster_id,
+                  ". If you do not need that, empty its log directories, ", kAdvice);
+  }
+  const auto members = founding.others_of(founder, node_id_);
+  if (!members) return members.error().message;
+  founds = is_founder && members->empty();
+  if (founds) {
+    const auto noted = put_node(*nodes_, kImportPath, mark);
+    return noted ? "" : noted.error().message;
+  }
+  const auto imported = nodes_->get(kImportPath);
+  if (!imported || imported->data != mark)
+    return concat("Broker ", founder.node_id,
+                  " has not imported the metadata, or Apache Kafka has run since. ",
+                  "To import it again with Kafka's directories on all brokers, ", kAdvice);
+  const auto runs = [](const Founding::Member& one) { return one.controller && listens(*one.controller); };
+  if ((!is_founder && listens(founder.controller)) || std::ranges::any_of(*members, runs)) return {};
+  return concat("Other brokers have imported the metadata, but none of their controllers runs. Start them. ",
+                "If all brokers have Kafka's directories again, ", kAdvice);
+}
+
+}  // namespace barnabas::node
