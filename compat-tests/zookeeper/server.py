@@ -12,7 +12,7 @@ from harness.waiting import wait
 
 HERE = Path(__file__).resolve().parent
 LIBS = ROOT / "build/zookeeper/libs"
-GET, CHILDREN = 4, 8
+CREATE, DELETE, GET, CHILDREN = 1, 2, 4, 8
 
 
 def install() -> None:
@@ -65,18 +65,18 @@ class ZooKeeper:
             self.child.send_signal(signal.SIGTERM)
             self.child.wait(timeout=30)
 
-    def ask(self, operation: int, path: str) -> bytes | None:
+    def ask(self, operation: int, path: str, rest: bytes = b"\0") -> bytes | None:
         """Asks until the server answers; returns None if there is no such node."""
         answers: list[bytes | None] = []
 
         def has_answer() -> bool:
-            answers.append(self.ask_once(operation, path))
+            answers.append(self.ask_once(operation, path, rest))
             return True
 
         wait("ZooKeeper answers", has_answer, 60, despite=(OSError,))
         return answers[0]
 
-    def ask_once(self, operation: int, path: str) -> bytes | None:
+    def ask_once(self, operation: int, path: str, rest: bytes) -> bytes | None:
         """Sends one request in a session of its own."""
         with socket.create_connection((self.host, self.port), timeout=5) as server:
             def exchange(body: bytes) -> bytes:
@@ -85,7 +85,7 @@ class ZooKeeper:
                 return stream.read(struct.unpack(">i", self.exactly(stream.read(4)))[0])
             exchange(struct.pack(">iqiqi16sb", 0, 0, 10_000, 0, 16, b"", 0))
             name = path.encode()
-            answer = exchange(struct.pack(">iii", 1, operation, len(name)) + name + b"\0")
+            answer = exchange(struct.pack(">iii", 1, operation, len(name)) + name + rest)
             return answer[16:] if struct.unpack(">i", answer[12:16])[0] == 0 else None
 
     @staticmethod
@@ -111,3 +111,20 @@ class ZooKeeper:
             names.append(answer[at + 4:at + 4 + size].decode())
             at += 4 + size
         return sorted(names)
+
+    def tree(self, path: str) -> dict[str, str | None]:
+        """The data of this node and of all below it, by path."""
+        found = {path: self.get(path)}
+        for name in self.children(path):
+            found |= self.tree(f"{path}/{name}")
+        return found
+
+    def create(self, path: str, text: str = "") -> None:
+        """Creates a node that everybody may change."""
+        data = text.encode()
+        rest = struct.pack(f">i{len(data)}siii5si6si", len(data), data, 1, 31, 5, b"world", 6, b"anyone", 0)
+        assert self.ask(CREATE, path, rest) is not None, f"{path} cannot be created"
+
+    def delete_all(self, path: str) -> None:
+        for each in reversed(self.tree(path)):
+            self.ask(DELETE, each, struct.pack(">i", -1))
