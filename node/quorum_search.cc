@@ -96,8 +96,23 @@ bool has_no_identity(const broker::SharedParts& shared) {
   });
 }
 
+// Returns the id of the other voters' cluster, or nullopt if most voters have none. It waits without a limit,
+// because fewer than these cannot elect a leader either.
+std::optional<std::string> find_cluster_of_voters(broker::RemoteCluster& others, std::size_t count) {
+  auto deadline = std::chrono::steady_clock::now() + kTimeForOthers;
+  search_logger.info("Asking the other controllers whether they have a cluster");
+  for (;; std::this_thread::sleep_for(kBetweenSurveys)) {
+    const broker::RemoteCluster::Survey survey = others.survey();
+    if (survey.cluster_id || survey.empty_nodes == count) return survey.cluster_id;
+    if (std::chrono::steady_clock::now() < deadline) continue;
+    if (2 * (survey.empty_nodes + 1) > count + 1) return std::nullopt;
+    search_logger.warn("Waiting for the other controllers, because they may have a cluster already");
+    deadline += kTimeForOthers;
+  }
+}
+
 // Gives an empty controller the id of barnabas.new.cluster.id. One of several fixed voters may only have lost
-// its disk, so it asks the others first.
+// its disk, so it asks the others first. An authorizer may refuse that question; these voters derive an id.
 void name_new_cluster(broker::SharedParts& shared, const QuorumPlace& place,
                       FunctionRef<void()> answer_surveys) {
   const auto layers = shared.configs.layers();
@@ -105,11 +120,12 @@ void name_new_cluster(broker::SharedParts& shared, const QuorumPlace& place,
   if (id.empty() || !shared.identity.cluster_id.empty() || !has_no_identity(shared)) return;
   if (auto others = broker::quorum_nodes(*layers, place.static_voters);
       others && place.static_voters.size() > 1) {
+    if (!layers->text("authorizer.class.name").empty()) return;
     std::erase_if(*others, [&](const auto& one) { return one.id == shared.identity.node_id; });
     answer_surveys();
     broker::RemoteCluster cluster(shared.environment.scheduler, shared.metadata, *others,
                                   shared.identity.node_id, shared.environment.controller_security);
-    id = find_earlier_cluster(cluster, others->size()).value_or(id);
+    id = find_cluster_of_voters(cluster, others->size()).value_or(id);
   }
   shared.identity.cluster_id = std::move(id);
 }

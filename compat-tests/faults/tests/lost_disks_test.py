@@ -7,7 +7,7 @@ import pytest
 
 from harness import calls
 from harness.nodes import REPLICATED
-from harness.waiting import eventually
+from harness.waiting import eventually, wait
 
 NOT_ENOUGH_REPLICAS = 19
 
@@ -135,6 +135,19 @@ def test_the_first_node_rejoins_without_a_given_cluster_id(new_cluster):
     cluster[1].disk.wipe()
     cluster.launch(1)
     cluster.wait_ready(1)
+    assert cluster.start().count("orders") == 100
+
+
+def test_an_emptied_voter_does_not_take_the_id_for_new_clusters(new_cluster):
+    cluster = new_cluster("fixed", settings={**REPLICATED, "barnabas.cluster.id": ""}).start()
+    cluster.create("orders", [1, 2, 3])
+    cluster.write("orders", 100)
+    for node in cluster.nodes:
+        node.kill()
+    cluster[1].disk.wipe()
+    cluster[1].change({"barnabas.new.cluster.id": "5L6g3nShT-eMCtK--X86sw"})
+    cluster.launch(1)
+    wait("the end of the time for the others", lambda: "other controllers, because" in cluster[1].log(), 30)
     assert cluster.start().count("orders") == 100
 
 
