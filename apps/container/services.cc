@@ -4,6 +4,7 @@
 #include <cctype>
 #include <filesystem>
 #include <map>
+#include <ranges>
 #include <set>
 #include <vector>
 
@@ -70,7 +71,13 @@ constexpr Sign kSigns[] = {{kRegistry, "schemaregistrykafkastorebootstrapservers
                            {kNeedsJava, "controlcenterbootstrapservers"}};
 
 // Variables whose values have settings.
-constexpr std::string_view kWithSettings[] = {"CMD_ARGS", "JAVA_OPTS", "JVM_OPTS", "SPRING_APPLICATION_JSON"};
+constexpr std::string_view kWithSettings[] = {"CMD_ARGS",
+                                              "JAVA_OPTS",
+                                              "JVM_OPTS",
+                                              "JAVA_TOOL_OPTIONS",
+                                              "JDK_JAVA_OPTIONS",
+                                              "_JAVA_OPTIONS",
+                                              "SPRING_APPLICATION_JSON"};
 
 bool is_console(StackService service) {
   return service == kKafkaUi || service == kKafdrop || service == kAkhq || service == kRedpandaConsole;
@@ -143,11 +150,23 @@ Stack stack_of(const Variables& variables) {
   return stack;
 }
 
+// Whether KAFKA_BROKERS leads into this container. One in the host's network has no id as its name.
+bool names_only_itself(const Variables& variables, const std::string& host_name) {
+  constexpr std::size_t kIdLength = 12;
+  const auto brokers = variables.find("KAFKA_BROKERS");
+  return brokers != variables.end() && host_name.size() == kIdLength &&
+         host_name.find_first_not_of("0123456789abcdef") == std::string::npos &&
+         (brokers->second.starts_with("localhost:") || brokers->second.starts_with("127.0.0.1:"));
+}
+
 // `weight` is that of the other services' signs.
 bool is_broker(Stack& stack, Weight weight, const Variables& variables, const Surroundings& surroundings) {
   const bool is_general = weight == Weight::kGeneral;
+  if (is_general && names_only_itself(variables, surroundings.host_name)) return true;
   const bool is_configured = stack.has_broker_setting || (is_general && surroundings.has_broker_file());
   if (!is_configured && !is_general) return false;
+  // An application's KAFKA_BROKERS may name a host or a proxy that leads here.
+  if (stack.has_listeners && is_general) return true;
   // In Kubernetes, a name leads to the address of a service, not to that of the pod.
   if (stack.has_listeners && (stack.advertised.empty() || variables.contains("KUBERNETES_SERVICE_HOST")))
     return true;
@@ -222,8 +241,13 @@ Result<StackService, std::string> choose_service(const Variables& variables, con
   for (const auto& [service, weight] : weights)
     if (is_suggested(service, surroundings.host_name)) suggested.push_back(service);
   if (suggested.size() == 1) return suggested.front();
-  if (is_broker(stack, most, variables, surroundings)) return kBroker;
   weights.erase(kBroker);
+  // A shared file of variables often describes Connect, too, whose container keeps its image.
+  if (stack.has_listeners || std::ranges::count(weights | std::views::values, most) > 1)
+    weights.erase(kNeedsJava);
+  if (weights.empty()) return kBroker;
+  most = std::ranges::max(weights | std::views::values);
+  if (is_broker(stack, most, variables, surroundings)) return kBroker;
   std::set<StackService> candidates = candidates_of(weights, most);
   if (weights.size() == 1) return *candidates.begin();
   for (const StackService service : candidates)

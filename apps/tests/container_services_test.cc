@@ -77,6 +77,20 @@ TEST(ContainerServices, AnApplicationsListOfBrokersDoesNotMakeTheBrokerAConsole)
   EXPECT_EQ(service_for({{"KAFKA_BROKERS", "localhost:9092"}}, "", "a", "server.properties"), "broker");
 }
 
+TEST(ContainerServices, AnApplicationsListOfBrokersMayNameAnotherHostOrLocalhost) {
+  EXPECT_EQ(service_for(shared_file({kOfBroker, {{"KAFKA_BROKERS", "kafka:29092"}}})), "broker");
+  EXPECT_EQ(service_for({{"KAFKA_BROKERS", "localhost:9092"}}, "", "0123456789ab"), "broker");
+  EXPECT_EQ(service_for({{"KAFKA_BROKERS", "kafka:9092"}}, "", "0123456789ab"), "redpanda-console");
+}
+
+TEST(ContainerServices, SharedVariablesOfConnectStopNoOtherService) {
+  const Variables of_connect = {{"CONNECT_BOOTSTRAP_SERVERS", "kafka:29092"}};
+  EXPECT_EQ(service_for(shared_file({kOfBroker, of_connect})), "broker");
+  EXPECT_EQ(service_for(shared_file({{{"SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS", "k:1"}}, of_connect})),
+            "registry");
+  EXPECT_EQ(service_for(shared_file({kOfBroker, of_connect}), "", "connect"), "a service that needs Java");
+}
+
 TEST(ContainerServices, AServiceInTheNetworkOfItsBrokerIsNoBroker) {
   EXPECT_EQ(service_for(kOfRegistry, "kafka", "kafka"), "registry");
 }
