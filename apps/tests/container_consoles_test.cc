@@ -137,6 +137,31 @@ TEST(ContainerConsoles, KafdropDecodesItsPropertiesAndStores) {
   EXPECT_EQ(value_in(cluster.client, "ssl.keystore.location"), "/key.jks");
 }
 
+TEST(ContainerConsoles, GuardsApplyFromEveryPlaceThatTheProductReads) {
+  const Variables cluster = {{"KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS", "k:1"}};
+  for (const char* const name : {"JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"})
+    EXPECT_THAT(refusal_of(of_kafka_ui, {{name, "-Dauth.type=LDAP"}}), HasSubstr("auth.type is LDAP"))
+        << name;
+  for (const char* const path : {"/config/application-default.yml", "./application.yml"})
+    EXPECT_EQ(translated(of_kafka_ui, cluster, {{path, "kafka.clusters: [{readOnly: true}]"}})
+                  .clusters.at(0)
+                  .changes,
+              0U)
+        << path;
+  EXPECT_THAT(refusal_of(of_kafka_ui, {{"SPRING_PROFILES_INCLUDE", "login"}}),
+              HasSubstr("SPRING_PROFILES_INCLUDE"));
+  EXPECT_EQ(translated(of_akhq, {{"AKHQ_CONFIGURATION", kAkhqCluster}},
+                       {{"/app/jvm.options",
+                         "-Dakhq.security.default-group=reader\r\n# -Dakhq.security.default-group=admin\n"}})
+                .anonymous,
+            0U);
+}
+
+TEST(ContainerConsoles, AkhqWithAnEmptyDefaultGroupDemandsALogin) {
+  EXPECT_THAT(refusal_of(of_akhq, {{"AKHQ_CONFIGURATION", "akhq.security.default-group: ''"}}),
+              HasSubstr("demands a login"));
+}
+
 TEST(ContainerConsoles, AkhqTakesConnectionsAndItsOwnGroups) {
   const Settings settings =
       translated(of_akhq, {{"AKHQ_CONNECTIONS_MY_OWN_PROPERTIES_BOOTSTRAP_SERVERS", "b:1"}},

@@ -32,15 +32,28 @@ std::string variable(const Container& container, std::string_view name) {
   return found == container.variables.end() ? "" : found->second;
 }
 
-// Adds the words of these variables, and then those of the command.
-void add_options(Inputs& inputs, const Container& container, Inputs::Names variables) {
-  for (const std::string_view name : variables) {
-    std::string text = variable(container, name);
-    std::ranges::replace_if(text, [](char letter) { return letter == '\n' || letter == '\t'; }, ' ');
-    std::erase_if(text, [](char letter) { return letter == '"' || letter == '\''; });
-    inputs.add_flags(split(text, ' '));
-  }
+void add_words(Inputs& inputs, std::string text) {
+  std::ranges::replace_if(text, [](unsigned char letter) { return std::isspace(letter) != 0; }, ' ');
+  std::erase_if(text, [](char letter) { return letter == '"' || letter == '\''; });
+  inputs.add_flags(split(text, ' '));
+}
+
+// Adds the options in the JVM's order. `of_script` are those that the product's start script passes on.
+void add_options(Inputs& inputs, const Container& container, const std::string& of_script) {
+  for (const char* const name : {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"})
+    add_words(inputs, variable(container, name));
+  add_words(inputs, of_script);
   inputs.add_flags(container.words);
+  add_words(inputs, variable(container, "_JAVA_OPTIONS"));
+}
+
+std::string options_of_akhq(const Inputs& inputs, const Container& container) {
+  std::string options = variable(container, "JAVA_OPTS"), path = variable(container, "JVM_OPTS_FILE");
+  if (path.empty()) path = "/app/jvm.options";
+  if (!container.facts.exists(path)) return options;
+  for (const std::string& line : split(inputs.read(path), '\n'))
+    if (line.starts_with('-')) options += " " + line;
+  return options;
 }
 
 // Sets the property if the setting has a value.
@@ -107,6 +120,7 @@ void add_spring_location(Inputs& inputs, const Container& container, std::string
   Inputs with_base = inputs;
   add(with_base, "application");
   std::vector<std::string> profiles = with_base.list("spring.profiles.active");
+  if (profiles.empty()) profiles.push_back(with_base.text("spring.profiles.default", "default"));
   std::ranges::reverse(profiles);
   for (const std::string& profile : profiles) add(inputs, "application-" + profile);
   add(inputs, "application");
@@ -115,12 +129,13 @@ void add_spring_location(Inputs& inputs, const Container& container, std::string
 void add_spring_files(Inputs& inputs, const Container& container) {
   inputs.add_yaml(inputs.raw("spring.application.json"), "SPRING_APPLICATION_JSON", Rank::kHighest);
   std::vector<std::string> locations = inputs.list("spring.config.location");
-  if (locations.empty()) locations = {"/", "/config/"};
+  if (locations.empty()) locations = {"/", "/config/", "./", "./config/"};
   for (std::string& location : inputs.list("spring.config.additional-location"))
     locations.push_back(std::move(location));
   std::ranges::reverse(locations);
   for (const std::string& location : locations) add_spring_location(inputs, container, location);
-  inputs.refuse({"spring.config.import", "spring.config.activate", "spring.config.name"},
+  inputs.refuse({"spring.config.import", "spring.config.activate", "spring.config.name",
+                 "spring.profiles.include", "spring.profiles.group"},
                 "a way to find settings");
   if (inputs.find("spring.profiles")) inputs.refuse({"spring.profiles"}, "a way to find settings");
 }
@@ -225,12 +240,18 @@ void take_logins_of_akhq(Inputs& inputs, Settings& settings) {
                  "micronaut.security.token.jwt.signatures.jwks"},
                 "a login with OAuth");
   inputs.refuse({"akhq.security.header-auth"}, "a login by header");
-  inputs.refuse({"akhq.security.groups", "akhq.security.roles", "akhq.security.rest", "akhq.security.groovy"},
+  inputs.refuse({"akhq.security.groups", "akhq.security.roles", "akhq.security.default-roles",
+                 "akhq.security.rest", "akhq.security.groovy"},
                 "roles other than admin and reader");
   inputs.refuse({"micronaut.security.ip-patterns", "micronaut.security.intercept-url-map"}, "access rules");
   inputs.refuse({"akhq.security.data-masking"}, "masking");
   (void)inputs.flag("micronaut.security.enabled", false);  // users and groups apply also without it
-  settings.anonymous = changes_of_akhq_group(inputs.text("akhq.security.default-group", "admin"));
+  // An empty name is that of no group, so it demands a login.
+  const bool is_named = std::ranges::any_of(inputs.keys_below("akhq.security"), [](const std::string& key) {
+    return plain_name(key) == "defaultgroup";
+  });
+  settings.anonymous =
+      changes_of_akhq_group(inputs.text("akhq.security.default-group", is_named ? "" : "admin"));
   for (const std::string& at : inputs.items("akhq.security.basic-auth")) {
     if (upper_case(inputs.text(at + ".passwordHash", "SHA256")) != "SHA256")
       throw Refusal(concat(inputs.name_of(at + ".passwordHash"), " must be SHA256 for this console"));
@@ -312,7 +333,7 @@ Settings of_kafka_ui(const Container& container) {
   Inputs inputs(container.facts, true);
   inputs.add_variables(container.variables, {"kafka.clusters", "auth", "rbac", "server", "management",
                                              "spring.security", "spring.ldap"});
-  add_options(inputs, container, {"JAVA_TOOL_OPTIONS", "JAVA_OPTS"});
+  add_options(inputs, container, variable(container, "JAVA_OPTS"));
   add_spring_files(inputs, container);
   if (lower_case(inputs.text("dynamic.config.enabled")) == "true") {
     const std::string path = inputs.text("dynamic.config.path", "/etc/kafkaui/dynamic_config.yaml");
@@ -331,7 +352,8 @@ Settings of_kafdrop(const Container& container) {
   Inputs inputs(container.facts, true);
   inputs.add_variables(container.variables, {"server", "management", "message", "topic", "protobufdesc",
                                              "cors", "spring.security", "kafka.isSecured"});
-  add_options(inputs, container, {"JAVA_TOOL_OPTIONS", "JVM_OPTS", "CMD_ARGS"});
+  add_options(inputs, container,
+              concat(variable(container, "JVM_OPTS"), " ", variable(container, "CMD_ARGS")));
   add_spring_files(inputs, container);
   inputs.refuse({"ssl.enabled"}, "HTTPS");
   inputs.refuse({"sm.config.dir"}, "a way to find settings");
@@ -360,7 +382,7 @@ Settings of_akhq(const Container& container) {
   constexpr const char* kOwnFile = "/app/application.yml";
   Inputs inputs(container.facts, true);
   inputs.add_variables(container.variables, {"akhq", "micronaut", "endpoints"});
-  add_options(inputs, container, {"JAVA_TOOL_OPTIONS", "JAVA_OPTS"});
+  add_options(inputs, container, options_of_akhq(inputs, container));
   inputs.add_yaml(inputs.raw("micronaut.application.json"), "MICRONAUT_APPLICATION_JSON");
   std::vector<std::string> files = inputs.list("micronaut.config.files");
   std::erase(files, kOwnFile);
