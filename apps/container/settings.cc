@@ -9,6 +9,7 @@
 #include "apps/container/security.h"
 #include "broker/configs/acl_settings.h"
 #include "broker/configs/guards.h"
+#include "common/letter_case.h"
 #include "common/text.h"
 #include "node/discovery/stack_settings.h"
 
@@ -233,7 +234,7 @@ class Reader {
     if (const std::string level = given("log level"); !level.empty()) {
       for (const LogLevel each : {LogLevel::kTrace, LogLevel::kDebug, LogLevel::kInfo, LogLevel::kWarn,
                                   LogLevel::kError, LogLevel::kFatal, LogLevel::kOff})
-        if (log_level_name(each) == level) settings_.log_level = each;
+        if (log_level_name(each) == upper_case(level)) settings_.log_level = each;
       if (!settings_.log_level)
         settings_.warnings.push_back(concat(given_["log level"].variable, ": '", level, "' is not a level"));
     }

@@ -25,6 +25,10 @@ ContainerSettings settings(const Variables& variables) {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
+TEST(ContainerSettings, LogLevelMayHaveLowerCase) {
+  EXPECT_THAT(settings({{"KAFKA_LOG4J_ROOT_LOGLEVEL", "warn"}}).warnings, ElementsAre());
+}
+
 TEST(ContainerSettings, ApacheAndConfluentImages) {
   const auto found = settings({
       {"KAFKA_NODE_ID", "7"},
