@@ -112,7 +112,8 @@ std::optional<std::string> find_cluster_of_voters(broker::RemoteCluster& others,
 }
 
 // Gives an empty controller the id of barnabas.new.cluster.id. One of several fixed voters may only have lost
-// its disk, so it asks the others first. An authorizer may refuse that question; these voters derive an id.
+// its disk, so it asks the others first. With ACLs or passwords, they may refuse that question, so the voters
+// derive an id.
 void name_new_cluster(broker::SharedParts& shared, const QuorumPlace& place,
                       FunctionRef<void()> answer_surveys) {
   const auto layers = shared.configs.layers();
@@ -120,7 +121,9 @@ void name_new_cluster(broker::SharedParts& shared, const QuorumPlace& place,
   if (id.empty() || !shared.identity.cluster_id.empty() || !has_no_identity(shared)) return;
   if (auto others = broker::quorum_nodes(*layers, place.static_voters);
       others && place.static_voters.size() > 1) {
-    if (!layers->text("authorizer.class.name").empty()) return;
+    if (!layers->text("authorizer.class.name").empty() ||
+        shared.listeners.controller_protocol.contains("SASL"))
+      return;
     std::erase_if(*others, [&](const auto& one) { return one.id == shared.identity.node_id; });
     answer_surveys();
     broker::RemoteCluster cluster(shared.environment.scheduler, shared.metadata, *others,
