@@ -175,7 +175,8 @@ Decision<ApiError> BrokerManager::unfence(const MetadataImage& image, std::int32
       const PartitionImage* partition = topic->partition(i);
       if (!partition || partition->has_leader() || !partition->has_replica(broker)) continue;
       PartitionChange change = change_of(view, *topic, i);
-      if (view.unclean_election(topic->name)) change.election = Election::kUnclean;
+      if (view.unclean_election(topic->name) && !awaits_first_leader(*partition))
+        change.election = Election::kUnclean;
       change.is_acceptable_leader = [&view, partition, broker](std::int32_t candidate) {
         return candidate == broker ? view.has_directory(broker, *partition)
                                    : view.may_lead(candidate, *partition);
@@ -366,7 +367,9 @@ MetadataRecords BrokerManager::elect_where_unclean(const MetadataImage& image) c
   image.for_each_topic([&](const std::shared_ptr<const TopicImage>& topic) {
     if (!view.unclean_election(topic->name)) return;
     for (std::int32_t i = 0; i < topic->partition_count(); ++i)
-      elect_one(image, ElectionType::kUnclean, *topic, i, records);
+      if (const PartitionImage* partition = topic->partition(i);
+          partition && !awaits_first_leader(*partition))
+        elect_one(image, ElectionType::kUnclean, *topic, i, records);
   });
   return records;
 }

@@ -86,9 +86,9 @@ void LogElections::elect(const MetadataImage& image, const TopicImage& topic, st
   const ClusterView view(image, settings_);
   const PartitionImage& partition = *topic.partition(number);
   const auto keepers = crashed_keepers(partition);
-  const bool may_be_unclean = view.unclean_election(topic.name);
+  const bool allows_unclean = view.unclean_election(topic.name);
   const std::vector<Reported> logs = logs_of(image, topic, number);
-  if (logs.empty() || (!keepers && !may_be_unclean)) return;
+  if (logs.empty() || (!keepers && !allows_unclean)) return;
 
   const auto is_known = [&](std::int32_t broker) {
     return std::ranges::count(logs, broker, &Reported::broker) > 0;
@@ -97,6 +97,7 @@ void LogElections::elect(const MetadataImage& image, const TopicImage& topic, st
   const bool has_enough = has_keepers && std::ssize(*keepers) >= view.min_isr(topic.name, partition);
   const bool is_late =
       now_ms >= std::ranges::max(logs, {}, &Reported::since_ms).since_ms + settings_.session_timeout_ms;
+  const bool may_be_unclean = allows_unclean && (!awaits_first_leader(partition) || (has_keepers && is_late));
   const auto is_awaited = [&](std::int32_t broker) {
     if (is_known(broker) || (is_late && (has_enough || may_be_unclean))) return false;
     if (!image.broker_active(broker)) return !may_be_unclean;

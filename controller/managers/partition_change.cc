@@ -233,6 +233,11 @@ std::optional<Brokers> crashed_keepers(const PartitionImage& partition) {
   return std::nullopt;
 }
 
+bool awaits_first_leader(const PartitionImage& partition) {
+  return partition.recovery_state == LeaderRecoveryState::kRecovering && partition.isr.empty() &&
+         partition.elr.empty() && !partition.last_known_elr.empty();
+}
+
 PartitionChange change_of(const ClusterView& view, const TopicImage& topic, std::int32_t number) {
   PartitionChange change;
   change.topic_id = topic.id;

@@ -58,6 +58,10 @@ struct PartitionChange {
 // until they crashed. Otherwise nullopt.
 std::optional<std::vector<std::int32_t>> crashed_keepers(const PartitionImage& partition);
 
+// Whether the partition was imported with replicas and has had no leader since: it is marked as recovering,
+// and has only crashed keepers. The order of their starts must not decide an unclean election.
+bool awaits_first_leader(const PartitionImage& partition);
+
 // Returns a change that keeps everything; the caller adjusts it. `view` and the topic must outlive it.
 PartitionChange change_of(const ClusterView& view, const TopicImage& topic, std::int32_t number);
 

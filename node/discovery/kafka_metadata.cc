@@ -192,6 +192,9 @@ class Translation {
       for (const std::int32_t id : partition.replicas)
         if (contains(in_sync, id))
           complete.insert(state.at("leader") == id ? complete.begin() : complete.end(), id);
+      // See controller::awaits_first_leader().
+      if (partition.replicas.size() > 1)
+        partition.recovery_state = controller::LeaderRecoveryState::kRecovering;
     }
     if (complete.empty()) complete = partition.replicas;
   }

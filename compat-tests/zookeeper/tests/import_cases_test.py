@@ -1,0 +1,72 @@
+"""Imports of states that are written by hand, so that they need no Apache Kafka."""
+import json
+import time
+
+import pytest
+
+from harness.broker import Broker
+from harness.waiting import wait
+from zookeeper.stack import Stack
+
+CLUSTER = "MkU3OEVBNTcwNTJENDM2Qg"
+SEGMENT = f"orders-0/{0:020}.log"
+UNCLEAN = "unclean.leader.election.enable"
+
+
+@pytest.fixture(scope="module")
+def logs(tmp_path_factory):
+    """A segment with the record `first`, and one that also has `second`."""
+    with Broker(tmp_path_factory.mktemp("source")) as broker:
+        broker.tool("topics --create --topic orders")
+        found = []
+        for text in ("first", "second"):
+            broker.tool("console-producer --topic orders --producer-property enable.idempotence=false", text)
+            found.append((broker.data / SEGMENT).read_bytes())
+        return found
+
+
+@pytest.fixture
+def left(tmp_path, stack):
+    """Makes what Kafka has left: the topic `orders` with these segments by broker, and further nodes."""
+    def make(segments, in_sync, nodes, settings=None, empty=()):
+        made = stack.enter_context(Stack(tmp_path, settings or {}, [*segments, *empty]))
+        made.zookeeper.start()
+        state = {"leader": in_sync[0], "leader_epoch": 1, "isr": in_sync}
+        nodes = {"/cluster/id": {"version": "1", "id": CLUSTER},
+                 "/brokers/topics/orders": {"partitions": {"0": list(segments)}},
+                 "/brokers/topics/orders/partitions/0/state": state, **nodes}
+        parents = {path[:at] for path in nodes for at in range(1, len(path)) if path[at] == "/"}
+        for path in sorted(parents | set(nodes)):
+            made.zookeeper.create(path, json.dumps(nodes[path]) if nodes.get(path) else "")
+        for node, segment in segments.items():
+            data = made.brokers[node].data
+            (data / SEGMENT).parent.mkdir(parents=True)
+            (data / SEGMENT).write_bytes(segment)
+            (data / "meta.properties").write_text(f"version=0\nbroker.id={node}\ncluster.id={CLUSTER}\n")
+        made.sent = ["first", "second"]
+        return made
+    return make
+
+
+def check_kept(stack):
+    stack.check_records("--partition 0 --max-messages 2 --timeout-ms 20000")
+
+
+@pytest.mark.parametrize(("settings", "of_topic"), [({UNCLEAN: "true"}, {}), ({}, {UNCLEAN: "true"})],
+                         ids=["of the brokers", "of the topic"])
+def test_unclean_elections_wait_for_the_imported_in_sync_replicas(left, logs, settings, of_topic):
+    stack = left({1: logs[0], 2: logs[1]}, [2], {"/config/topics/orders": {"config": of_topic}},
+                 {"broker.session.timeout.ms": 3000, "broker.heartbeat.interval.ms": 300, **settings})
+    stack.brokers[1].start()
+    time.sleep(4)
+    stack.brokers[1].stop()
+    stack.start(1, 2)
+    stack.wait_in_sync("the swap")
+    check_kept(stack)
+
+    # Afterwards, the setting has its usual effect.
+    stack.brokers[2].stop()
+    stack.write("third")
+    stack.brokers[1].kill()
+    stack.brokers[1].start()
+    wait("a leader", lambda: stack.describe() == [(1, [1])])
