@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/configs/config_layers.h"
 #include "broker/configs/config_validation.h"
 #include "broker/options/all_options.h"
 #include "common/contains.h"
@@ -229,6 +230,15 @@ class Translation {
       }
       if (const auto parsed = parse_option(*option, value); !parsed)
         refuse(concat(parsed.error(), ". Change it with kafka-configs of Apache Kafka"));
+      // Kafka ignores what cannot be set dynamically, such as log.retention.hours. Here it would apply.
+      if (resource.type == controller::ConfigResourceType::kBroker) {
+        const broker::ConfigLayers defaults(options_, nullptr, nullptr, nullptr);
+        if (const auto refused =
+                broker::check_broker_values(defaults, !resource.name.empty(), {{key, value}})) {
+          result_.warnings.push_back(concat(key, " in ", path, " is left out: ", refused->message));
+          continue;
+        }
+      }
       protocol::ConfigRecord record;
       record.resource_type = static_cast<std::int8_t>(resource.type);
       record.resource_name = resource.name;

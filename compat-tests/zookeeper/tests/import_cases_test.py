@@ -70,3 +70,16 @@ def test_unclean_elections_wait_for_the_imported_in_sync_replicas(left, logs, se
     stack.brokers[1].kill()
     stack.brokers[1].start()
     wait("a leader", lambda: stack.describe() == [(1, [1])])
+
+
+def test_dynamic_settings_that_kafka_has_ignored_are_left_out(left, logs):
+    ignored = {"log.retention.minutes": "1", "auto.create.topics.enable": "false"}
+    nodes = {"/config/brokers/<default>": {"config": {**ignored, "log.cleaner.threads": "2"}}}
+    stack = left({1: logs[1]}, [1], nodes)
+    stack.start()
+    assert " retention.ms=604800000 " in stack.tool("configs --describe --all --topic orders")
+    defaults = stack.tool("configs --describe --entity-type brokers --entity-default")
+    assert "log.cleaner.threads=2" in defaults
+    for key in ignored:
+        assert key not in defaults
+        assert f"{key} in /config/brokers/<default> is left out" in stack.brokers[1].log()
