@@ -83,3 +83,10 @@ def test_dynamic_settings_that_kafka_has_ignored_are_left_out(left, logs):
     for key in ignored:
         assert key not in defaults
         assert f"{key} in /config/brokers/<default> is left out" in stack.brokers[1].log()
+
+
+def test_an_empty_migration_node_is_no_migration(left, logs):
+    """zookeeper-security-migration leaves it."""
+    stack = left({1: logs[1]}, [1], {"/migration": None})
+    stack.start()
+    check_kept(stack)
