@@ -148,6 +148,10 @@ Result<void, Error> Founding::give_way(const Founder& self) const {
 
 Result<std::int32_t, Error> Founding::take_id(std::int32_t lowest) const {
   if (auto made = put_node(nodes_, kMembersPath, ""); !made) return unexpected(made.error());
+  // The version counts the ids that Kafka has given out. Their brokers may still come with their data.
+  const auto given = nodes_.get("/brokers/seqid");
+  if (has_failed(given)) return unexpected(given.error());
+  if (given) lowest += std::clamp(given->version, 0, INT32_MAX - lowest);
   for (std::int32_t id = lowest;; ++id) {
     // Of several brokers, only one can create it.
     const auto created =

@@ -1,5 +1,6 @@
 """Imports of states that are written by hand, so that they need no Apache Kafka."""
 import json
+import struct
 import time
 
 import pytest
@@ -10,6 +11,7 @@ from zookeeper.stack import Stack
 
 CLUSTER = "MkU3OEVBNTcwNTJENDM2Qg"
 SEGMENT = f"orders-0/{0:020}.log"
+SET = 5  # ZooKeeper's operation
 UNCLEAN = "unclean.leader.election.enable"
 
 
@@ -89,4 +91,16 @@ def test_an_empty_migration_node_is_no_migration(left, logs):
     """zookeeper-security-migration leaves it."""
     stack = left({1: logs[1]}, [1], {"/migration": None})
     stack.start()
+    check_kept(stack)
+
+
+def test_a_new_broker_does_not_take_an_id_that_kafka_has_generated(left, logs):
+    stack = left({1001: logs[1], 1002: logs[1]}, [1001, 1002], {"/brokers/seqid": None}, {"broker.id": -1},
+                 empty=[1003])
+    for _ in range(2):
+        stack.zookeeper.ask(SET, "/brokers/seqid", struct.pack(">ii", 0, -1))
+    for node in (1001, 1003):
+        stack.brokers[node].start()
+    assert "takes 1003 from ZooKeeper" in stack.brokers[1003].log()
+    stack.start(1002)
     check_kept(stack)
