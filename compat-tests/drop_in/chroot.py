@@ -33,6 +33,7 @@ class Chroot:
         self.root = folder / "root"
         self.output = folder / "container.log"
         self.process: subprocess.Popen[bytes] | None = None
+        self.volume = ""  # a folder that the next start sees as a mount point
         subprocess.run(["cp", "-a", original(cache), self.root], check=True)
 
     def __enter__(self) -> Self:
@@ -58,9 +59,11 @@ class Chroot:
 
     def launch(self, variables: Mapping[str, object], *command: str) -> subprocess.Popen[bytes]:
         words = [*(f"{name}={value}" for name, value in variables.items()), "barnabas", "container", *command]
+        mount: Command = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" "$0" && exec "$@"',
+                          self.path(self.volume)] if self.volume else []
         with self.output.open("w") as log:
-            self.process = subprocess.Popen([*INSIDE, *words], cwd=self.root, stdin=subprocess.DEVNULL,
-                                            stdout=log, stderr=log)
+            self.process = subprocess.Popen([*mount, *INSIDE, *words], cwd=self.root,
+                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         return self.process
 
     def run(self, command: str) -> None:
