@@ -1,9 +1,9 @@
 """Runs tests of one class in a JVM that has a network and process ids of its own."""
 import json
 import os
+import re
 import subprocess
 import time
-from collections.abc import Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -15,6 +15,8 @@ from kafka_suite import jars
 ISOLATED = ["setpriv", "--pdeathsig", "KILL",
             "unshare", "--net", "--uts", "--pid", "--mount-proc", "--fork", "--kill-child", "sh", "-c",
             'ip link set lo up && echo localhost >/proc/sys/kernel/hostname && exec "$@"', "sh"]
+# These classes make a key pair for each client, which is many times faster with the JVM's second compiler.
+MAKES_KEYS = re.compile(r"(Ssl|EndToEnd)\w*#")
 
 
 @dataclass
@@ -25,7 +27,7 @@ class Outcome:
     problems: list[str] = field(default_factory=list)
 
 
-def run_jvm(methods: Iterable[str], folder: Path, limit: int) -> tuple[list[dict[str, str]], str]:
+def run_jvm(methods: list[str], folder: Path, limit: int) -> tuple[list[dict[str, str]], str]:
     """Returns the events and the reason for the end. Kills the JVM after `limit` seconds without an event."""
     events, log = folder / "events.jsonl", folder / "jvm.log"
     (folder / "tmp").mkdir(parents=True)
@@ -33,7 +35,8 @@ def run_jvm(methods: Iterable[str], folder: Path, limit: int) -> tuple[list[dict
     options = ("-Xmx768m", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
                f"-Djava.io.tmpdir={folder}/tmp", "-Djava.net.preferIPv4Stack=true",
                "-Dlog4j2.disable.jmx=true", f"-Dlog4j2.configurationFile={jars.HERE}/log4j2.properties",
-               "--add-opens=java.security.jgss/sun.security.krb5=ALL-UNNAMED")
+               "--add-opens=java.security.jgss/sun.security.krb5=ALL-UNNAMED",
+               f"-XX:TieredStopAtLevel={4 if MAKES_KEYS.search(methods[0]) else 1}")
     command = [*ISOLATED, *jars.java("suite.Runner", events, *methods, options=options)]
     variables = {**os.environ, "BARNABAS": str(PROGRAM.resolve()), "KRB5RCACHEDIR": str(folder)}
     with log.open("w") as output, subprocess.Popen(command, cwd=folder, env=variables, stdout=output,
