@@ -26,13 +26,13 @@ void print_group(AdminClient& admin, const std::string& name) {
   std::vector<Row> rows{{"TOPIC", "PARTITION", "CURRENT-OFFSET", "LOG-START-OFFSET", "LOG-END-OFFSET", "LAG",
                          "MEMBER-ID", "CLIENT-ID", "HOST"}};
   std::int64_t total = 0;
-  const GroupMember nobody;
+  const GroupMember no_member;
   for (const auto& [partition, owner] : owners) {
     const std::int64_t offset = committed[partition].offset, start = starts.at(partition),
                        end = ends.at(partition);
     const std::int64_t lag = std::max<std::int64_t>(end - std::max(offset, start), 0);
     total += lag;
-    const GroupMember& member = owner == nullptr ? nobody : *owner;
+    const GroupMember& member = owner == nullptr ? no_member : *owner;
     rows.push_back({partition.topic, concat(partition.partition), offset < 0 ? "-" : concat(offset),
                     concat(start), concat(end), concat(lag), member.member_id, member.client_id,
                     member.client_host});

@@ -264,7 +264,7 @@ void take_logins_of_akhq(Inputs& inputs, Settings& settings) {
     settings.users["User:" + user] = *changes;
   }
   if (settings.anonymous == kAllChanges && !settings.users.empty())
-    settings.warnings.emplace_back("Nobody needs to log in, because akhq.security.default-group is admin");
+    settings.warnings.emplace_back("No login is required, because akhq.security.default-group is admin");
   if (!settings.anonymous && settings.users.empty())
     throw Refusal(concat(inputs.name_of("akhq.security.default-group"),
                          " demands a login, but akhq.security.basic-auth has no admin or reader"));
