@@ -141,11 +141,11 @@ void ActiveController::note_resignation(const LeaderNotice& leader,
 
 // --- following ---
 
-// Voters wait for a leader, or elect one. Others ask the nodes that they know for it. Null: none is known.
+// Voters fetch only as followers. They ask the nodes that they know only if they lack the leader's address,
+// because it has joined while they were away. Others also do so if the leader is silent. Null: none is known.
 const Voter* ActiveController::node_to_fetch_from() {
   const auto leader = addresses_.find(core_->leader_id());
   if (leader != addresses_.end() && (core_->is_voter() || !leader_is_silent_)) return &leader->second;
-  if (core_->is_voter()) return nullptr;
   std::vector<const Voter*> known;
   for (const Voter& node : config_.bootstrap_nodes) known.push_back(&node);
   for (const Voter& voter : core_->voters().voters())
@@ -336,11 +336,11 @@ Result<void, std::string> ActiveController::take_snapshot(const Download& snapsh
 void ActiveController::register_with_leader() {
   const MetadataImage& image = *committed_->latest();
   if (registered_epoch_ == core_->epoch() || image.metadata_version() < kLevelControllerRegistration) return;
+  const auto leader = addresses_.find(core_->leader_id());
+  if (leader == addresses_.end()) return;
   registered_epoch_ = core_->epoch();
   const auto known = image.controllers().find(config_.node_id);
   if (known != image.controllers().end() && known->second->incarnation_id == incarnation_id_) return;
-  const auto leader = addresses_.find(core_->leader_id());
-  if (leader == addresses_.end()) return;
   link_->register_controller(leader->second, own_registration(),
                              here<ApiError>([this](std::optional<ApiError> refusal) {
                                if (!refusal || !refusal->ok()) registered_epoch_ = 0;

@@ -204,6 +204,19 @@ TEST(QuorumSimulationTest, EitherOfAPairGoesOnAloneButNotBoth) {
   }
 }
 
+TEST(QuorumSimulationTest, AFormerVoterFindsALeaderThatJoinedWhileItWasDown) {
+  Quorum quorum(1, Quorum::Kind::kArbitrated, 2);
+  settle(quorum);
+  quorum.crash(1);
+  quorum.run(6'000);
+  quorum.add_node();
+  quorum.run(4'000);
+  quorum.crash(2);
+  quorum.run(6'000);
+  ASSERT_EQ(quorum.leaders(), std::vector{3});
+  check_end(quorum);
+}
+
 // In every second run, a third node joins meanwhile.
 TEST(QuorumSimulationTest, InvariantsHoldForAPairWithAnArbiter) {
   for (std::uint64_t seed = 1; seed <= number_of_runs(); ++seed) {
