@@ -159,6 +159,28 @@ bool names_only_itself(const Variables& variables, const std::string& host_name)
          (brokers->second.starts_with("localhost:") || brokers->second.starts_with("127.0.0.1:"));
 }
 
+// The words of a host name, without its domain and numbers.
+std::vector<std::string> words_of(const std::string& host_name) {
+  std::string text = lower_case(host_name.substr(0, host_name.find('.')));
+  std::ranges::replace_if(text, [](unsigned char one) { return std::isalpha(one) == 0; }, ' ');
+  std::vector<std::string> words = split(text, ' ');
+  std::erase(words, "");
+  return words;
+}
+
+// A broker may also advertise the name of a proxy or of the host, which leads to another machine.
+bool is_usual_for_brokers(const std::string& host_name) {
+  constexpr std::string_view kLastWords[] = {"kafka", "broker", "kraft", "redpanda", "barnabas"};
+  const std::vector<std::string> words = words_of(host_name);
+  return !words.empty() && std::ranges::count(kLastWords, words.back()) > 0;
+}
+
+bool has_name_of_other_service(const Stack& stack, const Surroundings& surroundings) {
+  return std::ranges::any_of(stack.names, [&surroundings](const auto& one) {
+    return one.first != kBroker && std::ranges::any_of(one.second, surroundings.is_own);
+  });
+}
+
 // `weight` is that of the other services' signs.
 bool is_broker(Stack& stack, Weight weight, const Variables& variables, const Surroundings& surroundings) {
   const bool is_general = weight == Weight::kGeneral;
@@ -174,13 +196,14 @@ bool is_broker(Stack& stack, Weight weight, const Variables& variables, const Su
   HostNames all = stack.names[kBroker];
   all.insert(stack.advertised.begin(), stack.advertised.end());
   all.insert(stack.bootstrap.begin(), stack.bootstrap.end());
-  return all.contains(surroundings.host_name) || std::ranges::any_of(all, surroundings.is_own);
+  if (all.contains(surroundings.host_name) || std::ranges::any_of(all, surroundings.is_own)) return true;
+  return stack.has_listeners && weight != Weight::kMounted &&
+         std::ranges::none_of(stack.advertised, is_usual_for_brokers) &&
+         !has_name_of_other_service(stack, surroundings);
 }
 
 bool is_suggested(StackService service, const std::string& host_name) {
-  std::string text = lower_case(host_name.substr(0, host_name.find('.')));
-  std::ranges::replace_if(text, [](unsigned char one) { return std::isalpha(one) == 0; }, ' ');
-  const std::vector<std::string> parts = split(text, ' ');
+  const std::vector<std::string> parts = words_of(host_name);
   const auto words = split(std::ranges::find(kServiceNames, service, &ServiceName::service)->host_words, ' ');
   return std::ranges::find_first_of(parts, words) != parts.end();
 }

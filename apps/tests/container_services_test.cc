@@ -71,6 +71,17 @@ TEST(ContainerServices, ABrokerStaysOneIfNoNameCanTell) {
     EXPECT_EQ(service_for(shared_file({own, kOfRegistry})), "broker") << testing::PrintToString(own);
 }
 
+TEST(ContainerServices, ABrokerStaysOneIfItAdvertisesAProxyOrItsHost) {
+  for (const char* name : {"toxiproxy", "kafka-gateway", "laptop"}) {
+    const Variables all = shared_file(
+        {{{"KAFKA_ADVERTISED_LISTENERS", std::string("A://") + name + ":9092"}}, kOfRegistry, kOfUi});
+    EXPECT_EQ(service_for(all), "broker") << name;
+    EXPECT_EQ(service_for(all, "schemas"), "registry") << name;
+    EXPECT_EQ(service_for(all, "other", "kafka-ui"), "kafka-ui") << name;
+    EXPECT_EQ(service_for(all, "other", "a", "/app/application.yml"), "akhq") << name;
+  }
+}
+
 TEST(ContainerServices, AnApplicationsListOfBrokersDoesNotMakeTheBrokerAConsole) {
   EXPECT_EQ(service_for({{"KAFKA_BROKERS", "kafka:9092"}}, "kafka"), "broker");
   EXPECT_EQ(service_for({{"KAFKA_BROKERS", "localhost:9092"}, {"KAFKA_NODE_ID", "1"}}), "broker");
