@@ -25,6 +25,18 @@ class StackBroker(Broker):
                          "transaction.state.log.min.isr": 1, **self.own_settings(), **settings}
         self.change({})
 
+    def files(self) -> dict[Path, bytes]:
+        """The content of all log directories."""
+        return {path: path.read_bytes() for path in self.folder.glob("data*/**/*") if path.is_file()}
+
+    def refusal(self) -> str:
+        """Starts Barnabas, which must end and change nothing. Returns its last line."""
+        before = self.files()
+        self.launch()
+        assert self.process.wait(timeout=60) == 1
+        assert self.files() == before
+        return self.log().splitlines()[-1]
+
 
 class Container(StackBroker):
     """The same with the variables of Kafka's images instead of a file, as the Docker image starts."""

@@ -26,18 +26,6 @@ class SwappedBroker(StackBroker):
     def command(self) -> Command:
         return self.java("kafka.Kafka", self.config) if self.kafka else super().command()
 
-    def files(self) -> dict[Path, bytes]:
-        """The content of all log directories."""
-        return {path: path.read_bytes() for path in self.folder.glob("data*/**/*") if path.is_file()}
-
-    def refusal(self) -> str:
-        """Starts Barnabas, which must end and change nothing. Returns its last line."""
-        before = self.files()
-        self.launch()
-        assert self.process.wait(timeout=60) == 1
-        assert self.files() == before
-        return self.log().splitlines()[-1]
-
 
 class OldStack(Stack):
     """Brokers of this version of Kafka, none of which runs yet. Its nodes are below `root` in ZooKeeper."""

@@ -11,6 +11,7 @@
 #include "common/text.h"
 #include "controller/format.h"
 #include "controller/log/metadata_log.h"
+#include "storage/batch_scanner.h"
 #include "storage/damage/sound_batches.h"
 #include "storage/leader_epoch_cache.h"
 #include "storage/log_directory.h"
@@ -23,10 +24,21 @@ namespace {
 // What the files of a partition's folder show.
 struct KafkaFolder {
   bool has_records = false;
-  std::string old_segment;  // begins with a message of magic 0 or 1
+  std::string old_segment;  // has a message of magic 0 or 1
   std::optional<Uuid> topic_id;
   std::int32_t leader_epoch = -1;
 };
+
+// A lower message.format.version puts such messages behind newer batches, so this reads all headers.
+storage::IoResult<bool> has_old_messages(storage::File& file, std::int64_t size) {
+  constexpr std::size_t kWindowBytes = 64 << 10;
+  storage::BatchScanner scanner(file, 0, size, storage::BatchScanner::Depth::kHeaders, kWindowBytes);
+  auto outcome = scanner.next();
+  while (outcome == storage::ScanOutcome::kBatch) outcome = scanner.next();
+  if (!outcome) return unexpected(outcome.error());
+  if (*outcome != storage::ScanOutcome::kLegacy) return false;
+  return storage::is_message_set(file, scanner.position(), size);
+}
 
 // The start of the log deals with damaged files.
 storage::IoResult<KafkaFolder> examine_folder(storage::FileSystem& files, const std::string& path) {
@@ -38,7 +50,7 @@ storage::IoResult<KafkaFolder> examine_folder(storage::FileSystem& files, const 
     if (entry.name.ends_with(".log")) {
       const auto file = files.open(name, storage::OpenMode::kRead);
       const auto size = file ? (*file)->size() : unexpected(file.error());
-      const auto is_old = size ? storage::is_message_set(**file, 0, *size) : unexpected(size.error());
+      const auto is_old = size ? has_old_messages(**file, *size) : unexpected(size.error());
       if (!is_old) return unexpected(is_old.error());
       folder.has_records |= *size > 0;
       if (*is_old) folder.old_segment = name;
@@ -77,7 +89,13 @@ Result<void, std::string> KafkaDirectories::check_identity(const std::string& pa
       return unexpected(concat(path, " also has ", name, ", which belongs to a cluster with KRaft. ",
                                "Move it away if the metadata in ZooKeeper is the current one"));
   auto content = storage::read_file(files_, storage::join_path(path, "meta.properties"));
-  if (!content && content.error().is_not_found()) return {};
+  if (!content && content.error().is_not_found()) {
+    if (!storage::exists(files_, storage::join_path(path, kFileOfUsedDirectory))) return {};
+    const std::string text =
+        concat("version=0\nbroker.id=", node_id_, "\ncluster.id=", metadata_.cluster_id, "\n");
+    content = Buffer(text.begin(), text.end());
+    unnamed_.push_back(path);
+  }
   if (!content) return unexpected(content.error().to_string());
   const Properties properties = parse_properties(as_text(*content));
   // Kafka writes it since version 2.4.
@@ -148,6 +166,12 @@ Result<void, std::string> KafkaDirectories::convert(const std::string& metadata_
     locked.push_back(std::make_unique<storage::LogDirectory>(files_, path));
     if (const auto opened = locked.back()->open(); !opened) return unexpected(opened.error().message);
   }
+  // Kafka would write these files again, too. A start after a crash then knows whose directories they are.
+  for (const std::string& path : unnamed_)
+    if (const auto done =
+            storage::replace_file(files_, storage::join_path(path, "meta.properties"), identities_[path]);
+        !done)
+      return unexpected(done.error().to_string());
   // An interrupted import may have left the file.
   const auto removed = files_.remove_file(storage::join_path(metadata_directory, controller::kImportFile));
   if (!removed && !removed.error().is_not_found()) return unexpected(removed.error().to_string());

@@ -16,6 +16,8 @@ namespace barnabas::node {
 
 // The copy of Kafka's meta.properties in a directory that has been imported.
 inline constexpr std::string_view kKafkaIdentityFile = "meta.properties.zookeeper";
+// Shows that a broker has used a directory, even if its owner has deleted meta.properties.
+inline constexpr std::string_view kFileOfUsedDirectory = "recovery-point-offset-checkpoint";
 
 // Compares the directories of one broker with ZooKeeper's metadata, and then turns them into those of a
 // cluster with KRaft. Each error is a sentence for the operator. For one thread; the arguments outlive it.
@@ -41,6 +43,7 @@ class KafkaDirectories {
   const std::int32_t node_id_;
   const KafkaMetadata& metadata_;
   std::map<std::string, Buffer> identities_;    // Kafka's meta.properties, by directory
+  std::vector<std::string> unnamed_;            // used directories without that file
   std::map<std::string, Uuid> missing_ids_;     // by folder without partition.metadata
   std::map<std::string, std::string> folders_;  // paths by name
 };

@@ -44,6 +44,8 @@ constexpr std::string_view kKafkaPaths[] = {"/cluster/id",
                                             "/config/users/*/clients/*",
                                             "/delegation_token/tokens/*",
                                             "/latest_producer_id_block"};
+constexpr std::string_view kListenerKeys[] = {"listeners", "advertised.listeners",
+                                              "listener.security.protocol.map"};
 constexpr std::string_view kDefaultEntity = "<default>";
 constexpr std::int64_t kSmallestSegment = 1 << 20;
 
@@ -215,9 +217,12 @@ class Translation {
   // An invalid value would be ignored, and the default might delete records.
   void add_settings(const std::string& path, const controller::ConfigResource& resource) {
     for (auto& [key, value] : settings_in(path)) {
-      if (value.contains("encryptedPassword:"))
-        refuse(concat(key, " is encrypted. Put it into the broker's settings, and delete it here with ",
-                      "kafka-configs of Apache Kafka"));
+      const bool is_encrypted = value.contains("encryptedPassword:");
+      // Kafka opens such listeners at its start, but here they must be known before the metadata is.
+      if (is_encrypted || std::ranges::count(kListenerKeys, key) > 0)
+        refuse(concat(
+            key, is_encrypted ? " is encrypted" : " is dynamic",
+            ". Put it into the broker's settings, and delete it here with kafka-configs of Apache Kafka"));
       if (key == "remote.storage.enable" && lower_case(trim(value)) == "true")
         refuse("the topic has records in tiered storage, which Barnabas does not read");
       const Option* option = broker::config_option(options_, resource.type, key);

@@ -160,6 +160,7 @@ std::string plain_address(const broker::ConfigTexts& texts, const std::string& h
 HeldData held_data(const broker::ConfigTexts& texts) {
   HeldData held;
   bool is_joining = false;
+  bool has_owner = false;
   const std::vector<std::string> directories = log_directory_paths(texts);
   for (const std::string& directory : directories) {
     const fs::path path(directory);
@@ -168,10 +169,10 @@ HeldData held_data(const broker::ConfigTexts& texts) {
       held.kind = HeldData::Kind::kMetadata;
     is_joining |= is_file(path / controller::kJoiningFile);
     held.is_imported |= is_file(path / kKafkaIdentityFile);
-    if (held.kind == HeldData::Kind::kNothing &&
-        (held.is_imported || is_file(path / "recovery-point-offset-checkpoint")))
+    if (held.kind == HeldData::Kind::kNothing && (held.is_imported || is_file(path / kFileOfUsedDirectory)))
       held.kind = HeldData::Kind::kRecords;
     const std::string content = read_file_bytes(path / "meta.properties").value_or("");
+    has_owner |= !content.empty() || is_file(path / "barnabas.founder");
     if (content.empty()) continue;
     const Properties properties = parse_properties(content);
     const std::string* version = find_property(properties, "version");
@@ -183,6 +184,8 @@ HeldData held_data(const broker::ConfigTexts& texts) {
     if (node != nullptr && !held.node_id) held.node_id = parse_number<std::int32_t>(trim(*node));
     held.needs_import |= is_old && node != nullptr;
   }
+  held.needs_import |=
+      held.kind == HeldData::Kind::kRecords && !has_owner && !held.is_imported && !is_joining;
   if (is_joining) held.kind = HeldData::Kind::kRecords;
   return held;
 }

@@ -32,6 +32,8 @@ Result<void, std::string> Stack::import_cluster(const broker::ConfigTexts& texts
     return unexpected(
         concat("The data of a Kafka with ZooKeeper in ", paths.front(), " is not imported. ", why));
   };
+  if (settings_.lowest_id && !held.node_id)
+    return refuse("Its meta.properties is missing, so set broker.id to the id that the broker had");
   broker::ConfigTexts of_founder = texts;
   auto controller = make_founder(of_founder, host_name_);
   if (!controller) return unexpected(std::move(controller.error()));

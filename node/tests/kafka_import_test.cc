@@ -169,6 +169,7 @@ TEST_F(KafkaImport, ANodeThatCannotBeTranslatedIsNamed) {
       {"/config/topics/plain", R"({"config":{"retention.ms":"never"}})", "Invalid value never"},
       {"/config/topics/plain", R"({"config":{"remote.storage.enable":"true"}})", "tiered storage"},
       {"/config/brokers/1", R"({"config":{"ssl.key.password":"salt:a,encryptedPassword:b"}})", "encrypted"},
+      {"/config/brokers/1", R"({"config":{"listeners":"SSL://:9093"}})", "listeners is dynamic"},
       {"/config/clients/a", R"({"config":{"producer_byte_rate":"0"}})", "greater than 0"},
       {"/latest_producer_id_block", R"({"block_end":"many"})", "out of range"}};
   for (const auto& one : cases) {

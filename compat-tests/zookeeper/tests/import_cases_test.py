@@ -2,6 +2,7 @@
 import json
 import struct
 import time
+import zlib
 
 import pytest
 
@@ -104,3 +105,26 @@ def test_a_new_broker_does_not_take_an_id_that_kafka_has_generated(left, logs):
     assert "takes 1003 from ZooKeeper" in stack.brokers[1003].log()
     stack.start(1002)
     check_kept(stack)
+
+
+def test_a_directory_whose_meta_properties_was_deleted_is_imported(left, logs):
+    stack = left({1: logs[1]}, [1], {})
+    broker = stack.brokers[1]
+    (broker.data / "meta.properties").unlink()
+    (broker.data / "recovery-point-offset-checkpoint").write_text("0\n0\n")
+    broker.change({"broker.id": -1})
+    assert "set broker.id to the id that the broker had" in broker.refusal()
+    broker.change({"broker.id": 1})
+    for _ in range(2):
+        stack.start()
+        check_kept(stack)
+        assert f"cluster.id={CLUSTER}" in (broker.data / "meta.properties").read_text()
+        stack.stop_brokers()
+
+
+def test_a_message_of_kafka_0_10_behind_newer_batches_is_refused(left, logs):
+    message = struct.pack(">bbqii", 1, 0, 0, -1, -1)
+    entry = struct.pack(">qiI", 2, 4 + len(message), zlib.crc32(message)) + message
+    broker = left({1: logs[1] + entry}, [1], {}).brokers[1]
+    assert "format of Kafka before 0.11" in broker.refusal()
+    assert "version=0" in (broker.data / "meta.properties").read_text()
