@@ -19,7 +19,6 @@ const Logger member_logger("org.apache.kafka.clients.consumer.internals.Consumer
 constexpr std::int32_t kJoin = 0;
 constexpr std::int32_t kLeave = -1;
 constexpr std::int32_t kLeaveForAWhile = -2;  // a member with an instance id
-constexpr std::chrono::milliseconds kFarewellTimeout{1000};
 constexpr std::chrono::milliseconds kInstanceRetry{500};
 
 }  // namespace
@@ -30,7 +29,7 @@ AssignedMember::AssignedMember(GroupSettings settings) : GroupClient(std::move(s
 
 AssignedMember::~AssignedMember() {
   if (generation_ < 0) return;
-  admin_.limit_time(kFarewellTimeout);
+  admin_.limit_time(settings_.leave_timeout);
   Request request;
   request.member_epoch = settings_.instance_id ? kLeaveForAWhile : kLeave;
   try {

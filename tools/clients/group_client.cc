@@ -13,7 +13,6 @@ using std::chrono::steady_clock;
 
 const Logger group_client_logger("org.apache.kafka.clients.consumer.internals.ConsumerCoordinator");
 
-constexpr std::chrono::milliseconds kLeaveTimeout{1000};
 constexpr std::chrono::milliseconds kBetweenCounts{10'000};
 
 std::chrono::milliseconds longest_join(const GroupSettings& group) {
@@ -46,7 +45,7 @@ GroupClient::GroupClient(GroupSettings settings)
 
 GroupClient::~GroupClient() {
   if (generation_ < 0 || settings_.instance_id) return;
-  admin_.limit_time(kLeaveTimeout);
+  admin_.limit_time(settings_.leave_timeout);
   try {
     (void)admin_.attempt(client::leave_group(coordinator_, member_));  // a refusal means that it has left
   } catch (const Failure& failure) {

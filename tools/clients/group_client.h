@@ -25,6 +25,7 @@ struct GroupSettings {
   std::chrono::milliseconds heartbeat_interval{3'000};              // heartbeat.interval.ms
   std::chrono::milliseconds rebalance_timeout{300'000};             // max.poll.interval.ms
   std::optional<std::chrono::milliseconds> commit_interval{5'000};  // auto.commit.interval.ms, if enabled
+  std::chrono::milliseconds leave_timeout{1'000};                   // the argument of close()
   bool servers_assign = false;                                      // group.protocol=consumer
   std::optional<std::string> assignor = std::nullopt;               // group.remote.assignor
   // partition.assignment.strategy

@@ -33,7 +33,7 @@ const CommandSyntax& verifiable_consumer_syntax() {
        {"--group-instance-id", 0, "ID", "Makes the consumer a static member of the group."},
        {"--max-messages", 0, "NUMBER", "How many records to read. Default: until it is stopped."},
        {"--session-timeout", 0, "MS", "After this time without heartbeats, others get the partitions."},
-       {"--close-timeout", 0, "MS", "Has no effect: request.timeout.ms limits the last requests."},
+       {"--close-timeout", 0, "MS", "How long leaving the group may take; after a signal, at most 2 s."},
        {"--verbose", 0, {}, "Print each record."},
        {"--enable-autocommit", 0, {}, "Commit offsets every 5 seconds, not after each read."},
        {"--reset-policy", 0, "POLICY", "Where to begin without a committed offset: earliest, latest, none."},
@@ -155,6 +155,8 @@ GroupSettings verifiable_group(const CommandLine& line, const AdminSettings& con
       throw Failure(std::string(kIllegalArgument), concat("Unsupported assignment strategy: ", *classes));
   }
   if (timeout) group.session_timeout = std::chrono::milliseconds(*timeout);
+  if (const auto close_ms = line.number<std::int32_t>("--close-timeout"))
+    group.leave_timeout = std::chrono::milliseconds(std::max(*close_ms, 0));
   return group;
 }
 

@@ -219,6 +219,21 @@ def test_a_member_of_the_consumer_protocol_gets_a_lost_assignment_again(new_serv
     wait("it has a partition", lambda: not application.poll(0.05) and application.assignment(), 15)
 
 
+@pytest.mark.parametrize("layout", ["one"])
+@pytest.mark.parametrize("protocol", ["classic", "consumer"])
+def test_close_timeout_limits_how_long_the_verifiable_consumer_waits_to_leave(new_service, protocol):
+    service = new_service({**SETTINGS, "barnabas.test.controls": "true"})
+    service.tool("console-producer", "--topic", "t", stdin="a\n")
+    request = "LeaveGroup" if protocol == "classic" else "ConsumerGroupHeartbeat"
+    call("PUT", f"{service.endpoints[0]}/barnabas/v1/test/faults?rule={request}+delay=1500")
+    for timeout, gives_up in ((100, True), (20_000, False)):
+        done = subprocess.run([PROGRAM, "verifiable-consumer", "--bootstrap-server", service.address,
+                               "--topic", "t", "--group-id", f"g{timeout}", "--group-protocol", protocol,
+                               "--max-messages", "1", "--close-timeout", str(timeout)],
+                              capture_output=True, text=True, timeout=60, check=True)
+        assert ("Cannot leave group" in done.stdout + done.stderr) == gives_up
+
+
 @pytest.mark.parametrize("layout", ["separate"])
 def test_the_console_consumer_leaves_a_frozen_coordinator(new_service, stack):
     service = new_service({**SETTINGS, "broker.session.timeout.ms": 2000,
