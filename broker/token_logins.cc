@@ -1,7 +1,5 @@
 #include "broker/token_logins.h"
 
-#include <algorithm>
-
 #include "broker/configs/component_settings.h"
 #include "common/base64.h"
 #include "common/digest.h"
@@ -42,10 +40,9 @@ std::optional<security::TokenKeys> TokenLogins::find(const controller::MetadataI
   if (found == image.delegation_tokens().end() || found->second.expiration_ms <= clock_.wall_ms())
     return std::nullopt;
   const std::string& owner = found->second.owner;
-  // Java clients count the rest of a session in nanoseconds, which would overflow.
-  const std::int64_t expires_ms = std::min(found->second.expiration_ms, clock_.wall_ms() + kCenturyMs);
-  return security::TokenKeys{
-      .keys = keys_of(hash, id), .owner = owner.substr(owner.find(':') + 1), .expires_ms = expires_ms};
+  return security::TokenKeys{.keys = keys_of(hash, id),
+                             .owner = owner.substr(owner.find(':') + 1),
+                             .expires_ms = found->second.expiration_ms};
 }
 
 security::ScramKeys TokenLogins::keys_of(security::ScramHash hash, const std::string& id) {

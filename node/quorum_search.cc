@@ -21,15 +21,20 @@ const Logger search_logger("kafka.server.BrokerServer");
 constexpr std::chrono::seconds kTimeForOthers(10);
 constexpr std::chrono::milliseconds kBetweenSurveys(20);
 
-// Returns the id of the others' cluster, or nullopt if none of them tells one.
-std::optional<std::string> find_earlier_cluster(broker::RemoteCluster& others, std::size_t count) {
-  const auto deadline = std::chrono::steady_clock::now() + kTimeForOthers;
+// Returns the id of the cluster of the `count` other controllers, or nullopt if they have none. If some are
+// silent for long, `enough` empty ones suffice.
+std::optional<std::string> find_earlier_cluster(broker::RemoteCluster& others, std::size_t count,
+                                                std::size_t enough) {
+  auto deadline = std::chrono::steady_clock::now() + kTimeForOthers;
   search_logger.info("Asking the other controllers whether they have a cluster");
-  do {
+  for (;; std::this_thread::sleep_for(kBetweenSurveys)) {
     const broker::RemoteCluster::Survey survey = others.survey();
     if (survey.cluster_id || survey.empty_nodes == count) return survey.cluster_id;
-    std::this_thread::sleep_for(kBetweenSurveys);
-  } while (std::chrono::steady_clock::now() < deadline);
+    if (std::chrono::steady_clock::now() < deadline) continue;
+    if (survey.empty_nodes >= enough) break;
+    search_logger.warn("Waiting for the other controllers, because they may have a cluster already");
+    deadline += kTimeForOthers;
+  }
   search_logger.warn("Not all other controllers answer, so this node assumes that the cluster is new");
   return std::nullopt;
 }
@@ -70,7 +75,7 @@ Result<void, std::string> find_founder(broker::SharedParts& shared, const Nodes&
   broker::RemoteCluster others(shared.environment.scheduler, shared.metadata, other_nodes,
                                shared.identity.node_id, shared.environment.controller_security);
   std::optional<std::string> id =
-      is_first ? find_earlier_cluster(others, other_nodes.size()) : others.survey().cluster_id;
+      is_first ? find_earlier_cluster(others, other_nodes.size(), 0) : others.survey().cluster_id;
   if (!id && is_first) return {};
   if (!id) {
     auto found = others.find_cluster_id(broker::membership_settings(*shared.configs.layers()).join_timeout);
@@ -96,21 +101,6 @@ bool has_no_identity(const broker::SharedParts& shared) {
   });
 }
 
-// Returns the id of the other voters' cluster, or nullopt if most voters have none. It waits without a limit,
-// because fewer than these cannot elect a leader either.
-std::optional<std::string> find_cluster_of_voters(broker::RemoteCluster& others, std::size_t count) {
-  auto deadline = std::chrono::steady_clock::now() + kTimeForOthers;
-  search_logger.info("Asking the other controllers whether they have a cluster");
-  for (;; std::this_thread::sleep_for(kBetweenSurveys)) {
-    const broker::RemoteCluster::Survey survey = others.survey();
-    if (survey.cluster_id || survey.empty_nodes == count) return survey.cluster_id;
-    if (std::chrono::steady_clock::now() < deadline) continue;
-    if (2 * (survey.empty_nodes + 1) > count + 1) return std::nullopt;
-    search_logger.warn("Waiting for the other controllers, because they may have a cluster already");
-    deadline += kTimeForOthers;
-  }
-}
-
 // Gives an empty controller the id of barnabas.new.cluster.id. One of several fixed voters may only have lost
 // its disk, so it asks the others first. With ACLs or passwords, they may refuse that question, so the voters
 // derive an id.
@@ -128,7 +118,8 @@ void name_new_cluster(broker::SharedParts& shared, const QuorumPlace& place,
     answer_surveys();
     broker::RemoteCluster cluster(shared.environment.scheduler, shared.metadata, *others,
                                   shared.identity.node_id, shared.environment.controller_security);
-    id = find_cluster_of_voters(cluster, others->size()).value_or(id);
+    // This waits for a majority without a limit, because fewer voters cannot elect a leader either.
+    id = find_earlier_cluster(cluster, others->size(), place.static_voters.size() / 2).value_or(id);
   }
   shared.identity.cluster_id = std::move(id);
 }

@@ -1,9 +1,12 @@
 #include "apps/container/data_directory.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <set>
+#include <system_error>
 
 #include "common/file_reader.h"
+#include "common/properties.h"
 #include "common/text.h"
 
 namespace barnabas::apps {
@@ -48,6 +51,28 @@ std::string data_directory(std::string_view mounts, const std::string& node_id) 
     return directory;
   }
   return kOwnDirectory;
+}
+
+void follow_debezium(const Variables& variables, std::string& directory) {
+  const auto id = variables.contains("NODE_ID") ? variables.find("NODE_ID") : variables.find("BROKER_ID");
+  if (id == variables.end()) return;
+  const Properties identity = parse_properties(read_file_bytes(directory + "/meta.properties").value_or(""));
+  if (const std::string* owner = find_property(identity, "node.id"); owner == nullptr || *owner != id->second)
+    directory = data_directory(read_mounts(), id->second);
+}
+
+std::vector<std::string> follow_wurstmeister(const std::string& host, std::string& directory) {
+  constexpr std::string_view kStart = "/kafka/kafka-logs-";
+  if (directory != "/kafka/data" || path_exists(directory + "/meta.properties")) return {};
+  std::vector<std::string> found;
+  std::error_code ignored;
+  for (std::filesystem::directory_iterator at("/kafka", ignored), end; at != end; at.increment(ignored))
+    if (const std::string path = at->path();
+        path.starts_with(kStart) && path_exists(path + "/meta.properties"))
+      found.push_back(path);
+  if (std::ranges::count(found, concat(kStart, host)) == 0) return found;
+  directory = concat(kStart, host);
+  return {};
 }
 
 bool has_chosen_own_volume(std::string_view mounts) {

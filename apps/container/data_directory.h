@@ -3,6 +3,9 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
+
+#include "apps/container/variables.h"
 
 namespace barnabas::apps {
 
@@ -14,6 +17,11 @@ std::string read_mounts();
 // The directory for log.dirs within the volume that is mounted, if it is one of those that images of Kafka
 // have. `mounts` is the content of /proc/self/mountinfo.
 std::string data_directory(std::string_view mounts, const std::string& node_id);
+
+// debezium/kafka names its directory after the id. Earlier versions of Barnabas took that of id 1.
+void follow_debezium(const Variables& variables, std::string& directory);
+// wurstmeister/kafka names its directory after the host. Returns the directories of other hosts with data.
+std::vector<std::string> follow_wurstmeister(const std::string& host, std::string& directory);
 
 // Whether the stack has mounted something at /var/lib/barnabas, where Docker otherwise puts a nameless
 // volume.

@@ -252,6 +252,7 @@ controller::ControllerConfig controller_config(const ConfigLayers& layers) {
   config.settings.tokens.secret = token_secret(layers);
   config.settings.tokens.max_lifetime_ms = layers.integer("delegation.token.max.lifetime.ms");
   config.settings.tokens.renewal_ms = layers.integer("delegation.token.expiry.time.ms");
+  constexpr std::int64_t kCenturyMs = 100LL * 365 * 24 * 3600 * 1000;  // "never", without an overflow
   config.settings.tokens.check_after_ms =
       std::min(layers.integer("delegation.token.expiry.check.interval.ms"), kCenturyMs);
   // Shorter times would only cause elections.

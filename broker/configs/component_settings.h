@@ -46,11 +46,9 @@ std::int32_t load_buffer_bytes(const ConfigLayers& layers, std::string_view key)
 TransactionVerifier::Settings verifier_settings(const LiveConfigs& configs);
 FetchSessionCache::Limits fetch_session_limits(const ConfigLayers& layers);
 ClientMetrics::Limits client_metrics_limits(const ConfigLayers& layers);
-// Contains only what the options define. The caller sets the node's identity and directories.
 // delegation.token.secret.key; empty if there are no delegation tokens.
 std::string token_secret(const ConfigLayers& layers);
-// Takes the place of "never" in timers.
-constexpr std::int64_t kCenturyMs = 100LL * 365 * 24 * 3600 * 1000;
+// Contains only what the options define. The caller sets the node's identity and directories.
 controller::ControllerConfig controller_config(const ConfigLayers& layers);
 // Parses controller.quorum.voters ("id@host:port" entries). Empty if the option is not set. The error names
 // the invalid entry.
