@@ -157,9 +157,10 @@ class Broker:
 class Barnabas(Broker):
     name = "barnabas"
     binary = Path(os.environ.get("BARNABAS", ROOT / "build/release/barnabas"))
+    flush = "never"
 
     def own_settings(self) -> Settings:
-        return {"admin.listeners": f"http://127.0.0.1:{self.admin_port}"}
+        return {"admin.listeners": f"http://127.0.0.1:{self.admin_port}", "barnabas.flush": self.flush}
 
     def command(self) -> Command:
         return [self.binary, "server", self.config]

@@ -1,8 +1,11 @@
 #include "storage/group_commit.h"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "common/text.h"
+#include "storage/journal.h"
 
 namespace barnabas::storage {
 
@@ -13,50 +16,72 @@ void GroupCommit::request() {
 }
 
 void GroupCommit::wait(std::int64_t offset, Done done) {
-  if (log_->recovery_point() >= offset && !log_->is_offline()) return done({});
+  if (log_->durable_end() >= offset && !log_->is_offline()) return done({});
   const MutexLock lock(mutex_);
   waiters_.push_back({offset, std::move(done)});
   start();
 }
 
-void GroupCommit::start() {
-  if (std::exchange(running_, true)) return;
-  scheduler_.run_blocking([self = shared_from_this()] { self->run(); });
-}
-
 StorageResult<void> GroupCommit::commit() {
-  auto synced = log_->flush_to(log_->log_end_offset());
-  if (!synced) return synced;
-  if (raise_)
-    raise_();
-  else
-    log_->raise_high_watermark(log_->recovery_point());
+  auto synced = log_->commit();
+  if (synced) raise();
   return synced;
 }
 
-void GroupCommit::run() {
-  for (;;) {
-    std::vector<Waiter> waiters;
-    {
-      const MutexLock lock(mutex_);
-      if (waiters_.empty() && !requested_) {
-        running_ = false;
-        return;
-      }
-      requested_ = false;
-      waiters.swap(waiters_);
-    }
-    // commit() reads the log end after the waiters were taken, so its sync covers all of them.
-    const auto synced = commit();
-    for (Waiter& waiter : waiters) {
-      if (synced && log_->recovery_point() < waiter.offset)
-        waiter.done(fail(StorageErrorCode::kUnexpectedOffset,
-                         concat("offset ", waiter.offset, " of ", log_->partition(), " was truncated")));
-      else
-        waiter.done(synced);
-    }
-    if (synced) committed_();
+void GroupCommit::raise() {
+  if (raise_)
+    raise_();
+  else
+    log_->raise_high_watermark(log_->durable_end());
+}
+
+// The commit begins after these waiters have come, so it covers all of them.
+void GroupCommit::start() {
+  if (std::exchange(running_, true)) return;
+  requested_ = false;
+  covered_ = waiters_.size();
+  const Log::Commit commit = log_->begin_commit();
+  if (commit.journal == nullptr)
+    return scheduler_.run_blocking([self = shared_from_this()] { self->sync_log(); });
+  commit.journal->sync_later(scheduler_,
+                             [self = shared_from_this(), commit](const StorageResult<void>& synced) {
+                               self->finish(self->log_->end_commit(commit, synced.has_value()));
+                             });
+}
+
+// The log's own sync also covers what has come since start().
+void GroupCommit::sync_log() {
+  {
+    const MutexLock lock(mutex_);
+    requested_ = false;
+    covered_ = waiters_.size();
   }
+  finish(log_->flush_to(log_->log_end_offset()));
+}
+
+void GroupCommit::finish(const StorageResult<void>& synced) {
+  if (synced) raise();
+  const std::int64_t durable = log_->durable_end();
+  std::vector<Waiter> served;
+  {
+    const MutexLock lock(mutex_);
+    const auto is_open = [durable](const Waiter& waiter) { return waiter.offset > durable; };
+    const auto open =
+        std::find_if(waiters_.begin() + static_cast<std::ptrdiff_t>(covered_), waiters_.end(), is_open);
+    served.assign(std::make_move_iterator(waiters_.begin()), std::make_move_iterator(open));
+    waiters_.erase(waiters_.begin(), open);
+  }
+  for (Waiter& waiter : served) {
+    if (synced && durable < waiter.offset)
+      waiter.done(fail(StorageErrorCode::kUnexpectedOffset,
+                       concat("offset ", waiter.offset, " of ", log_->partition(), " was truncated")));
+    else
+      waiter.done(synced);
+  }
+  if (synced) committed_();
+  const MutexLock lock(mutex_);
+  running_ = false;
+  if (requested_ || !waiters_.empty()) start();
 }
 
 }  // namespace barnabas::storage

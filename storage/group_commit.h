@@ -13,9 +13,9 @@
 namespace barnabas::storage {
 
 // One per log that this broker leads under barnabas.flush=group. Thread-safe. Held by shared_ptr, also by the
-// sync task. At most one sync task runs per log; requests that arrive while it runs are covered by its next
-// round. Consumers never read records that a power loss could remove, because only a sync raises the high
-// watermark. The scheduler must outlive it.
+// sync under way: that of the journal, or else the log's own. Requests that arrive meanwhile are covered by
+// the next one. Consumers never read records that a power loss could remove, because only a sync raises the
+// high watermark. The scheduler must outlive it.
 class GroupCommit : public std::enable_shared_from_this<GroupCommit> {
  public:
   using Done = std::move_only_function<void(const StorageResult<void>& committed)>;
@@ -45,7 +45,9 @@ class GroupCommit : public std::enable_shared_from_this<GroupCommit> {
     Done done;
   };
   void start() REQUIRES(mutex_);
-  void run();
+  void sync_log();
+  void finish(const StorageResult<void>& synced);
+  void raise();
 
   const std::shared_ptr<Log> log_;
   Scheduler& scheduler_;
@@ -53,6 +55,7 @@ class GroupCommit : public std::enable_shared_from_this<GroupCommit> {
   const std::function<void()> raise_;
   Mutex mutex_;  // never held during a sync or a callback
   std::vector<Waiter> waiters_ GUARDED_BY(mutex_);
+  std::size_t covered_ GUARDED_BY(mutex_) = 0;  // the first waiters, for which the sync under way suffices
   bool requested_ GUARDED_BY(mutex_) = false;
   bool running_ GUARDED_BY(mutex_) = false;
 };

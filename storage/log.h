@@ -1,6 +1,7 @@
 // One partition's log: appends, reads, look-ups, truncation, retention and recovery over Kafka's files.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstdint>
@@ -24,6 +25,7 @@
 
 namespace barnabas::storage {
 
+class Journal;
 class Segment;
 
 struct LogIdentity {
@@ -179,6 +181,23 @@ class Log {
   // Starts a new segment unless the active one is empty. Returns the active base offset.
   StorageResult<std::int64_t> roll();
 
+  // --- the journal (log_journal.cc) ---
+
+  // Appends the records of the last run that only the journal has.
+  StorageResult<void> replay(Journal& journal);
+  // `journal` is that of the log's directory, and outlives the log. Call this before the first append.
+  void use_journal(Journal* journal, bool adds_entries);
+  // Makes everything appended so far durable, in the journal if possible.
+  StorageResult<void> commit();
+  // The same in two steps, between which the caller syncs the journal unless that is null.
+  struct Commit {
+    Journal* journal = nullptr;
+    std::int64_t end = 0;
+    std::uint64_t suspensions = 0;
+  };
+  Commit begin_commit() EXCLUDES(state_);
+  StorageResult<void> end_commit(const Commit& commit, bool is_journaled) EXCLUDES(state_);
+
   // --- reading ---
 
   // Returns whole batches from the one that contains `offset` on: at most `max_bytes`, from one segment. With
@@ -196,7 +215,11 @@ class Log {
   std::int64_t high_watermark() const { return high_watermark_.load(std::memory_order_acquire); }
   // The first offset that read_committed consumers may not read; at most the high watermark.
   std::int64_t last_stable_offset() const { return last_stable_offset_.load(std::memory_order_acquire); }
-  // All records below this offset are on disk.
+  // All records below this offset are on disk, in the log's files or in the journal.
+  std::int64_t durable_end() const {
+    return std::max(recovery_point(), journaled_end_.load(std::memory_order_acquire));
+  }
+  // All records below this offset are on disk in the log's own files.
   std::int64_t recovery_point() const { return recovery_point_.load(std::memory_order_acquire); }
   // The offset where a recovery can start: at or below recovery_point(), and not after a segment whose
   // indexes may not be on disk yet.
@@ -299,8 +322,9 @@ class Log {
   StorageResult<std::int64_t> copy_to(Log& copy, std::int64_t max_bytes) const;
   // Copies the rest and continues with the files of `copy`, in its directory, which gets the name
   // `directory`. Appends wait meanwhile. The old directory is renamed to `retired`, where readers can finish.
-  // `copy` is closed. After an error, the log goes on where it was.
-  StorageResult<void> continue_in(Log& copy, const std::string& directory, const std::string& retired);
+  // `copy` is closed. `journal` is that of its directory. After an error, the log goes on where it was.
+  StorageResult<void> continue_in(Log& copy, const std::string& directory, const std::string& retired,
+                                  Journal* journal = nullptr);
 
   // --- lifecycle ---
 
@@ -344,6 +368,22 @@ class Log {
     std::int64_t position = 0;
   };
   using SegmentPtr = std::shared_ptr<Segment>;
+  // With more between two commits, a sync of the log's own file costs less than writing the records twice.
+  static constexpr std::int64_t kJournaledBytesMax = 64 << 10;
+  struct Journaling {
+    bool is_active() const { return adds_entries && has_synced; }
+
+    Journal* journal = nullptr;
+    bool adds_entries = false;
+    std::uint64_t suspensions = 0;
+    // Since the log was opened or suspended. Before that, a crash could leave other records than those that
+    // the entries continue.
+    bool has_synced = false;
+    std::int64_t added_end = 0;    // of the last append that the journal has taken
+    std::int64_t omitted_end = 0;  // of the last one that it lacks
+    std::int64_t uncommitted_bytes = 0;
+    bool is_bulk = false;  // the last commit had more than kJournaledBytesMax
+  };
 
   Log(LogEnvironment& environment, LogIdentity identity, std::shared_ptr<const LogConfig> config);
 
@@ -366,12 +406,21 @@ class Log {
       REQUIRES(writer_);
   void keep_recent(std::span<const records::BatchView> batches, std::optional<std::int32_t> leader_epoch,
                    const AppendInfo& info, std::int64_t position) REQUIRES(state_);
+  void add_to_journal(std::span<const records::BatchView> batches, std::optional<std::int32_t> leader_epoch,
+                      const AppendInfo& info, std::int64_t from) REQUIRES(state_);
   IoResult<void> note_transactions(Segment& active) REQUIRES(writer_);
   IoResult<bool> must_roll(const Segment& active, std::int64_t bytes, const AppendInfo& info) const;
   StorageResult<void> make_room(std::int64_t bytes, const AppendInfo& info) REQUIRES(writer_);
   StorageResult<void> add_segment(std::int64_t base_offset) REQUIRES(writer_);
   StorageResult<void> roll_to(std::int64_t base_offset) REQUIRES(writer_);
   StorageResult<void> take_producer_snapshot(std::int64_t offset) REQUIRES(writer_);
+
+  // log_journal.cc
+  // Whether the journal may have records that the log has not synced.
+  bool is_journaling() const EXCLUDES(state_);
+  // Call both before records are removed from the end, which the journal must not bring back.
+  StorageResult<void> leave_journal() REQUIRES(writer_) EXCLUDES(flusher_);
+  void suspend_journal() REQUIRES(writer_, flusher_) EXCLUDES(state_);
 
   // log_recall.cc
   IoResult<bool> recall_producers() REQUIRES(writer_);
@@ -477,6 +526,7 @@ class Log {
   std::uint64_t cuts_ GUARDED_BY(state_) = 0;  // truncations so far
   std::optional<std::int64_t> lowest_cut_ GUARDED_BY(state_);
   std::optional<Damage> damage_ GUARDED_BY(state_);
+  Journaling journaling_ GUARDED_BY(state_);
   // The offsets in the inventory's file. An end of INT64_MAX: the file must be written again.
   std::int64_t listed_start_ GUARDED_BY(swap_) = 0;
   std::int64_t listed_end_ GUARDED_BY(swap_) = 0;
@@ -492,6 +542,7 @@ class Log {
   std::atomic<std::int64_t> high_watermark_{0};
   std::atomic<std::int64_t> last_stable_offset_{0};
   std::atomic<std::int64_t> recovery_point_{0};
+  std::atomic<std::int64_t> journaled_end_{0};
   std::atomic<std::int64_t> size_bytes_{0};
   std::atomic<std::int64_t> unflushed_since_ms_{-1};
   std::atomic<bool> metadata_unsynced_{false};      // partition.metadata was written but not synced

@@ -7,6 +7,7 @@
 #include "common/assert.h"
 #include "common/crc32c.h"
 #include "common/text.h"
+#include "storage/journal.h"
 #include "storage/log.h"
 #include "storage/segment.h"
 
@@ -230,6 +231,10 @@ StorageResult<void> Log::roll_to(std::int64_t base_offset) {
     return {};
   }
   ASSERT(base_offset > active.base_offset());
+  // After a power loss, the new segment could hide that the end of this one is missing. The journal restores
+  // only the end of a log.
+  if (is_journaling())
+    if (auto done = flush_to(log_end_offset()); !done) return done;
   if (auto done = active.store_indexes(); !done) return io_failure(done.error());
   {
     const MutexLock state(state_);
@@ -330,6 +335,29 @@ void Log::keep_recent(std::span<const BatchView> batches, std::optional<std::int
   }
 }
 
+// A checkpoint of the journal that sees the entry also sees the new log end, because the caller has set that.
+void Log::add_to_journal(std::span<const BatchView> batches, std::optional<std::int32_t> leader_epoch,
+                         const AppendInfo& info, std::int64_t from) {
+  const auto append_batches = [&](Buffer& out) {
+    std::int64_t next = info.first_offset;
+    for (const BatchView& batch : batches) {
+      Head head;
+      const std::size_t patched =
+          leader_epoch ? patch_head(batch, next, *leader_epoch, info.log_append_time_ms, head) : 0;
+      const ByteView rest = batch.bytes().subspan(patched);
+      out.insert(out.end(), head.data(), head.data() + patched);
+      out.insert(out.end(), rest.begin(), rest.end());
+      next += batch.last_offset_delta() + 1;
+    }
+  };
+  Journaling& now = journaling_;
+  now.uncommitted_bytes += bytes_of(batches);
+  const bool is_added =
+      now.is_active() && !now.is_bulk && now.uncommitted_bytes <= kJournaledBytesMax &&
+      now.journal->add({partition_.topic, partition_.partition, topic_id_, from}, append_batches);
+  (is_added ? now.added_end : now.omitted_end) = log_end_offset();
+}
+
 IoResult<void> Log::note_transactions(Segment& active) {
   for (const CompletedTransaction& transaction : changes_.completed) {
     if (transaction.aborted) {
@@ -378,7 +406,9 @@ StorageResult<void> Log::publish_append(std::span<const BatchView> batches,
   size_bytes_.fetch_add(position - active.size(), std::memory_order_relaxed);
   if (environment_.recent) keep_recent(batches, leader_epoch, info, active.size());
   active.set_size(position);
+  const std::int64_t from = log_end_offset();
   log_end_offset_.store(next, std::memory_order_release);
+  if (journaling_.adds_entries) add_to_journal(batches, leader_epoch, info, from);
   update_stable_offset();
   std::int64_t never = -1;
   unflushed_since_ms_.compare_exchange_strong(never, environment_.clock.monotonic_ms());

@@ -30,6 +30,9 @@ StorageResult<std::int64_t> Log::delete_records_before(std::int64_t offset) {
     return fail(
         StorageErrorCode::kOffsetOutOfRange,
         concat("offset ", offset, " is above the high watermark ", high_watermark(), " of ", partition_));
+  // The new start raises the recovery point, which must not pass records that only the journal has.
+  if (is_journaling())
+    if (auto done = flush_to(offset); !done) return std::unexpected(done.error());
   advance_log_start(offset);
   return log_start_offset();
 }
@@ -142,7 +145,9 @@ StorageResult<void> Log::truncate_locked(std::int64_t offset) {
     epochs_dirty_ |= epochs_.truncate_from_end(log_end_offset());
     return {};
   }
+  if (auto done = leave_journal(); !done) return done;
   const MutexLock flusher(flusher_);
+  suspend_journal();
   touched_ = true;
   note_cut(offset);
   const auto& segments = segments_for_writer();
@@ -150,7 +155,8 @@ StorageResult<void> Log::truncate_locked(std::int64_t offset) {
   if (auto done = truncate_segments(offset); !done) return done;
   // For Apache Kafka, whose recovery keeps the epochs in the file.
   if (auto done = write_epochs(true); !done && done.error().code != StorageErrorCode::kNoSpace) return done;
-  return refresh_inventory();
+  // Without an intact inventory, a recovery would trust the recovery point from before the truncation.
+  return write_inventory(INT64_MAX, {}, true);
 }
 
 StorageResult<void> Log::truncate_segments(std::int64_t offset) {
@@ -186,6 +192,9 @@ StorageResult<void> Log::truncate_segments(std::int64_t offset) {
     producers_.on_high_watermark(high_watermark());
     update_stable_offset();
   }
+  // After a power loss, the removed records must not return beside those that follow.
+  if (auto done = sync_metadata_locked(); !done) return done;
+  if (auto done = active.sync_log(); !done) return sync_failure(done.error());
   // The offset lies in a gap, or was inside a batch. The name of a new segment preserves it.
   return records_end < offset ? roll_to(offset) : StorageResult<void>();
 }
@@ -194,7 +203,9 @@ StorageResult<void> Log::truncate_fully_and_start_at(std::int64_t offset) {
   const MutexLock swap(swap_);
   const MutexLock writer(writer_);
   if (auto done = check_open(); !done) return done;
+  if (auto done = leave_journal(); !done) return done;
   const MutexLock flusher(flusher_);
+  suspend_journal();
   note_cut(offset);
   return restart_at(offset);
 }
@@ -219,6 +230,7 @@ StorageResult<void> Log::restart_at(std::int64_t offset) {
   last_snapshot_offset_ = -1;
   // The name of the new file preserves the offset after a crash.
   if (auto done = add_segment(offset); !done) return done;
+  if (auto done = sync_metadata_locked(); !done) return done;
   return listed_start_ > offset ? refresh_inventory() : StorageResult<void>();
 }
 

@@ -225,6 +225,7 @@ StorageResult<void> Log::cut_damage() {
   if (auto done = check_open(); !done) return done;
   const std::optional<Damage> known = damage();
   if (!known || known->is_cut) return {};
+  if (auto done = leave_journal(); !done) return done;
   const CleaningView view = cleaning_view();
   const std::int64_t offset = end_after_cut();
   const std::size_t first = segment_index_of(view, offset);

@@ -12,6 +12,7 @@
 #include "common/uuid.h"
 #include "storage/checkpoint_text.h"
 #include "storage/file_system.h"
+#include "storage/journal.h"
 #include "storage/storage_error.h"
 
 namespace barnabas::storage {
@@ -65,8 +66,9 @@ class LogDirectory {
   // which it opened before, while another creates and locks a new one.
   void unlock() { lock_.reset(); }
 
-  bool holds_partitions = true;  // false: metadata.log.dir outside log.dirs
-  bool loaded = false;           // every partition loaded; a clean marker may be written
+  std::unique_ptr<Journal> journal;  // set by the LogManager
+  bool holds_partitions = true;      // false: metadata.log.dir outside log.dirs
+  bool loaded = false;               // every partition loaded; a clean marker may be written
   bool was_clean = false;
   std::atomic<bool> is_full{false};  // from a write without space until LogManager::check_space finds some
   std::atomic<bool> has_unsynced_removals{false};

@@ -118,7 +118,9 @@ StorageResult<void> Log::sync_files(Extent extent) {
   // Marked only after all of them are synced, because the next flush stops its search at the newest durable
   // segment.
   for (const SegmentPtr& segment : unsynced) segment->set_durable(true);
-  if (active && extent != Extent::kClosedSegments && (target > recovery_point() || with_active_indexes)) {
+  const bool syncs_active =
+      active && extent != Extent::kClosedSegments && (target > recovery_point() || with_active_indexes);
+  if (syncs_active) {
     if (with_active_indexes)
       if (auto done = active->store_indexes(); !done) return io_failure(done.error());
     if (auto done = active->sync_log(); !done) return sync_failure(done.error());
@@ -132,6 +134,7 @@ StorageResult<void> Log::sync_files(Extent extent) {
   recovery_point_.store(std::max(recovery_point(), std::min(target, log_end_offset())),
                         std::memory_order_release);
   if (!unsynced.empty()) has_unlisted_segments_ = true;
+  journaling_.has_synced |= syncs_active;
   return {};
 }
 

@@ -55,6 +55,10 @@ StorageResult<void> LogManager::open_directories(const std::string& cluster_id, 
       return fail(StorageErrorCode::kAlreadyExists, concat("duplicate log directory: ", path));
     directories_.push_back(std::make_unique<LogDirectory>(files_, path));
     LogDirectory& directory = *directories_.back();
+    directory.journal =
+        std::make_unique<Journal>(environment_, path, [this, &directory](const TopicPartition& partition) {
+          return flush_for_journal(directory, partition);
+        });
     directory.holds_partitions =
         std::find(config_.directories.begin(), config_.directories.end(), path) != config_.directories.end();
     if (auto done = directory.open(); !done) {
@@ -229,6 +233,7 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
                                 : choose_directory(directory_id);
   if (directory == nullptr) return fail(StorageErrorCode::kDirectoryOffline, "no log directory is online");
   forget_checkpoints(*directory, partition);
+  if (auto done = directory->journal->forget(partition); !done) return std::unexpected(done.error());
   const std::string path = join_path(directory->path(), partition.to_string());
   if (auto made = files_.make_directory(path); !made) {
     if (made.error().code == EEXIST)
@@ -245,6 +250,7 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
     (void)remove_tree(files_, path);
     return log;
   }
+  (*log)->use_journal(directory->journal.get(), config_.uses_journal);
   preferred_.erase(partition);
   const ExclusiveLock lock(mutex_);
   logs_.emplace(partition, Placed{*log, directory});
@@ -479,7 +485,33 @@ void LogManager::forget_cleaner_offset(LogDirectory& directory, const TopicParti
   failed(directory, directory.write_offsets(LogDirectory::kCleanerOffsets, offsets));
 }
 
+StorageResult<void> LogManager::flush_for_journal(const LogDirectory& directory,
+                                                  const TopicPartition& partition) const {
+  std::shared_ptr<Log> log;
+  {
+    const SharedLock lock(mutex_);
+    if (const auto found = unloaded_.find(partition);
+        found != unloaded_.end() && found->second.directory == &directory)
+      return fail(StorageErrorCode::kNotFound, concat(partition, " is not loaded"));
+    if (const auto found = logs_.find(partition); found != logs_.end()) log = found->second.log;
+  }
+  // A log that was deleted or moved needs its entries no longer.
+  if (!log || !log->directory().starts_with(join_path(directory.path(), ""))) return {};
+  const auto flushed = log->flush_to(log->log_end_offset());
+  return flushed || flushed.error().code == StorageErrorCode::kClosed ? StorageResult<void>() : flushed;
+}
+
+void LogManager::checkpoint_journals(bool only_large) {
+  for (const auto& directory : directories_) {
+    if (!directory->is_online() || (only_large && !directory->journal->is_checkpoint_due())) continue;
+    if (auto done = directory->journal->checkpoint(); !done && !only_large)
+      manager_logger.error("Cannot shorten the journal in ", directory->path(), ": ",
+                           done.error().to_string());
+  }
+}
+
 void LogManager::checkpoint_recovery_points() {
+  checkpoint_journals(false);
   // Done before taking the mutex, because creations and removals of partitions wait for it.
   for (const auto& directory : directories_)
     if (directory->is_online() && directory->holds_partitions) sync_new_partitions(*directory);
@@ -499,6 +531,7 @@ void LogManager::checkpoint_high_watermarks() {
 }
 
 void LogManager::flush_due_logs() {
+  checkpoint_journals(true);
   for (const auto& log : logs())
     if (!log->is_offline())
       if (auto done = log->flush_if_due(); !done)
@@ -557,7 +590,7 @@ void LogManager::shutdown(std::int64_t broker_epoch, bool keep_locks) {
   for (LogDirectory* directory : closing) write_high_watermarks(*directory);
   std::vector<LogDirectory*> clean;
   for (LogDirectory* directory : closing) {
-    const bool closed = close_logs(*directory);
+    const bool closed = close_logs(*directory) && directory->journal->clear();
     if (!directory->is_online()) continue;
     write_recovery_points(*directory);
     if (closed && directory->is_online() && directory->loaded) clean.push_back(directory);

@@ -34,6 +34,7 @@ struct LogManagerConfig {
   std::int64_t producer_expiration_ms = 86'400'000;  // producer.id.expiration.ms
   std::size_t recent_batches_bytes = 0;              // see RecentBatches
   LogCheckConfig check = {};
+  bool uses_journal = false;  // barnabas.flush=group; the journal of the last run is replayed in any case
 };
 
 // What the owner knows about the topics when logs are loaded.
@@ -166,8 +167,9 @@ class LogManager {
   void cancel_move(const TopicPartition& partition);
 
   // Periodic work. A failure is logged and takes the directory offline.
-  void flush_due_logs();              // log.flush.scheduler.interval.ms
-  void checkpoint_recovery_points();  // every 60 s: inventories, recovery points and log start offsets
+  void flush_due_logs();  // log.flush.scheduler.interval.ms
+  void
+  checkpoint_recovery_points();  // every 60 s: journals, inventories, recovery points and log start offsets
   void checkpoint_high_watermarks();  // every 5 s
   void enforce_retention();           // log.retention.check.interval.ms
   void delete_pending_files();        // every second or so
@@ -201,6 +203,13 @@ class LogManager {
   StorageResult<void> settle_identities(const std::string& cluster_id, std::int32_t node_id);
   bool prepare_directory(LogDirectory& directory, Loading& loading);
   void load_partition(const Loading& loading, std::size_t job, const LoadPlan& plan);
+  // Opens the log in the folder `name`, and completes it from the journal unless it is a future replica.
+  StorageResult<std::shared_ptr<Log>> open_log(LogDirectory& directory, const TopicPartition& partition,
+                                               const std::string& name,
+                                               std::shared_ptr<const LogConfig> config,
+                                               const LogOpenOptions& options);
+  StorageResult<void> flush_for_journal(const LogDirectory& directory, const TopicPartition& partition) const;
+  void checkpoint_journals(bool only_large);
   void take_up_moves(const LoadPlan& plan);
   void drop_future(const TopicPartition& partition) REQUIRES(creation_);
   // After a crash, a new log must not get the checkpointed offsets of an earlier one of the same name.

@@ -42,6 +42,10 @@ bool LogManager::prepare_directory(LogDirectory& directory, Loading& loading) {
     set_offline(directory.path(), clean.error().to_string());
     return false;
   }
+  if (const auto opened = directory.journal->open(*clean); !opened) {
+    set_offline(directory.path(), opened.error().to_string());
+    return false;
+  }
   auto& offsets = *loading.offsets.emplace_back(std::make_unique<Checkpoints>());
   const auto read = [&](std::string_view name, OffsetMap& into) {
     auto found = directory.read_offsets(name);
@@ -125,6 +129,7 @@ StorageResult<LoadReport> LogManager::load(const LoadPlan& plan) {
   take_up_moves(plan);
   sync_removals();
   loaded_ = true;
+  checkpoint_journals(false);
   // Recovery may have truncated logs below their old recovery points. Records appended from now on are not on
   // disk yet, so the old points must not remain in the checkpoint.
   const MutexLock checkpoints(checkpoints_);
@@ -132,6 +137,20 @@ StorageResult<LoadReport> LogManager::load(const LoadPlan& plan) {
     if (directory->is_online() && directory->partition_count > 0 && !directory->was_clean)
       write_recovery_points(*directory);
   return LoadReport{loading.loaded, loading.recovered, loading.strays, clock_.monotonic_ms() - begun_ms};
+}
+
+StorageResult<std::shared_ptr<Log>> LogManager::open_log(LogDirectory& directory,
+                                                         const TopicPartition& partition,
+                                                         const std::string& name,
+                                                         std::shared_ptr<const LogConfig> config,
+                                                         const LogOpenOptions& options) {
+  auto log =
+      Log::open(environment_, {partition, {}, join_path(directory.path(), name)}, std::move(config), options);
+  if (!log || name.ends_with(kFuture)) return log;
+  if (auto done = (*log)->replay(*directory.journal); !done) return std::unexpected(done.error());
+  (*log)->raise_high_watermark(options.high_watermark);
+  (*log)->use_journal(directory.journal.get(), config_.uses_journal);
+  return log;
 }
 
 void LogManager::load_partition(const Loading& loading, std::size_t job, const LoadPlan& plan) {
@@ -142,8 +161,7 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
   if (!config) config = plan.default_config;
   LogOpenOptions options = offsets->options_of(partition, directory->was_clean);
   options.recovery_threads = config_.recovery_threads_per_directory;
-  auto log = Log::open(environment_, {partition, {}, join_path(directory->path(), name)}, std::move(config),
-                       options);
+  auto log = open_log(*directory, partition, name, std::move(config), options);
   if (!log) {
     load_logger.error("Cannot load ", name, " from ", directory->path(), ": ", log.error().to_string());
     if (!is_future) {
@@ -186,8 +204,7 @@ StorageResult<std::shared_ptr<Log>> LogManager::load_again(const TopicPartition&
     const SharedLock lock(mutex_);
     found = unloaded_.at(partition);
   }
-  const std::string path = join_path(found.directory->path(), partition.to_string());
-  auto log = Log::open(environment_, {partition, {}, path}, std::move(config), found.options);
+  auto log = open_log(*found.directory, partition, partition.to_string(), std::move(config), found.options);
   if (!log) return log;
   const Uuid known = (*log)->topic_id();
   if (!topic_id.is_zero() && !known.is_zero() && known != topic_id) {

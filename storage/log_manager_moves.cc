@@ -66,6 +66,7 @@ StorageResult<bool> LogManager::begin_move(const TopicPartition& partition, cons
     if (!other->is_online() && other->holds_partitions)
       return fail(StorageErrorCode::kDirectoryOffline, concat(other->path(), " is offline"));
   forget_checkpoints(*target, partition);
+  if (auto done = target->journal->forget(partition); !done) return std::unexpected(done.error());
   const std::string directory = join_path(path, free_name(partition.to_string(), "-future"));
   if (auto made = files_.make_directory(directory); !made) {
     if (!made.error().is_no_space()) set_offline(path, made.error().to_string());
@@ -103,7 +104,8 @@ StorageResult<void> LogManager::finish_move(const TopicPartition& partition) {
     const MutexLock checkpoints(checkpoints_);
     write_recovery_points(*to.directory);
   }
-  if (auto done = from.log->continue_in(*to.log, directory, retired); !done) return done;
+  if (auto done = from.log->continue_in(*to.log, directory, retired, to.directory->journal.get()); !done)
+    return done;
   from.log->set_moving(false);
   deletions_.add_directory(retired, clock_.monotonic_ms() + from.log->config()->file_delete_delay_ms);
   {
@@ -168,6 +170,7 @@ void LogManager::take_up_moves(const LoadPlan& plan) {
     }
     moves_logger.info("Completed the move of ", partition, " to ", copy.directory->path());
     copy.directory->has_unsynced_removals = true;
+    copy.log->use_journal(copy.directory->journal.get(), config_.uses_journal);
     const ExclusiveLock lock(mutex_);
     futures_.erase(partition);
     logs_.emplace(partition, copy);

@@ -128,7 +128,8 @@ StorageResult<Buffer> Log::read_from(std::int64_t offset, std::int64_t max_bytes
   return Buffer();
 }
 
-StorageResult<void> Log::continue_in(Log& copy, const std::string& directory, const std::string& retired) {
+StorageResult<void> Log::continue_in(Log& copy, const std::string& directory, const std::string& retired,
+                                     Journal* journal) {
   const MutexLock swap(swap_);
   const MutexLock writer(writer_);
   if (auto done = check_open(); !done) return done;
@@ -137,11 +138,12 @@ StorageResult<void> Log::continue_in(Log& copy, const std::string& directory, co
     if (!copied) return std::unexpected(copied.error());
     if (*copied == 0) break;
   }
-  // What is on disk here must be on disk there before the old files go.
-  if (copy.recovery_point() < recovery_point())
-    if (auto done = copy.flush(); !done) return done;
+  // What is on disk here must be on disk there before the old files go. That can be far more than the records
+  // below the recovery point.
+  if (auto done = copy.flush(); !done) return done;
   const MutexLock flusher(flusher_);
   if (auto done = exchange_directories(copy, directory, retired); !done) return done;
+  suspend_journal();
   const std::int64_t copied_end = copy.log_end_offset();
   Files files = copy.release_files();
   std::vector<SegmentPtr> old;
@@ -149,6 +151,7 @@ StorageResult<void> Log::continue_in(Log& copy, const std::string& directory, co
     const MutexLock state(state_);
     old = std::exchange(segments_, std::move(files.segments));
     directory_ = std::make_shared<const std::string>(directory);
+    journaling_.journal = journal;
     forget_positions();
     epochs_dirty_ = true;
     ++cuts_;  // ends a compaction of the old files

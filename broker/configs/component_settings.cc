@@ -69,6 +69,7 @@ storage::LogManagerConfig log_manager_config(const ConfigLayers& layers, std::si
   config.producer_expiration_ms = layers.integer("producer.id.expiration.ms");
   config.check = {layers.integer("barnabas.log.check.bytes.per.second"),
                   layers.integer("barnabas.log.check.interval.ms")};
+  config.uses_journal = flushes_in_groups(layers);
   return config;
 }
 

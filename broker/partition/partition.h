@@ -124,7 +124,7 @@ class Partition {
   // producers that wait for all replicas.
   bool is_committed(std::int64_t offset) const { return log_->high_watermark() >= offset; }
   // The same for producers that wait for the leader only. False only with group commit, until the sync.
-  bool is_durable(std::int64_t offset) const { return !group_commit_ || log_->recovery_point() >= offset; }
+  bool is_durable(std::int64_t offset) const { return !group_commit_ || log_->durable_end() >= offset; }
   // Calls `done` with NONE when is_committed(offset) or is_durable(offset) holds, or with the error that
   // prevents it: immediately if already known, else on another thread. Waiting readers are woken after
   // `done`.

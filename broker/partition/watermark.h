@@ -78,7 +78,7 @@ class Watermark {
  private:
   std::int64_t now_ms() const { return rules_ == nullptr ? 0 : rules_->clock.monotonic_ms(); }
   std::int64_t deadline(std::int64_t timeout_ms) const;
-  std::int64_t own_end() const { return after_sync_ ? log_->recovery_point() : log_->log_end_offset(); }
+  std::int64_t own_end() const { return after_sync_ ? log_->durable_end() : log_->log_end_offset(); }
   bool may_join(std::int32_t broker, std::int64_t broker_epoch) const {
     return rules_ != nullptr && rules_->may_join(broker, broker_epoch);
   }

@@ -262,7 +262,7 @@ void ReplicaFetcher::copy(Source& source, std::int64_t offset,
   if (partition->log().log_start_offset() > start_before)
     work.emplace_back([partition] { (void)partition->log().store_inventory(); });
   if (settings_.syncs && !copied.records.empty())
-    work.emplace_back([partition] { (void)partition->log().flush(); });  // a failure takes the log offline
+    work.emplace_back([partition] { (void)partition->log().commit(); });  // a failure takes the log offline
 }
 
 void ReplicaFetcher::ask_offset(const Source& source, std::int64_t timestamp,

@@ -112,6 +112,7 @@ void World::start() {
   config.directories = {"/d1", "/d2"};
   config.open_files_max = 10;
   config.producer_expiration_ms = INT64_MAX / 2;
+  config.uses_journal = random_->below(4) != 0;
   logs_ = std::make_unique<storage::LogManager>(files_, clock_, *random_, config);
   if (const auto opened = logs_->open_directories("cluster", 1); !opened)
     return failed(Violation{"StartsAgain", opened.error().to_string()});

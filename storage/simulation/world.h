@@ -35,7 +35,8 @@ class SimulatedPool final : public Scheduler {
 };
 
 // Single-threaded, in virtual time: the same seed and steps give the same world. It has two log directories,
-// with partitions that delete and partitions that compact, all under group commit.
+// with partitions that delete and partitions that compact, all under group commit, after most starts with a
+// journal.
 class World {
  public:
   explicit World(std::uint64_t seed);

@@ -1,0 +1,282 @@
+#include "storage/journal.h"
+
+#include <optional>
+#include <string_view>
+
+#include "common/logging.h"
+#include "common/text.h"
+
+namespace barnabas::storage {
+namespace {
+
+const Logger journal_logger("storage.Journal");
+
+constexpr std::string_view kJournalPrefix = "barnabas.journal.";
+constexpr std::int64_t kCheckpointBytes = 64 << 20;
+// Beyond these limits, logs sync their own files. They bound the time of a replay, and the memory.
+constexpr std::int64_t kNewBytesMax = 2 * kCheckpointBytes;
+constexpr std::size_t kPendingBytesMax = 4 << 20;
+
+}  // namespace
+
+std::string Journal::path_of(std::uint64_t number) const {
+  return join_path(directory_, concat(kJournalPrefix, number));
+}
+
+// A failed sync is never repeated, because the kernel may have dropped the data.
+std::unexpected<StorageError> Journal::failure(const IoError& error, bool is_of_sync) {
+  if (error.is_too_many_files()) return std::unexpected(to_storage_error(error));
+  if (error.is_no_space() && !is_of_sync) {
+    if (environment_.on_full) environment_.on_full(directory_);
+    return std::unexpected(to_storage_error(error));
+  }
+  has_failed_ = true;
+  if (environment_.on_io_error) environment_.on_io_error(directory_, error);
+  return fail(StorageErrorCode::kIo, error.to_string());
+}
+
+// --- the last run ---
+
+StorageResult<void> Journal::open(bool is_outdated) {
+  const MutexLock io(io_);
+  const auto entries = environment_.files.list(directory_);
+  if (!entries) return failure(entries.error());
+  for (const DirectoryEntry& entry : *entries) {
+    if (!entry.name.starts_with(kJournalPrefix)) continue;
+    if (const auto number = parse_number<std::uint64_t>(entry.name.substr(kJournalPrefix.size())))
+      numbers_.insert(*number);
+  }
+  if (numbers_.empty()) return {};
+  number_ = *numbers_.rbegin() + 1;
+  if (is_outdated) {
+    journal_logger.warn("Deleting the journal in ", directory_, ", because another program has run since");
+    return delete_old_files();
+  }
+  for (const std::uint64_t number : numbers_)
+    if (auto done = read_file_of_last_run(number); !done) return failure(done.error());
+  return {};
+}
+
+IoResult<void> Journal::read_file_of_last_run(std::uint64_t number) {
+  const auto file = environment_.files.open(path_of(number), OpenMode::kReadWrite);
+  const auto size = file ? (*file)->size() : std::unexpected(file.error());
+  if (!size) return std::unexpected(size.error());
+  // After kill -9, the last entries may be in memory only. This run relies on those that cancel others.
+  if (auto done = (*file)->sync_data(); !done) return done;
+  Buffer bytes;
+  for (std::int64_t position = 0; position < *size; position += std::ssize(bytes)) {
+    const auto entry = read_entry(**file, position, bytes);
+    if (!entry) return std::unexpected(entry.error());
+    if (!*entry) {
+      journal_logger.warn("Ignoring the last ", *size - position, " bytes of ", path_of(number),
+                          ", which are incomplete or damaged");
+      break;
+    }
+    const TopicPartition partition{std::string((*entry)->topic), (*entry)->partition};
+    const MutexLock lock(mutex_);
+    if ((*entry)->batches.empty()) {
+      of_last_run_.erase(partition);
+      old_names_.erase(partition);
+    } else {
+      of_last_run_[partition].push_back({number, position});
+      old_names_.insert(partition);
+    }
+  }
+  return {};
+}
+
+StorageResult<void> Journal::replay(const TopicPartition& partition,
+                                    FunctionRef<StorageResult<void>(const JournalEntry&)> take) {
+  std::vector<Place> places;
+  {
+    const MutexLock lock(mutex_);
+    if (const auto found = of_last_run_.find(partition); found != of_last_run_.end()) places = found->second;
+  }
+  IoResult<std::shared_ptr<File>> file;
+  Buffer bytes;
+  for (std::size_t at = 0; at < places.size(); ++at) {
+    const Place& place = places[at];
+    if (at == 0 || places[at - 1].file != place.file)
+      file = environment_.files.open(path_of(place.file), OpenMode::kRead);
+    const auto entry = file ? read_entry(**file, place.position, bytes) : std::unexpected(file.error());
+    if (!entry) return std::unexpected(to_storage_error(entry.error()));
+    if (!*entry) return fail(StorageErrorCode::kInvalidFile, concat(path_of(place.file), " has changed"));
+    if (auto done = take(**entry); !done) return done;
+  }
+  return {};
+}
+
+// --- new entries ---
+
+bool Journal::add(const JournalEntry& entry, FunctionRef<void(Buffer&)> append_batches) {
+  const MutexLock lock(mutex_);
+  if (is_blocked_ || new_bytes_ >= kNewBytesMax || pending_.size() >= kPendingBytesMax) return false;
+  new_bytes_ -= std::ssize(pending_);
+  append_entry(pending_, entry, append_batches);
+  new_bytes_ += std::ssize(pending_);
+  new_names_.insert({std::string(entry.topic), entry.partition});
+  return true;
+}
+
+bool Journal::has(const TopicPartition& partition) const {
+  const MutexLock lock(mutex_);
+  return new_names_.contains(partition) || old_names_.contains(partition);
+}
+
+StorageResult<void> Journal::forget(const TopicPartition& partition) {
+  if (!has(partition)) return {};
+  {
+    const MutexLock lock(mutex_);
+    append_entry(pending_, {.topic = partition.topic, .partition = partition.partition}, [](Buffer&) {});
+  }
+  if (auto done = sync(); !done) return done;
+  const MutexLock lock(mutex_);
+  new_names_.erase(partition);
+  old_names_.erase(partition);
+  of_last_run_.erase(partition);
+  return {};
+}
+
+void Journal::take_pending() {
+  if (taken_.empty()) return taken_.swap(pending_);
+  taken_.insert(taken_.end(), pending_.begin(), pending_.end());
+  pending_.clear();
+}
+
+StorageResult<void> Journal::sync() {
+  const MutexLock io(io_);
+  {
+    const MutexLock lock(mutex_);
+    take_pending();
+  }
+  return write_taken();
+}
+
+StorageResult<void> Journal::write_taken() {
+  if (has_failed_) return fail(StorageErrorCode::kDirectoryOffline, directory_);
+  if (taken_.empty()) return {};
+  const auto write = [this]() REQUIRES(io_) -> StorageResult<void> {
+    if (!file_) {
+      numbers_.insert(number_);
+      auto file = environment_.files.open(path_of(number_), OpenMode::kTruncate);
+      if (!file) return failure(file.error());
+      if (auto done = environment_.files.sync_directory(directory_); !done)
+        return failure(done.error(), true);
+      file_ = std::move(*file);
+      file_bytes_ = 0;
+    }
+    seal_entries(taken_);
+    if (auto done = file_->write_at(file_bytes_, ByteView(taken_)); !done) return failure(done.error());
+    if (auto done = file_->sync_data(); !done) return failure(done.error(), true);
+    file_bytes_ += std::ssize(taken_);
+    taken_.clear();
+    return {};
+  };
+  auto done = write();
+  // The logs have these records already, so they need no more space.
+  if (!done && !has_failed_) done = clear_locked();
+  const MutexLock lock(mutex_);
+  is_blocked_ = !done;
+  return done;
+}
+
+void Journal::sync_later(Scheduler& pool, Done done) {
+  const MutexLock lock(mutex_);
+  waiting_.push_back(std::move(done));
+  if (!std::exchange(is_running_, true)) pool.run_blocking([this] { run_syncs(); });
+}
+
+void Journal::run_syncs() {
+  for (std::vector<Done> served;; served.clear()) {
+    {
+      const MutexLock lock(mutex_);
+      is_running_ = !waiting_.empty();
+      if (!is_running_) return;
+      served.swap(waiting_);
+    }
+    const auto synced = sync();
+    for (Done& done : served) done(synced);
+  }
+}
+
+// --- checkpoints ---
+
+bool Journal::is_checkpoint_due() const {
+  const MutexLock lock(mutex_);
+  return new_bytes_ >= kCheckpointBytes;
+}
+
+StorageResult<void> Journal::checkpoint() {
+  const MutexLock checkpoint(checkpoint_);
+  Names names;
+  {
+    const MutexLock io(io_);
+    // The old files of a checkpoint that has failed come first, so that the journal stays small.
+    if (numbers_.empty() || *numbers_.begin() == number_) {
+      {
+        const MutexLock lock(mutex_);
+        take_pending();
+        old_names_.merge(new_names_);
+        new_names_.clear();
+        new_bytes_ = 0;
+      }
+      if (auto done = write_taken(); !done) {
+        // These entries may still reach a later file.
+        const MutexLock lock(mutex_);
+        new_names_.insert(old_names_.begin(), old_names_.end());
+        return done;
+      }
+      file_.reset();
+      ++number_;
+    }
+    const MutexLock lock(mutex_);
+    names = old_names_;
+  }
+  if (auto done = flush_logs(names); !done) return done;
+  const MutexLock io(io_);
+  return delete_old_files();
+}
+
+StorageResult<void> Journal::clear() {
+  const MutexLock io(io_);
+  return clear_locked();
+}
+
+StorageResult<void> Journal::clear_locked() {
+  Names names;
+  {
+    const MutexLock lock(mutex_);
+    take_pending();
+    names = old_names_;
+    names.insert(new_names_.begin(), new_names_.end());
+  }
+  if (auto done = flush_logs(names); !done) return done;
+  file_.reset();
+  ++number_;
+  if (auto done = delete_old_files(); !done) return done;
+  taken_.clear();
+  return {};
+}
+
+StorageResult<void> Journal::flush_logs(const Names& names) const {
+  for (const TopicPartition& name : names)
+    if (auto done = flush_(name); !done) return done;
+  return {};
+}
+
+// The oldest file goes first, because a later one may cancel its entries.
+StorageResult<void> Journal::delete_old_files() {
+  if (has_failed_) return fail(StorageErrorCode::kDirectoryOffline, directory_);
+  while (!numbers_.empty() && *numbers_.begin() < number_) {
+    const auto removed = environment_.files.remove_file(path_of(*numbers_.begin()));
+    if (!removed && !removed.error().is_not_found()) return failure(removed.error());
+    if (auto done = environment_.files.sync_directory(directory_); !done) return failure(done.error(), true);
+    numbers_.erase(numbers_.begin());
+  }
+  const MutexLock lock(mutex_);
+  old_names_.clear();
+  of_last_run_.clear();
+  return {};
+}
+
+}  // namespace barnabas::storage

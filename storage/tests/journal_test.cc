@@ -1,0 +1,320 @@
+// The journal of a log directory: what it saves, and that no crash loses a commit or mixes two histories.
+#include <gmock/gmock.h>
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <cerrno>
+#include <cstdlib>
+#include <map>
+#include <thread>
+
+#include "common/logging.h"
+#include "common/text.h"
+#include "storage/log_manager.h"
+#include "storage/tests/support.h"
+
+namespace barnabas::storage {
+namespace {
+
+// A LogManager with a journal on simulated files.
+struct JournaledDisk {
+  explicit JournaledDisk(std::uint64_t seed = 1) : files(seed), random(seeded_random(seed)) {
+    set_log_level(LogLevel::kOff);
+    plan.default_config = config;
+    plan.directory_of = [this](const TopicPartition& name) { return assigned[name]; };
+    start();
+  }
+  ~JournaledDisk() { set_log_level(LogLevel::kInfo); }
+
+  void start(bool uses_journal = true) {
+    LogManagerConfig settings;
+    settings.directories = directories;
+    settings.recovery_threads_per_directory = 1;
+    settings.uses_journal = uses_journal;
+    logs = std::make_unique<LogManager>(files, clock, *random, settings);
+    EXPECT_TRUE(logs->open_directories("cluster", 1));
+    EXPECT_TRUE(logs->load(plan));
+  }
+  void crash(CrashLoss loss = CrashLoss::kAllUnsynced, bool uses_journal = true) {
+    logs.reset();
+    files.crash(loss);
+    start(uses_journal);
+  }
+  std::shared_ptr<Log> log(std::int32_t partition) {
+    return logs->get_or_create({"t", partition}, Uuid::reserved(150), config).value_or(nullptr);
+  }
+  void commit(std::int32_t partition, int batches = 1) {
+    for (int i = 0; i < batches; ++i) {
+      ASSERT_TRUE(append(*log(partition), make_batch({})));
+      ASSERT_TRUE(log(partition)->commit());
+    }
+  }
+  std::vector<std::string> journals() const {
+    std::vector<std::string> paths = files.paths();
+    std::erase_if(paths, [](const std::string& path) { return !path.contains("barnabas.journal"); });
+    return paths;
+  }
+
+  SimulatedFileSystem files;
+  ManualClock clock;
+  std::unique_ptr<Random> random;
+  std::vector<std::string> directories{"/d1"};
+  std::shared_ptr<LogConfig> config = std::make_shared<LogConfig>();
+  std::unordered_map<TopicPartition, Uuid> assigned;
+  LoadPlan plan;
+  std::unique_ptr<LogManager> logs;
+};
+
+TEST(Journal, OneSyncMakesManyPartitionsDurable) {
+  JournaledDisk disk;
+  for (std::int32_t i = 0; i < 20; ++i) disk.commit(i, 2);
+  std::vector<std::string> syncs;
+  disk.files.set_trace([&](const std::string& what) {
+    if (what.starts_with("sync")) syncs.push_back(what);
+  });
+  for (std::int32_t i = 0; i < 20; ++i) ASSERT_TRUE(append(*disk.log(i), make_batch({})));
+  for (std::int32_t i = 0; i < 20; ++i) ASSERT_TRUE(disk.log(i)->commit());
+  EXPECT_THAT(syncs, ::testing::ElementsAre(::testing::HasSubstr("barnabas.journal")));
+  disk.files.set_trace({});
+  disk.crash(CrashLoss::kAllUnsynced, /*uses_journal=*/false);
+  for (std::int32_t i = 0; i < 20; ++i) EXPECT_EQ(disk.log(i)->log_end_offset(), 3) << i;
+  EXPECT_TRUE(disk.journals().empty());
+}
+
+TEST(Journal, ItIsGoneAfterACheckpointAndAfterACleanStop) {
+  JournaledDisk disk;
+  disk.commit(0, 2);
+  ASSERT_EQ(disk.journals().size(), 1U);
+  disk.logs->checkpoint_recovery_points();
+  EXPECT_TRUE(disk.journals().empty());
+  EXPECT_EQ(disk.log(0)->recovery_point(), 2);
+  disk.commit(0);
+  ASSERT_EQ(disk.journals().size(), 1U);
+  disk.logs->shutdown(1);
+  EXPECT_TRUE(disk.journals().empty());
+  EXPECT_TRUE(disk.files.content("/d1/.kafka_cleanshutdown"));
+}
+
+TEST(Journal, LargeAppendsAreWrittenOnlyOnce) {
+  JournaledDisk disk;
+  disk.commit(0);
+  for (int round = 0; round < 3; ++round) {
+    ASSERT_TRUE(append(*disk.log(0), make_batch({.value_bytes = 100'000})));
+    ASSERT_TRUE(append(*disk.log(0), make_batch({.value_bytes = 10'000})));
+    ASSERT_TRUE(disk.log(0)->commit());
+  }
+  EXPECT_EQ(disk.log(0)->recovery_point(), 7);
+  EXPECT_TRUE(disk.journals().empty());
+  disk.commit(0, 2);
+  EXPECT_EQ(disk.journals().size(), 1U);
+}
+
+TEST(Journal, OnAFullDiskTheLogsSyncTheirOwnFiles) {
+  JournaledDisk disk;
+  disk.commit(0, 3);
+  ASSERT_TRUE(append(*disk.log(0), make_batch({})));
+  disk.files.set_capacity(0);
+  EXPECT_TRUE(disk.log(0)->commit());
+  EXPECT_TRUE(disk.journals().empty());
+  disk.files.set_capacity(INT64_MAX);
+  disk.crash();
+  EXPECT_EQ(disk.log(0)->log_end_offset(), 4);
+}
+
+TEST(Journal, ALogThatCannotBeRestoredYetIsNotServedAndKeepsItsEntries) {
+  JournaledDisk disk;
+  disk.commit(0, 3);
+  disk.logs.reset();
+  disk.files.crash(CrashLoss::kAllUnsynced);
+  disk.files.set_capacity(0);
+  disk.start();
+  EXPECT_EQ(disk.log(0), nullptr);
+  disk.logs->checkpoint_recovery_points();
+  disk.files.set_capacity(INT64_MAX);
+  ASSERT_NE(disk.log(0), nullptr);
+  EXPECT_EQ(disk.log(0)->log_end_offset(), 3);
+}
+
+TEST(Journal, ItDoesNotCountAfterACleanStopOfAnotherProgram) {
+  JournaledDisk disk;
+  disk.commit(0, 3);
+  disk.logs.reset();
+  disk.files.crash(CrashLoss::kAllUnsynced);
+  disk.files.put("/d1/.kafka_cleanshutdown", as_bytes(R"({"version":0,"brokerEpoch":1})"));
+  disk.start();
+  EXPECT_EQ(disk.log(0)->log_end_offset(), 1);
+  EXPECT_TRUE(disk.journals().empty());
+}
+
+TEST(Journal, ADamagedEntryEndsTheReplay) {
+  JournaledDisk first;
+  first.commit(0, 3);
+  const std::string path = first.journals().at(0);
+  const Buffer intact = first.files.content(path).value();
+  for (std::size_t at = 0; at < intact.size(); ++at) {
+    JournaledDisk disk;
+    disk.commit(0, 3);
+    disk.logs.reset();
+    disk.files.crash(CrashLoss::kAllUnsynced);
+    Buffer damaged = intact;
+    damaged[at] ^= 0x40;
+    disk.files.put(path, damaged);
+    disk.start();
+    EXPECT_EQ(disk.log(0)->log_end_offset(), at < intact.size() / 2 ? 1 : 2) << at;
+  }
+}
+
+TEST(Journal, CommitsOfSeveralThreadsSurviveCheckpoints) {
+  JournaledDisk disk;
+  disk.config->segment_bytes = 3000;
+  std::atomic<int> running = 3;
+  {
+    std::vector<std::jthread> writers;
+    for (std::int32_t i = 0; i < 3; ++i)
+      writers.emplace_back([&, i] {
+        disk.commit(i, 300);
+        --running;
+      });
+    while (running == 3) disk.logs->checkpoint_recovery_points();
+  }
+  disk.crash();
+  for (std::int32_t i = 0; i < 3; ++i) EXPECT_EQ(all_offsets(*disk.log(i)).size(), 300U);
+}
+
+// Random appends, commits, truncations, deletions and moves, with faults of the disk and crashes. Each batch
+// has one record.
+class JournalRun {
+ public:
+  explicit JournalRun(std::uint64_t seed) : disk_(seed), random_(seeded_random(seed)) {
+    disk_.directories = {"/d1", "/d2"};
+    disk_.config->segment_bytes = 100'000;
+    disk_.config->cleanup_compact = seed % 2 == 0;  // such a log may have gaps
+    disk_.crash();
+  }
+
+  void step() {
+    act();
+    if (std::exchange(must_crash_, false)) crash();
+  }
+
+  void crash() {
+    constexpr CrashLoss kLosses[] = {CrashLoss::kNothing, CrashLoss::kJournaled, CrashLoss::kAllUnsynced};
+    const CrashLoss loss = kLosses[random_->below(std::size(kLosses))];
+    disk_.crash(loss, random_->below(8) != 0);
+    for (std::int32_t number = 0; number < kPartitions; ++number) {
+      Known& known = known_[static_cast<std::size_t>(number)];
+      const std::shared_ptr<Log> log = disk_.log(number);
+      ASSERT_TRUE(log);
+      disk_.logs->cancel_move(log->partition());  // a copy tells histories apart only by their epochs
+      ASSERT_FALSE(log->damage()) << log->damage()->cause;
+      const Buffer bytes = all_bytes(*log);
+      History found;
+      for (const records::BatchView& batch : split_all(bytes))
+        found.emplace(batch.base_offset(), Buffer(batch.bytes().begin(), batch.bytes().end()));
+      const auto has_found = [&](const History& history) { return std::ranges::includes(history, found); };
+      const bool may_be_earlier = loss != CrashLoss::kNothing || known.is_in_doubt;
+      ASSERT_TRUE(has_found(known.written) ||
+                  (may_be_earlier && std::ranges::any_of(known.earlier, has_found)))
+          << "partition " << number << " has records that were removed";
+      ASSERT_TRUE(std::ranges::includes(found, known.committed))
+          << "partition " << number << " lacks a commit";
+      known.written = std::move(found);
+      known.is_in_doubt = false;
+    }
+  }
+
+ private:
+  static constexpr std::int32_t kPartitions = 3;
+  using History = std::map<std::int64_t, Buffer>;  // batches by offset
+  struct Known {
+    History written, committed;
+    std::vector<History> earlier;  // before removals that a power loss may undo
+    bool is_in_doubt = false;      // a removal has failed
+    bool has_news = false;         // since the last removal
+  };
+
+  void act() {
+    const auto number = static_cast<std::int32_t>(random_->below(kPartitions));
+    const std::uint64_t kind = random_->below(100);
+    const std::shared_ptr<Log> log = disk_.log(number);
+    must_crash_ = !log || !disk_.logs->offline_directories().empty() || kind < 4;
+    if (must_crash_) return;
+    Known& known = known_[static_cast<std::size_t>(number)];
+    if (kind < 50) return write(*log, known);
+    if (kind < 80) return commit(*log, known);
+    if (kind < 84) return truncate(*log, known);
+    if (kind < 86) return remove(*log, known);
+    if (kind < 88) return move(*log);
+    if (kind < 92) return (void)log->roll();
+    if (kind < 96) return disk_.logs->checkpoint_recovery_points();
+    const std::uint64_t at = disk_.files.operations() + 1 + random_->below(12);
+    if (kind < 98) return disk_.files.fail_at(at, ENOSPC);
+    disk_.files.stop_at(at);
+  }
+  void write(Log& log, Known& known) {
+    const std::size_t size = random_->below(30) == 0 ? 70'000 : 10 + random_->below(2000);
+    Buffer batch = make_batch({.value_bytes = size, .text = concat(++batches_)});
+    const std::int64_t offset = log.log_end_offset();
+    records::set_base_offset(batch, offset);
+    records::set_leader_epoch(batch, 0);
+    const auto done = append(log, batch);
+    if (done || done.error().code == StorageErrorCode::kIo) known.written[offset] = std::move(batch);
+    known.has_news |= done.has_value();
+  }
+  static void commit(Log& log, Known& known) {
+    if (!log.commit()) return;
+    ASSERT_EQ(log.durable_end(), log.log_end_offset());
+    known.committed = known.written;
+    if (known.has_news) known.earlier.clear();
+  }
+  static void cut(Known& known, std::int64_t offset) {
+    known.earlier.push_back(known.written);
+    known.has_news = false;
+    for (History* history : {&known.written, &known.committed})
+      history->erase(history->lower_bound(offset), history->end());
+  }
+  void truncate(Log& log, Known& known) {
+    const auto back = static_cast<std::int64_t>(random_->below(6));
+    const std::int64_t offset = std::max<std::int64_t>(log.log_end_offset() - back, 0);
+    cut(known, offset);
+    must_crash_ = known.is_in_doubt = !log.truncate_to(offset);
+  }
+  // The next step makes a log with the same name and topic id, as a reassignment back to this broker does.
+  void remove(Log& log, Known& known) {
+    cut(known, 0);
+    const bool is_removed = disk_.logs->remove(log.partition()).has_value();
+    disk_.logs->sync_removals();
+    must_crash_ = known.is_in_doubt = !is_removed || !disk_.logs->offline_directories().empty();
+    if (!must_crash_) known.earlier.clear();
+  }
+  void move(Log& log) {
+    const TopicPartition& name = log.partition();
+    if (!disk_.logs->begin_move(name, log.directory().starts_with("/d1") ? "/d2" : "/d1")) return;
+    disk_.assigned[name] = disk_.logs->move_of(name)->to;
+    must_crash_ = !disk_.logs->finish_move(name);
+  }
+
+  JournaledDisk disk_;
+  const std::unique_ptr<Random> random_;
+  std::array<Known, kPartitions> known_;
+  int batches_ = 0;
+  bool must_crash_ = false;
+};
+
+// JOURNAL_SEEDS sets the number of runs.
+TEST(Journal, NoCrashLosesACommitOrBringsBackRemovedRecords) {
+  const char* const wanted = std::getenv("JOURNAL_SEEDS");
+  const auto seeds = parse_number<std::uint64_t>(wanted == nullptr ? "" : wanted).value_or(40);
+  for (std::uint64_t seed = 1; seed <= seeds && !HasFatalFailure(); ++seed) {
+    JournalRun run(seed);
+    for (int step = 0; step < 400 && !HasFatalFailure(); ++step) {
+      SCOPED_TRACE(concat("seed ", seed, ", step ", step));
+      run.step();
+    }
+    if (!HasFatalFailure()) run.crash();
+  }
+}
+
+}  // namespace
+}  // namespace barnabas::storage
