@@ -20,6 +20,8 @@
 namespace barnabas::proxy {
 namespace {
 
+constexpr std::string_view kUnreachable = "the broker that the client asks cannot be reached";
+
 using protocol::ApiKey;
 
 constexpr std::int16_t kFirstProduceWithTransactionalId = 3;
@@ -94,7 +96,7 @@ FrameAction RequestRelay::on_head(ByteView head, std::size_t size) {
             concat("the proxy does not forward ", name, " requests of version ", version)};
   }
   if (exchange_.stands_in && is_about_its_broker(key) && exchange_.stands_in())
-    return {FrameAction::Kind::kFail, 0, "the broker that the client asks cannot be reached"};
+    return {FrameAction::Kind::kFail, 0, std::string(kUnreachable)};
   if (context_.comparison)
     context_.comparison->attend(exchange_.tap, *exchange_.live, exchange_.pending.empty());
   if (context_.filters.is_active() && !passage_) begin_passage(head, size);
@@ -230,8 +232,8 @@ std::string RequestRelay::on_whole(ByteView frame, bool lasting) {
     if (FrameAction action = collect(frame, frame.size()); !prepared_) return std::move(action.reason);
   }
   auto [converted, filtered] = std::move(*std::exchange(prepared_, nullptr));
-  if (key == static_cast<std::int16_t>(ApiKey::kApiVersions) && !note_software(frame))
-    return "malformed ApiVersions request";
+  if (key == static_cast<std::int16_t>(ApiKey::kApiVersions))
+    if (std::string error = take_api_versions(frame); !error.empty()) return error;
   const auto responds = has_response(frame);
   if (!responds) return "malformed Produce request";
   if (filtered.kind == Filtered::Kind::kAnswered)
@@ -262,8 +264,8 @@ std::string RequestRelay::refuse(ByteView frame, Buffer answer, ChangedResponse*
   return {};
 }
 
-// Reads the client's software from an ApiVersions request. False if the request is malformed.
-bool RequestRelay::note_software(ByteView frame) {
+// Notes the client's software. Returns an error or an empty string.
+std::string RequestRelay::take_api_versions(ByteView frame) {
   const protocol::ApiInfo& api = *protocol::find_api(key_of(frame));
   const std::int16_t version = version_of(frame);
   protocol::Reader reader(frame.subspan(kFrameLengthBytes));
@@ -271,11 +273,13 @@ bool RequestRelay::note_software(ByteView frame) {
   protocol::ApiVersionsRequest request;
   if (!header.decode(reader, protocol::request_header_version(api, version)) ||
       !request.decode(reader, version))
-    return false;
+    return "malformed ApiVersions request";
+  // Another broker would tell the client to bootstrap again, which can end a consumer of Kafka 4.4.0.
+  if (request.node_id != -1 && exchange_.stands_in && exchange_.stands_in()) return std::string(kUnreachable);
   if (version >= kFirstApiVersionsWithSoftware)
     exchange_.live->set_software(std::move(request.client_software_name),
                                  std::move(request.client_software_version));
-  return true;
+  return {};
 }
 
 FrameAction RequestRelay::pass_token() {

@@ -40,7 +40,7 @@ class RequestRelay final : public FrameVisitor {
   FrameAction refuse_api_versions(std::int32_t correlation_id);
   void count_request(std::int16_t key);
   void note_client_id(ByteView head);
-  bool note_software(ByteView frame);
+  std::string take_api_versions(ByteView frame);
   // `version` is the one that the upstream gets.
   void expect_response(ByteView head, std::int16_t version, std::unique_ptr<ChangedResponse> conversion = {});
   std::string refuse(ByteView frame, Buffer answer, ChangedResponse* conversion);

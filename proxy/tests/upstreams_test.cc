@@ -96,6 +96,12 @@ TEST_F(UpstreamsTest, AConnectionLeavesTheStandInWhenItsBrokerIsBack) {
   TestClient listing(port());
   listing.send_frame(as_text(Caller::frame(protocol::ListGroupsRequest(), 4)));
   EXPECT_EQ(listing.read_frame(), std::nullopt) << "the groups of broker 2 are not those of broker 1";
+  TestClient naming(port());
+  protocol::ApiVersionsRequest versions;
+  versions.cluster_id = "old";
+  versions.node_id = 1;
+  naming.send_frame(as_text(Caller::frame(versions, 5)));
+  EXPECT_EQ(naming.read_frame(), std::nullopt) << "broker 2 would answer with REBOOTSTRAP_REQUIRED";
   EXPECT_FALSE(meanwhile.closed_within(milliseconds(2'500))) << "while the broker is away";
   old_.start(0);
   EXPECT_TRUE(meanwhile.closed_within(milliseconds(20'000)));

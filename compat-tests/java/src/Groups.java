@@ -62,6 +62,7 @@ public final class Groups {
             try {
                 Checks.eventually("all partitions are assigned " + when, 60, this::isSpread);
             } catch (Checks.Failed late) {
+                for (GroupMember one : members) Checks.equal(one.failure(), null, "what stopped member " + one.id());
                 throw new Checks.Failed(late.getMessage() + ": " + assignments());
             }
         }
