@@ -161,7 +161,9 @@ WRITING = [
          after=_SHOW),
     Case("share-groups --reset-offsets --execute --group {g} --topic events.v1 --to-datetime "
          "2020-01-01T00:00:00.000", after=_SHOW),
-    Case("share-groups --reset-offsets --dry-run --group {g} --topic orders --to-current", before=_GROUP),
+    # The tool of Kafka 4.4 ends with a NullPointerException if a partition has no offset.
+    Case("share-groups --reset-offsets --dry-run --group {g} --topic orders --to-current",
+         before=(*_GROUP, "share-groups --reset-offsets --execute --group {g} --topic orders --to-earliest")),
     Case("share-groups --reset-offsets --execute --group {g} --from-file {dir}/offsets.csv",
          files=(("offsets.csv", "orders,0,1\n"),), after=_SHOW),
     Case("share-groups --delete-offsets --group {g} --topic orders --topic events.v1 --topic no-such-topic",

@@ -164,12 +164,11 @@ void alter_resource(AdminClient& admin, const ResourceType& type, const std::str
   alter_configs(admin, type.resource, name, changes);
 }
 
-// `collection` is the class whose text Kafka prints.
-[[noreturn]] void refuse_names(std::string_view what, std::string_view type, std::string_view collection,
+[[noreturn]] void refuse_names(std::string_view what, std::string_view type,
                                const std::vector<std::string>& names) {
   throw Failure(std::string(kIllegalArgument),
                 concat("Only ", what, " '", type, "' using --bootstrap-server. Unexpected config names: ",
-                       type == "ips" ? joined(names) : concat(collection, "(", joined(names, ", "), ")")));
+                       joined(names, type == "ips" ? ", " : ",")));
 }
 
 // Quotas of users, clients and addresses, or credentials of users.
@@ -178,8 +177,7 @@ void alter_client(AdminClient& admin, const Entities& entities, const ConfigChan
   const bool only_user = type == "users" && entities.types.size() == 1;
   std::size_t quotas = 0;
   std::size_t credentials = 0;
-  const auto check_names_of = [&](const std::vector<std::string>& names, std::string_view action,
-                                  std::string_view collection) {
+  const auto check_names_of = [&](const std::vector<std::string>& names, std::string_view action) {
     std::vector<std::string> unexpected_names;
     for (const std::string& name : names) {
       if (type == "ips" ? is_ip_quota(name) : is_quota(name))
@@ -190,16 +188,15 @@ void alter_client(AdminClient& admin, const Entities& entities, const ConfigChan
         unexpected_names.push_back(name);
     }
     if (unexpected_names.empty()) return;
-    if (type == "ips")
-      refuse_names("connection quota configs can be added for", type, collection, unexpected_names);
+    if (type == "ips") refuse_names("connection quota configs can be added for", type, unexpected_names);
     refuse_names(
         concat(only_user ? "quota and SCRAM credential" : "quota", " configs can be ", action, " for"),
-        only_user ? "users" : "clients", collection, unexpected_names);
+        only_user ? "users" : "clients", unexpected_names);
   };
   std::vector<std::string> added;
   for (const auto& [key, value] : changes.set) added.push_back(key);
-  check_names_of(added, "added", "Set");
-  check_names_of(changes.removed, "deleted", "List");
+  check_names_of(added, "added");
+  check_names_of(changes.removed, "deleted");
   if (credentials > 0 && std::ranges::find(entities.names, "") != entities.names.end()) {
     throw Failure(std::string(kIllegalArgument),
                   "The use of --entity-default or --user-defaults is not allowed with User SCRAM Credentials "

@@ -112,7 +112,7 @@ void parse_changes(std::string_view text, std::map<std::string, std::string>& se
     const auto pair = split_outside(part, '=');
     if (pair.size() != 2) {
       refuse(
-          "requirement failed: Invalid entity config: all configs to be added must be in the format "
+          "Invalid entity config: all configs to be added must be in the format "
           "\"key=val\" "
           "or  \"key=[val1,val2]\" to group values which contain commas.");
     }
