@@ -42,15 +42,19 @@ bool has_trusted_issuer(X509_STORE_CTX& chain, X509& leaf) {
 }
 
 bool tolerates(X509_STORE_CTX& chain, X509& certificate) {
+  const auto is_trusted = [&] {
+    return any_trusted(chain, X509_get_subject_name(&certificate),
+                       [&](X509& trusted) { return X509_cmp(&trusted, &certificate) == 0; });
+  };
   switch (X509_STORE_CTX_get_error(&chain)) {
     case X509_V_ERR_CA_MD_TOO_WEAK:
       return signature_digest(certificate) == NID_sha1;
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
       return has_trusted_issuer(chain, certificate);
     case X509_V_ERR_INVALID_PURPOSE:  // counts only for a leaf that is not trusted itself
-      return X509_STORE_CTX_get_error_depth(&chain) > 0 ||
-             any_trusted(chain, X509_get_subject_name(&certificate),
-                         [&](X509& trusted) { return X509_cmp(&trusted, &certificate) == 0; });
+      return X509_STORE_CTX_get_error_depth(&chain) > 0 || is_trusted();
+    case X509_V_ERR_PATH_LENGTH_EXCEEDED:
+      return is_trusted();
     default:
       return false;
   }

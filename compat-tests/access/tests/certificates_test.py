@@ -35,7 +35,12 @@ def test_certificates_of_clients(new_gate, pki):
     pki.issue("only-usage", None, extensions=[ONLY_SIGNS_CERTIFICATES])
     pki.issue("middle", extensions=[AUTHORITY, FOR_SERVERS])
     pki.issue("false-ca", None, "CN=ca", [AUTHORITY])
+    for name, issuer in (("short-ca", None), ("short-middle", "ca")):
+        pki.issue(name, issuer, extensions=[x509.BasicConstraints(ca=True, path_length=0)])
+        pki.issue(f"below-{name}", name, extensions=[AUTHORITY])
     wanted = {
+        pki.issue("deep", "below-short-ca"): "CN=deep",
+        pki.issue("too-deep", "below-short-middle"): None,
         pki.issue("sha1", "old-ca", digest="sha1"): "CN=sha1",
         pki.issue("md5", "old-ca", digest="md5"): None,
         pki.issue("version-1", extensions=[]): "CN=version-1",
@@ -59,7 +64,7 @@ def test_certificates_of_clients(new_gate, pki):
         pki / "stranger.pem": None,
     }
     (pki / "all.crt").write_text(
-        "".join(pki.chains[name] for name in ("ca", "old-ca", "no-ca", "only-usage", "pinned")))
+        "".join(pki.chains[name] for name in ("ca", "old-ca", "no-ca", "only-usage", "pinned", "short-ca")))
     gate = new_gate("SSL", pki.settings(trusted="all")).start()
     found = {path.stem: gate.name_of(path) for path in wanted}
     assert found == {path.stem: name for path, name in wanted.items()}
