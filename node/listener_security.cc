@@ -117,11 +117,14 @@ Result<security::ClientSecurity, std::string> login_to_nodes(const broker::LiveC
   const auto login = security::read_client_security(security::Protocol::kSaslPlaintext, mechanism, own,
                                                     *contexts, security::contexts_of_listener(listener));
   if (login) return **login;
-  if (login.error() != security::kNoTokenSource) return unexpected(login.error());
+  // Kafka uses no login here if only listener.security.protocol.map gives PLAINTEXT one.
+  const bool is_optional = mechanism_key == "sasl.mechanism.inter.broker.protocol" &&
+                           listener == "PLAINTEXT" && !configs.layers()->is_set("inter.broker.listener.name");
+  if (login.error() != security::kNoTokenSource && !is_optional) return unexpected(login.error());
   // As in Kafka, the node starts and only its logins fail: a single node never makes one.
   listener_security_logger.warn(of_connections(listener, login.error()));
-  const auto fail = [](const std::string&, security::LoginBegun done) {
-    done(unexpected(std::string(security::kNoTokenSource)));
+  const auto fail = [error = login.error()](const std::string&, security::LoginBegun done) {
+    done(unexpected(error));
   };
   return security::ClientSecurity{.mechanism = mechanism, .begin_login = fail};
 }

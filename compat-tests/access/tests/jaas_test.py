@@ -2,6 +2,7 @@
 import pytest
 
 from access.gate import escaped, takes_plain
+from harness.broker import Broker
 from harness.secured import PLAIN, SCRAM
 
 pytestmark = pytest.mark.quick
@@ -118,3 +119,14 @@ def test_the_setting_serves_a_mechanism_that_the_file_lacks(new_gate, tmp_path):
     settings = {**ENABLED, "sasl.jaas.config": f'{PLAIN} required user_admin="setting";'}
     gate = new_gate("SASL_PLAINTEXT", settings, JAVA_TOOL_OPTIONS=f"{PROPERTY}={tmp_path}/jaas").start()
     assert takes_plain(gate.port, "admin", "setting")
+
+
+def test_a_single_node_starts_if_the_map_gives_plaintext_a_login(tmp_path):
+    """Kafka then uses no login between brokers, and so needs no settings for Kerberos."""
+    settings = {"listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT", **ENABLED,
+                "listener.name.plaintext.plain.sasl.jaas.config": f'{PLAIN} required user_a="b";'}
+    broker = Broker(tmp_path, settings)
+    del broker.settings["inter.broker.listener.name"]
+    broker.change({})
+    with broker:
+        assert "Connections to other nodes through listener PLAINTEXT" in broker.log()
