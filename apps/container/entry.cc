@@ -11,6 +11,7 @@
 #include <optional>
 #include <vector>
 
+#include "apps/container/container_name.h"
 #include "apps/container/registry.h"
 #include "apps/container/sample_file.h"
 #include "apps/container/services.h"
@@ -93,7 +94,7 @@ Surroundings find_surroundings() {
     const auto addresses = network::resolve_for_connecting(host, 0);
     return addresses && std::ranges::any_of(*addresses, network::is_of_this_machine);
   };
-  return {node::machine_name(), path_exists, has_broker_file, is_own};
+  return {node::machine_name(), path_exists, has_broker_file, is_own, find_container_name};
 }
 
 // For a command that any service may have: none, or a step of Confluent's start script. Returns the exit

@@ -116,7 +116,8 @@ void add_container_names(std::string_view list, HostNames& names) {
 
 // What the variables say about the broker, and about the names of the containers.
 struct Stack {
-  bool has_listeners = false;
+  bool has_addresses = false;
+  bool has_listeners = false;  // or roles, which imply some
   bool has_broker_setting = false;
   HostNames advertised;
   HostNames bootstrap;  // of the other services
@@ -133,7 +134,8 @@ Stack stack_of(const Variables& variables) {
     const std::string key = meaning_of(variable.substr(0, variable.size() - (is_file ? 5 : 0))).target;
     const std::string name = plain_name(variable);
     const auto is_key = [&key](std::string_view start) { return key.starts_with(start); };
-    stack.has_listeners |= key == "listeners" || key == "advertised.listeners" || key == "process.roles";
+    stack.has_addresses |= key == "listeners" || key == "advertised.listeners";
+    stack.has_listeners |= stack.has_addresses || key == "process.roles";
     stack.has_broker_setting |= stack.has_listeners || std::ranges::any_of(kOfBroker, is_key);
     if (key == "advertised.listeners" || key == "advertised host")
       add_container_names(value, stack.advertised);
@@ -168,11 +170,19 @@ std::vector<std::string> words_of(const std::string& host_name) {
   return words;
 }
 
+// The name of a container begins with that of its project, which may have any words.
+std::string last_word_of(const std::string& name) {
+  std::vector<std::string> words = words_of(name);
+  if (!words.empty() && words.back() == "server") words.pop_back();
+  if (words.size() > 1 && words.back() == "proxy" && words[words.size() - 2] == "rest") words.pop_back();
+  return words.empty() ? "" : words.back();
+}
+
 // A broker may also advertise the name of a proxy or of the host, which leads to another machine.
-bool is_usual_for_brokers(const std::string& host_name) {
-  constexpr std::string_view kLastWords[] = {"kafka", "broker", "kraft", "redpanda", "barnabas"};
-  const std::vector<std::string> words = words_of(host_name);
-  return !words.empty() && std::ranges::count(kLastWords, words.back()) > 0;
+bool is_usual_for_brokers(const std::string& name) {
+  constexpr std::string_view kLastWords[] = {"kafka", "broker",   "kafkabroker",
+                                             "kraft", "redpanda", "barnabas"};
+  return std::ranges::count(kLastWords, last_word_of(name)) > 0;
 }
 
 bool has_name_of_other_service(const Stack& stack, const Surroundings& surroundings) {
@@ -181,8 +191,9 @@ bool has_name_of_other_service(const Stack& stack, const Surroundings& surroundi
   });
 }
 
-// `weight` is that of the other services' signs.
-bool is_broker(Stack& stack, Weight weight, const Variables& variables, const Surroundings& surroundings) {
+// `weight` is that of the other services' signs. With `is_named`, the container's name suggests one of them.
+bool is_broker(Stack& stack, Weight weight, bool is_named, const Variables& variables,
+               const Surroundings& surroundings) {
   const bool is_general = weight == Weight::kGeneral;
   if (is_general && names_only_itself(variables, surroundings.host_name)) return true;
   const bool is_configured = stack.has_broker_setting || (is_general && surroundings.has_broker_file());
@@ -190,16 +201,18 @@ bool is_broker(Stack& stack, Weight weight, const Variables& variables, const Su
   // An application's KAFKA_BROKERS may name a host or a proxy that leads here.
   if (stack.has_listeners && is_general) return true;
   // In Kubernetes, a name leads to the address of a service, not to that of the pod.
-  if (stack.has_listeners && (stack.advertised.empty() || variables.contains("KUBERNETES_SERVICE_HOST")))
-    return true;
+  if (stack.has_listeners && variables.contains("KUBERNETES_SERVICE_HOST")) return true;
+  if (stack.has_addresses && stack.advertised.empty() && !is_named) return true;
   if (is_general && is_configured && stack.bootstrap.empty()) return true;
   HostNames all = stack.names[kBroker];
   all.insert(stack.advertised.begin(), stack.advertised.end());
   all.insert(stack.bootstrap.begin(), stack.bootstrap.end());
   if (all.contains(surroundings.host_name) || std::ranges::any_of(all, surroundings.is_own)) return true;
-  return stack.has_listeners && weight != Weight::kMounted &&
-         std::ranges::none_of(stack.advertised, is_usual_for_brokers) &&
-         !has_name_of_other_service(stack, surroundings);
+  if (!stack.has_listeners || is_named || weight == Weight::kMounted ||
+      has_name_of_other_service(stack, surroundings))
+    return false;
+  return is_usual_for_brokers(surroundings.container_name()) ||
+         std::ranges::none_of(stack.advertised, is_usual_for_brokers);
 }
 
 bool is_suggested(StackService service, const std::string& host_name) {
@@ -270,7 +283,11 @@ Result<StackService, std::string> choose_service(const Variables& variables, con
     weights.erase(kNeedsJava);
   if (weights.empty()) return kBroker;
   most = std::ranges::max(weights | std::views::values);
-  if (is_broker(stack, most, variables, surroundings)) return kBroker;
+  const std::string word = last_word_of(surroundings.container_name());
+  const auto named =
+      std::ranges::find_if(weights, [&word](const auto& one) { return is_suggested(one.first, word); });
+  if (is_broker(stack, most, named != weights.end(), variables, surroundings)) return kBroker;
+  if (named != weights.end()) return named->first;
   std::set<StackService> candidates = candidates_of(weights, most);
   if (weights.size() == 1) return *candidates.begin();
   for (const StackService service : candidates)

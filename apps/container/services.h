@@ -31,6 +31,8 @@ struct Surroundings {
   std::function<bool()> has_broker_file = [] { return false; };  // the owner's server.properties
   // Whether the name of a host leads to this container. May block.
   std::function<bool(const std::string& host)> is_own = [](const std::string&) { return false; };
+  // As Docker knows it, such as "shop-kafka-ui-1"; empty if unknown. May block.
+  std::function<std::string()> container_name = [] { return std::string(); };
 };
 
 // The service that the command of another image starts, such as /app/console or `java -jar api.jar`.

@@ -82,6 +82,22 @@ TEST(ContainerServices, ABrokerStaysOneIfItAdvertisesAProxyOrItsHost) {
   }
 }
 
+TEST(ContainerServices, TheEndOfTheContainersNameDecidesIfNoOtherNameLeadsToIt) {
+  for (const Variables& own : {Variables{{"KAFKA_ADVERTISED_LISTENERS", "A://bus:9092"}},
+                               Variables{{"KAFKA_ADVERTISED_LISTENERS", "A://toxiproxy-kafka:9092"}},
+                               Variables{{"KAFKA_ADVERTISED_LISTENERS", "A://localhost:9092"}},
+                               Variables{{"KAFKA_PROCESS_ROLES", "broker,controller"}}}) {
+    const Variables all = shared_file({own, kOfRegistry, kOfRest, kOfUi});
+    const auto of = [&all](const char* name) {
+      return choose_service(all, {.container_name = [name] { return name; }});
+    };
+    EXPECT_EQ(of("schema-registry-kafka-1.demo_default"), kBroker);
+    EXPECT_EQ(of("kafka-kafka-ui-1.demo_default"), kKafkaUi);
+    EXPECT_EQ(of("ui_schema-registry_1.demo_default"), kRegistry);
+    EXPECT_EQ(of("rest-proxy.demo_default"), kRestProxy);
+  }
+}
+
 TEST(ContainerServices, AnApplicationsListOfBrokersDoesNotMakeTheBrokerAConsole) {
   EXPECT_EQ(service_for({{"KAFKA_BROKERS", "kafka:9092"}}, "kafka"), "broker");
   EXPECT_EQ(service_for({{"KAFKA_BROKERS", "localhost:9092"}, {"KAFKA_NODE_ID", "1"}}), "broker");
