@@ -79,7 +79,9 @@ Result<End, std::string> run_node(node::ServerConfig config, const node::Server:
   });
   if (!done) {
     if (stack) stack->withdraw();
-    return unexpected(done.error() + (stack ? stack->advice() : ""));
+    const bool lacks_controller =
+        stack && (done.error().contains("No controller") || done.error().contains("cannot register"));
+    return unexpected(done.error() + (lacks_controller ? stack->advice() : ""));
   }
   signals.started();
   log_start(server, config.texts.at("node.id"), (SystemClock().monotonic_ns() - began_ns) / 1'000'000);

@@ -10,6 +10,7 @@
 #include "controller/log/history_file.h"
 #include "coordinators/internal_topics.h"
 #include "node/discovery/kafka_directories.h"
+#include "node/discovery/role_settings.h"
 #include "storage/partition_metadata.h"
 
 namespace barnabas::node {
@@ -43,9 +44,9 @@ bool FirstUse::has_happened() const {
 
 Result<void, std::string> erase_cluster(storage::FileSystem& files,
                                         const std::vector<std::string>& directories) {
-  constexpr std::array<std::string_view, 7> kFiles{
-      "meta.properties",  kKafkaIdentityFile,       "bootstrap.checkpoint",        ".kafka_cleanshutdown",
-      "barnabas.founder", controller::kJoiningFile, controller::HistoryFile::kName};
+  constexpr std::array<std::string_view, 8> kFiles{
+      kIdentityCopy,          "meta.properties",  kKafkaIdentityFile,       "bootstrap.checkpoint",
+      ".kafka_cleanshutdown", "barnabas.founder", controller::kJoiningFile, controller::HistoryFile::kName};
   for (const std::string& directory : directories) {
     const auto entries = files.list(directory);
     if (!entries) return unexpected(entries.error().to_string());

@@ -77,7 +77,9 @@ class Translation {
   KafkaMetadata run(bool deletes_topics) {
     // zookeeper-security-migration creates the node without data (KAFKA-19480).
     if (has("/migration") && !nodes_.at(path_).data.empty())
-      refuse("a migration to KRaft has begun. Complete or revert it with Apache Kafka");
+      refuse(
+          "a migration to KRaft has begun. Complete or revert it with Apache Kafka, or delete the node if "
+          "that is done");
     if (has("/admin/reassign_partitions"))
       refuse("a reassignment is not complete. Let Apache Kafka complete it, or delete the node");
     result_.cluster_id = read("/cluster/id").at("id").get<std::string>();

@@ -14,6 +14,8 @@
 #include "network/unique_socket.h"
 #include "node/discovery/kafka_directories.h"
 #include "node/log_directories.h"
+#include "storage/posix_file_system.h"
+#include "storage/stored_logs.h"
 
 namespace barnabas::node {
 namespace {
@@ -95,6 +97,25 @@ bool is_file(const fs::path& path) {
   return fs::exists(path, ignored);
 }
 
+// Does nothing if the file is missing, or if the copy is equal already.
+Result<void, std::string> copy_file(const std::string& directory, std::string_view from,
+                                    std::string_view to) {
+  const auto content = read_file_bytes(storage::join_path(directory, from));
+  const std::string path = storage::join_path(directory, to);
+  if (!content || read_file_bytes(path) == *content) return {};
+  if (auto done = storage::replace_file(*storage::posix_file_system(), path, as_bytes(*content)); !done)
+    return unexpected(done.error().to_string());
+  return {};
+}
+
+bool has_partition_folder(const std::string& directory) {
+  std::error_code ignored;
+  for (fs::directory_iterator at(directory, ignored), end; at != end; at.increment(ignored))
+    if (at->is_directory(ignored) && storage::partition_of_directory(at->path().filename().string()))
+      return true;
+  return false;
+}
+
 }  // namespace
 
 Result<client::Address, std::string> make_founder(broker::ConfigTexts& texts, const std::string& host_name) {
@@ -157,6 +178,19 @@ std::string plain_address(const broker::ConfigTexts& texts, const std::string& h
   return client::Address{is_anywhere ? host_name : plain->host, plain->port}.to_string();
 }
 
+Result<void, std::string> copy_identities(const std::vector<std::string>& directories) {
+  for (const std::string& directory : directories)
+    if (auto done = copy_file(directory, "meta.properties", kIdentityCopy); !done) return done;
+  return {};
+}
+
+Result<void, std::string> restore_identities(const std::vector<std::string>& directories) {
+  for (const std::string& directory : directories)
+    if (!is_file(fs::path(directory) / "meta.properties"))
+      if (auto done = copy_file(directory, kIdentityCopy, "meta.properties"); !done) return done;
+  return {};
+}
+
 HeldData held_data(const broker::ConfigTexts& texts) {
   HeldData held;
   bool is_joining = false;
@@ -184,8 +218,8 @@ HeldData held_data(const broker::ConfigTexts& texts) {
     if (node != nullptr && !held.node_id) held.node_id = parse_number<std::int32_t>(trim(*node));
     held.needs_import |= is_old && node != nullptr;
   }
-  held.needs_import |=
-      held.kind == HeldData::Kind::kRecords && !has_owner && !held.is_imported && !is_joining;
+  held.needs_import |= held.kind == HeldData::Kind::kRecords && !has_owner && !held.is_imported &&
+                       !is_joining && std::ranges::any_of(directories, has_partition_folder);
   if (is_joining) held.kind = HeldData::Kind::kRecords;
   return held;
 }

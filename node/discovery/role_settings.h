@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/configs/config_layers.h"
@@ -42,5 +43,12 @@ struct HeldData {
   bool is_imported = false;   // a directory was
 };
 HeldData held_data(const broker::ConfigTexts& texts);
+
+// Stacks with ZooKeeper often delete meta.properties before each start, because Kafka writes it again. So
+// each log directory has a copy under this name.
+inline constexpr std::string_view kIdentityCopy = "barnabas.identity";
+// Each error is a sentence for the operator.
+Result<void, std::string> copy_identities(const std::vector<std::string>& directories);
+Result<void, std::string> restore_identities(const std::vector<std::string>& directories);
 
 }  // namespace barnabas::node

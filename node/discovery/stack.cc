@@ -115,11 +115,13 @@ void Stack::connect() {
 }
 
 Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
+  directories_ = log_directory_paths(texts);
+  if (auto restored = restore_identities(directories_); !restored) return restored;
   if (const HeldData old = held_data(texts); old.needs_import)
     if (auto imported = import_cluster(texts, old); !imported) return imported;
   const HeldData held = held_data(texts);
   if (held.is_imported) texts.erase("barnabas.cluster.id");  // Kafka had its id from ZooKeeper
-  memory_ = concat(log_directory_paths(texts).front(), "/barnabas.founder");
+  memory_ = concat(directories_.front(), "/barnabas.founder");
   bound_address_ = plain_address(texts, host_name_);
   broker::ConfigTexts of_founder = texts;
   auto controller = make_founder(of_founder, host_name_);
@@ -387,6 +389,8 @@ std::string Stack::advice() const {
 }
 
 void Stack::publish(Running running) {
+  if (const auto copied = copy_identities(directories_); !copied)
+    stack_logger.warn("Cannot copy meta.properties: ", copied.error());
   running_ = std::make_unique<Running>(std::move(running));
   self_.cluster_id = running_->cluster_id;
   if (running_->controller_port != 0) self_.controller.port = running_->controller_port;

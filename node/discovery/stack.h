@@ -113,6 +113,7 @@ class Stack {
   LocalClaim claim_;
   std::chrono::steady_clock::time_point next_reminder_;  // in the log, of the wait for ZooKeeper
   std::string bound_address_;                            // as from plain_address()
+  std::vector<std::string> directories_;                 // log.dirs
   std::string memory_;  // the file with the founder that a member has followed last
   Founder self_;        // as if this broker were the founder
   Founder founder_;

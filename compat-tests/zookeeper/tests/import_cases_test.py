@@ -107,6 +107,7 @@ def test_a_new_broker_does_not_take_an_id_that_kafka_has_generated(left, logs):
     check_kept(stack)
 
 
+@pytest.mark.quick
 def test_a_directory_whose_meta_properties_was_deleted_is_imported(left, logs):
     stack = left({1: logs[1]}, [1], {})
     broker = stack.brokers[1]
@@ -120,6 +121,7 @@ def test_a_directory_whose_meta_properties_was_deleted_is_imported(left, logs):
         check_kept(stack)
         assert f"cluster.id={CLUSTER}" in (broker.data / "meta.properties").read_text()
         stack.stop_brokers()
+        (broker.data / "meta.properties").unlink()
 
 
 def test_a_message_of_kafka_0_10_behind_newer_batches_is_refused(left, logs):
@@ -128,3 +130,13 @@ def test_a_message_of_kafka_0_10_behind_newer_batches_is_refused(left, logs):
     broker = left({1: logs[1] + entry}, [1], {}).brokers[1]
     assert "format of Kafka before 0.11" in broker.refusal()
     assert "version=0" in (broker.data / "meta.properties").read_text()
+
+
+def test_three_brokers_may_delete_meta_properties_before_each_start(left, logs):
+    stack = left(dict.fromkeys((1, 2, 3), logs[1]), [1, 2, 3], {}, {"default.replication.factor": 3})
+    for _ in range(3):
+        stack.start()
+        check_kept(stack)
+        stack.stop_brokers()
+        for broker in stack.brokers.values():
+            (broker.data / "meta.properties").unlink()

@@ -1,5 +1,5 @@
 #!/bin/bash
 # Starts the broker with the file of setup.sh, or else with the settings in the environment.
 export BARNABAS_SERVICE=broker
-[ ! -e /opt/kafka/config/.set-up ] || exec barnabas container launch /opt/kafka/config/server.properties
+[ ! -e /tmp/.kafka-set-up ] || exec barnabas container launch /opt/kafka/config/server.properties
 exec barnabas container "$@"
