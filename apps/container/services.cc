@@ -173,7 +173,7 @@ std::vector<std::string> words_of(const std::string& host_name) {
 // The name of a container begins with that of its project, which may have any words.
 std::string last_word_of(const std::string& name) {
   std::vector<std::string> words = words_of(name);
-  if (!words.empty() && words.back() == "server") words.pop_back();
+  if (words.size() > 1 && (words.back() == "server" || words.back() == "kraft")) words.pop_back();
   if (words.size() > 1 && words.back() == "proxy" && words[words.size() - 2] == "rest") words.pop_back();
   return words.empty() ? "" : words.back();
 }

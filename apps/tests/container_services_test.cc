@@ -92,7 +92,7 @@ TEST(ContainerServices, TheEndOfTheContainersNameDecidesIfNoOtherNameLeadsToIt) 
       return choose_service(all, {.container_name = [name] { return name; }});
     };
     EXPECT_EQ(of("schema-registry-kafka-1.demo_default"), kBroker);
-    EXPECT_EQ(of("kafka-kafka-ui-1.demo_default"), kKafkaUi);
+    EXPECT_EQ(of("kafka-kafka-ui-kraft-1.demo_default"), kKafkaUi);
     EXPECT_EQ(of("ui_schema-registry_1.demo_default"), kRegistry);
     EXPECT_EQ(of("rest-proxy.demo_default"), kRestProxy);
   }
