@@ -64,14 +64,18 @@ IoResult<void> Journal::read_file_of_last_run(std::uint64_t number) {
   // After kill -9, the last entries may be in memory only. This run relies on those that cancel others.
   if (auto done = (*file)->sync_data(); !done) return done;
   Buffer bytes;
+  std::optional<std::int64_t> damaged_at;
   for (std::int64_t position = 0; position < *size; position += std::ssize(bytes)) {
     const auto entry = read_entry(**file, position, bytes);
     if (!entry) return std::unexpected(entry.error());
     if (!*entry) {
-      journal_logger.warn("Ignoring the last ", *size - position, " bytes of ", path_of(number),
-                          ", which are incomplete or damaged");
-      break;
+      damaged_at = damaged_at.value_or(position);
+      if (bytes.empty()) break;
+      continue;
     }
+    if (const auto at = std::exchange(damaged_at, std::nullopt))
+      journal_logger.error(path_of(number), " is damaged from byte ", *at, " to ", position,
+                           ", so acknowledged records may be lost");
     const TopicPartition partition{std::string((*entry)->topic), (*entry)->partition};
     const MutexLock lock(mutex_);
     if ((*entry)->batches.empty()) {
@@ -82,6 +86,9 @@ IoResult<void> Journal::read_file_of_last_run(std::uint64_t number) {
       old_names_.insert(partition);
     }
   }
+  if (damaged_at)
+    journal_logger.warn("Ignoring the last ", *size - *damaged_at, " bytes of ", path_of(number),
+                        ", which are incomplete or damaged");
   return {};
 }
 

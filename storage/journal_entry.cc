@@ -41,8 +41,8 @@ IoResult<std::optional<JournalEntry>> read_entry(File& file, std::int64_t positi
   auto got = file.read_at(position, bytes);
   if (!got) return std::unexpected(got.error());
   const std::size_t size = *got == bytes.size() ? load_be<std::uint32_t>(bytes.data()) : 0;
-  if (size < kEntryTopic || size > kEntryBytesMax) return std::nullopt;
-  bytes.resize(size);
+  bytes.resize(size < kEntryTopic || size > kEntryBytesMax ? 0 : size);
+  if (bytes.empty()) return std::nullopt;
   got = file.read_at(position, bytes);
   if (!got) return std::unexpected(got.error());
   const ByteView all(bytes);

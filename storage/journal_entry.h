@@ -28,7 +28,8 @@ struct JournalEntry {
 void append_entry(Buffer& out, const JournalEntry& entry, FunctionRef<void(Buffer&)> append_batches);
 // Sets the CRCs of all entries.
 void seal_entries(Buffer& entries);
-// Reads the entry at `position` into `bytes`, to which the result refers. Nullopt if none is intact there.
+// Reads the entry at `position` into `bytes`, to which the result refers. Nullopt if none is intact there;
+// then `bytes` has the size that the entry claims, or is empty if no entry can have that.
 IoResult<std::optional<JournalEntry>> read_entry(File& file, std::int64_t position, Buffer& bytes);
 
 }  // namespace barnabas::storage

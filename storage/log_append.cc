@@ -73,7 +73,7 @@ StorageResult<AppendInfo> Log::append(std::span<const BatchView> batches,
   if (!info || batches.empty()) return info;
   // A duplicate waits too, because the first copy may not be on disk yet. Without the writer mutex, other
   // appends continue and share the sync.
-  if (options.flush || log_end_offset() - recovery_point() >= config()->flush_messages)
+  if (options.flush || log_end_offset() - durable_end() >= config()->flush_messages)
     if (auto done = flush_to(info->last_offset + 1); !done) return std::unexpected(done.error());
   return info;
 }

@@ -37,11 +37,12 @@ StorageResult<void> Log::replay(Journal& journal) {
   if (!replayed) return replayed;
   if (log_end_offset() > end_before)
     replay_logger.info("Restored offsets ", end_before, " to ", log_end_offset() - 1, " of ", partition_);
+  if (lost_until < 0) return {};
   // Usual if a large append was not synced. Then none of the later ones was acknowledged.
-  if (lost_until >= 0)
-    replay_logger.warn("The journal continues ", partition_, " at offset ", lost_until,
-                       ", but the log ends at ", log_end_offset());
-  return {};
+  replay_logger.warn("The journal continues ", partition_, " at offset ", lost_until,
+                     ", but the log ends at ", log_end_offset());
+  const MutexLock writer(writer_);
+  return leave_journal();  // new records will get these offsets
 }
 
 void Log::use_journal(Journal* journal, bool adds_entries) {
@@ -78,7 +79,8 @@ Log::Commit Log::begin_commit() {
   const MutexLock state(state_);
   Journaling& now = journaling_;
   now.is_bulk = std::exchange(now.uncommitted_bytes, 0) > kJournaledBytesMax;
-  if (!now.is_active() || recovery_point() < now.omitted_end) return {};
+  // The file of epochs needs space. If it waited, a full disk would prevent the checkpoint that frees some.
+  if (!now.is_active() || recovery_point() < now.omitted_end || epochs_dirty_) return {};
   return {now.journal, now.added_end, now.suspensions};
 }
 

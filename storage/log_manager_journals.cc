@@ -14,6 +14,7 @@ const Logger journals_logger("storage.LogManager");
 
 StorageResult<void> LogManager::flush_for_journal(const LogDirectory& directory,
                                                   const TopicPartition& partition) const {
+  if (!loaded_) return fail(StorageErrorCode::kNotFound, "the logs are not loaded yet");
   std::shared_ptr<Log> log;
   {
     const SharedLock lock(mutex_);

@@ -171,9 +171,9 @@ std::vector<std::string> words_of(const std::string& host_name) {
 }
 
 // The name of a container begins with that of its project, which may have any words.
-std::string last_word_of(const std::string& name) {
+std::string last_word_of(const std::string& name, std::string_view skipped = "server") {
   std::vector<std::string> words = words_of(name);
-  if (words.size() > 1 && (words.back() == "server" || words.back() == "kraft")) words.pop_back();
+  if (words.size() > 1 && (words.back() == "server" || words.back() == skipped)) words.pop_back();
   if (words.size() > 1 && words.back() == "proxy" && words[words.size() - 2] == "rest") words.pop_back();
   return words.empty() ? "" : words.back();
 }
@@ -283,7 +283,7 @@ Result<StackService, std::string> choose_service(const Variables& variables, con
     weights.erase(kNeedsJava);
   if (weights.empty()) return kBroker;
   most = std::ranges::max(weights | std::views::values);
-  const std::string word = last_word_of(surroundings.container_name());
+  const std::string word = last_word_of(surroundings.container_name(), "kraft");
   const auto named =
       std::ranges::find_if(weights, [&word](const auto& one) { return is_suggested(one.first, word); });
   if (is_broker(stack, most, named != weights.end(), variables, surroundings)) return kBroker;

@@ -147,7 +147,31 @@ TEST(Journal, ItDoesNotCountAfterACleanStopOfAnotherProgram) {
   EXPECT_TRUE(disk.journals().empty());
 }
 
-TEST(Journal, ADamagedEntryEndsTheReplay) {
+TEST(Journal, RecordsCanBeDeletedOnAFullDisk) {
+  JournaledDisk disk;
+  disk.commit(0, 2);
+  ASSERT_TRUE(disk.log(0)->delete_records_before(1));
+  disk.commit(0, 3);
+  disk.files.set_capacity(0);
+  EXPECT_TRUE(disk.log(0)->delete_records_before(4));
+}
+
+TEST(Journal, ADamagedEntryCostsOtherPartitionsNothing) {
+  JournaledDisk disk;
+  disk.commit(0, 2);
+  disk.commit(1, 2);
+  const std::string path = disk.journals().at(0);
+  disk.logs.reset();
+  disk.files.crash(CrashLoss::kAllUnsynced);
+  Buffer damaged = disk.files.content(path).value();
+  damaged.at(50) ^= 1;
+  disk.files.put(path, damaged);
+  disk.start();
+  EXPECT_EQ(disk.log(0)->log_end_offset(), 1);
+  EXPECT_EQ(disk.log(1)->log_end_offset(), 2);
+}
+
+TEST(Journal, ADamagedEntryEndsTheReplayOfItsLog) {
   JournaledDisk first;
   first.commit(0, 3);
   const std::string path = first.journals().at(0);
