@@ -73,9 +73,9 @@ class Engine:
         self.image, self.stack = image, stack
 
     def start(self, *options: str, variables: Mapping[str, str] | None = None,
-              command: Sequence[str] = ()) -> str:
+              command: Sequence[str] = (), name_end: str = "") -> str:
         """Returns the container's name. It is in the network of the tests, unless `options` name another."""
-        name = f"drop-in-{uuid.uuid4().hex[:8]}"
+        name = f"drop-in-{uuid.uuid4().hex[:8]}{name_end}"
         self.stack.callback(succeeds, "rm", "-f", "-v", name)
         self.stack.callback(lambda: print(f"== {name}\n{log_of(name)[-2500:]}"))  # shown after a failure
         docker("run", "-d", "--name", name, *([] if "--network" in options else IN_NETWORK), *options,

@@ -149,7 +149,7 @@ def test_containers_with_one_file_of_variables_become_their_services(containers)
     # In this order, because a name that does not exist yet costs the time-out of the resolver.
     containers.start_broker("--network-alias=shared", variables=shared)
     registry = containers.start("--network-alias=schemas", variables=shared)
-    console = containers.start(variables=shared)
+    console = containers.start(variables=shared, name_end="-kafka-ui-1")
     wait("the registry", lambda: "Server started" in log_of(registry))
     wait("the console", lambda: succeeds("exec", console, "curl", "-f",
                                          "localhost:8080/barnabas/v1/clusters/Default/subjects"))
