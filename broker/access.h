@@ -28,6 +28,8 @@ class Access {
 
   // False without an authorizer: the client may do everything.
   bool is_limited() const { return authorizer_ != nullptr; }
+  // See Authorizer::version.
+  std::uint64_t version() const { return is_limited() ? authorizer_->version() : 0; }
 
   bool allows_topic(Operation operation, std::string_view name, Audit audit = Audit::kAll) const {
     return allows(operation, ResourceType::kTopic, name, audit);

@@ -21,7 +21,8 @@ Broker::Broker(SharedParts& shared)
               quota_samples(*configs_.layers(), "alter.log.dirs.replication")),
       replica_rules_{
           environment_.clock, configs_.layers()->integer("replica.lag.time.max.ms"),
-          [this](std::int32_t broker, std::int64_t epoch) { return may_be_in_sync(broker, epoch); }},
+          [this](std::int32_t broker, std::int64_t epoch) { return may_be_in_sync(broker, epoch); },
+          [this](const TopicPartition& partition) { replication_->check_soon(partition); }},
       partitions_(
           node_id_, logs_, [this](const std::string& topic) { return publisher_.rules_of(topic); },
           flushes_in_groups(*configs_.layers()) ? &environment_.scheduler : nullptr, &replica_rules_),

@@ -50,7 +50,7 @@ class Broker {
   // `own` is the controller of this node, and outlives the broker. Internal topics wait for `least_brokers`.
   void connect(controller::Controller& own, std::size_t least_brokers);
   // Applies the next metadata. One thread at a time.
-  void publish(std::shared_ptr<const controller::MetadataImage> image,
+  void publish(const std::shared_ptr<const controller::MetadataImage>& image,
                const controller::ImageChanges& changes);
   // Call after the first metadata. Loads the logs, then registers and unfences the broker. Requests can be
   // served afterwards. The error is a message for the operator.

@@ -101,10 +101,10 @@ void Broker::make_membership() {
   membership_ = remote_->membership(std::move(settings));
 }
 
-void Broker::publish(std::shared_ptr<const controller::MetadataImage> image,
+void Broker::publish(const std::shared_ptr<const controller::MetadataImage>& image,
                      const controller::ImageChanges& changes) {
   if (!changes.quotas.empty()) shared_.client_quotas.set(image->quotas());
-  publisher_.publish(std::move(image), changes);
+  publisher_.publish(image, changes);
   coordinators_.share_partitions.drop_outdated();
   if (broker_epoch() < 0) return;
   assign_directories(changes);
@@ -129,6 +129,8 @@ void Broker::make_replication() {
     if (partition->log().damage()) repairs_->add(partition->name());
     if (partition->watermark().awaits_follower()) follower_hurry_.begin();
   });
+  partitions_.watch_logs(environment_.scheduler,
+                         [this](const auto& partition) { replication_->log_changed(partition); });
 }
 
 Result<void, std::string> Broker::load_logs() {
@@ -196,10 +198,7 @@ void Broker::stop() {
   own_client_->stop();
   // A waiting fetch and its partitions own each other, and its timer will not fire any more. Woken, it finds
   // its client gone. The process may go on to start another broker.
-  for (const auto& partition : partitions_.all()) {
-    partition->watchers().wake();
-    partition->followers().wake();
-  }
+  for (const auto& partition : partitions_.all()) partition->wake_all();
   state_metrics_.reset();
   if (maintenance_) maintenance_->stop();
   if (membership_ && !left_.exchange(true)) membership_->leave();

@@ -126,7 +126,7 @@ void ClientQuotas::set(const controller::QuotaMap& quotas) {
   }
   const bool has_rules =
       !rules->produce.empty() || !rules->fetch.empty() || !rules->time.empty() || !rules->changes.empty();
-  rules_ = std::move(rules);
+  rules_.store(rules);
   has_rules_ = has_rules;
   addresses_->set(quotas);
 }

@@ -8,6 +8,7 @@
 #include "broker/address_quotas.h"
 #include "common/clock.h"
 #include "common/metrics.h"
+#include "common/spread_mutex.h"
 #include "controller/image/metadata_image.h"
 #include "dispatch/quotas.h"
 #include "security/quotas/client_rules.h"
@@ -49,7 +50,7 @@ class ClientQuotas final : public dispatch::Quotas {
   void write_metrics(MetricsWriter& writer);
 
   std::atomic<bool> has_rules_ = false;
-  std::atomic<std::shared_ptr<const Rules>> rules_{std::make_shared<const Rules>()};
+  SpreadPointer<Rules> rules_{std::make_shared<const Rules>()};
   Rates produced_;
   Rates fetched_;
   Rates time_;  // in percent of one thread

@@ -44,7 +44,7 @@ HostedCoordinators::HostedCoordinators(SharedParts& shared, PartitionManager& pa
                                       return share_group_config(*shared.configs.layers(),
                                                                 *shared.metadata.get(), group_id);
                                     },
-                                    &dead_letters}),
+                                    &dead_letters, [&shared] { return shared.metadata.get()->offset(); }}),
       group_log(partitions, shared.environment.clock, std::string(kGroupMetadataTopic), 0,
                 load_buffer_bytes(*shared.configs.layers(), "offsets.load.buffer.size")),
       groups(group_settings(*shared.configs.layers()), shared.environment.clock, shared.environment.random,

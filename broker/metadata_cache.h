@@ -1,9 +1,9 @@
 // The newest published metadata image.
 #pragma once
 
-#include <atomic>
 #include <memory>
 
+#include "common/spread_mutex.h"
 #include "controller/image/metadata_image.h"
 
 namespace barnabas::broker {
@@ -13,11 +13,10 @@ namespace barnabas::broker {
 class MetadataCache {
  public:
   std::shared_ptr<const controller::MetadataImage> get() const { return image_.load(); }
-  void set(std::shared_ptr<const controller::MetadataImage> image) { image_.store(std::move(image)); }
+  void set(const std::shared_ptr<const controller::MetadataImage>& image) { image_.store(image); }
 
  private:
-  std::atomic<std::shared_ptr<const controller::MetadataImage>> image_{
-      std::make_shared<const controller::MetadataImage>()};
+  SpreadPointer<controller::MetadataImage> image_{std::make_shared<const controller::MetadataImage>()};
 };
 
 }  // namespace barnabas::broker

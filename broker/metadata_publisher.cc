@@ -48,7 +48,8 @@ void explain_unused_dead_letter_topic(const ConfigLayers& layers, const Metadata
 
 }  // namespace
 
-void MetadataPublisher::publish(std::shared_ptr<const MetadataImage> image, const ImageChanges& changes) {
+void MetadataPublisher::publish(const std::shared_ptr<const MetadataImage>& image,
+                                const ImageChanges& changes) {
   const MutexLock lock(publishing_);
   {
     const MutexLock newest_lock(newest_mutex_);
@@ -65,7 +66,7 @@ void MetadataPublisher::publish(std::shared_ptr<const MetadataImage> image, cons
   show_groups(image, changes);
   if (live_) apply_to_coordinators(*image, changes);
   parts_.groups.set_creating_topic(false);
-  parts_.metadata.set(std::move(image));
+  parts_.metadata.set(image);
 }
 
 void MetadataPublisher::go_live() {

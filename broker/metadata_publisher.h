@@ -36,7 +36,7 @@ class MetadataPublisher {
   explicit MetadataPublisher(const Parts& parts) : parts_(parts) {}
 
   // Before go_live, an image does not open or close partitions, because the logs are not loaded yet.
-  void publish(std::shared_ptr<const controller::MetadataImage> image,
+  void publish(const std::shared_ptr<const controller::MetadataImage>& image,
                const controller::ImageChanges& changes);
   // Call when the logs are loaded. Opens the partitions that the newest image assigns to this broker. Later
   // images then open and close partitions.

@@ -35,8 +35,8 @@ class ReplyObserver {
   virtual void from_follower() = 0;
   virtual void replied(protocol::ApiKey key, std::int16_t version, std::int64_t received_ns,
                        std::size_t response_bytes) = 0;
-  // Called for each error code of a response, 0 included, before its replied().
-  virtual void answered(protocol::ApiKey key, std::int16_t error_code) = 0;
+  // Called for the error codes of a response, 0 included, before its replied().
+  virtual void answered(protocol::ApiKey key, std::int16_t error_code, std::int64_t times) = 0;
   // Called when the last byte of a response has been sent, `elapsed_ns` after its replied().
   virtual void sent(protocol::ApiKey key, std::int64_t elapsed_ns) = 0;
   // Called when the handler has returned. `requests` is the number of requests it took, usually one.
@@ -69,6 +69,7 @@ class RawReply {
   }
 
   std::int16_t version() const { return version_; }
+  const std::shared_ptr<network::ResponseSink>& sink() const { return slot_.sink(); }
   // Notes the topics of the decoded request for the request log.
   template <class Request>
   void trace_request(const Request& request) {
@@ -147,8 +148,15 @@ class RawReply {
   }
   template <class Response>
   void count_errors(const Response& response) {
-    const auto count = [this](std::int16_t code) { observer_->answered(key_, code); };
+    std::int64_t successes = 0;
+    const auto count = [&](std::int16_t code) {
+      if (code == 0)
+        ++successes;
+      else
+        observer_->answered(key_, code, 1);
+    };
     if constexpr (requires { response.for_each_error(count); }) response.for_each_error(count);
+    if (successes > 0) observer_->answered(key_, 0, successes);
   }
   template <class Response>
   void trace_response(const Response& response, std::size_t bytes) {
@@ -181,6 +189,7 @@ class Reply {
   using Message = Response;
   explicit Reply(RawReply raw) : raw_(std::move(raw)) {}
   std::int16_t version() const { return raw_.version(); }
+  const std::shared_ptr<network::ResponseSink>& sink() const { return raw_.sink(); }
   void exempt() { raw_.exempt(); }
   void from_follower() { raw_.from_follower(); }
   std::int64_t largest_response() const { return raw_.largest_response(); }

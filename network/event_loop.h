@@ -1,17 +1,22 @@
-// One I/O thread: socket readiness, posted tasks and timers. Only event_loop.cc uses Asio.
+// One I/O thread: socket readiness, posted tasks and timers.
 #pragma once
+
+#include <sys/epoll.h>
 
 #include <atomic>
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <span>
 #include <string>
 #include <thread>
 #include <unordered_set>
+#include <vector>
 
 #include "common/mutex.h"
 #include "common/scheduler.h"
 #include "network/timer_queue.h"
+#include "network/unique_socket.h"
 
 namespace barnabas::network {
 
@@ -58,19 +63,28 @@ class EventLoop {
 
  private:
   friend class Watch;
-  struct Asio;
 
   void run();
+  bool may_sleep();
+  void ring() const;
   void run_slow();
-  void arm_timer();
+  void arm_timer(std::int64_t deadline_ns) REQUIRES(timer_mutex_);
   void fire_timers();
 
   const std::uint8_t index_;
   const std::shared_ptr<SlabPool> slabs_;
-  Mutex lifecycle_mutex_;  // guards asio_ against stop() while another thread posts
-  std::unique_ptr<Asio> asio_;
+  const UniqueSocket epoll_;
+  const UniqueSocket bell_;   // an eventfd that wakes the thread
+  const UniqueSocket alarm_;  // a timerfd
+  Mutex tasks_mutex_;
+  std::vector<Task> tasks_ GUARDED_BY(tasks_mutex_);
+  bool has_ended_ GUARDED_BY(tasks_mutex_) = false;
+  std::atomic<bool> sleeps_{false};  // set with tasks_mutex_
+  std::atomic<int> ringing_{0};      // calls of post() that have yet to wake the thread
+  std::atomic<bool> stopping_{false};
   std::unordered_set<Watch*> watches_;  // the loop's thread only; empty after stop()
   std::deque<Task> slow_;               // likewise
+  std::span<epoll_event> ready_;        // likewise: the current event and the rest of its round
   Mutex timer_mutex_;
   TimerQueue timers_ GUARDED_BY(timer_mutex_);
   std::int64_t armed_ns_ GUARDED_BY(timer_mutex_) = INT64_MAX;  // when the thread wakes for timers
@@ -78,8 +92,8 @@ class EventLoop {
   std::thread thread_;
 };
 
-// A descriptor registered with a loop. Owns the descriptor and closes it. Use on the loop's thread only;
-// after the loop has stopped, on any single thread.
+// A non-blocking descriptor registered with a loop. Owns the descriptor and closes it. Use on the loop's
+// thread only; after the loop has stopped, on any single thread.
 class Watch {
  public:
   Watch(EventLoop& loop, int fd);
@@ -89,16 +103,23 @@ class Watch {
   int fd() const { return fd_; }
   // Cancels the waits and passes the descriptor to the caller. The watch is then only good for destruction.
   int release();
-  // Calls `watcher` once; keeps it alive until that call or until the watch is destroyed.
+  // Calls `watcher` once; keeps it alive until that call or until the watch is destroyed. Replaces a
+  // watcher that still waits for the same.
   void wait_readable(std::shared_ptr<Watcher> watcher);
   void wait_writable(std::shared_ptr<Watcher> watcher);
 
  private:
   friend class EventLoop;
-  struct Descriptor;
+  void notify(const epoll_event& event);
+  void ask_for(std::uint32_t events);
+  // Returns a task that owns the watchers.
+  Task detach();
+
   EventLoop& loop_;
   int fd_;
-  std::unique_ptr<Descriptor> descriptor_;  // null once the loop has stopped
+  bool is_attached_ = true;   // false after release(), and once the loop has stopped
+  std::uint32_t events_ = 0;  // that the kernel reports
+  std::shared_ptr<Watcher> reader_, writer_;
 };
 
 }  // namespace barnabas::network

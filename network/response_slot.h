@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/payload.h"
+#include "common/scheduler.h"
 
 namespace barnabas::network {
 
@@ -36,6 +37,9 @@ class ResponseSink {
  public:
   virtual ~ResponseSink() = default;
   virtual void complete(std::uint64_t sequence, ResponseOutcome outcome) = 0;
+  // Continues a waiting request on the thread of its connection, after that thread's current work. A sink
+  // without a thread runs the task at once, so the caller must hold no lock.
+  virtual void resume(Task task) { task(); }
 };
 
 // Move-only; answer it once, from any thread. Only the first of the calls below has an effect. After the
@@ -82,6 +86,7 @@ class ResponseSlot {
   }
 
   bool pending() const { return sink_ != nullptr; }
+  const std::shared_ptr<ResponseSink>& sink() const { return sink_; }
 
  private:
   void finish(ResponseOutcome outcome) {

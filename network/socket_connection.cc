@@ -124,6 +124,16 @@ void SocketConnection::complete(std::uint64_t sequence, ResponseOutcome outcome)
   if (!in_pump_) schedule_pump();
 }
 
+void SocketConnection::resume(Task task) {
+  group_->loop().post([self = shared_from_this(), task = std::move(task)]() mutable {
+    // So that a response does not schedule a further turn.
+    const bool was_scheduled = std::exchange(self->pump_scheduled_, true);
+    task();
+    self->pump_scheduled_ = was_scheduled;
+    self->pump();
+  });
+}
+
 void SocketConnection::schedule_pump() {
   if (pump_scheduled_ || !open_) return;
   pump_scheduled_ = true;

@@ -19,8 +19,9 @@
 
 namespace barnabas::network {
 
-// Belongs to its group's thread; any thread may call complete() and post(). The group keeps it alive while it
-// is open; unanswered slots and pending callbacks may do so longer. Once closed, all calls are no-ops.
+// Belongs to its group's thread; any thread may call complete(), resume() and post(). The group keeps it
+// alive while it is open; unanswered slots and pending callbacks may do so longer. Once closed, only posted
+// tasks still run.
 class SocketConnection final : public Connection,
                                public GroupMember,
                                public ResponseSink,
@@ -49,6 +50,7 @@ class SocketConnection final : public Connection,
   void logged_in() override { logged_in_ = true; }
 
   void complete(std::uint64_t sequence, ResponseOutcome outcome) override;
+  void resume(Task task) override;
   void on_readable() override;
   void on_writable() override;
 

@@ -26,6 +26,8 @@ class Authorizer {
                       Audit audit) const = 0;
   // Whether the subject may do this with at least one resource of the type (KIP-679).
   virtual bool allows_any(const Subject& subject, Operation operation, ResourceType type) const = 0;
+  // A number that changes after the rules have changed.
+  virtual std::uint64_t version() const = 0;
 };
 
 }  // namespace barnabas::security

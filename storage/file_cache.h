@@ -13,9 +13,9 @@ namespace barnabas::storage {
 
 class CachedFile;
 
-// Closes the least recently used file when more than `limit` are open. A closed entry's file stays open while
-// a user holds it (a fetch response that is being sent), so descriptors can exceed the limit. Thread-safe;
-// must outlive its CachedFiles.
+// Closes a file that was not used recently when more than `limit` are open. A closed entry's file stays open
+// while a user holds it (a fetch response that is being sent), so descriptors can exceed the limit.
+// Thread-safe; must outlive its CachedFiles.
 class FileCache {
  public:
   FileCache(FileSystem& files, std::size_t limit);
@@ -28,10 +28,13 @@ class FileCache {
 
  private:
   friend class CachedFile;
+  // Returns the file to close.
+  std::shared_ptr<File> evict() REQUIRES(mutex_);
+
   FileSystem& files_;
   const std::size_t limit_;
   mutable Mutex mutex_;
-  std::list<CachedFile*> recent_ GUARDED_BY(mutex_);  // most recently used first; those with a file open
+  std::list<CachedFile*> open_ GUARDED_BY(mutex_);  // the first is the next candidate for closing
 };
 
 // One cached file. It does not store the path, since ten thousand logs hold several of these each.
@@ -53,8 +56,10 @@ class CachedFile {
  private:
   friend class FileCache;
   FileCache& cache_;
-  std::shared_ptr<File> file_ GUARDED_BY(cache_.mutex_);
-  std::list<CachedFile*>::iterator place_ GUARDED_BY(cache_.mutex_){};  // valid while file_ is set
+  Mutex mutex_;  // locked after that of the cache, which get() does not need
+  std::shared_ptr<File> file_ GUARDED_BY(mutex_);
+  bool is_used_ GUARDED_BY(mutex_) = false;                      // since it was last a candidate for closing
+  std::list<CachedFile*>::iterator place_ GUARDED_BY(mutex_){};  // valid while file_ is set
 };
 
 }  // namespace barnabas::storage

@@ -77,6 +77,8 @@ class IndexFile {
     return {};
   }
 
+  bool is_loaded() const { return loaded_; }
+
   // After load() or start_empty():
   std::int64_t size() const { return stored_ + static_cast<std::int64_t>(tail_.size()); }
   std::size_t unstored() const { return tail_.size(); }

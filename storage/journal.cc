@@ -5,6 +5,7 @@
 
 #include "common/logging.h"
 #include "common/text.h"
+#include "records/batch.h"
 
 namespace barnabas::storage {
 namespace {
@@ -16,6 +17,16 @@ constexpr std::int64_t kCheckpointBytes = 64 << 20;
 // Beyond these limits, logs sync their own files. They bound the time of a replay, and the memory.
 constexpr std::int64_t kNewBytesMax = 2 * kCheckpointBytes;
 constexpr std::size_t kPendingBytesMax = 4 << 20;
+// To free 64 MiB at once can occupy a disk for 100 ms, while all syncs wait.
+constexpr std::int64_t kFreedBytesMax = 1 << 20;
+
+std::int64_t end_of(const JournalEntry& entry) {
+  std::int64_t end = entry.from;
+  records::BatchSplitter batches(entry.batches);
+  for (records::BatchView batch; batches.next(batch) == records::SplitOutcome::kBatch;)
+    end = batch.next_offset();
+  return end;
+}
 
 }  // namespace
 
@@ -82,7 +93,10 @@ IoResult<void> Journal::read_file_of_last_run(std::uint64_t number) {
       of_last_run_.erase(partition);
       old_names_.erase(partition);
     } else {
-      of_last_run_[partition].push_back({number, position});
+      std::vector<Place>& places = of_last_run_[partition];
+      // The log was truncated, so the entry that cancels the earlier ones must be damaged.
+      if (!places.empty() && (*entry)->from < places.back().end) places.clear();
+      places.push_back({number, position, end_of(**entry)});
       old_names_.insert(partition);
     }
   }
@@ -216,6 +230,7 @@ bool Journal::is_checkpoint_due() const {
 StorageResult<void> Journal::checkpoint() {
   const MutexLock checkpoint(checkpoint_);
   Names names;
+  std::vector<std::uint64_t> old_numbers;
   {
     const MutexLock io(io_);
     // The old files of a checkpoint that has failed come first, so that the journal stays small.
@@ -236,10 +251,18 @@ StorageResult<void> Journal::checkpoint() {
       file_.reset();
       ++number_;
     }
+    old_numbers.assign(numbers_.begin(), numbers_.lower_bound(number_));
     const MutexLock lock(mutex_);
     names = old_names_;
   }
   if (auto done = flush_logs(names); !done) return done;
+  for (const std::uint64_t number : old_numbers) {
+    if (const MutexLock io(io_); has_failed_) break;
+    const Deletion deletion = delete_file(number);
+    const MutexLock io(io_);
+    if (!deletion.done) return failure(deletion.done.error(), deletion.is_of_sync);
+    numbers_.erase(number);
+  }
   const MutexLock io(io_);
   return delete_old_files();
 }
@@ -271,13 +294,23 @@ StorageResult<void> Journal::flush_logs(const Names& names) const {
   return {};
 }
 
+Journal::Deletion Journal::delete_file(std::uint64_t number) const {
+  const auto file = environment_.files.open(path_of(number), OpenMode::kReadWrite);
+  const auto removed = environment_.files.remove_file(path_of(number));
+  if (!removed && !removed.error().is_not_found()) return {removed};
+  if (auto done = environment_.files.sync_directory(directory_); !done) return {done, true};
+  // The file has no name any more. Closing it frees whatever is left.
+  std::int64_t size = file ? (*file)->size().value_or(0) : 0;
+  while (size > kFreedBytesMax && (*file)->truncate(size - kFreedBytesMax)) size -= kFreedBytesMax;
+  return {};
+}
+
 // The oldest file goes first, because a later one may cancel its entries.
 StorageResult<void> Journal::delete_old_files() {
   if (has_failed_) return fail(StorageErrorCode::kDirectoryOffline, directory_);
   while (!numbers_.empty() && *numbers_.begin() < number_) {
-    const auto removed = environment_.files.remove_file(path_of(*numbers_.begin()));
-    if (!removed && !removed.error().is_not_found()) return failure(removed.error());
-    if (auto done = environment_.files.sync_directory(directory_); !done) return failure(done.error(), true);
+    if (const Deletion deletion = delete_file(*numbers_.begin()); !deletion.done)
+      return failure(deletion.done.error(), deletion.is_of_sync);
     numbers_.erase(numbers_.begin());
   }
   const MutexLock lock(mutex_);

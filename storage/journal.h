@@ -62,6 +62,7 @@ class Journal {
   struct Place {
     std::uint64_t file = 0;
     std::int64_t position = 0;
+    std::int64_t end = 0;  // the offset after the entry's records
   };
 
   std::string path_of(std::uint64_t number) const;
@@ -72,6 +73,11 @@ class Journal {
   StorageResult<void> clear_locked() REQUIRES(io_);
   StorageResult<void> flush_logs(const Names& names) const;
   StorageResult<void> delete_old_files() REQUIRES(io_);
+  struct Deletion {
+    IoResult<void> done;
+    bool is_of_sync = false;
+  };
+  Deletion delete_file(std::uint64_t number) const;
   std::unexpected<StorageError> failure(const IoError& error, bool is_of_sync = false) REQUIRES(io_);
 
   LogEnvironment& environment_;

@@ -115,6 +115,19 @@ std::unexpected<StorageError> Log::fatal_failure(const IoError& error) const {
   return std::unexpected(StorageError{StorageErrorCode::kIo, error.to_string()});
 }
 
+void Log::set_offline() {
+  offline_.store(true, std::memory_order_release);
+  report_change();
+}
+
+void Log::set_lacks_space(bool lacks) {
+  if (lacks_space_.exchange(lacks) != lacks) report_change();
+}
+
+void Log::report_change() const {
+  if (environment_.on_change) environment_.on_change(partition_);
+}
+
 void Log::set_offsets(std::int64_t log_start, std::int64_t log_end) {
   log_start_offset_.store(log_start, std::memory_order_release);
   log_end_offset_.store(log_end, std::memory_order_release);

@@ -349,10 +349,10 @@ class Log {
   // True after a failure that took the directory offline. All calls except the accessors then return
   // kDirectoryOffline.
   bool is_offline() const { return offline_.load(std::memory_order_acquire); }
-  void set_offline() { offline_.store(true, std::memory_order_release); }
+  void set_offline();
   // Whether the directory was full at the last LogManager::check_space. Does not prevent writes.
   bool lacks_space() const { return lacks_space_.load(std::memory_order_relaxed); }
-  void set_lacks_space(bool lacks) { lacks_space_ = lacks; }
+  void set_lacks_space(bool lacks);
   // Renames the directory (to -delete, from -future); the log stays usable. The caller makes the new name
   // durable.
   StorageResult<void> rename_directory(const std::string& directory);
@@ -391,7 +391,8 @@ class Log {
   StorageResult<AppendInfo> append(std::span<const records::BatchView> batches,
                                    std::optional<std::int32_t> leader_epoch, const AppendOptions& options);
   StorageResult<AppendInfo> write(std::span<const records::BatchView> batches,
-                                  std::optional<std::int32_t> leader_epoch, const AppendOptions& options);
+                                  std::optional<std::int32_t> leader_epoch, const AppendOptions& options,
+                                  const LogConfig& config);
   AppendInfo describe(std::span<const records::BatchView> batches, bool assign_offsets,
                       const AppendOptions& options) const;
   StorageResult<void> check_given_offsets(std::span<const records::BatchView> batches) const;
@@ -409,8 +410,10 @@ class Log {
   void add_to_journal(std::span<const records::BatchView> batches, std::optional<std::int32_t> leader_epoch,
                       const AppendInfo& info, std::int64_t from) REQUIRES(state_);
   IoResult<void> note_transactions(Segment& active) REQUIRES(writer_);
-  IoResult<bool> must_roll(const Segment& active, std::int64_t bytes, const AppendInfo& info) const;
-  StorageResult<void> make_room(std::int64_t bytes, const AppendInfo& info) REQUIRES(writer_);
+  IoResult<bool> must_roll(const Segment& active, std::int64_t bytes, const AppendInfo& info,
+                           const LogConfig& config) const;
+  StorageResult<void> make_room(std::int64_t bytes, const AppendInfo& info, const LogConfig& config)
+      REQUIRES(writer_);
   StorageResult<void> add_segment(std::int64_t base_offset) REQUIRES(writer_);
   StorageResult<void> roll_to(std::int64_t base_offset) REQUIRES(writer_);
   StorageResult<void> take_producer_snapshot(std::int64_t offset) REQUIRES(writer_);
@@ -503,6 +506,7 @@ class Log {
   // other error takes the directory offline.
   std::unexpected<StorageError> sync_failure(const IoError& error) const EXCLUDES(state_);
   StorageResult<void> check_open() const REQUIRES(writer_);
+  void report_change() const;
   void set_offsets(std::int64_t log_start, std::int64_t log_end);
 
   LogEnvironment& environment_;
@@ -531,7 +535,8 @@ class Log {
   std::int64_t listed_start_ GUARDED_BY(swap_) = 0;
   std::int64_t listed_end_ GUARDED_BY(swap_) = 0;
   std::int64_t last_snapshot_offset_ GUARDED_BY(writer_) = -1;
-  ProducerChanges changes_ GUARDED_BY(writer_);  // buffer of one append
+  // The buffer of one append. One for all logs of a thread stays in the processor's cache.
+  static thread_local ProducerChanges changes_;
   mutable std::array<PositionHint, 4> hints_ GUARDED_BY(state_);
   mutable std::size_t next_hint_ GUARDED_BY(state_) = 0;
   std::uint32_t forgotten_ GUARDED_BY(state_) = 0;  // calls of forget_positions

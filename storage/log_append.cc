@@ -54,7 +54,25 @@ std::int64_t bytes_of(std::span<const BatchView> batches) {
   return static_cast<std::int64_t>(bytes);
 }
 
+// Passes each batch to `take` as the log holds it: its offsets, its patched head and the rest. Without an
+// epoch, the batches are unchanged.
+template <class Take>
+void for_each_written(std::span<const BatchView> batches, std::optional<std::int32_t> leader_epoch,
+                      const AppendInfo& info, const Take& take) {
+  std::int64_t next = info.first_offset;
+  for (const BatchView& batch : batches) {
+    const std::int64_t base = leader_epoch ? next : batch.base_offset();
+    next = base + batch.last_offset_delta() + 1;
+    Head head;
+    const std::size_t patched =
+        leader_epoch ? patch_head(batch, base, *leader_epoch, info.log_append_time_ms, head) : 0;
+    take(base, next, ByteView(head.data(), patched), batch.bytes().subspan(patched));
+  }
+}
+
 }  // namespace
+
+thread_local ProducerChanges Log::changes_;
 
 StorageResult<AppendInfo> Log::append_as_leader(std::span<const BatchView> batches, std::int32_t leader_epoch,
                                                 const AppendOptions& options) {
@@ -69,17 +87,19 @@ StorageResult<AppendInfo> Log::append_as_follower(std::span<const BatchView> bat
 StorageResult<AppendInfo> Log::append(std::span<const BatchView> batches,
                                       std::optional<std::int32_t> leader_epoch,
                                       const AppendOptions& options) {
-  auto info = write(batches, leader_epoch, options);
+  const auto config = this->config();
+  auto info = write(batches, leader_epoch, options, *config);
   if (!info || batches.empty()) return info;
   // A duplicate waits too, because the first copy may not be on disk yet. Without the writer mutex, other
   // appends continue and share the sync.
-  if (options.flush || log_end_offset() - durable_end() >= config()->flush_messages)
+  if (options.flush || log_end_offset() - durable_end() >= config->flush_messages)
     if (auto done = flush_to(info->last_offset + 1); !done) return std::unexpected(done.error());
   return info;
 }
 
 StorageResult<AppendInfo> Log::write(std::span<const BatchView> batches,
-                                     std::optional<std::int32_t> leader_epoch, const AppendOptions& options) {
+                                     std::optional<std::int32_t> leader_epoch, const AppendOptions& options,
+                                     const LogConfig& config) {
   const MutexLock writer(writer_);
   if (auto done = check_open(); !done) return std::unexpected(done.error());
   const AppendInfo info = describe(batches, leader_epoch.has_value(), options);
@@ -100,10 +120,10 @@ StorageResult<AppendInfo> Log::write(std::span<const BatchView> batches,
   }
   const std::int64_t bytes = bytes_of(batches);
   // A follower takes what its leader has, also after segment.bytes was lowered.
-  if (const auto limit = config()->segment_bytes; leader_epoch && bytes > limit)
+  if (const auto limit = config.segment_bytes; leader_epoch && bytes > limit)
     return fail(StorageErrorCode::kBatchTooLarge,
                 concat("an append of ", bytes, " bytes exceeds the segment size of ", limit));
-  if (auto done = make_room(bytes, info); !done) return std::unexpected(done.error());
+  if (auto done = make_room(bytes, info, config); !done) return std::unexpected(done.error());
   if (auto ready = segments_for_writer().back()->prepare(!changes_.completed.empty()); !ready)
     return io_failure(ready.error());
   if (auto done = write_batches(batches, leader_epoch, options); !done) return std::unexpected(done.error());
@@ -177,10 +197,10 @@ StorageResult<void> Log::check_producers(std::span<const BatchView> batches, boo
   return {};
 }
 
-IoResult<bool> Log::must_roll(const Segment& active, std::int64_t bytes, const AppendInfo& info) const {
-  const auto config = this->config();
+IoResult<bool> Log::must_roll(const Segment& active, std::int64_t bytes, const AppendInfo& info,
+                              const LogConfig& config) const {
   const std::int64_t size = active.size();
-  if (size + bytes > config->segment_bytes && size > 0) return true;
+  if (size + bytes > config.segment_bytes && size > 0) return true;
   if (size + bytes > std::numeric_limits<std::int32_t>::max()) return true;
   if (info.last_offset - active.base_offset() > std::numeric_limits<std::int32_t>::max()) return true;
   if (size > 0) {
@@ -192,16 +212,16 @@ IoResult<bool> Log::must_roll(const Segment& active, std::int64_t bytes, const A
                                     ? info.max_timestamp - *first
                                     : environment_.clock.wall_ms() - active.opened_ms();
     const std::int64_t jitter = spread(partition_, active.base_offset(),
-                                       std::min(config->segment_jitter_ms, config->longest_segment_ms()));
-    if (waited > config->longest_segment_ms() - jitter) return true;
+                                       std::min(config.segment_jitter_ms, config.longest_segment_ms()));
+    if (waited > config.longest_segment_ms() - jitter) return true;
   }
-  return active.index_full(config->segment_index_bytes);
+  return active.index_full(config.segment_index_bytes);
 }
 
-StorageResult<void> Log::make_room(std::int64_t bytes, const AppendInfo& info) {
+StorageResult<void> Log::make_room(std::int64_t bytes, const AppendInfo& info, const LogConfig& config) {
   const auto& segments = segments_for_writer();
   if (segments.empty()) return add_segment(log_end_offset());
-  const auto roll = must_roll(*segments.back(), bytes, info);
+  const auto roll = must_roll(*segments.back(), bytes, info, config);
   if (!roll) return io_failure(roll.error());
   if (*roll) return roll_to(info.first_offset);
   return {};
@@ -322,33 +342,24 @@ void Log::keep_recent(std::span<const BatchView> batches, std::optional<std::int
     newest_ = {};
     return;
   }
-  std::int64_t next = info.first_offset;
-  for (const BatchView& batch : batches) {
-    const std::int64_t base = leader_epoch ? next : batch.base_offset();
-    next = base + batch.last_offset_delta() + 1;
-    Head head;
-    const std::size_t patched =
-        leader_epoch ? patch_head(batch, base, *leader_epoch, info.log_append_time_ms, head) : 0;
-    newest_ = environment_.recent->add(newest_, {base, next, position}, ByteView(head.data(), patched),
-                                       batch.bytes().subspan(patched));
-    position += static_cast<std::int64_t>(batch.size_in_bytes());
-  }
+  RecentBatches::Link newest = newest_;
+  for_each_written(batches, leader_epoch, info,
+                   [&](std::int64_t base, std::int64_t next, ByteView head, ByteView rest) {
+                     newest = environment_.recent->add(newest, {base, next, position}, head, rest);
+                     position += std::ssize(head) + std::ssize(rest);
+                   });
+  newest_ = newest;
 }
 
 // A checkpoint of the journal that sees the entry also sees the new log end, because the caller has set that.
 void Log::add_to_journal(std::span<const BatchView> batches, std::optional<std::int32_t> leader_epoch,
                          const AppendInfo& info, std::int64_t from) {
   const auto append_batches = [&](Buffer& out) {
-    std::int64_t next = info.first_offset;
-    for (const BatchView& batch : batches) {
-      Head head;
-      const std::size_t patched =
-          leader_epoch ? patch_head(batch, next, *leader_epoch, info.log_append_time_ms, head) : 0;
-      const ByteView rest = batch.bytes().subspan(patched);
-      out.insert(out.end(), head.data(), head.data() + patched);
-      out.insert(out.end(), rest.begin(), rest.end());
-      next += batch.last_offset_delta() + 1;
-    }
+    for_each_written(batches, leader_epoch, info,
+                     [&out](std::int64_t, std::int64_t, ByteView head, ByteView rest) {
+                       out.insert(out.end(), head.begin(), head.end());
+                       out.insert(out.end(), rest.begin(), rest.end());
+                     });
   };
   Journaling& now = journaling_;
   now.uncommitted_bytes += bytes_of(batches);
@@ -410,8 +421,8 @@ StorageResult<void> Log::publish_append(std::span<const BatchView> batches,
   log_end_offset_.store(next, std::memory_order_release);
   if (journaling_.adds_entries) add_to_journal(batches, leader_epoch, info, from);
   update_stable_offset();
-  std::int64_t never = -1;
-  unflushed_since_ms_.compare_exchange_strong(never, environment_.clock.monotonic_ms());
+  if (std::int64_t since = unflushed_since_ms_; since < 0)
+    unflushed_since_ms_.compare_exchange_strong(since, environment_.clock.monotonic_ms());
   return {};
 }
 

@@ -21,6 +21,7 @@ void Log::advance_log_start(std::int64_t offset) {
   epochs_dirty_ |= epochs_.truncate_from_start(offset);
   producers_.on_log_start_offset(offset);
   update_stable_offset();
+  report_change();
 }
 
 StorageResult<std::int64_t> Log::delete_records_before(std::int64_t offset) {
@@ -192,6 +193,7 @@ StorageResult<void> Log::truncate_segments(std::int64_t offset) {
     producers_.on_high_watermark(high_watermark());
     update_stable_offset();
   }
+  report_change();
   // After a power loss, the removed records must not return beside those that follow.
   if (auto done = sync_metadata_locked(); !done) return done;
   if (auto done = active.sync_log(); !done) return sync_failure(done.error());
@@ -226,6 +228,7 @@ StorageResult<void> Log::restart_at(std::int64_t offset) {
     producers_.set_end_offset(offset);
     update_stable_offset();
   }
+  report_change();
   if (auto done = LogLoader(*this, {}).delete_snapshots(); !done) return done;
   last_snapshot_offset_ = -1;
   // The name of the new file preserves the offset after a crash.

@@ -135,8 +135,10 @@ std::optional<Damage> Log::damage() const {
 
 void Log::set_damage(std::optional<Damage> damage) {
   const MutexLock state(state_);
+  if (damage == damage_) return;
   is_damaged_ = damage && !damage->is_cut;
   damage_ = std::move(damage);
+  report_change();
 }
 
 void Log::note_damage(const Damage& found) {

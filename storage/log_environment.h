@@ -33,6 +33,9 @@ struct LogEnvironment {
   // Called when a read suggests damage at an offset, and when a check has found some. May be empty.
   std::function<void(const TopicPartition&, std::int64_t offset)> on_suspicion = {};
   std::function<void(const TopicPartition&)> on_damage = {};
+  // Called when a log has changed in another way than by an append: its start, its end, its damage, its
+  // space, or because it went offline. The thread may hold any mutex of the log. May be empty.
+  std::function<void(const TopicPartition&)> on_change = {};
   // May be null; set before the first log is opened.
   std::unique_ptr<RecentBatches> recent = {};
 };

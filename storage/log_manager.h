@@ -140,6 +140,10 @@ class LogManager {
   void set_on_damage(std::function<void(const TopicPartition&)> listener) {
     environment_.on_damage = std::move(listener);
   }
+  // See LogEnvironment::on_change. Set it before load().
+  void set_on_change(std::function<void(const TopicPartition&)> listener) {
+    environment_.on_change = std::move(listener);
+  }
 
   // --- moves between the directories (log_manager_moves.cc) ---
 

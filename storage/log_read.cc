@@ -67,6 +67,8 @@ StorageResult<ReadResult> Log::read(std::int64_t offset, std::int64_t max_bytes,
   result.log_start_offset = log_start_offset();
   result.high_watermark = high_watermark();
   result.last_stable_offset = last_stable_offset();
+  // Half of all reads only find that the reader has everything.
+  if (offset == log_end_offset()) return result;
   for (std::int64_t from = offset;;) {
     const std::uint32_t renames = renames_;
     auto plan = plan_read(from, bound);

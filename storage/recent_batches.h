@@ -23,6 +23,8 @@ class RecentBatches {
   static constexpr std::size_t kReadBytesMax = 64 * 1024;
   // How many batches a reader may be behind the end of its log.
   static constexpr std::size_t kBatchesBackMax = 32;
+  // Each log uses one of them. With so many, threads rarely wait for each other.
+  static constexpr std::size_t kRings = 16;
 
   // Names a batch. It may be used after the batch has been overwritten.
   struct Link {
@@ -62,8 +64,6 @@ class RecentBatches {
     std::unique_ptr<std::uint8_t[]> bytes;
     std::int64_t taken GUARDED_BY(mutex) = 0;
   };
-
-  static constexpr std::size_t kRings = 4;  // several, so that threads rarely wait for each other
 
   const std::int64_t ring_bytes_;
   std::array<Ring, kRings> rings_;

@@ -124,7 +124,8 @@ IoResult<std::shared_ptr<File>> Segment::create_file() {
 
 IoResult<void> Segment::append_time_entry() {
   if (largest_.timestamp < 0) return {};
-  const std::string path = path_locked(kTimes);
+  // An index with entries in memory needs no file for this.
+  const std::string path = times_.unstored() > 0 ? std::string() : path_locked(kTimes);
   if (auto done = times_.load(path); !done) return done;
   const auto last = times_.last(path);
   if (!last) return std::unexpected(last.error());
@@ -142,7 +143,7 @@ IoResult<void> Segment::note_batch(std::int64_t position, std::int64_t size, std
   if (offsets_sum_) *offsets_sum_ += static_cast<std::uint32_t>(last_offset);
   if (max_timestamp > largest_.timestamp) largest_ = {max_timestamp, last_offset};
   if (bytes_since_entry_ > index_interval_bytes_) {
-    auto loaded = offsets_.load(path_locked(kOffsets));
+    auto loaded = offsets_.is_loaded() ? IoResult<void>() : offsets_.load(path_locked(kOffsets));
     if (loaded) loaded = append_time_entry();
     // The batch is already written, so this must not fail. The index is sparse: a later batch gets the entry.
     if (!loaded && loaded.error().is_too_many_files()) {

@@ -43,10 +43,13 @@ void join_repeated(std::vector<FetchPartition>& partitions) {
   partitions.resize(kept);
 }
 
-std::vector<FetchPartition> requested_partitions(const FetchRequest& request) {
+// `share` may replace a topic by an equal one.
+template <class Share = std::identity>
+std::vector<FetchPartition> requested_partitions(const FetchRequest& request, const Share& share = {}) {
   std::vector<FetchPartition> partitions;
+  if (!request.topics.empty()) partitions.reserve(request.topics.front().partitions.size());
   for (const auto& topic : request.topics) {
-    const FetchTopic named(topic.topic_id, topic.topic);
+    const FetchTopic named = share(FetchTopic(topic.topic_id, topic.topic));
     for (const auto& wanted : topic.partitions) {
       partitions.push_back({{named, wanted.partition},
                             wanted.fetch_offset,
@@ -64,16 +67,20 @@ std::int32_t epoch_after(std::int32_t epoch) {
   return epoch == std::numeric_limits<std::int32_t>::max() ? 1 : epoch + 1;
 }
 
-bool put_all(FetchSession& session, const std::vector<FetchPartition>& partitions) REQUIRES(session.mutex) {
-  for (const FetchPartition& partition : partitions) {
-    if (!session.put(partition)) return false;
+bool put_all(FetchSession& session, std::vector<FetchPartition> partitions) REQUIRES(session.mutex) {
+  for (FetchPartition& partition : partitions) {
+    if (!session.put(std::move(partition))) return false;
   }
   return true;
 }
 
 // Returns false if the session cannot store all partitions.
 bool apply_changes(FetchSession& session, const FetchRequest& request) REQUIRES(session.mutex) {
-  if (!put_all(session, requested_partitions(request))) return false;
+  const auto known = [&](FetchTopic topic) {
+    session.mutex.assume_locked();  // by the caller
+    return session.known(std::move(topic));
+  };
+  if (!put_all(session, requested_partitions(request, known))) return false;
   for (const auto& topic : request.forgotten_topics_data) {
     const FetchTopic named(topic.topic_id, topic.topic);
     for (const std::int32_t partition : topic.partitions) session.remove({named, partition});
@@ -84,8 +91,11 @@ bool apply_changes(FetchSession& session, const FetchRequest& request) REQUIRES(
 }  // namespace
 
 Result<FetchPlan, ErrorCode> FetchPlan::make(const FetchRequest& request, std::int16_t version,
-                                             FetchSessionCache& sessions, bool is_follower) {
+                                             FetchSessionCache& sessions, bool is_follower,
+                                             std::uint64_t rights) {
   const bool by_topic_id = version >= kFirstFetchWithTopicIds;
+  const FetchSession::Viewer viewer{rights, std::max(request.replica_id, request.replica_state.replica_id),
+                                    request.replica_state.replica_epoch, request.isolation_level};
   FetchPlan plan;
   if (request.session_epoch == kFinalEpoch || request.session_epoch == kInitialEpoch) {
     if (request.session_id != 0) sessions.remove(request.session_id);
@@ -96,7 +106,7 @@ Result<FetchPlan, ErrorCode> FetchPlan::make(const FetchRequest& request, std::i
       const MutexLock lock(session->mutex);
       if (put_all(*session, plan.partitions_)) {
         plan.session_ = session;
-        sessions.sweep(*session);
+        session->set_viewer(viewer);
         plan.take_due(*session);
       } else {
         sessions.remove(session->id);  // the client then sends all partitions in each request
@@ -120,7 +130,7 @@ Result<FetchPlan, ErrorCode> FetchPlan::make(const FetchRequest& request, std::i
     return plan;
   }
   session->next_epoch = epoch_after(session->next_epoch);
-  sessions.sweep(*session);
+  session->set_viewer(viewer);
   plan.take_due(*session);
   plan.session_ = session;
   plan.incremental_ = true;
@@ -130,7 +140,10 @@ Result<FetchPlan, ErrorCode> FetchPlan::make(const FetchRequest& request, std::i
 void FetchPlan::take_due(FetchSession& session) {
   partitions_.clear();
   taken_.clear();
-  for (const auto& entry : session.due()) {
+  const FetchSession::Entries& due = session.due();
+  partitions_.reserve(due.size());
+  taken_.reserve(due.size());
+  for (const auto& entry : due) {
     partitions_.push_back(entry->partition);
     taken_.push_back({entry, entry->changes});
   }
@@ -179,18 +192,23 @@ void FetchPlan::rest(const FetchPass& pass) {
   for (std::size_t at = 0; at < taken_.size(); ++at) {
     const FetchedPartition& fetched = pass.partitions[at];
     FetchSession::Entry& entry = *taken_[at].entry;
-    if (fetched.is_idle && entry.told.high_watermark == fetched.read.high_watermark &&
+    // Any fetch may be the one that brings a follower back in sync. The doctor wants to see each of a
+    // consumer.
+    if (!fetched.is_idle ||
+        (entry.is_of_follower ? fetched.is_out_of_sync : fetched.partition->is_observed()))
+      continue;
+    if (entry.told.high_watermark == fetched.read.high_watermark &&
         entry.told.log_start_offset == fetched.read.log_start_offset)
       session_->rest(entry, taken_[at].changes);
   }
 }
 
-bool FetchPlan::must_tell(const FetchKey& key, const Answer& answer) {
+bool FetchPlan::must_tell(std::size_t at, const Answer& answer) {
   if (!session_) return true;
   const MutexLock lock(session_->mutex);
-  const auto found = session_->by_key.find(key);
-  if (found == session_->by_key.end()) return !incremental_ || answer.has_error;
-  ToldPartition& told = found->second->told;
+  FetchSession::Entry& entry = *taken_[at].entry;
+  if (entry.is_removed) return !incremental_ || answer.has_error;
+  ToldPartition& told = entry.told;
   const bool changed =
       told.high_watermark != answer.high_watermark || told.log_start_offset != answer.log_start_offset;
   if (answer.has_error) {
@@ -198,7 +216,7 @@ bool FetchPlan::must_tell(const FetchKey& key, const Answer& answer) {
   } else {
     told = {answer.high_watermark, answer.log_start_offset};
   }
-  if (answer.has_records) session_->move_to_back(*found->second);
+  if (answer.has_records) session_->move_to_back(entry);
   return !incremental_ || changed || answer.has_error || answer.has_records || answer.has_extras;
 }
 

@@ -20,9 +20,10 @@ class FetchPlan {
  public:
   // Finds, creates or closes the session of `request` (KIP-227) and applies the request's changes to it.
   // Errors: FETCH_SESSION_ID_NOT_FOUND, INVALID_FETCH_SESSION_EPOCH, FETCH_SESSION_TOPIC_ID_ERROR.
+  // `rights`: see Authorizer::version.
   static Result<FetchPlan, protocol::ErrorCode> make(const protocol::FetchRequest& request,
                                                      std::int16_t version, FetchSessionCache& sessions,
-                                                     bool is_follower = false);
+                                                     bool is_follower = false, std::uint64_t rights = 0);
 
   // Sets the refusal of each partition, now and in each refresh(). `refusal_of` is called once for adjacent
   // partitions of a topic.
@@ -37,7 +38,7 @@ class FetchPlan {
 
   // Subscribes the session to the replicas of partitions(). Call it before the first read.
   void watch(const PartitionManager& manager, bool is_follower);
-  // Has `fetch` called when a partition may have new records. Returns true if that is so already.
+  // Has `fetch` called once when a partition may have new records. Returns true if that is so already.
   bool wait(const std::shared_ptr<DataWatcher>& fetch);
   // Replaces partitions() by those that are due now, and watches them. Call it before each further read.
   void refresh(const PartitionManager& manager, bool is_follower);
@@ -46,8 +47,9 @@ class FetchPlan {
 
   // 0 for a fetch without a session.
   std::int32_t session_id() const { return session_ ? session_->id : 0; }
+  SessionTime session_time() const { return session_ ? session_->used_ms : nullptr; }
 
-  // Returns whether the response must include this partition, and records the values that the client then
+  // Returns whether the response must include partitions()[at], and records the values that the client then
   // knows. Moves a partition with records to the end of the session's order. Always true without a session
   // and for the response that opens a session.
   struct Answer {
@@ -57,7 +59,7 @@ class FetchPlan {
     std::int64_t high_watermark = -1;
     std::int64_t log_start_offset = -1;
   };
-  bool must_tell(const FetchKey& key, const Answer& answer);
+  bool must_tell(std::size_t at, const Answer& answer);
   // Whether the response contains only changed partitions.
   bool is_incremental() const { return incremental_; }
 

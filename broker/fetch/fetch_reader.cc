@@ -23,11 +23,9 @@ void fail(FetchedPartition& fetched, ErrorCode error) {
 }
 
 // As in Kafka, in-sync replicas are never held back, although their bytes count.
-bool is_held_back(const Partition& partition, const FetchLimits& limits) {
-  if (limits.quota == nullptr || !partition.is_throttled_leader() || !limits.quota->is_exceeded())
-    return false;
-  const auto in_sync = partition.watermark().in_sync();
-  return std::ranges::find(in_sync, limits.follower) == in_sync.end();
+bool is_held_back(const FetchedPartition& fetched, const FetchLimits& limits) {
+  return fetched.is_out_of_sync && limits.quota != nullptr && fetched.partition->is_throttled_leader() &&
+         limits.quota->is_exceeded();
 }
 
 // Without `max_bytes`, it reads only the offsets and opens no file.
@@ -36,9 +34,12 @@ void read_one(FetchedPartition& fetched, const FetchPartition& wanted, const Fet
   Partition& partition = *fetched.partition;
   ErrorCode error = limits.from_followers ? partition.check_replica(wanted.current_leader_epoch)
                                           : partition.check_leader(wanted.current_leader_epoch);
-  if (error == ErrorCode::kNone && limits.follower >= 0 &&
-      !partition.watermark().has_follower(limits.follower))
-    error = ErrorCode::kUnknownLeaderEpoch;  // this broker does not know yet that the other has a replica
+  if (error == ErrorCode::kNone && limits.follower >= 0) {
+    const Watermark::Standing standing = partition.watermark().standing_of(limits.follower);
+    fetched.is_out_of_sync = standing != Watermark::Standing::kInSync;
+    // This broker does not know yet that the other has a replica.
+    if (standing == Watermark::Standing::kNoFollower) error = ErrorCode::kUnknownLeaderEpoch;
+  }
   const auto& log = partition.log();
   if (error == ErrorCode::kNone) fetched.diverging = find_divergence(log, wanted, error);
   if (error != ErrorCode::kNone) return fail(fetched, error);
@@ -46,7 +47,7 @@ void read_one(FetchedPartition& fetched, const FetchPartition& wanted, const Fet
     fetched.preferred_replica = limits.selector->choose(partition, limits.rack, wanted.fetch_offset);
   const bool is_skipped = !max_bytes && wanted.fetch_offset >= log.log_start_offset() &&
                           wanted.fetch_offset <= log.log_end_offset();
-  if (is_skipped || fetched.diverging || fetched.preferred_replica || is_held_back(partition, limits)) {
+  if (is_skipped || fetched.diverging || fetched.preferred_replica || is_held_back(fetched, limits)) {
     fetched.read.next_offset = wanted.fetch_offset;
     fetched.read.log_start_offset = log.log_start_offset();
     fetched.read.high_watermark = log.high_watermark();

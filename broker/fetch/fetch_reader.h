@@ -46,6 +46,7 @@ struct FetchedPartition {
   std::optional<std::int32_t> preferred_replica;     // to read from instead (KIP-392)
   storage::ReadResult read;                          // offsets are -1 if the partition could not be read
   bool is_idle = false;                              // no error, no records, and none left to read
+  bool is_out_of_sync = false;                       // the follower that fetches
   std::string message;                               // error message for the log
 };
 

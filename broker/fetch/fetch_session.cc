@@ -24,7 +24,7 @@ void FetchSession::Entry::data_changed(WatchList& list) {
     }
     if (&list == for_records) for_records = nullptr;
     ++owner->wakes;
-    fetch = owner->waiting.lock();
+    fetch = std::exchange(owner->waiting, {}).lock();
   }
   if (fetch) fetch->data_changed(list);
 }
@@ -60,6 +60,8 @@ bool FetchSession::put(FetchPartition partition) {
 void FetchSession::remove(const FetchKey& key) {
   const auto found = by_key.find(key);
   if (found == by_key.end()) return;
+  if (const auto replica = found->second->watched.lock(); replica && found->second->is_of_follower)
+    replica->watermark().forget(used_ms);
   found->second->stop_watching();
   found->second->is_due = false;
   found->second->is_removed = true;
@@ -73,9 +75,14 @@ void FetchSession::make_due(const std::shared_ptr<Entry>& entry) {
   if (!std::exchange(entry->is_listed, true)) due_.push_back(entry);
 }
 
-void FetchSession::sweep(std::int64_t now_ms, std::int64_t sweep_ms) {
-  if (swept_ms_ && now_ms - *swept_ms_ < sweep_ms) return;
-  swept_ms_ = now_ms;
+FetchTopic FetchSession::known(FetchTopic topic) const {
+  const auto first = by_key.lower_bound({topic, std::numeric_limits<std::int32_t>::min()});
+  if (first != by_key.end() && first->first.topic == topic) return first->first.topic;
+  return topic;
+}
+
+void FetchSession::set_viewer(const Viewer& viewer) {
+  if (std::exchange(viewer_, viewer) == viewer) return;
   for (const auto& [key, entry] : by_key) make_due(entry);
 }
 
@@ -94,16 +101,19 @@ void FetchSession::watch(const std::shared_ptr<Entry>& entry, const PartitionMan
   if (entry->is_removed ||
       (entry->for_records != nullptr && (entry->for_watermark != nullptr) == is_follower))
     return;
-  entry->stop_watching();
-  const auto found = find_partition(manager, entry->partition.key);
-  if (!found) return;
-  Partition& replica = **found;
-  entry->watched = *found;
-  entry->for_records = is_follower ? &replica.followers() : &replica.watchers();
-  replica.watchers().add(entry);
-  if (!is_follower) return;
-  entry->for_watermark = &replica.watchers();
-  replica.followers().add(entry);
+  std::shared_ptr<Partition> replica = entry->watched.lock();
+  if (!replica || replica->is_retired() || entry->is_of_follower != is_follower) {
+    entry->stop_watching();
+    auto found = find_partition(manager, entry->partition.key);
+    if (!found) return;
+    entry->watched = replica = std::move(*found);
+    entry->is_of_follower = is_follower;
+  }
+  const auto join = [&entry](const WatchList*& joined, WatchList& list) {
+    if (std::exchange(joined, &list) == nullptr) list.add(entry);
+  };
+  join(entry->for_records, is_follower ? replica->followers() : replica->watchers());
+  if (is_follower) join(entry->for_watermark, replica->watchers());
 }
 
 void FetchSession::rest(Entry& entry, std::uint64_t changes) {
@@ -116,44 +126,54 @@ FetchSessionCache::Slots::iterator FetchSessionCache::evict(Slots::iterator slot
   return slots_.erase(slot);
 }
 
+// Sessions are put in order only here, so that their requests share no list.
+bool FetchSessionCache::make_room(const FetchSessionRoom& room, std::size_t partitions, bool is_follower,
+                                  std::int64_t now_ms) {
+  if (room.has(partitions) && slots_.size() < limits_.slots) return true;
+  if (slots_.empty() || (!is_follower && now_ms < none_unused_until_ms_)) return false;
+  slots_.sort([](const Slot& left, const Slot& right) { return left.used_ms() < right.used_ms(); });
+  none_unused_until_ms_ = slots_.front().used_ms() + limits_.min_eviction_ms;
+  const auto is_unused = [&](const Slot& slot) { return now_ms - slot.used_ms() >= limits_.min_eviction_ms; };
+  for (auto slot = slots_.begin(); !room.has(partitions);) {
+    if (slot == slots_.end() || !is_unused(*slot)) return false;
+    slot = slot->is_follower == is_follower ? evict(slot) : std::next(slot);
+  }
+  if (slots_.size() < limits_.slots) return true;
+  auto slot = slots_.begin();
+  if (!is_unused(*slot))
+    slot = is_follower ? std::ranges::find(slots_, false, &Slot::is_follower) : slots_.end();
+  if (slot == slots_.end()) return false;
+  evict(slot);
+  return true;
+}
+
 std::shared_ptr<FetchSession> FetchSessionCache::create(bool by_topic_id, std::size_t partitions,
                                                         bool is_follower) {
   if (partitions > limits_.partitions) return nullptr;
   const auto& room = is_follower ? followers_room_ : consumers_room_;
-  const MutexLock lock(mutex_);
+  const SpreadWriteLock lock(mutex_);
   const std::int64_t now_ms = clock_.monotonic_ms();
-  const auto is_unused = [&](const Slot& slot) { return now_ms - slot.used_ms >= limits_.min_eviction_ms; };
-  for (auto slot = slots_.begin(); !room->has(partitions);) {
-    if (slot == slots_.end() || !is_unused(*slot)) return nullptr;
-    slot = slot->is_follower == is_follower ? evict(slot) : std::next(slot);
-  }
-  if (slots_.size() >= limits_.slots) {
-    auto slot = slots_.begin();
-    if (slot != slots_.end() && !is_unused(*slot))
-      slot = is_follower ? std::ranges::find(slots_, false, &Slot::is_follower) : slots_.end();
-    if (slot == slots_.end()) return nullptr;
-    evict(slot);
-  }
+  if (!make_room(*room, partitions, is_follower, now_ms)) return nullptr;
   std::int32_t id = 0;
   while (id == 0 || by_id_.contains(id)) {  // 0 means "no session" on the wire
     id = static_cast<std::int32_t>(random_->below(std::numeric_limits<std::int32_t>::max()));
   }
-  slots_.push_back({std::make_shared<FetchSession>(id, by_topic_id, room), now_ms, is_follower});
+  slots_.push_back({std::make_shared<FetchSession>(id, by_topic_id, room), is_follower});
+  *slots_.back().session->used_ms = now_ms;
   by_id_.emplace(id, std::prev(slots_.end()));
   return slots_.back().session;
 }
 
 std::shared_ptr<FetchSession> FetchSessionCache::find(std::int32_t id) {
-  const MutexLock lock(mutex_);
+  const SpreadReadLock lock(mutex_);
   const auto found = by_id_.find(id);
   if (found == by_id_.end()) return nullptr;
-  found->second->used_ms = clock_.monotonic_ms();
-  slots_.splice(slots_.end(), slots_, found->second);
+  *found->second->session->used_ms = clock_.monotonic_ms();
   return found->second->session;
 }
 
 void FetchSessionCache::remove(std::int32_t id) {
-  const MutexLock lock(mutex_);
+  const SpreadWriteLock lock(mutex_);
   const auto found = by_id_.find(id);
   if (found == by_id_.end()) return;
   slots_.erase(found->second);
@@ -161,12 +181,12 @@ void FetchSessionCache::remove(std::int32_t id) {
 }
 
 std::size_t FetchSessionCache::size() const {
-  const MutexLock lock(mutex_);
+  const SpreadReadLock lock(mutex_);
   return slots_.size();
 }
 
 std::int64_t FetchSessionCache::evictions() const {
-  const MutexLock lock(mutex_);
+  const SpreadReadLock lock(mutex_);
   return evictions_;
 }
 

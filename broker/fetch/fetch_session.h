@@ -7,7 +7,6 @@
 #include <list>
 #include <map>
 #include <memory>
-#include <optional>
 #include <unordered_map>
 #include <vector>
 
@@ -16,6 +15,7 @@
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "common/random.h"
+#include "common/spread_mutex.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::broker {
@@ -49,10 +49,7 @@ class FetchSessionRoom {
 
 // The partitions of a session, and which of them are due: those that a request has to read. A partition rests
 // after a read that found nothing to tell. It is due again when the client changes it or when its replica
-// wakes its watchers, so idle partitions cost a request nothing.
-//
-// Retention, changed ACLs and a failed directory do not notify sessions, and the leader must regularly note
-// a follower's fetch for each partition. So all partitions are due at the first request after `sweep_ms`.
+// wakes its watchers, so idle partitions cost a request nothing. All are due when the Viewer changes.
 //
 // Guarded by its mutex, because a faulty client can use one session from two connections. Create it with
 // make_shared.
@@ -72,11 +69,20 @@ class FetchSession : public std::enable_shared_from_this<FetchSession> {
     bool is_listed = false;  // in `due_`
     bool is_removed = false;
     std::weak_ptr<Partition> watched;  // weak, so that the files of a deleted topic are closed
+    bool is_of_follower = false;
     // The lists of `watched` that have this entry, or null. Only a follower has both.
     const WatchList* for_records = nullptr;
     const WatchList* for_watermark = nullptr;
   };
   using Entries = std::vector<std::shared_ptr<Entry>>;
+  // What the result of a read depends on, besides the partition.
+  struct Viewer {
+    std::uint64_t rights = 0;  // see Authorizer::version
+    std::int32_t broker = -1;  // of a follower, with its epoch
+    std::int64_t broker_epoch = -1;
+    std::int8_t isolation_level = 0;
+    bool operator==(const Viewer&) const = default;
+  };
 
   FetchSession(std::int32_t session_id, bool uses_topic_ids, std::shared_ptr<FetchSessionRoom> room)
       : id(session_id), by_topic_id(uses_topic_ids), room_(std::move(room)) {}
@@ -85,12 +91,14 @@ class FetchSession : public std::enable_shared_from_this<FetchSession> {
 
   const std::int32_t id;
   const bool by_topic_id;  // created by version 13 or later; a session never mixes ids and names
+  // Shared with the partitions of a follower; see SessionTime.
+  const std::shared_ptr<std::atomic<std::int64_t>> used_ms = std::make_shared<std::atomic<std::int64_t>>(0);
 
   Mutex mutex;
   std::int32_t next_epoch GUARDED_BY(mutex) = 1;
   // A sorted map, because clients choose the keys and could cause collisions in a hash table.
   std::map<FetchKey, std::shared_ptr<Entry>> by_key GUARDED_BY(mutex);
-  std::weak_ptr<DataWatcher> waiting GUARDED_BY(mutex);  // the fetch that learns of new records
+  std::weak_ptr<DataWatcher> waiting GUARDED_BY(mutex);  // the fetch to wake, once, for new records
   std::uint64_t wakes GUARDED_BY(mutex) = 0;             // how often there were some
 
   // Returns false and stores nothing if the partition limit is reached or the topic name is too long.
@@ -98,8 +106,9 @@ class FetchSession : public std::enable_shared_from_this<FetchSession> {
   void remove(const FetchKey& key) REQUIRES(mutex);
   // Called for partitions that returned records, so that the other partitions are served first next time.
   void move_to_back(Entry& entry) REQUIRES(mutex) { entry.turn = ++turns_; }
-  // Makes all partitions due, unless that was done within `sweep_ms`.
-  void sweep(std::int64_t now_ms, std::int64_t sweep_ms) REQUIRES(mutex);
+  // The session's own copy of an equal topic, if it has one. Comparisons with it are quicker.
+  FetchTopic known(FetchTopic topic) const REQUIRES(mutex);
+  void set_viewer(const Viewer& viewer) REQUIRES(mutex);
   // In the order in which they are served.
   const Entries& due() REQUIRES(mutex);
   // Makes the entry due at the next change of its partition, if that is here. Read it afterwards.
@@ -114,7 +123,7 @@ class FetchSession : public std::enable_shared_from_this<FetchSession> {
   const std::shared_ptr<FetchSessionRoom> room_;
   Entries due_ GUARDED_BY(mutex);  // and those that have come to rest or were removed since due()
   std::uint64_t turns_ GUARDED_BY(mutex) = 0;
-  std::optional<std::int64_t> swept_ms_ GUARDED_BY(mutex);
+  Viewer viewer_ GUARDED_BY(mutex);
 };
 
 // The sessions of a broker. The numbers of sessions and of their partitions are limited. Followers have
@@ -126,7 +135,6 @@ class FetchSessionCache {
     std::size_t slots = 1000;                // max.incremental.fetch.session.cache.slots
     std::size_t partitions = 500'000;        // for all consumers, and as many for followers
     std::int64_t min_eviction_ms = 120'000;  // min.incremental.fetch.session.eviction.ms
-    std::int64_t sweep_ms = 250;             // see FetchSession
   };
   FetchSessionCache(Limits limits, const Clock& clock, std::unique_ptr<Random> random)
       : limits_(limits),
@@ -142,9 +150,6 @@ class FetchSessionCache {
   // Returns the session and marks it as recently used. Null if the id is unknown.
   std::shared_ptr<FetchSession> find(std::int32_t id);
   void remove(std::int32_t id);
-  void sweep(FetchSession& session) const REQUIRES(session.mutex) {
-    session.sweep(clock_.monotonic_ms(), limits_.sweep_ms);
-  }
   std::size_t size() const;
   // Number of sessions evicted since the broker started.
   std::int64_t evictions() const;
@@ -152,21 +157,25 @@ class FetchSessionCache {
  private:
   struct Slot {
     std::shared_ptr<FetchSession> session;
-    std::int64_t used_ms = 0;
     bool is_follower = false;
+
+    std::int64_t used_ms() const { return *session->used_ms; }
   };
-  using Slots = std::list<Slot>;  // least recently used first
+  using Slots = std::list<Slot>;
 
   Slots::iterator evict(Slots::iterator slot) REQUIRES(mutex_);
+  bool make_room(const FetchSessionRoom& room, std::size_t partitions, bool is_follower, std::int64_t now_ms)
+      REQUIRES(mutex_);
 
   const Limits limits_;
   const Clock& clock_;
   const std::shared_ptr<FetchSessionRoom> consumers_room_;
   const std::shared_ptr<FetchSessionRoom> followers_room_;
-  mutable Mutex mutex_;
+  mutable SpreadMutex mutex_;
   std::unique_ptr<Random> random_ GUARDED_BY(mutex_);
   Slots slots_ GUARDED_BY(mutex_);
   std::unordered_map<std::int32_t, Slots::iterator> by_id_ GUARDED_BY(mutex_);
+  std::int64_t none_unused_until_ms_ GUARDED_BY(mutex_) = INT64_MIN;
   std::int64_t evictions_ GUARDED_BY(mutex_) = 0;
 };
 

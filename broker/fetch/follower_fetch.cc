@@ -30,7 +30,7 @@ void note_follower(const PartitionManager& manager, const std::vector<FetchParti
       continue;
     }
     auto proposal = (*found)->watermark().fetched(
-        {follower.broker, follower.epoch, want.fetch_offset, want.log_start_offset});
+        {follower.broker, follower.epoch, want.fetch_offset, want.log_start_offset}, follower.session);
     if (proposal && propose) propose(*found, std::move(*proposal));
   }
 }

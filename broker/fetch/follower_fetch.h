@@ -15,6 +15,7 @@ namespace barnabas::broker {
 struct Follower {
   std::int32_t broker = -1;
   std::int64_t epoch = -1;  // -1: unknown
+  SessionTime session = {};
 };
 
 // Sends a leader's proposal to the controller.

@@ -6,6 +6,13 @@ namespace barnabas::broker {
 
 std::optional<ObservedReaders::Observed> ObservedReaders::observe(Partition& partition,
                                                                   std::int64_t duration_ms) {
+  auto observed = prolong(partition, duration_ms);
+  partition.watchers().wake();  // sessions then read it in each request
+  return observed;
+}
+
+std::optional<ObservedReaders::Observed> ObservedReaders::prolong(Partition& partition,
+                                                                  std::int64_t duration_ms) {
   const std::int64_t now_ms = clock_.monotonic_ms();
   const MutexLock lock(mutex_);
   if (observed_.size() == kPartitionsMax && !observed_.contains(partition.name())) {

@@ -48,6 +48,8 @@ class ObservedReaders {
             std::int64_t next_offset);
 
  private:
+  std::optional<Observed> prolong(Partition& partition, std::int64_t duration_ms);
+
   const Clock& clock_;
   Mutex mutex_;
   std::map<TopicPartition, Observed> observed_ GUARDED_BY(mutex_);

@@ -1,6 +1,7 @@
 #include "broker/fetch/parked_fetch.h"
 
 #include <algorithm>
+#include <span>
 
 #include "common/logging.h"
 #include "storage/cached_reads.h"
@@ -139,12 +140,25 @@ bool ParkedFetch::moved_since(const FetchPass& pass) const {
 }
 
 void ParkedFetch::data_changed(WatchList& list) {
+  std::shared_ptr<network::ResponseSink> connection;
+  {
+    const MutexLock lock(mutex_);
+    if (!reply_) return;
+    if (client_->gone) return stop_waiting();
+    if (hurry() != nullptr && &list == &hurry()->held())
+      is_hurried_ = true;
+    else if (!plan_.has_session())
+      list.add(shared_from_this());
+    if (std::exchange(is_woken_, true)) return;
+    connection = reply_->sink();
+  }
+  connection->resume([self = shared_from_this()] { self->look_after_wake(); });
+}
+
+void ParkedFetch::look_after_wake() {
   const MutexLock lock(mutex_);
-  if (!reply_) return;
-  if (client_->gone) return stop_waiting();
-  const bool is_hurry = hurry() != nullptr && &list == &hurry()->held();
-  if (!plan_.has_session() && !is_hurry) list.add(shared_from_this());
-  look(/*now=*/is_hurry);
+  is_woken_ = false;
+  if (reply_ && !look(/*now=*/is_hurried_) && plan_.wait(shared_from_this())) look(false);
 }
 
 void ParkedFetch::time_out() {
@@ -215,7 +229,9 @@ FetchResponse ParkedFetch::response(FetchPass&& pass) {
   response.session_id = plan_.session_id();
   FetchTopic named;
   int notes_left = 10;
-  for (auto& fetched : pass.partitions) {
+  TrafficSum traffic(service_.traffic, is_follower() ? &TopicTraffic::replicated : &TopicTraffic::fetched);
+  for (std::size_t at = 0; at < pass.partitions.size(); ++at) {
+    FetchedPartition& fetched = pass.partitions[at];
     // A repair logs its own state.
     const bool awaits_repair = fetched.partition && fetched.partition->log().is_damaged();
     if (fetched.error == ErrorCode::kKafkaStorageError && !awaits_repair)
@@ -228,16 +244,13 @@ FetchResponse ParkedFetch::response(FetchPass&& pass) {
         if (fetched.error == ErrorCode::kOffsetOutOfRange && notes_left-- > 0) note_deleted_offset(fetched);
       } else if (!fetched.read.records.empty()) {
         const auto bytes = static_cast<std::int64_t>(fetched.read.records.size());
-        if (is_follower())
-          service_.traffic.replicated(topic, bytes);
-        else
-          service_.traffic.fetched(topic, bytes);
+        traffic.add(topic, bytes);
         if (is_follower() && service_.quota != nullptr && fetched.partition->is_throttled_leader())
           service_.quota->record(bytes);
         if (wants_.limits.old_magic) service_.traffic.fetch_converted(topic);
       }
     }
-    if (!plan_.must_tell(fetched.key, answer_of(fetched))) continue;
+    if (!plan_.must_tell(at, answer_of(fetched))) continue;
     // Partitions of a topic are usually adjacent. If the session's order separates them, the topic is
     // repeated, which the protocol allows.
     auto& topics = response.responses;
@@ -246,6 +259,9 @@ FetchResponse ParkedFetch::response(FetchPass&& pass) {
       auto& topic = topics.emplace_back();
       topic.topic = named.name();
       topic.topic_id = named.id();
+      const auto rest = std::span(pass.partitions).subspan(at);
+      const auto is_other = [&named](const FetchedPartition& one) { return one.key.topic != named; };
+      topic.partitions.reserve(static_cast<std::size_t>(std::ranges::find_if(rest, is_other) - rest.begin()));
     }
     const ErrorCode error = fetched.error;
     auto& data = topics.back().partitions.emplace_back();

@@ -14,7 +14,7 @@
 
 namespace barnabas::broker {
 
-// The response is sent by the handler, by a partition with new records, by the FollowerHurry or by the timer,
+// The response is sent by the handler, after new records, after the FollowerHurry or by the timer,
 // whichever is first. If the client has disconnected by then, the fetch is dropped. While it waits, the timer
 // owns it and, without a session, the watch lists.
 class ParkedFetch final : public DataWatcher, public std::enable_shared_from_this<ParkedFetch> {
@@ -37,6 +37,8 @@ class ParkedFetch final : public DataWatcher, public std::enable_shared_from_thi
 
   // Reads the partitions, then responds or waits. Call once.
   void begin();
+  // Reads again on the connection's thread. By then, the caller has usually finished all partitions of its
+  // own request, so that they share one response.
   void data_changed(WatchList& list) override;
 
  private:
@@ -57,6 +59,7 @@ class ParkedFetch final : public DataWatcher, public std::enable_shared_from_thi
   FollowerHurry* hurry() const { return is_follower() ? service_.hurry : nullptr; }
   void start_timer() REQUIRES(mutex_);
   void time_out();
+  void look_after_wake();
   // Reads again. Responds if there are enough records or if `now` is true. Returns true after a response.
   bool look(bool now) REQUIRES(mutex_);
   void answer(FetchPass&& pass) REQUIRES(mutex_);
@@ -78,6 +81,8 @@ class ParkedFetch final : public DataWatcher, public std::enable_shared_from_thi
   TimerId timer_ GUARDED_BY(mutex_) = 0;
   bool may_block_ GUARDED_BY(mutex_) = false;
   bool waits_ GUARDED_BY(mutex_) = false;
+  bool is_woken_ GUARDED_BY(mutex_) = false;  // look_after_wake() will run
+  bool is_hurried_ GUARDED_BY(mutex_) = false;
   std::vector<std::shared_ptr<Partition>> watched_ GUARDED_BY(mutex_);
 };
 

@@ -21,10 +21,10 @@ using PartitionResult = protocol::DeleteRecordsResponse::DeleteRecordsPartitionR
 
 struct Deleted {
   std::shared_ptr<Partition> partition;
-  std::int64_t offset = 0;  // all records below it are deleted on this broker
+  std::int64_t offset = 0;  // all records below it are to be deleted
 };
 
-Result<Deleted, ErrorCode> delete_records(const PartitionManager& partitions, const std::string& topic,
+Result<Deleted, ErrorCode> check_deletion(const PartitionManager& partitions, const std::string& topic,
                                           std::int32_t index, std::int64_t offset) {
   if (is_internal_topic(topic)) return unexpected(ErrorCode::kInvalidTopicException);
   const auto partition = partitions.find(topic, index);
@@ -36,11 +36,18 @@ Result<Deleted, ErrorCode> delete_records(const PartitionManager& partitions, co
   if (config.cleanup_compact && !config.cleanup_delete) return unexpected(ErrorCode::kPolicyViolation);
   storage::Log& log = (*partition)->log();
   if (offset == kUpToHighWatermark) offset = log.high_watermark();
-  if (offset < 0) return unexpected(ErrorCode::kOffsetOutOfRange);
-  const auto start = log.delete_records_before(offset);
-  if (!start) return unexpected(error_code_of(start.error().code));
-  (*partition)->wake_fetches();
+  if (offset < 0 || offset > log.high_watermark()) return unexpected(ErrorCode::kOffsetOutOfRange);
   return Deleted{*partition, offset};
+}
+
+// Waits for the disk, because the records must stay deleted after a crash.
+ErrorCode delete_records(const Deleted& wanted) {
+  if (!wanted.partition->is_leader()) return ErrorCode::kNotLeaderOrFollower;
+  storage::Log& log = wanted.partition->log();
+  if (const auto start = log.delete_records_before(wanted.offset); !start)
+    return error_code_of(start.error().code);
+  const auto stored = log.store_inventory();
+  return stored ? ErrorCode::kNone : error_code_of(stored.error().code);
 }
 
 }  // namespace
@@ -65,7 +72,7 @@ void handle_delete_records(const dispatch::RequestContext& context, const Partit
       result.partition_index = wanted.partition_index;
       result.low_watermark = kNoLowWatermark;
       auto deleted = may_delete
-                         ? delete_records(partitions, topic.name, wanted.partition_index, wanted.offset)
+                         ? check_deletion(partitions, topic.name, wanted.partition_index, wanted.offset)
                          : Result<Deleted, ErrorCode>(unexpected(ErrorCode::kTopicAuthorizationFailed));
       if (deleted)
         waiting.push_back({std::move(*deleted), response.topics.size() - 1, answered.partitions.size() - 1});
@@ -77,7 +84,6 @@ void handle_delete_records(const dispatch::RequestContext& context, const Partit
       std::move(response), waiting.size(),
       [reply = std::move(reply)](protocol::DeleteRecordsResponse&& whole) mutable { reply.send(whole); });
   if (waiting.empty()) return;
-  // The records must stay deleted after a crash.
   scheduler.run_blocking(
       [gathering, waiting = std::move(waiting), timeout_ms = std::max(request.timeout_ms, 0)] {
         for (const Waiting& one : waiting) {
@@ -88,8 +94,8 @@ void handle_delete_records(const dispatch::RequestContext& context, const Partit
               result.low_watermark = one.deleted.partition->watermark().low_watermark();
             });
           };
-          if (const auto stored = one.deleted.partition->log().store_inventory(); !stored)
-            answer(error_code_of(stored.error().code));
+          if (const ErrorCode error = delete_records(one.deleted); error != ErrorCode::kNone)
+            answer(error);
           else
             one.deleted.partition->watermark().when_deleted(one.deleted.offset, timeout_ms, answer);
         }

@@ -49,20 +49,22 @@ void check_rights(const Access& access, const FetchService& service, std::int16_
 void handle_fetch(const dispatch::RequestContext& context, FetchService& service,
                   protocol::FetchRequest&& request, dispatch::Reply<protocol::FetchResponse> reply) {
   const std::int16_t version = context.api_version;
-  const Follower follower{replica_id(request, version), request.replica_state.replica_epoch};
+  Follower follower{replica_id(request, version), request.replica_state.replica_epoch};
   const bool is_follower = follower.broker >= 0;
   if (is_follower) reply.from_follower();
   const Access access(context);
   // A follower raises the high watermark, and its session can evict those of consumers.
   const bool may_follow =
       is_follower && (!access.is_limited() || access.allows_cluster(Operation::kClusterAction));
-  auto plan = FetchPlan::make(request, version, service.sessions, may_follow);
+  auto plan = FetchPlan::make(request, version, service.sessions, may_follow, access.version());
   if (!plan) return reply.send(failed(plan.error()));
   plan->watch(service.partitions, is_follower);
-  if (may_follow)
+  if (may_follow) {
+    follower.session = plan->session_time();
     note_follower(service.partitions, plan->partitions(), follower, service.propose);
-  else
+  } else {
     check_rights(access, service, version, is_follower, *plan);
+  }
 
   ParkedFetch::Wants wants;
   wants.limits.old_magic = records::message_format_of_fetch(version);

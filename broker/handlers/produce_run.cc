@@ -186,8 +186,8 @@ class Run {
   bool is_planned(const Partition& partition, const Sequenced& batch) const;
   bool overtakes_retry(const Partition& partition, const Write& write) const;
   void expect_retry(const Write& write, ErrorCode error) const;
-  bool append_to_one(std::span<Write> writes);
-  void note(Write& write, Partition::Appended&& appended);
+  bool append_to_one(std::span<Write> writes, TrafficSum& traffic);
+  void note(Write& write, Partition::Appended&& appended, TrafficSum& traffic);
   void report(const Write& write, const AppendRefusal& refused) const;
   void answer_when_committed(Produce& produce);
   void add_leaders(ProduceResponse& response) const;
@@ -198,7 +198,7 @@ class Run {
   const TransactionalWrites* const transactional_;  // for plan()
   Partition::ClientAppend how_;
   std::vector<Write> writes_;
-  std::size_t done_ = 0;            // number of completed writes; writes are sorted by partition
+  std::size_t done_ = 0;            // number of completed writes
   std::vector<ByteView> payloads_;  // payloads of the writes to the current partition
 };
 
@@ -249,6 +249,7 @@ std::optional<AppendRefusal> Run::plan_write(TransactionalWrites::Place place, W
                        ? service_.partitions.find(topic.topic_id, write.answer->index)
                        : service_.partitions.find(topic.name, write.answer->index);
   if (!partition) return refusal(partition.error());
+  (*partition)->prefetch();
   const TransactionVerifier::Verdict* verdict = verdict_of(place);
   if (verdict != nullptr && verdict->error != ErrorCode::kNone)
     return refusal_of(verdict->error, transactional_->question.support);
@@ -268,6 +269,7 @@ std::optional<AppendRefusal> Run::plan_write(TransactionalWrites::Place place, W
 void Run::plan(Produce& produce) {
   const auto& topics = produce.call.request.topic_data;
   produce.response.responses.reserve(topics.size());
+  if (writes_.empty() && !topics.empty()) writes_.reserve(topics.front().partition_data.size());
   for (const auto& topic : topics) {
     const std::size_t topic_place = produce.response.responses.size();
     auto& answered = produce.response.responses.emplace_back();
@@ -300,9 +302,11 @@ void Run::plan(Produce& produce) {
 }
 
 bool Run::append() {
-  if (done_ == 0 && writes_.size() > 1)  // the sort allocates
+  // Several requests can have batches for one partition, which then share a write.
+  if (done_ == 0 && !writes_.empty() && writes_.front().produce != writes_.back().produce)
     std::stable_sort(writes_.begin(), writes_.end(),
                      [](const Write& a, const Write& b) { return a.partition < b.partition; });
+  TrafficSum traffic(service_.traffic, &TopicTraffic::produced);
   while (done_ < writes_.size()) {
     const auto first = writes_.begin() + static_cast<std::ptrdiff_t>(done_);
     // A guard is valid for one write, which begins a transaction.
@@ -310,23 +314,28 @@ bool Run::append() {
     const auto last = std::find_if(first + 1, first + most, [&](const Write& write) {
       return write.partition != first->partition || write.guard;
     });
-    if (!append_to_one({first, last})) return false;
+    if (!append_to_one({first, last}, traffic)) return false;
     done_ += static_cast<std::size_t>(last - first);
   }
   return true;
 }
 
-bool Run::append_to_one(std::span<Write> writes) {
+bool Run::append_to_one(std::span<Write> writes, TrafficSum& traffic) {
+  how_.guard = writes.front().guard;
+  if (writes.size() == 1) {
+    auto appended = writes.front().partition->try_append(writes.front().payload, how_);
+    if (appended) note(writes.front(), std::move(*appended), traffic);
+    return appended.has_value();
+  }
   payloads_.clear();
   for (const Write& write : writes) payloads_.push_back(write.payload);
-  how_.guard = writes.front().guard;
   auto appended = writes.front().partition->append_all(payloads_, how_);
   if (!appended) return false;
-  for (std::size_t i = 0; i < writes.size(); ++i) note(writes[i], std::move((*appended)[i]));
+  for (std::size_t i = 0; i < writes.size(); ++i) note(writes[i], std::move((*appended)[i]), traffic);
   return true;
 }
 
-void Run::note(Write& write, Partition::Appended&& appended) {
+void Run::note(Write& write, Partition::Appended&& appended, TrafficSum& traffic) {
   Partition& partition = *write.partition;
   const std::string& topic = partition.name().topic;
   PartitionResponse& answer = *write.answer;
@@ -356,7 +365,7 @@ void Run::note(Write& write, Partition::Appended&& appended) {
   if (waits) write.produce->uncommitted.push_back({write.partition, end, &answer});
   if (appended->duplicate) return;
   const std::int64_t messages = appended->last_offset - appended->first_offset + 1;
-  service_.traffic.produced(topic, messages, bytes);
+  traffic.add(topic, bytes, messages);
   if (appended->recompressed) service_.traffic.converted(topic, messages);
   write.is_new = true;
 }

@@ -87,8 +87,9 @@ class Call : public std::enable_shared_from_this<Call> {
       if (++halves_ < 2) return;
     }
     ShareFetchResponse response;
+    const auto known = records_.empty() ? std::nullopt : records_.front().taken.lock_duration_ms;
     response.acquisition_lock_timeout_ms =
-        service_.partitions.environment().config_of(group_id_).record_lock_duration_ms;
+        known ? *known : service_.partitions.environment().config_of(group_id_).record_lock_duration_ms;
     count_topics();
     for (SharedRecords& records : records_) add(response, std::move(records));
     for (auto& [id, result] : results_) add(response, id, std::move(result));
@@ -109,6 +110,7 @@ class Call : public std::enable_shared_from_this<Call> {
   void add(ShareFetchResponse& response, SharedRecords&& records) {
     const auto error = records.taken.error;
     const bool has_records = !records.taken.records.empty();
+    if (!has_records && error == ErrorCode::kNone && !plan_.is_first && !plan_.has_untold) return;
     count(records);
     const bool told = plan_.is_first || service_.sessions.must_tell(group_id_, member_id_, records.partition,
                                                                     has_records, error != ErrorCode::kNone);
@@ -156,7 +158,7 @@ class Call : public std::enable_shared_from_this<Call> {
       service_.traffic.fetch_failed(records.partition.topic);
     } else if (!records.taken.records.empty()) {
       service_.traffic.fetched(records.partition.topic,
-                               static_cast<std::int64_t>(records.taken.records.size()));
+                               {.bytes = static_cast<std::int64_t>(records.taken.records.size())});
     }
   }
 
@@ -224,6 +226,7 @@ void handle_share_fetch(const dispatch::RequestContext& context, ShareService& s
   if (!plan) return refuse_request(reply, plan.error());
   if (plan->is_first) service.end_with_connection(context.client, *request.group_id, *request.member_id);
 
+  auto connection = reply.sink();
   auto call = std::make_shared<Call>(service, context.client, std::move(*plan), *request.group_id,
                                      *request.member_id, std::move(reply));
   const Access access = acknowledgements.access;
@@ -240,6 +243,7 @@ void handle_share_fetch(const dispatch::RequestContext& context, ShareService& s
                   [call](AcknowledgeResults results) { call->acknowledged(std::move(results)); });
   if (request.is_renew_ack || call->plan().is_final) return call->fetched({});
   auto wants = fetch_wants(service, request, call->plan());
+  wants.connection = std::move(connection);
   auto refused = take_refused(access, wants.partitions);
   if (wants.partitions.empty() && !refused.empty()) return call->fetched(std::move(refused));
   const auto fetch = std::make_shared<share::ParkedShareFetch>(

@@ -113,7 +113,7 @@ void RequestMetrics::handled(protocol::ApiKey key, std::int64_t received_ns, int
     for (int i = 0; i < requests; ++i) api->local_time->record(each_us);
 }
 
-void RequestMetrics::answered(protocol::ApiKey key, std::int16_t error_code) {
+void RequestMetrics::answered(protocol::ApiKey key, std::int16_t error_code, std::int64_t times) {
   Api* api = find(key);
   if (api != nullptr && api->whole != nullptr) api = api->whole;
   const auto place = static_cast<std::size_t>(error_code + 1);
@@ -123,7 +123,7 @@ void RequestMetrics::answered(protocol::ApiKey key, std::int16_t error_code) {
     counter = first_of(*api, error_code);
     api->errors.at(place).store(counter, std::memory_order_release);
   }
-  counter->add();
+  counter->add(times);
 }
 
 // Concurrent calls get the same counter, because the registry finds it by its labels.

@@ -29,7 +29,7 @@ class RequestMetrics final : public dispatch::ReplyObserver {
   void from_follower() override;
   void replied(protocol::ApiKey key, std::int16_t version, std::int64_t received_ns,
                std::size_t response_bytes) override;
-  void answered(protocol::ApiKey key, std::int16_t error_code) override;
+  void answered(protocol::ApiKey key, std::int16_t error_code, std::int64_t times) override;
   void sent(protocol::ApiKey key, std::int64_t elapsed_ns) override;
   void handled(protocol::ApiKey key, std::int64_t received_ns, int requests) override;
 

@@ -58,11 +58,11 @@ std::shared_ptr<const TopicMetrics::Counters> TopicMetrics::make(const std::stri
 
 std::shared_ptr<const TopicMetrics::Counters> TopicMetrics::of(std::string_view topic) {
   {
-    const SharedLock lock(mutex_);
+    const SpreadReadLock lock(mutex_);
     if (const auto found = topics_.find(topic); found != topics_.end()) return found->second;
   }
   // Registered under the lock: forget() could otherwise remove counters from the registry that stay in use.
-  const ExclusiveLock lock(mutex_);
+  const SpreadWriteLock lock(mutex_);
   auto& counters = topics_[std::string(topic)];
   if (!counters) counters = make(std::string(topic));
   return counters;
@@ -77,21 +77,21 @@ std::shared_ptr<const TopicMetrics::ShareCounters> TopicMetrics::make_shares(con
 
 std::shared_ptr<const TopicMetrics::ShareCounters> TopicMetrics::shares_of(std::string_view topic) {
   {
-    const SharedLock lock(mutex_);
+    const SpreadReadLock lock(mutex_);
     if (const auto found = shares_.find(topic); found != shares_.end()) return found->second;
   }
-  const ExclusiveLock lock(mutex_);
+  const SpreadWriteLock lock(mutex_);
   auto& counters = shares_[std::string(topic)];
   if (!counters) counters = make_shares(std::string(topic));
   return counters;
 }
 
-void TopicMetrics::produced(std::string_view topic, std::int64_t messages, std::int64_t bytes) {
+void TopicMetrics::produced(std::string_view topic, const TrafficAmount& amount) {
   const auto own = of(topic);
   for (const auto* counters : {all_.get(), own.get()}) {
-    counters->messages_in->add(messages);
-    counters->bytes_in->add(bytes);
-    counters->produce_requests->add();
+    counters->messages_in->add(amount.messages);
+    counters->bytes_in->add(amount.bytes);
+    counters->produce_requests->add(amount.partitions);
   }
 }
 
@@ -109,18 +109,18 @@ void TopicMetrics::produce_failed(std::string_view topic, std::int64_t bytes) {
   }
 }
 
-void TopicMetrics::fetched(std::string_view topic, std::int64_t bytes) {
+void TopicMetrics::fetched(std::string_view topic, const TrafficAmount& amount) {
   const auto own = of(topic);
   for (const auto* counters : {all_.get(), own.get()}) {
-    counters->bytes_out->add(bytes);
-    counters->fetch_requests->add();
+    counters->bytes_out->add(amount.bytes);
+    counters->fetch_requests->add(amount.partitions);
   }
 }
 
-void TopicMetrics::replicated(std::string_view topic, std::int64_t bytes) {
-  replicated_bytes_->add(bytes);
+void TopicMetrics::replicated(std::string_view topic, const TrafficAmount& amount) {
+  replicated_bytes_->add(amount.bytes);
   const auto own = of(topic);
-  for (const auto* counters : {all_.get(), own.get()}) counters->fetch_requests->add();
+  for (const auto* counters : {all_.get(), own.get()}) counters->fetch_requests->add(amount.partitions);
 }
 
 void TopicMetrics::fetch_failed(std::string_view topic) {
@@ -153,7 +153,7 @@ void TopicMetrics::share_acknowledged(std::string_view topic, bool failed) {
 }
 
 void TopicMetrics::forget(const std::string& topic) {
-  const ExclusiveLock lock(mutex_);
+  const SpreadWriteLock lock(mutex_);
   topics_.erase(topic);
   shares_.erase(topic);
   for (const auto& name : kNames) registry_.remove(full_name(name.name), labels_of(topic));

@@ -6,7 +6,7 @@
 
 #include "broker/partition/topic_traffic.h"
 #include "common/metrics.h"
-#include "common/mutex.h"
+#include "common/spread_mutex.h"
 #include "common/text_map.h"
 
 namespace barnabas::broker {
@@ -16,11 +16,11 @@ class TopicMetrics final : public TopicTraffic {
  public:
   explicit TopicMetrics(MetricsRegistry& registry);
 
-  void produced(std::string_view topic, std::int64_t messages, std::int64_t bytes) override;
+  void produced(std::string_view topic, const TrafficAmount& amount) override;
   void converted(std::string_view topic, std::int64_t messages) override;
   void produce_failed(std::string_view topic, std::int64_t bytes) override;
-  void fetched(std::string_view topic, std::int64_t bytes) override;
-  void replicated(std::string_view topic, std::int64_t bytes) override;
+  void fetched(std::string_view topic, const TrafficAmount& amount) override;
+  void replicated(std::string_view topic, const TrafficAmount& amount) override;
   void fetch_failed(std::string_view topic) override;
   void fetch_converted(std::string_view topic) override;
   void share_fetched(std::string_view topic, bool failed) override;
@@ -47,7 +47,7 @@ class TopicMetrics final : public TopicTraffic {
   const std::shared_ptr<const Counters> all_;
   const std::shared_ptr<const ShareCounters> all_shares_;
   const std::shared_ptr<Counter> replicated_bytes_;
-  SharedMutex mutex_;
+  SpreadMutex mutex_;
   TextMap<std::shared_ptr<const Counters>> topics_ GUARDED_BY(mutex_);
   TextMap<std::shared_ptr<const ShareCounters>> shares_ GUARDED_BY(mutex_);
 };

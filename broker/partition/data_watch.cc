@@ -25,13 +25,19 @@ void WatchList::remove(const DataWatcher* watcher) {
 
 void WatchList::wake() {
   if (!any_.is_raised_after_change()) return;
-  std::vector<std::shared_ptr<DataWatcher>> woken;
+  std::shared_ptr<DataWatcher> only;  // the usual case, in which the list keeps its memory
+  std::vector<std::shared_ptr<DataWatcher>> several;
   {
     const MutexLock lock(mutex_);
-    woken.swap(watchers_);
+    if (watchers_.size() == 1)
+      only = std::move(watchers_.front());
+    else
+      several.swap(watchers_);
+    watchers_.clear();
     any_.keep_if(false);
   }
-  for (const auto& watcher : woken) watcher->data_changed(*this);
+  if (only) only->data_changed(*this);
+  for (const auto& watcher : several) watcher->data_changed(*this);
 }
 
 std::size_t WatchList::size() const {

@@ -77,7 +77,8 @@ bool InSyncReplicas::awaits_follower() const {
 std::optional<std::int64_t> InSyncReplicas::highest_follower_end(std::int64_t now_ms) const {
   std::int64_t highest = 0;
   for (const Follower& follower : followers_) {
-    const bool is_silent = now_ms - std::max(follower.known_since_ms, follower.last_fetch_ms) > lag_max_ms_;
+    const bool is_silent =
+        now_ms - std::max(follower.known_since_ms, follower.last_request_ms()) > lag_max_ms_;
     if (is_silent && contains(removing_, follower.broker)) continue;
     if (follower.end < 0) return std::nullopt;
     highest = std::max(highest, follower.end);
@@ -90,7 +91,25 @@ bool InSyncReplicas::is_stuck(std::int32_t broker) const {
   return found != followers_.end() && found->repeats == kRepeatsOfStuck;
 }
 
-bool InSyncReplicas::fetched(const FollowerFetch& fetch, std::int64_t log_end, std::int64_t now_ms) {
+void InSyncReplicas::note_end(std::int64_t log_end) {
+  for (Follower& follower : followers_)
+    if (follower.end != log_end) follower.end_rest();
+}
+
+void InSyncReplicas::forget(const SessionTime& session) {
+  for (Follower& follower : followers_)
+    if (follower.session == session) follower.end_rest();
+}
+
+bool InSyncReplicas::is_level(std::int64_t log_end) const {
+  return std::ranges::all_of(followers_, [&](const Follower& follower) {
+    return follower.end == log_end || !counts(follower.broker);
+  });
+}
+
+bool InSyncReplicas::fetched(const FollowerFetch& fetch, std::int64_t log_end, std::int64_t now_ms,
+                             const SessionTime& session) {
+  note_end(log_end);
   Follower* follower = find(fetch.broker);
   if (follower == nullptr) return false;
   // What its earlier process has fetched says nothing about its pace.
@@ -109,6 +128,8 @@ bool InSyncReplicas::fetched(const FollowerFetch& fetch, std::int64_t log_end, s
   follower->start = fetch.log_start_offset;
   follower->last_fetch_ms = now_ms;
   follower->log_end_then = log_end;
+  follower->has_all = fetch.offset >= log_end;
+  if (follower->session != session) follower->session = session;
   return true;
 }
 
@@ -175,6 +196,7 @@ std::optional<AlterPartition> InSyncReplicas::add(std::int32_t joining, std::int
 }
 
 std::optional<AlterPartition> InSyncReplicas::remove_silent(std::int64_t log_end, std::int64_t now_ms) {
+  note_end(log_end);
   if (!proposed_.empty() || now_ms < next_proposal_ms_) return std::nullopt;
   std::vector<std::int32_t> isr = isr_;
   for (const Follower& follower : followers_)

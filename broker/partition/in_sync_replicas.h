@@ -1,8 +1,11 @@
 // What the leader of a partition knows about its followers, and which replicas are in sync.
 #pragma once
 
+#include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <limits>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -19,6 +22,10 @@ struct FollowerFetch {
   std::int64_t offset = 0;             // the follower has all records below it
   std::int64_t log_start_offset = -1;  // -1: unknown
 };
+
+// The time of the last request in a fetch session. Each request repeats the follower's position in all
+// partitions of the session, although the leader reads only those that have changed.
+using SessionTime = std::shared_ptr<const std::atomic<std::int64_t>>;
 
 // A replica that consumers can read from.
 struct ReadableReplica {
@@ -52,8 +59,15 @@ class InSyncReplicas {
   // Whether the follower keeps asking for records that it was sent, as it does if they are damaged. True
   // once for each offset.
   bool is_stuck(std::int32_t broker) const;
-  // False if the broker has no replica.
-  bool fetched(const FollowerFetch& fetch, std::int64_t log_end, std::int64_t now_ms);
+  // False if the broker has no replica. `session` is null for a fetch without one.
+  bool fetched(const FollowerFetch& fetch, std::int64_t log_end, std::int64_t now_ms,
+               const SessionTime& session = nullptr);
+  // Call this soon after an append. A follower that had all records had them until its last request.
+  void note_end(std::int64_t log_end);
+  // Later requests of this session say nothing about the partition.
+  void forget(const SessionTime& session);
+  // Whether all in-sync followers have all records, so that time alone changes nothing.
+  bool is_level(std::int64_t log_end) const;
 
   // The offset below which all records are committed; -1 if that is unknown, or if there are fewer in-sync
   // replicas than `min_in_sync`. `own_end` is the end of the leader's records that count: those on disk.
@@ -91,6 +105,18 @@ class InSyncReplicas {
     std::int64_t log_end_then = -1;
     bool keeps_pace = false;   // its last fetch began where the log ended at the one before
     std::int64_t repeats = 0;  // fetches of the same offset in a row, although there were records
+    bool has_all = false;      // and each request of its session says so again
+    SessionTime session = {};
+
+    std::int64_t last_request_ms() const {
+      return has_all && session ? std::max(last_fetch_ms, session->load()) : last_fetch_ms;
+    }
+    void end_rest() {
+      if (!has_all) return;
+      last_fetch_ms = last_request_ms();
+      caught_up_ms = std::max(caught_up_ms, last_fetch_ms);
+      has_all = false;
+    }
   };
 
   void set_followers(const controller::PartitionImage& image, std::int64_t now_ms);

@@ -26,6 +26,7 @@ class OffsetWaiters {
   void fail(protocol::ErrorCode error) { reach(kNever, error); }
   // Ends the waits whose deadline has passed, with REQUEST_TIMED_OUT.
   void expire(std::int64_t now_ms);
+  bool empty() const { return !any_.is_raised(); }
 
  private:
   struct Waiter {

@@ -59,6 +59,29 @@ std::vector<Partition::Appended> appended_of_each(const storage::AppendInfo& tog
   return each;
 }
 
+// Nullopt if the payload would take long and `how` forbids that.
+std::optional<Result<records::ValidatedBatch, AppendRefusal>> validate_payload(
+    ByteView payload, const records::ValidationOptions& options, const Partition::ClientAppend& how) {
+  auto checked = how.produce_version < records::kFirstProduceWithBatches
+                     ? records::validate_message_set(payload, options)
+                     : records::validate_produce(payload, options);
+  if (checked) return std::move(*checked);
+  const bool is_too_large = checked.error().error == records::RecordError::kMessageTooLarge;
+  const bool may_expand = payload.size() <= static_cast<std::size_t>(options.max_message_bytes);
+  if (is_too_large && may_expand && !how.may_take_long) return std::nullopt;
+  return unexpected(refusal_of(std::move(checked.error())));
+}
+
+// Adds what the validation has changed when it made `batch` from `payload`.
+void note_rewrite(storage::AppendInfo& info, ByteView payload, const BatchView& batch,
+                  const TopicRules& rules, const Partition::ClientAppend& how) {
+  // For a duplicate batch, the log returns the time of the first append.
+  if (!info.duplicate && rules.timestamp_type == records::TimestampType::kLogAppendTime)
+    info.log_append_time_ms = how.now_ms;
+  info.recompressed =
+      how.produce_version < records::kFirstProduceWithBatches || batch.codec() != BatchView(payload).codec();
+}
+
 }  // namespace
 
 Partition::Partition(TopicPartition name, Uuid topic_id, std::int32_t broker_id,
@@ -122,8 +145,7 @@ void Partition::apply(const controller::PartitionImage& image) {
   if (leads && watermark_->is_replicated()) watermark_->settle();
   if (leads && !is_new_epoch) return;
   if (!leads) watermark_->fail_waits(ErrorCode::kNotLeaderOrFollower);
-  watchers_->wake();
-  followers_->wake();
+  wake_all();
 }
 
 void Partition::retire() {
@@ -134,8 +156,19 @@ void Partition::retire() {
     watermark_->stop_leading();
   }
   watermark_->fail_waits(ErrorCode::kNotLeaderOrFollower);
-  watchers_->wake();
-  followers_->wake();
+  wake_all();
+}
+
+void Partition::prefetch() const {
+  const auto lines_of = [](const auto& object) {
+    constexpr std::size_t kLineBytes = 64;
+    for (std::size_t at = 0; at < sizeof object; at += kLineBytes)
+      __builtin_prefetch(reinterpret_cast<const char*>(&object) + at, 1);
+  };
+  lines_of(*this);
+  lines_of(*log_);
+  lines_of(*watermark_);
+  lines_of(*watchers_);
 }
 
 ErrorCode Partition::check_leader(std::int32_t current_leader_epoch) const {
@@ -159,7 +192,7 @@ Result<storage::VerificationGuard, ErrorCode> Partition::begin_verification(
 std::optional<AppendRefusal> Partition::refuse_append(const TopicRules& rules,
                                                       const ClientAppend& how) const {
   if (!is_leader()) return not_leader();
-  if (how.required_acks != -1) return std::nullopt;
+  if (how.required_acks != -1 || rules.min_insync_replicas <= 1) return std::nullopt;
   const Leadership now = leadership();
   if (now.isr_count >= std::min(rules.min_insync_replicas, now.replica_count)) return std::nullopt;
   return AppendRefusal{ErrorCode::kNotEnoughReplicas,
@@ -192,12 +225,25 @@ records::ValidationOptions Partition::validation(const TopicRules& rules, const 
   options.limits.max_batch_bytes = std::max(options.limits.max_batch_bytes, largest);
   options.limits.max_record_bytes = std::max(options.limits.max_record_bytes, largest);
   options.limits.max_rebuilt_bytes = std::max(options.limits.max_rebuilt_bytes, largest);
+  if (!how.may_take_long) options.limits.max_batch_bytes = kQuickBytes;
   return options;
 }
 
 Partition::Appended Partition::append(ByteView payload, const ClientAppend& how) {
   ASSERT(how.may_take_long);
-  return std::move(append_all({&payload, 1}, how)->front());
+  return std::move(*try_append(payload, how));
+}
+
+std::optional<Partition::Appended> Partition::try_append(ByteView payload, const ClientAppend& how) {
+  const auto rules = rules_.load();
+  if (auto refused = refuse_append(*rules, how)) return unexpected(std::move(*refused));
+  auto checked = validate_payload(payload, validation(*rules, how), how);
+  if (!checked) return std::nullopt;
+  if (!*checked) return unexpected(std::move(checked->error()));
+  const BatchView& batch = (*checked)->batch;
+  Appended written = write_and_advance(batch, {.guard = how.guard});
+  if (written) note_rewrite(*written, payload, batch, *rules, how);
+  return written;
 }
 
 std::optional<std::vector<Partition::Appended>> Partition::append_all(std::span<const ByteView> payloads,
@@ -205,24 +251,18 @@ std::optional<std::vector<Partition::Appended>> Partition::append_all(std::span<
   const auto rules = rules_.load();
   if (auto refused = refuse_append(*rules, how))
     return std::vector<Appended>(payloads.size(), unexpected(std::move(*refused)));
-  auto options = validation(*rules, how);
-  if (!how.may_take_long) options.limits.max_batch_bytes = kQuickBytes;
-  const bool has_message_sets = how.produce_version < records::kFirstProduceWithBatches;
+  const auto options = validation(*rules, how);
   std::vector<Appended> answers(payloads.size());
   std::vector<records::ValidatedBatch> validated;  // owns the rewritten batches
   std::vector<BatchView> batches;
   validated.reserve(payloads.size());
   for (std::size_t i = 0; i < payloads.size(); ++i) {
-    auto checked = has_message_sets ? records::validate_message_set(payloads[i], options)
-                                    : records::validate_produce(payloads[i], options);
-    const bool is_too_large = !checked && checked.error().error == records::RecordError::kMessageTooLarge;
-    const bool may_expand = payloads[i].size() <= static_cast<std::size_t>(options.max_message_bytes);
-    if (is_too_large && may_expand && !how.may_take_long) return std::nullopt;
-    if (!checked) {
-      answers[i] = unexpected(refusal_of(std::move(checked.error())));
-      continue;
-    }
-    batches.push_back(validated.emplace_back(std::move(*checked)).batch);
+    auto checked = validate_payload(payloads[i], options, how);
+    if (!checked) return std::nullopt;
+    if (*checked)
+      batches.push_back(validated.emplace_back(std::move(**checked)).batch);
+    else
+      answers[i] = unexpected(std::move(checked->error()));
   }
   std::vector<Appended> written;
   {
@@ -235,14 +275,9 @@ std::optional<std::vector<Partition::Appended>> Partition::append_all(std::span<
   if (std::ranges::any_of(written, [](const Appended& one) { return one && !one->duplicate; })) advance();
   for (std::size_t i = 0, batch = 0; i < payloads.size(); ++i) {
     if (!answers[i]) continue;  // refused by the validation
-    const auto codec = batches[batch].codec();
-    Appended& answer = answers[i] = std::move(written[batch++]);
-    if (!answer) continue;
-    // The validation sets the log append time when it rewrites the batch; the log only reports it. For a
-    // duplicate batch, the log returns the time of the first append.
-    if (!answer->duplicate && rules->timestamp_type == records::TimestampType::kLogAppendTime)
-      answer->log_append_time_ms = how.now_ms;
-    answer->recompressed = has_message_sets || codec != BatchView(payloads[i]).codec();
+    answers[i] = std::move(written[batch]);
+    if (answers[i]) note_rewrite(*answers[i], payloads[i], batches[batch], *rules, how);
+    ++batch;
   }
   return answers;
 }
@@ -250,11 +285,16 @@ std::optional<std::vector<Partition::Appended>> Partition::append_all(std::span<
 Partition::Appended Partition::append_own(ByteView batch, const storage::AppendOptions& options) {
   // Coordinators write as producers with acks=all do.
   if (auto refused = refuse_append(*rules_.load(), {})) return unexpected(std::move(*refused));
+  return write_and_advance(BatchView(batch), options);
+}
+
+Partition::Appended Partition::write_and_advance(const BatchView& batch,
+                                                 const storage::AppendOptions& options) {
   Appended written;
   {
     const SharedLock role(role_);
     if (!is_leader()) return unexpected(not_leader());
-    written = write(BatchView(batch), leader_epoch(), options);
+    written = write(batch, leader_epoch(), options);
   }
   if (written && !written->duplicate) advance();
   return written;

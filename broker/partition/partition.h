@@ -75,6 +75,7 @@ class Partition {
     return rules()->throttled_followers.contains(name_.partition, broker_id_);
   }
   bool is_leader() const { return leading_.load(std::memory_order_acquire); }
+  bool is_retired() const { return retired_.load(std::memory_order_acquire); }
   // Whether the doctor wants to know who reads the partition; see ObservedReaders.
   bool is_observed() const { return is_observed_.load(std::memory_order_relaxed); }
   void set_observed(bool on) { is_observed_.store(on, std::memory_order_relaxed); }
@@ -88,6 +89,10 @@ class Partition {
   void retire();
 
   // --- requests ---
+
+  // Asks the processor for the memory that an append needs. With many partitions it is rarely in a cache,
+  // and this way the misses of all partitions in a request overlap.
+  void prefetch() const;
 
   // Returns NONE, NOT_LEADER_OR_FOLLOWER, or FENCED_LEADER_EPOCH or UNKNOWN_LEADER_EPOCH if the client's
   // metadata is older or newer (KIP-320). Does not check an epoch of -1.
@@ -114,8 +119,9 @@ class Partition {
   // producer and then calls wake_fetches().
   using Appended = Result<storage::AppendInfo, AppendRefusal>;
   Appended append(ByteView payload, const ClientAppend& how);
+  // Returns nullopt and appends nothing if the payload would take long and `how` forbids that.
+  std::optional<Appended> try_append(ByteView payload, const ClientAppend& how);
   // The same for several payloads of one client, in order and, if the log accepts all of them, in one write.
-  // Returns nullopt and appends nothing if a payload would take long and `how` forbids that.
   std::optional<std::vector<Appended>> append_all(std::span<const ByteView> payloads,
                                                   const ClientAppend& how);
   // Appends a batch that the broker itself creates, for example for a coordinator.
@@ -133,6 +139,11 @@ class Partition {
   void when_durable(std::int64_t offset, Committed done);
   // Wakes those who wait for appended records: the followers, or the consumers of a partition without any.
   void wake_fetches() { (watermark_->is_replicated() ? followers_ : watchers_)->wake(); }
+  // For any other change that a fetch may have to report.
+  void wake_all() {
+    watchers_->wake();
+    followers_->wake();
+  }
 
   // Consumers, woken by the high watermark.
   WatchList& watchers() { return *watchers_; }
@@ -189,6 +200,7 @@ class Partition {
   std::optional<AppendRefusal> refuse_append(const TopicRules& rules, const ClientAppend& how) const;
   records::ValidationOptions validation(const TopicRules& rules, const ClientAppend& how) const;
   AppendRefusal not_leader() const;
+  Appended write_and_advance(const records::BatchView& batch, const storage::AppendOptions& options);
   // The caller holds role_ for reading and has checked that this broker leads in `epoch`.
   Appended write(const records::BatchView& batch, std::int32_t epoch, const storage::AppendOptions& options);
   std::vector<Appended> write_all(std::span<const records::BatchView> batches, std::int32_t epoch,

@@ -15,14 +15,14 @@ const Logger manager_logger("kafka.server.ReplicaManager");
 
 PartitionManager::PartitionResult PartitionManager::find(std::string_view topic,
                                                          std::int32_t partition) const {
-  const SharedLock lock(mutex_);
+  const SpreadReadLock lock(mutex_);
   const auto found = by_name_.find(topic);
   if (found == by_name_.end()) return unexpected(ErrorCode::kUnknownTopicOrPartition);
   return pick(*found->second, partition);
 }
 
 PartitionManager::PartitionResult PartitionManager::find(const Uuid& topic_id, std::int32_t partition) const {
-  const SharedLock lock(mutex_);
+  const SpreadReadLock lock(mutex_);
   const auto found = by_id_.find(topic_id);
   if (found == by_id_.end()) return unexpected(ErrorCode::kUnknownTopicId);
   return pick(*found->second, partition);
@@ -39,6 +39,19 @@ PartitionManager::PartitionResult PartitionManager::pick(const Topic& topic, std
   return found;
 }
 
+void PartitionManager::watch_logs(Scheduler& scheduler, RoleChanged changed) {
+  on_log_ = std::move(changed);
+  logs_.set_on_change([this, &scheduler](const TopicPartition& name) {
+    scheduler.after({}, [this, name] {
+      const auto found = find(name.topic, name.partition);
+      if (!found) return;
+      (*found)->watermark().advance();
+      (*found)->wake_all();
+      if (on_log_) on_log_(*found);
+    });
+  });
+}
+
 bool PartitionManager::is_emptied(const Partition& partition, std::int64_t offset) const {
   if (!emptied_below_) return false;
   const std::int64_t start = partition.log().log_start_offset();
@@ -48,7 +61,7 @@ bool PartitionManager::is_emptied(const Partition& partition, std::int64_t offse
 
 std::vector<std::shared_ptr<Partition>> PartitionManager::all() const {
   std::vector<std::shared_ptr<Partition>> partitions;
-  const SharedLock lock(mutex_);
+  const SpreadReadLock lock(mutex_);
   for (const auto& [name, topic] : by_name_) {
     for (const auto& partition : topic->partitions) {
       if (partition) partitions.push_back(partition);
@@ -58,13 +71,13 @@ std::vector<std::shared_ptr<Partition>> PartitionManager::all() const {
 }
 
 PartitionManager::TopicPointer PartitionManager::topic(std::string_view name) const {
-  const SharedLock lock(mutex_);
+  const SpreadReadLock lock(mutex_);
   const auto found = by_name_.find(name);
   return found == by_name_.end() ? nullptr : found->second;
 }
 
 void PartitionManager::put(const std::string& name, TopicPointer topic) {
-  const ExclusiveLock lock(mutex_);
+  const SpreadWriteLock lock(mutex_);
   by_id_[topic->id] = topic;
   by_name_[name] = std::move(topic);
 }
@@ -74,7 +87,7 @@ void PartitionManager::drop(const std::string& name) {
   if (!gone) return;
   std::erase_if(without_space_, [&](const TopicPartition& partition) { return partition.topic == name; });
   {
-    const ExclusiveLock lock(mutex_);
+    const SpreadWriteLock lock(mutex_);
     by_name_.erase(name);
     by_id_.erase(gone->id);
   }
@@ -99,7 +112,7 @@ void PartitionManager::retire(const std::shared_ptr<Partition>& partition) {
 void PartitionManager::apply_all(const controller::MetadataImage& image) {
   std::vector<std::string> gone;
   {
-    const SharedLock lock(mutex_);
+    const SpreadReadLock lock(mutex_);
     for (const auto& [name, topic] : by_name_) {
       if (!image.topic(name)) gone.push_back(name);
     }
@@ -188,7 +201,7 @@ void PartitionManager::refresh_rules(const std::string& name) {
 void PartitionManager::refresh_all_rules() {
   std::vector<std::string> names;
   {
-    const SharedLock lock(mutex_);
+    const SpreadReadLock lock(mutex_);
     for (const auto& [name, topic] : by_name_) names.push_back(name);
   }
   for (const auto& name : names) refresh_rules(name);

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "broker/partition/partition.h"
-#include "common/mutex.h"
 #include "common/result.h"
+#include "common/spread_mutex.h"
 #include "common/text_map.h"
 #include "controller/image/metadata_image.h"
 #include "protocol/error_code.h"
@@ -42,6 +42,9 @@ class PartitionManager {
   // images. Set it before the first image.
   using RoleChanged = std::function<void(const std::shared_ptr<Partition>&)>;
   void set_on_role(RoleChanged changed) { on_role_ = std::move(changed); }
+  // Passes on the changes that LogEnvironment::on_change reports: to the partition and then to `changed`, if
+  // that is not empty, on a thread of `scheduler`. Call it before the logs are loaded.
+  void watch_logs(Scheduler& scheduler, RoleChanged changed = {});
 
   // See NodeEnvironment. Set it before the first request.
   using EmptiedBelow = std::function<std::int64_t(const Uuid& topic_id, std::int32_t partition)>;
@@ -96,9 +99,9 @@ class PartitionManager {
   const RulesOf rules_of_;
   Scheduler* const group_commit_;
   const ReplicaRules* const replicas_;
-  RoleChanged on_role_;
+  RoleChanged on_role_, on_log_;
   EmptiedBelow emptied_below_;
-  mutable SharedMutex mutex_;
+  mutable SpreadMutex mutex_;
   TextMap<TopicPointer> by_name_ GUARDED_BY(mutex_);
   std::unordered_map<Uuid, TopicPointer> by_id_ GUARDED_BY(mutex_);
   std::set<TopicPartition> without_space_;

@@ -17,19 +17,15 @@ struct ResponseFiles::Lease {
   Lease(const Lease&) = delete;
   Lease& operator=(const Lease&) = delete;
   ~Lease() {
-    ResponseFiles& all = *files;
-    const MutexLock lock(all.mutex_);
-    if (--all.leases_[static_cast<std::size_t>(slice.fd)] == 0) --all.open_;
+    const auto index = static_cast<std::size_t>(slice.fd);
+    Leases& part = files->leases_[index % kParts];
+    const MutexLock lock(part.mutex);
+    if (--part.counts[index / kParts] == 0) --files->open_;
   }
 
   const std::shared_ptr<ResponseFiles> files;
   const FileSlice slice;
 };
-
-std::size_t ResponseFiles::open_count() const {
-  const MutexLock lock(mutex_);
-  return open_;
-}
 
 std::size_t ResponseFiles::next_start(std::size_t count) {
   constexpr std::uint32_t kGoldenRatio = 0x9e3779b9;  // as a fraction of 2^32
@@ -49,14 +45,18 @@ bool ResponseRoom::can_hold() const {
 bool ResponseRoom::count(int descriptor) {
   ResponseFiles& all = *files_;
   const auto index = static_cast<std::size_t>(descriptor);
-  const MutexLock lock(all.mutex_);
-  if (index >= all.leases_.size()) all.leases_.resize(index + 1);
-  if (all.leases_[index] == 0) {
-    if (!may_add(all.open_)) return false;
-    ++all.open_;
+  ResponseFiles::Leases& part = all.leases_[index % ResponseFiles::kParts];
+  const std::size_t place = index / ResponseFiles::kParts;
+  const MutexLock lock(part.mutex);
+  if (place >= part.counts.size()) part.counts.resize(place + 1);
+  if (part.counts[place] == 0) {
+    std::size_t open = all.open_;
+    do {
+      if (!may_add(open)) return false;
+    } while (!all.open_.compare_exchange_weak(open, open + 1));
     ++added_;
   }
-  ++all.leases_[index];
+  ++part.counts[place];
   return true;
 }
 

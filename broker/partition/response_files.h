@@ -2,6 +2,7 @@
 // responses could take the descriptors that writes need.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -19,7 +20,7 @@ class ResponseFiles {
  public:
   explicit ResponseFiles(std::size_t limit) : limit_(limit) {}
 
-  std::size_t open_count() const;
+  std::size_t open_count() const { return open_; }
   // Returns an index below `count`. Successive results are spread evenly.
   std::size_t next_start(std::size_t count);
 
@@ -27,11 +28,17 @@ class ResponseFiles {
   friend class ResponseRoom;
   struct Lease;
 
+  // The descriptors are spread over several of these, so that threads rarely wait for each other.
+  struct alignas(64) Leases {
+    Mutex mutex;
+    std::vector<std::uint32_t> counts GUARDED_BY(mutex);
+  };
+  static constexpr std::size_t kParts = 32;
+
   const std::size_t limit_;
   std::atomic<std::uint32_t> starts_{0};
-  mutable Mutex mutex_;
-  std::vector<std::uint32_t> leases_ GUARDED_BY(mutex_);  // by descriptor
-  std::size_t open_ GUARDED_BY(mutex_) = 0;
+  std::atomic<std::size_t> open_{0};
+  std::array<Leases, kParts> leases_;
 };
 
 // The share of one response, while one thread assembles it. A response adds at most half of the limit, and

@@ -1,7 +1,10 @@
 #include "broker/partition/watermark.h"
 
 #include <algorithm>
+#include <utility>
+
 #include "common/assert.h"
+#include "common/contains.h"
 
 namespace barnabas::broker {
 
@@ -39,6 +42,9 @@ bool Watermark::lift() {
     log_->raise_high_watermark(own_end());
     return log_->high_watermark() > before;
   }
+  const std::int64_t end = log_->log_end_offset();
+  replicas_.note_end(end);
+  if (!awaits_check_ && (before < end || !replicas_.is_level(end))) ask_for_check();
   const std::int64_t committed = replicas_.committed(
       own_end(), log_->log_end_offset(), min_in_sync_, now_ms(),
       [this](std::int32_t broker, std::int64_t broker_epoch) { return may_join(broker, broker_epoch); });
@@ -46,6 +52,11 @@ bool Watermark::lift() {
   if (committed <= before) return false;
   log_->raise_high_watermark(committed);
   return true;
+}
+
+void Watermark::ask_for_check() {
+  if (rules_ != nullptr && rules_->check_soon && !std::exchange(awaits_check_, true))
+    rules_->check_soon(log_->partition());
 }
 
 void Watermark::settle() {
@@ -71,6 +82,7 @@ void Watermark::when_passed(std::int64_t offset, std::int64_t timeout_ms, Offset
   {
     const MutexLock lock(mutex_);
     leads = leads_;
+    ask_for_check();
   }
   if (!leads) commits_.fail(ErrorCode::kNotLeaderOrFollower);
   if (log_->high_watermark() >= offset) commits_.reach(offset);
@@ -79,7 +91,9 @@ void Watermark::when_passed(std::int64_t offset, std::int64_t timeout_ms, Offset
 void Watermark::when_deleted(std::int64_t offset, std::int64_t timeout_ms, OffsetWaiters::Done done) {
   if (low_watermark() >= offset) return done(ErrorCode::kNone);
   deletions_.add(offset, deadline(timeout_ms), std::move(done));
-  if (low_watermark() >= offset) deletions_.reach(offset);
+  if (low_watermark() >= offset) return deletions_.reach(offset);
+  const MutexLock lock(mutex_);
+  ask_for_check();
 }
 
 void Watermark::fail_waits(ErrorCode error) {
@@ -94,11 +108,12 @@ std::int64_t Watermark::low_watermark() const {
   return replicas_.lowest_start(own);
 }
 
-std::optional<controller::AlterPartition> Watermark::fetched(const FollowerFetch& fetch) {
+std::optional<controller::AlterPartition> Watermark::fetched(const FollowerFetch& fetch,
+                                                             const SessionTime& session) {
   std::optional<controller::AlterPartition> proposal;
   {
     const MutexLock lock(mutex_);
-    if (!leads_ || !replicas_.fetched(fetch, log_->log_end_offset(), now_ms())) return std::nullopt;
+    if (!leads_ || !replicas_.fetched(fetch, log_->log_end_offset(), now_ms(), session)) return std::nullopt;
     if (replicas_.is_stuck(fetch.broker)) log_->suspect(fetch.offset);
     proposal = replicas_.add(
         fetch.broker, log_->high_watermark(), now_ms(),
@@ -109,14 +124,24 @@ std::optional<controller::AlterPartition> Watermark::fetched(const FollowerFetch
   return proposal;
 }
 
+void Watermark::forget(const SessionTime& session) {
+  const MutexLock lock(mutex_);
+  replicas_.forget(session);
+}
+
 std::optional<controller::AlterPartition> Watermark::check() {
+  {
+    const MutexLock lock(mutex_);
+    awaits_check_ = false;
+  }
+  deletions_.reach(low_watermark());
   commits_.expire(now_ms());
   deletions_.expire(now_ms());
-  if (!is_replicated()) return std::nullopt;
   // A follower that was about to join may have fallen behind.
-  advance();
+  if (is_replicated()) advance();
   const MutexLock lock(mutex_);
-  return leads_ ? replicas_.remove_silent(log_->log_end_offset(), now_ms()) : std::nullopt;
+  if (!commits_.empty() || !deletions_.empty()) ask_for_check();
+  return leads_ && replicated_ ? replicas_.remove_silent(log_->log_end_offset(), now_ms()) : std::nullopt;
 }
 
 bool Watermark::altered(const controller::AlterPartition& wanted, const controller::AlteredPartition& reply) {
@@ -136,6 +161,12 @@ std::vector<std::int32_t> Watermark::in_sync() const {
 bool Watermark::has_follower(std::int32_t broker) const {
   const MutexLock lock(mutex_);
   return replicas_.has_follower(broker);
+}
+
+Watermark::Standing Watermark::standing_of(std::int32_t broker) const {
+  const MutexLock lock(mutex_);
+  if (!replicas_.has_follower(broker)) return Standing::kNoFollower;
+  return contains(replicas_.members(), broker) ? Standing::kInSync : Standing::kOutOfSync;
 }
 
 bool Watermark::awaits_follower() const {

@@ -23,6 +23,8 @@ struct ReplicaRules {
   std::int64_t lag_max_ms = 30'000;  // replica.lag.time.max.ms
   // See InSyncReplicas::MayJoin.
   std::function<bool(std::int32_t broker, std::int64_t broker_epoch)> may_join;
+  // Asks for one call of Watermark::check() in a moment. Called with locks held. May be empty.
+  std::function<void(const TopicPartition&)> check_soon = {};
 };
 
 // Thread-safe. Held by the partition and by a running sync, which can outlive the partition. lift() runs
@@ -62,13 +64,19 @@ class Watermark {
   bool is_new_leader() const { return is_replicated() && now_ms() < new_until_ms_.load(); }
   static constexpr std::int64_t kNewLeaderMs = 35'000;
   // A follower has fetched. Returns the proposal to the controller that this allows.
-  std::optional<controller::AlterPartition> fetched(const FollowerFetch& fetch);
-  // Called regularly: times out waits, and proposes to remove followers that have fallen behind.
+  std::optional<controller::AlterPartition> fetched(const FollowerFetch& fetch,
+                                                    const SessionTime& session = nullptr);
+  // A follower has removed the partition from its session.
+  void forget(const SessionTime& session);
+  // Times out waits, and proposes to remove followers that have fallen behind. An idle partition needs no
+  // such calls; see ReplicaRules::check_soon.
   std::optional<controller::AlterPartition> check();
   // See InSyncReplicas::altered.
   bool altered(const controller::AlterPartition& wanted, const controller::AlteredPartition& reply);
   std::vector<std::int32_t> in_sync() const;
   bool has_follower(std::int32_t broker) const;
+  enum class Standing : std::uint8_t { kNoFollower, kOutOfSync, kInSync };
+  Standing standing_of(std::int32_t broker) const;
   // See InSyncReplicas::awaits_follower. False if this broker does not lead.
   bool awaits_follower() const;
   // See InSyncReplicas::highest_follower_end. Nullopt if this broker does not lead.
@@ -78,6 +86,7 @@ class Watermark {
  private:
   std::int64_t now_ms() const { return rules_ == nullptr ? 0 : rules_->clock.monotonic_ms(); }
   std::int64_t deadline(std::int64_t timeout_ms) const;
+  void ask_for_check() REQUIRES(mutex_);
   std::int64_t own_end() const { return after_sync_ ? log_->durable_end() : log_->log_end_offset(); }
   bool may_join(std::int32_t broker, std::int64_t broker_epoch) const {
     return rules_ != nullptr && rules_->may_join(broker, broker_epoch);
@@ -92,6 +101,7 @@ class Watermark {
   std::atomic<std::int64_t> new_until_ms_{INT64_MIN};
   mutable Mutex mutex_;  // also keeps the higher watermark of two concurrent appends
   bool leads_ GUARDED_BY(mutex_) = false;
+  bool awaits_check_ GUARDED_BY(mutex_) = false;
   InSyncReplicas replicas_ GUARDED_BY(mutex_);
   OffsetWaiters commits_;
   OffsetWaiters deletions_;

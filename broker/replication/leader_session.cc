@@ -22,10 +22,12 @@ void LeaderSession::want(const ReplicaKey& key, const std::optional<WantedRecord
   const auto known = wanted_.find(key);
   if (known == wanted_.end() ? !records : known->second == records) return;
   changed_.insert(key);
-  if (records)
-    wanted_[key] = *records;
-  else
+  if (!records)
     wanted_.erase(known);
+  else if (known != wanted_.end())
+    known->second = *records;
+  else
+    wanted_.emplace(key, *records);
 }
 
 void LeaderSession::prepare(protocol::FetchRequest& request) {

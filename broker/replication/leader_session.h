@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 
+#include "common/bytes.h"
 #include "common/uuid.h"
 #include "protocol/error_code.h"
 #include "protocol/messages/fetch_request.h"
@@ -16,7 +17,16 @@ namespace barnabas::broker {
 struct ReplicaKey {
   Uuid topic_id;
   std::int32_t partition = 0;
-  auto operator<=>(const ReplicaKey&) const = default;
+  bool operator==(const ReplicaKey&) const = default;
+  // The order of the members, without comparing the id byte by byte.
+  std::strong_ordering operator<=>(const ReplicaKey& other) const {
+    for (const std::size_t at : {0U, 8U})
+      if (const auto order = load_be<std::uint64_t>(&topic_id.bytes[at]) <=>
+                             load_be<std::uint64_t>(&other.topic_id.bytes[at]);
+          order != 0)
+        return order;
+    return partition <=> other.partition;
+  }
 };
 
 // What a follower asks for in one partition.

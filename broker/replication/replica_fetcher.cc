@@ -24,8 +24,6 @@ constexpr std::chrono::milliseconds kFirstPause(20);
 // usually follow, and the leader may refuse the first attempts because it does not know its role yet.
 constexpr std::chrono::milliseconds kHurry(250);
 constexpr std::chrono::milliseconds kShortWait(20);
-// Between two looks at all partitions. Retention and full disks change them without a response.
-constexpr std::chrono::milliseconds kSweep(250);
 constexpr int kFailuresToLog = 5;
 constexpr std::int64_t kAskLatest = -1;
 constexpr std::int64_t kAskEarliest = -2;
@@ -66,6 +64,10 @@ void ReplicaFetcher::remove(std::shared_ptr<Partition> partition) {
   });
 }
 
+void ReplicaFetcher::refresh(const Partition& partition) {
+  environment_.loop->post([self = shared_from_this(), key = key_of(partition)] { self->due_.insert(key); });
+}
+
 void ReplicaFetcher::stop() {
   environment_.loop->post([self = shared_from_this()] {
     self->stopped_ = true;
@@ -86,21 +88,17 @@ std::optional<WantedRecords> ReplicaFetcher::wanted(const Source& source, Time n
 }
 
 void ReplicaFetcher::update_session(Time now) {
-  const auto update = [&](const ReplicaKey& key, const Source* source) {
+  for (auto key = due_.begin(); key != due_.end();) {
+    const auto found = sources_.find(*key);
+    const Source* source = found == sources_.end() ? nullptr : &found->second;
     const auto records = source == nullptr ? std::nullopt : wanted(*source, now);
-    session_.want(key, records);
+    session_.want(*key, records);
     // The quota can hold back a replica that is behind at any time.
-    if (source != nullptr &&
-        (!records || (!source->is_caught_up && source->partition->is_throttled_follower())))
-      due_.insert(key);
-  };
-  for (const ReplicaKey& key : std::exchange(due_, {})) {
-    const auto found = sources_.find(key);
-    update(key, found == sources_.end() ? nullptr : &found->second);
+    const bool stays_due =
+        source != nullptr &&
+        (!records || (!source->is_caught_up && source->partition->is_throttled_follower()));
+    key = stays_due ? std::next(key) : due_.erase(key);
   }
-  if (now < next_sweep_) return;
-  next_sweep_ = now + kSweep;
-  for (const auto& [key, source] : sources_) update(key, &source);
 }
 
 // The fetch ends when a paused partition is due again.
@@ -197,8 +195,9 @@ void ReplicaFetcher::take(const ReplicaKey& key, const protocol::FetchResponse::
   const auto found = sources_.find(key);
   const auto asked = session_.wanted().find(key);
   if (found == sources_.end() || asked == session_.wanted().end()) return;
-  due_.insert(key);
   Source& source = found->second;
+  source.partition->prefetch();
+  due_.insert(key);
   // The partition was added again meanwhile, with another leader epoch or another log.
   if (asked->second.leader_epoch != source.leader_epoch ||
       asked->second.offset != source.partition->position().offset)

@@ -57,6 +57,8 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   // holds back for lack of records.
   Lag add(std::shared_ptr<Partition> partition, std::int32_t leader_epoch);
   void remove(std::shared_ptr<Partition> partition);
+  // The partition's log has changed without a response, for example by retention or a full disk.
+  void refresh(const Partition& partition);
   // Begins no more fetches.
   void stop();
 
@@ -105,7 +107,6 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   std::map<ReplicaKey, Source> sources_;
   LeaderSession session_;     // changes only between two fetches
   std::set<ReplicaKey> due_;  // partitions that may differ from what the session has, or are left out of it
-  Time next_sweep_{};         // when all are due
   Time hurry_until_{};        // fetches that begin earlier have a short wait
   bool waits_long_ = false;   // a fetch that hurry() may give up is under way
   bool busy_ = false;

@@ -43,8 +43,7 @@ storage::StorageResult<RepairState> give_up_records(Partition& partition, std::i
   storage::Log& log = partition.log();
   const auto is_done = log.give_up_damage(followers_end);
   if (!is_done) return std::unexpected(is_done.error());
-  partition.watchers().wake();
-  partition.followers().wake();
+  partition.wake_all();
   if (!*is_done || log.is_damaged()) return RepairState::kWaiting;
   const auto lost = log.find_fillers(damage.from, damage.to);
   if (!lost) return std::unexpected(lost.error());

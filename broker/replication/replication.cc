@@ -39,12 +39,13 @@ const std::shared_ptr<ReplicaFetcher>& Replication::fetcher_for(const Partition&
 }
 
 void Replication::role_changed(const std::shared_ptr<Partition>& partition) {
+  // A new partition has asked before check() could find it.
+  if (partition->is_leader() && partition->watermark().is_replicated()) check_soon(partition->name());
   const auto from = partition->following();
   const MutexLock lock(mutex_);
   if (stopped_) return;
   const auto known = copied_.find(partition.get());
   const bool is_copied = known != copied_.end();
-  if (partition->watermark().is_replicated() && !std::exchange(checks_, true)) check_later();
   if (is_copied && from && known->second.from == *from) return;
   if (is_copied) {
     known->second.fetcher->remove(partition);
@@ -74,13 +75,33 @@ Replication::Progress Replication::progress() {
   return progress;
 }
 
-void Replication::check_later() {
-  environment_.threads.after(kCheckInterval, [this] {
-    for (const auto& partition : environment_.partitions.all())
-      if (auto proposal = partition->watermark().check()) propose(partition, std::move(*proposal));
+void Replication::log_changed(const std::shared_ptr<Partition>& partition) {
+  const MutexLock lock(mutex_);
+  if (const auto known = copied_.find(partition.get()); known != copied_.end())
+    known->second.fetcher->refresh(*partition);
+}
+
+void Replication::check_soon(const TopicPartition& partition) {
+  const MutexLock lock(checks_mutex_);
+  if (to_check_.empty()) environment_.threads.after(kCheckInterval, [this] { check(); });
+  to_check_.insert(partition);
+}
+
+void Replication::check() {
+  {
     const MutexLock lock(mutex_);
-    if (!stopped_) check_later();
-  });
+    if (stopped_) return;
+  }
+  std::unordered_set<TopicPartition> names;
+  {
+    const MutexLock lock(checks_mutex_);
+    names.swap(to_check_);
+  }
+  for (const TopicPartition& name : names) {
+    const auto found = environment_.partitions.find(name.topic, name.partition);
+    if (!found) continue;
+    if (auto proposal = (*found)->watermark().check()) propose(*found, std::move(*proposal));
+  }
 }
 
 void Replication::stop() {

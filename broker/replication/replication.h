@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
 
 #include "broker/cluster/peers.h"
 #include "broker/partition/partition_manager.h"
@@ -38,6 +39,10 @@ class Replication {
 
   // See PartitionManager::set_on_role.
   void role_changed(const std::shared_ptr<Partition>& partition);
+  // See PartitionManager::watch_logs.
+  void log_changed(const std::shared_ptr<Partition>& partition);
+  // See ReplicaRules::check_soon.
+  void check_soon(const TopicPartition& partition);
   void propose(const std::shared_ptr<Partition>& partition, controller::AlterPartition wanted) {
     proposals_->add(partition, std::move(wanted));
   }
@@ -69,7 +74,7 @@ class Replication {
 
   const std::shared_ptr<ReplicaFetcher>& fetcher_for(const Partition& partition, std::int32_t leader)
       REQUIRES(mutex_);
-  void check_later();
+  void check();
 
   const Environment environment_;
   const FetcherSettings settings_;
@@ -77,9 +82,10 @@ class Replication {
   const std::shared_ptr<InSyncProposals> proposals_;
   Mutex mutex_;
   bool stopped_ GUARDED_BY(mutex_) = false;
-  bool checks_ GUARDED_BY(mutex_) = false;
   std::map<std::pair<std::int32_t, std::size_t>, Source> sources_ GUARDED_BY(mutex_);  // by leader and index
   std::unordered_map<const Partition*, Copying> copied_ GUARDED_BY(mutex_);
+  Mutex checks_mutex_;  // callers hold the mutex of a Watermark
+  std::unordered_set<TopicPartition> to_check_ GUARDED_BY(checks_mutex_);
 };
 
 }  // namespace barnabas::broker

@@ -8,6 +8,7 @@
 #include "broker/share/log_batches.h"
 #include "broker/share/offset_reset.h"
 #include "common/logging.h"
+#include "storage/cached_reads.h"
 
 namespace barnabas::share {
 namespace {
@@ -19,8 +20,14 @@ const Logger partition_logger("kafka.server.share.SharePartition");
 // The maximum number of reads in one call that skip aborted, deleted or compacted records. Longer ranges need
 // several calls, because the partition is locked during a call.
 constexpr int kMostTries = 16;
+// How long pages that were read are expected in the page cache.
+constexpr std::int64_t kWarmMs = 1'000;
 // Limits one write, so that a record of __share_group_state stays well below the maximum message size.
 constexpr std::size_t kMostBatchesPerWrite = 10'000;
+
+storage::ReadBound bound_of(bool committed_only) {
+  return committed_only ? storage::ReadBound::kLastStable : storage::ReadBound::kHighWatermark;
+}
 
 bool overlaps(const std::vector<StateBatch>& left, const std::vector<StateBatch>& right) {
   return std::ranges::any_of(left, [&](const StateBatch& one) {
@@ -88,8 +95,12 @@ bool HostedPartition::is_current() const {
   return partition_->is_leader() && partition_->leader_epoch() == leader_epoch_;
 }
 
-ShareLimits HostedPartition::limits() const {
-  return limits_of(environment_.config_of(key_.group_id));
+const broker::ShareGroupConfig& HostedPartition::config() {
+  const auto version =
+      environment_.config_version ? std::optional(environment_.config_version()) : std::nullopt;
+  if (!version || std::exchange(config_version_, version) != version)
+    config_ = environment_.config_of(key_.group_id);
+  return config_;
 }
 
 void HostedPartition::load() {
@@ -99,13 +110,20 @@ void HostedPartition::load() {
   });
 }
 
-void HostedPartition::on_loaded(PartitionState&& state) {
-  StateResult result = client_error(std::move(state.result));
+void HostedPartition::on_loaded(PartitionState&& state, bool may_block) {
+  StateResult result = client_error(StateResult(state.result));
   std::int64_t start = state.start_offset;
   if (result.error == ErrorCode::kNone && start < 0) {
-    const auto config = environment_.config_of(key_.group_id);
+    std::optional<storage::CachedReadsOnly> cached;
+    if (!may_block) cached.emplace();
     const auto offset =
-        reset_offset(partition_->log(), config.auto_offset_reset, environment_.clock.wall_ms());
+        reset_offset(partition_->log(), environment_.config_of(key_.group_id).auto_offset_reset,
+                     environment_.clock.wall_ms());
+    if (cached && cached->has_missed())
+      return environment_.scheduler.run_blocking(
+          [self = shared_from_this(), state = std::move(state)]() mutable {
+            self->on_loaded(std::move(state), true);
+          });
     if (offset) start = *offset;
     if (!offset) result = {broker::error_code_of(offset.error().code), offset.error().message};
   }
@@ -146,7 +164,7 @@ HostedPartition::Look HostedPartition::look(std::int64_t max_bytes, bool min_one
     out.error = ErrorCode::kNotLeaderOrFollower;
   }
   if (out.error != ErrorCode::kNone) return out;
-  const auto bound = committed_only ? storage::ReadBound::kLastStable : storage::ReadBound::kHighWatermark;
+  const auto bound = bound_of(committed_only);
   const storage::Log& log = partition_->log();
   for (int attempt = 0; attempt < 2; ++attempt) {
     core_->move_log_start(log.log_start_offset());
@@ -166,30 +184,62 @@ HostedPartition::Look HostedPartition::look(std::int64_t max_bytes, bool min_one
 }
 
 HostedPartition::Readable HostedPartition::readable(std::int64_t max_bytes) {
-  const broker::ShareGroupConfig config = environment_.config_of(key_.group_id);
   const MutexLock lock(mutex_);
   Readable out;
-  if (status_ != Status::kReady || !core_->can_acquire(limits_of(config))) return out;
+  if (status_ != Status::kReady || is_warming_ || !core_->can_acquire(limits())) return out;
   out.can_acquire = true;
   if (max_bytes <= 0) return out;
-  const Look found = look(max_bytes, true, config.read_committed);
+  std::optional<storage::CachedReadsOnly> cached;
+  if (environment_.clock.monotonic_ms() > may_block_until_ms_) cached.emplace();
+  const Look found = look(max_bytes, true, config_.read_committed);
+  if (cached && cached->has_missed()) {
+    warm_up(max_bytes, limits().max_in_flight);
+    return out;
+  }
   out.error = found.error;
   out.bytes = static_cast<std::int64_t>(found.read.records.size());
   return out;
 }
 
 HostedPartition::Taken HostedPartition::take(const Wants& wants) {
-  const broker::ShareGroupConfig config = environment_.config_of(key_.group_id);
   const MutexLock lock(mutex_);
   Taken taken;
+  if (is_warming_) return taken;
+  const broker::ShareGroupConfig& now = config();
+  std::optional<storage::CachedReadsOnly> cached;
   for (int attempt = 0; attempt < kMostTries; ++attempt) {
     taken.goes_on = false;
-    if (status_ != Status::kReady || !core_->can_acquire(limits_of(config))) break;
-    taken.goes_on = take_once(wants, config, taken);
+    if (status_ != Status::kReady || !core_->can_acquire(limits_of(now))) break;
+    const bool may_block = may_block_until_ms_ != INT64_MIN &&
+                           std::exchange(may_block_until_ms_, INT64_MIN) >= environment_.clock.monotonic_ms();
+    if (!may_block && !cached) cached.emplace();
+    taken.goes_on = take_once(wants, now, taken);
     if (!taken.goes_on) break;
   }
+  if (cached && cached->has_missed()) {
+    taken = {};
+    warm_up(wants.max_bytes, wants.max_records);
+  }
+  taken.lock_duration_ms = now.record_lock_duration_ms;
   arm_timer();
   return taken;
+}
+
+// Makes the reads of take_once(), without the mutex. That call reports any errors.
+void HostedPartition::warm_up(std::int64_t max_bytes, std::int32_t max_records) {
+  is_warming_ = true;
+  environment_.scheduler.run_blocking([self = shared_from_this(), offset = core_->next_fetch_offset(),
+                                       next_new = core_->next_new_offset(), max_bytes, max_records,
+                                       bound = bound_of(config_.read_committed)] {
+    if (const auto read = self->partition_->log().read(offset, max_bytes, true, bound))
+      log_batches(read->records, std::max(next_new, offset), max_records);
+    {
+      const MutexLock lock(self->mutex_);
+      self->is_warming_ = false;
+      self->may_block_until_ms_ = self->environment_.clock.monotonic_ms() + kWarmMs;
+    }
+    self->watchers_.wake();
+  });
 }
 
 // Returns true if it acquired nothing but skipped records, so that the next call can find more.
@@ -204,6 +254,8 @@ bool HostedPartition::take_once(const Wants& wants, const broker::ShareGroupConf
   // At most max_records offsets after the next new record can be acquired, so later headers are not read.
   const auto batches =
       log_batches(found.read.records, std::max(core_->next_new_offset(), found.offset), wants.max_records);
+  if (const auto* cached = storage::CachedReadsOnly::current(); cached != nullptr && cached->has_missed())
+    return false;
   SharePartition::Acquire request;
   request.member = wants.member;
   request.record_limit = wants.record_limit;
@@ -231,8 +283,8 @@ void HostedPartition::acknowledge(const std::string& member, std::vector<Acknowl
                                   Answerer answerer) {
   SharePartition::Change change;
   {
-    const ShareLimits now = limits();
     const MutexLock lock(mutex_);
+    const ShareLimits now = limits();
     if (status_ == Status::kReady) {
       change = core_->acknowledge(member, batches, now, environment_.clock.monotonic_ms());
       arm_timer();
@@ -246,8 +298,8 @@ void HostedPartition::acknowledge(const std::string& member, std::vector<Acknowl
 void HostedPartition::release(const std::string& member, Answerer answerer) {
   SharePartition::Change change;
   {
-    const ShareLimits now = limits();
     const MutexLock lock(mutex_);
+    const ShareLimits now = limits();
     if (status_ == Status::kReady) change = core_->release(member, now);
   }
   carry_out(std::move(change), std::move(answerer));
@@ -330,8 +382,8 @@ void HostedPartition::on_written(StateResult&& result) {
   const StateResult told = client_error(std::move(result));
   std::vector<PendingWrite> written;
   {
-    const ShareLimits now = limits();
     const MutexLock lock(mutex_);
+    const ShareLimits now = limits();
     written.swap(writing_);
     if (core_) {
       for (const PendingWrite& each : written) {
@@ -406,8 +458,8 @@ void HostedPartition::arm_timer() {
 void HostedPartition::on_timer() {
   std::vector<StateBatch> expired;
   {
-    const ShareLimits now = limits();
     const MutexLock lock(mutex_);
+    const ShareLimits now = limits();
     timer_ = 0;
     timer_at_ms_ = INT64_MAX;
     if (status_ != Status::kReady) return;

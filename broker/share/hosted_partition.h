@@ -45,12 +45,17 @@ struct HostEnvironment {
   Scheduler& scheduler;
   std::function<broker::ShareGroupConfig(const std::string& group_id)> config_of;
   DeadLetterQueue* dead_letters = nullptr;  // may be null if no group ever has a dead-letter topic
+  // Changes after any result of config_of has changed. If empty, no result is kept.
+  std::function<std::int64_t()> config_version = {};
   ShareCounts counts = {};
 };
+
+ShareLimits limits_of(const broker::ShareGroupConfig& config);
 
 // Thread-safe. Shared by the SharePartitionManager and its users. A fenced partition delivers no records and
 // writes no state. The mutex is held while a member reads records, including batch headers, so that no record
 // is delivered to two members. It is never held during calls of the persister, a watcher or an answerer.
+// Records that are not in the page cache are first read on the pool, which then wakes the watchers.
 class HostedPartition : public std::enable_shared_from_this<HostedPartition> {
  public:
   using Answerer = coordination::Answerer<StateResult>;
@@ -88,6 +93,7 @@ class HostedPartition : public std::enable_shared_from_this<HostedPartition> {
     Payload records = {};  // complete batches that contain all acquired records and possibly others
     std::vector<AcquiredRange> acquired = {};
     std::int64_t count = 0;
+    std::optional<std::int32_t> lock_duration_ms = {};  // of the group
     bool goes_on = false;  // no records found yet, but the search is not complete
   };
   // Acquires records for a member. Returns none while the partition is loading, fenced or at its limit of
@@ -130,8 +136,9 @@ class HostedPartition : public std::enable_shared_from_this<HostedPartition> {
     Answerer answerer = {};
   };
 
-  ShareLimits limits() const;
-  void on_loaded(PartitionState&& state);
+  const broker::ShareGroupConfig& config() REQUIRES(mutex_);
+  ShareLimits limits() REQUIRES(mutex_) { return limits_of(config()); }
+  void on_loaded(PartitionState&& state, bool may_block = false);
   void carry_out(SharePartition::Change&& change, Answerer&& answerer);
   void push(PendingWrite write);
   // Sends the pending writes one at a time, so that an older start offset never overwrites a newer one.
@@ -153,6 +160,7 @@ class HostedPartition : public std::enable_shared_from_this<HostedPartition> {
   };
   Look look(std::int64_t max_bytes, bool min_one_batch, bool committed_only) REQUIRES(mutex_);
   bool take_once(const Wants& wants, const broker::ShareGroupConfig& config, Taken& taken) REQUIRES(mutex_);
+  void warm_up(std::int64_t max_bytes, std::int32_t max_records) REQUIRES(mutex_);
 
   const SharePartitionKey key_;
   const std::shared_ptr<broker::Partition> partition_;
@@ -173,11 +181,14 @@ class HostedPartition : public std::enable_shared_from_this<HostedPartition> {
   bool is_writing_ GUARDED_BY(mutex_) = false;
   bool is_sending_ GUARDED_BY(mutex_) = false;   // the queue has dead letters of this partition
   bool is_retiring_ GUARDED_BY(mutex_) = false;  // fence_when_idle() was called
+  bool is_warming_ GUARDED_BY(mutex_) = false;
+  // The read after a warm-up may wait for the disk, so that it succeeds even if the pages are gone again.
+  std::int64_t may_block_until_ms_ GUARDED_BY(mutex_) = INT64_MIN;
+  broker::ShareGroupConfig config_ GUARDED_BY(mutex_);
+  std::optional<std::int64_t> config_version_ GUARDED_BY(mutex_);
   TimerId timer_ GUARDED_BY(mutex_) = 0;
   std::int64_t timer_at_ms_ GUARDED_BY(mutex_) = INT64_MAX;
 };
-
-ShareLimits limits_of(const broker::ShareGroupConfig& config);
 
 // Converts an error of the persister to the error for the member.
 StateResult client_error(StateResult&& result);

@@ -6,7 +6,9 @@
 #include <array>
 #include <cerrno>
 
+#include "network/send_queue.h"
 #include "records/batch.h"
+#include "storage/cached_reads.h"
 
 namespace barnabas::share {
 namespace {
@@ -24,9 +26,15 @@ std::size_t copy_out(const Payload& records, std::size_t from, std::span<std::ui
     }
     const std::size_t count = std::min(piece.size() - from, to.size() - done);
     if (piece.is_file()) {
+      const std::int64_t position = piece.file.position + static_cast<std::int64_t>(from);
+      auto* const cached = storage::CachedReadsOnly::current();
+      if (cached != nullptr && !network::in_page_cache(piece.file.fd, position, count)) {
+        cached->miss();
+        return done;
+      }
       ssize_t got = 0;
       do {
-        got = ::pread(piece.file.fd, to.data() + done, count, piece.file.position + static_cast<off_t>(from));
+        got = ::pread(piece.file.fd, to.data() + done, count, position);
       } while (got < 0 && errno == EINTR);
       if (got <= 0) return done;
       done += static_cast<std::size_t>(got);

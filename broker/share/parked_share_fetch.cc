@@ -56,10 +56,14 @@ void ParkedShareFetch::begin_to_wait() {
 }
 
 void ParkedShareFetch::find_partitions() {
+  parts_.reserve(wants_.partitions.size());
+  SharePartitionKey key{wants_.group_id, {}, 0};
   for (const SessionPartition& partition : wants_.partitions) {
     Part& part = parts_.emplace_back();
     part.partition = partition;
-    auto found = manager_.get_or_make({wants_.group_id, partition.topic_id, partition.partition});
+    key.topic_id = partition.topic_id;
+    key.partition = partition.partition;
+    auto found = manager_.get_or_make(key);
     if (found) {
       part.hosted = std::move(*found);
     } else {
@@ -103,6 +107,7 @@ bool ParkedShareFetch::look(bool now) {
   if (!now && usable > 0 && !is_worth_taking()) return false;
 
   std::vector<SharedRecords> out;
+  out.reserve(parts_.size());
   bool has_news = usable == 0;
   HostedPartition::Wants wants;
   wants.member = wants_.member;
@@ -155,10 +160,17 @@ void ParkedShareFetch::watch() {
 }
 
 void ParkedShareFetch::data_changed(broker::WatchList& list) {
-  const MutexLock lock(mutex_);
-  if (!done_) return;
-  list.add(shared_from_this());
-  look(false);
+  {
+    const MutexLock lock(mutex_);
+    if (!done_) return;
+    list.add(shared_from_this());
+    if (std::exchange(is_woken_, true)) return;
+  }
+  wants_.connection->resume([self = shared_from_this()] {
+    const MutexLock lock(self->mutex_);
+    self->is_woken_ = false;
+    if (self->done_) self->look(false);
+  });
 }
 
 void ParkedShareFetch::stop() {

@@ -13,6 +13,7 @@
 #include "common/metrics.h"
 #include "common/mutex.h"
 #include "common/scheduler.h"
+#include "network/response_slot.h"
 
 namespace barnabas::share {
 
@@ -39,8 +40,9 @@ class ParkedShareFetch final : public broker::DataWatcher,
     std::int32_t max_records = 0;
     std::int32_t batch_size = 1;
     bool record_limit = false;
-    std::vector<SessionPartition> partitions = {};      // in the order in which they are served
-    std::shared_ptr<broker::ResponseFiles> files = {};  // null: no limit
+    std::vector<SessionPartition> partitions = {};           // in the order in which they are served
+    std::shared_ptr<broker::ResponseFiles> files = {};       // null: no limit
+    std::shared_ptr<network::ResponseSink> connection = {};  // on whose thread a woken fetch reads
   };
   // Receives the partitions with an error and those of the last read. Called once, with the mutex held.
   using Done = std::move_only_function<void(std::vector<SharedRecords>)>;
@@ -82,6 +84,7 @@ class ParkedShareFetch final : public broker::DataWatcher,
   TimerId timer_ GUARDED_BY(mutex_) = 0;
   bool is_waiting_ GUARDED_BY(mutex_) = false;
   bool is_watching_ GUARDED_BY(mutex_) = false;
+  bool is_woken_ GUARDED_BY(mutex_) = false;  // and has not read since
 };
 
 }  // namespace barnabas::share

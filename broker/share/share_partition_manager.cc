@@ -15,13 +15,21 @@ SharePartitionManager::Found SharePartitionManager::get_or_make(const ShareParti
   auto partition = partitions_.find(key.topic_id, key.partition);
   if (!partition) return unexpected(partition.error());
   if (!(*partition)->is_leader()) return unexpected(ErrorCode::kNotLeaderOrFollower);
+  const auto is_usable = [&](const std::shared_ptr<HostedPartition>& entry) {
+    return entry != nullptr && entry->is_current() && &entry->partition() == partition->get() &&
+           entry->keep();
+  };
+  {
+    const SpreadReadLock lock(mutex_);
+    if (const auto found = hosted_.find(key); found != hosted_.end() && is_usable(found->second))
+      return found->second;
+  }
   std::shared_ptr<HostedPartition> made, stale;
   {
-    const MutexLock lock(mutex_);
+    const SpreadWriteLock lock(mutex_);
     if (shut_down_) return unexpected(ErrorCode::kNotLeaderOrFollower);
     std::shared_ptr<HostedPartition>& entry = hosted_[key];
-    if (entry != nullptr && entry->is_current() && &entry->partition() == partition->get() && entry->keep())
-      return entry;
+    if (is_usable(entry)) return entry;
     stale = std::move(entry);
     made = entry = std::make_shared<HostedPartition>(key, std::move(*partition), environment_,
                                                      [this](const HostedPartition& lost) { drop(lost); });
@@ -31,7 +39,7 @@ SharePartitionManager::Found SharePartitionManager::get_or_make(const ShareParti
 }
 
 std::shared_ptr<HostedPartition> SharePartitionManager::find(const SharePartitionKey& key) const {
-  const MutexLock lock(mutex_);
+  const SpreadReadLock lock(mutex_);
   const auto found = hosted_.find(key);
   return found == hosted_.end() || !found->second->is_current() ? nullptr : found->second;
 }
@@ -58,7 +66,7 @@ template <class Predicate>
 void SharePartitionManager::drop_if(Predicate&& predicate) {
   std::vector<std::shared_ptr<HostedPartition>> dropped;
   {
-    const MutexLock lock(mutex_);
+    const SpreadWriteLock lock(mutex_);
     std::erase_if(hosted_, [&](const auto& entry) {
       if (!predicate(*entry.second)) return false;
       dropped.push_back(entry.second);
@@ -80,14 +88,14 @@ void SharePartitionManager::drop_group(const std::string& group_id) {
 
 void SharePartitionManager::shut_down() {
   {
-    const MutexLock lock(mutex_);
+    const SpreadWriteLock lock(mutex_);
     shut_down_ = true;
   }
   drop_if([](const HostedPartition&) { return true; });
 }
 
 std::vector<std::shared_ptr<HostedPartition>> SharePartitionManager::all() const {
-  const MutexLock lock(mutex_);
+  const SpreadReadLock lock(mutex_);
   std::vector<std::shared_ptr<HostedPartition>> out;
   out.reserve(hosted_.size());
   for (const auto& [key, hosted] : hosted_) out.push_back(hosted);

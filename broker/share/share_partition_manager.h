@@ -10,8 +10,8 @@
 
 #include "broker/partition/partition_manager.h"
 #include "broker/share/hosted_partition.h"
-#include "common/mutex.h"
 #include "common/result.h"
+#include "common/spread_mutex.h"
 #include "coordinators/delivery/share_session.h"
 
 namespace barnabas::share {
@@ -49,7 +49,7 @@ class SharePartitionManager {
 
   broker::PartitionManager& partitions_;
   HostEnvironment environment_;
-  mutable Mutex mutex_;
+  mutable SpreadMutex mutex_;
   std::unordered_map<SharePartitionKey, std::shared_ptr<HostedPartition>, SharePartitionKeyHash> hosted_
       GUARDED_BY(mutex_);
   bool shut_down_ GUARDED_BY(mutex_) = false;

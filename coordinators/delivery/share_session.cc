@@ -76,7 +76,11 @@ Result<SharePlan, ErrorCode> ShareSessions::open(Request&& request) {
   for (const SessionPartition& partition : request.forgotten) session.remove(partition);
   partitions_ += session.order.size();
   session.next_epoch = epoch_after(session.next_epoch);
-  for (const auto& [place, entry] : session.order) plan.partitions.push_back(entry.partition);
+  plan.partitions.reserve(session.order.size());
+  for (const auto& [place, entry] : session.order) {
+    plan.partitions.push_back(entry.partition);
+    plan.has_untold |= entry.must_tell;
+  }
   if (!plan.partitions.empty()) {
     const auto turn = static_cast<std::size_t>(request.epoch) % plan.partitions.size();
     std::ranges::rotate(plan.partitions, plan.partitions.begin() + static_cast<std::ptrdiff_t>(turn));

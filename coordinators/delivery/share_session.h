@@ -32,6 +32,7 @@ struct SharePlan {
   bool is_first = false;  // first request of the session: the response contains every partition
   bool is_final = false;  // last request: reads no records and closes the session
   std::vector<SessionPartition> partitions = {};  // in the order in which they are served
+  bool has_untold = false;  // must_tell() may be true for a partition without records and without an error
 };
 
 // A waiting fetch that can outlive its session.

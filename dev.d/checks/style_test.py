@@ -15,6 +15,7 @@ MAX_COLUMNS_ELSEWHERE = 120
 BANNED_WORDS = ["TO" + "DO", "FIX" + "ME", "XX" + "X", "GTEST" + "_SKIP", "DIS" + "ABLED_"]
 BANNED = re.compile(r"\b(" + "|".join(BANNED_WORDS[:3]) + r")\b|" + "|".join(BANNED_WORDS[3:]))
 # clang does not check these types; those of common/mutex.h wrap them.
+LOCK_HEADERS = ("common/mutex.h", "common/spread_mutex.h")
 UNCHECKED_LOCK = re.compile(
     r"\bstd::(\w*mutex|lock_guard|(scoped|unique|shared)_lock|condition_variable\w*)\b")
 COROUTINE = re.compile(r"\bco_(await|yield|return)\b")
@@ -33,7 +34,7 @@ def check_text(name, text):
     limit = MAX_COLUMNS.get(suffix, MAX_COLUMNS_ELSEWHERE)
     lines = text.splitlines()
     problems = []
-    checks_locks = suffix in MAX_COLUMNS and name != "common/mutex.h" and not (
+    checks_locks = suffix in MAX_COLUMNS and name not in LOCK_HEADERS and not (
         MAY_USE_UNCHECKED_LOCKS & set(Path(name).parts))
     if len(lines) > MAX_LINES:
         problems.append(f"{name}: {len(lines)} lines, at most {MAX_LINES}")

@@ -121,6 +121,13 @@ bool AclAuthorizer::allows(const Subject& subject, Operation operation, Resource
   return verdict.allowed;
 }
 
+std::uint64_t AclAuthorizer::version() const {
+  const auto serial_of = [](const std::shared_ptr<const AclTable>& table) {
+    return table ? table->serial() : 0;
+  };
+  return std::uint64_t{serial_of(table_.load())} << 32U | (other_ != nullptr ? serial_of(other_->load()) : 0);
+}
+
 bool AclAuthorizer::allows_any(const Subject& subject, Operation operation, ResourceType type) const {
   // A name that hardly any rule has: decides for super users, and by the rules for all names.
   if (allows(subject, operation, type, "hardcode", Audit::kAllowed)) return true;

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "common/result.h"
+#include "common/spread_mutex.h"
 #include "security/acl/acl_table.h"
 #include "security/authorizer.h"
 
@@ -30,7 +31,7 @@ class AclAuthorizer final : public Authorizer {
   explicit AclAuthorizer(AclSettings settings) : settings_(std::move(settings)) {}
 
   // Replaces the rules. Until the first call, only super users may do something, as in Kafka.
-  void use(std::shared_ptr<const AclTable> table) { table_.store(std::move(table)); }
+  void use(const std::shared_ptr<const AclTable>& table) { table_.store(table); }
   // The last rules that this node has stored. Until use(), they decide on the requests of other nodes, which
   // the quorum needs to load the rules; but only where nodes need not be super users: without any super
   // users, and with consult().
@@ -41,10 +42,11 @@ class AclAuthorizer final : public Authorizer {
   bool allows(const Subject& subject, Operation operation, ResourceType type, std::string_view name,
               Audit audit) const override;
   bool allows_any(const Subject& subject, Operation operation, ResourceType type) const override;
+  std::uint64_t version() const override;
 
  private:
   const AclSettings settings_;
-  std::atomic<std::shared_ptr<const AclTable>> table_;  // null: not known yet
+  SpreadPointer<AclTable> table_;  // null: not known yet
   std::atomic<std::shared_ptr<const AclTable>> meanwhile_;
   const OtherAcls* other_ = nullptr;
 };

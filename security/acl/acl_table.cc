@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
+#include <atomic>
 #include <set>
 #include <utility>
 
@@ -59,9 +60,11 @@ bool concerns(const AclRule& rule, Operation operation) {
          (rule.allows && is_implied(operation, rule.operation));
 }
 
+std::atomic<std::uint32_t> tables_made{0};
+
 }  // namespace
 
-AclTable::AclTable(std::vector<AclRule> rules) {
+AclTable::AclTable(std::vector<AclRule> rules) : serial_(++tables_made) {
   for (AclRule& rule : rules) {
     const auto type = static_cast<std::size_t>(rule.type);
     if (type >= types_.size()) continue;

@@ -47,6 +47,8 @@ class AclTable {
   bool allows_any(const Subject& subject, Operation operation, ResourceType type) const;
   // Unordered.
   std::vector<AclRule> rules() const;
+  // Differs between all tables, and is not 0.
+  std::uint32_t serial() const { return serial_; }
 
  private:
   using Rules = std::vector<AclRule>;  // sorted by principal
@@ -59,6 +61,7 @@ class AclTable {
 
   const OfType* rules_of(ResourceType type) const;
 
+  const std::uint32_t serial_;
   std::array<OfType, 8> types_;  // by the code of the type
 };
 

@@ -171,6 +171,20 @@ TEST(AclAuthorizer, OtherRulesCountLikeItsOwn) {
   EXPECT_FALSE(reads(kBob, "plans"));
 }
 
+TEST(AclAuthorizer, EachNewTableHasANewVersion) {
+  OtherAcls other;
+  AclAuthorizer authorizer({});
+  authorizer.consult(&other);
+  std::set<std::uint64_t> versions{authorizer.version()};
+  for (int round = 0; round < 3; ++round) {
+    other = cluster_of_alice();
+    EXPECT_TRUE(versions.insert(authorizer.version()).second);
+    authorizer.use(cluster_of_alice());
+    EXPECT_TRUE(versions.insert(authorizer.version()).second);
+  }
+  EXPECT_TRUE(versions.contains(authorizer.version()));
+}
+
 TEST(AclAuthorizer, OtherRulesAdmitOnlyNodesBeforeItsOwnAreKnown) {
   const OtherAcls other(cluster_of_alice());
   AclAuthorizer authorizer({.super_users = {"User:admin"}});

@@ -11,6 +11,7 @@
 #include "common/logging.h"
 #include "records/batch_builder.h"
 #include "records/fuzz/mend_checksums.h"
+#include "storage/journal.h"
 #include "storage/log.h"
 #include "storage/simulation/simulated_file_system.h"
 
@@ -28,6 +29,8 @@ constexpr std::array<std::string_view, 16> kNames{
 
 // The first byte selects how the log is opened.
 constexpr std::uint8_t kClean = 1, kMendChecksums = 2, kSeveralThreads = 4, kCompacted = 8;
+// The file with the last name is then the journal, or with kMendChecksums the batches of its next entry.
+constexpr std::uint8_t kJournal = 16;
 
 void read_all(const Log& log) {
   for (const ReadBound bound : {ReadBound::kLogEnd, ReadBound::kLastStable}) {
@@ -48,6 +51,8 @@ void live(LogEnvironment& environment, const LogOpenOptions& options,
       Log::open(environment, {{"topic", 0}, Uuid::reserved(200), std::string(kDirectory)}, config, options);
   if (!opened) return;
   Log& log = **opened;
+  Journal journal(environment, "/data", [](const TopicPartition&) { return StorageResult<void>(); });
+  if (!journal.open(options.clean) || !log.replay(journal)) return;
   if (log.log_start_offset() > log.log_end_offset()) std::abort();
   log.set_high_watermark(log.log_end_offset());
   read_all(log);
@@ -80,6 +85,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   config->cleanup_compact = (flags & kCompacted) != 0;
 
   SimulatedFileSystem files;
+  Buffer journal;
   // The input is a list of files, each with one byte for the name, two for the length, and the content.
   for (std::size_t at = 2; size - at >= 3;) {
     const std::string_view name = kNames[data[at] % kNames.size()];
@@ -87,9 +93,19 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     Buffer bytes(data + at + 3, data + at + 3 + length);
     if ((flags & kMendChecksums) != 0 && name.find(".log") != std::string_view::npos)
       records::mend_checksums(bytes);
-    files.put(join_path(kDirectory, name), bytes);
+    if ((flags & kJournal) == 0 || name != kNames.back()) {
+      files.put(join_path(kDirectory, name), bytes);
+    } else if ((flags & kMendChecksums) == 0) {
+      journal = bytes;
+    } else {
+      records::mend_checksums(bytes);
+      append_entry(journal, {"topic", 0, Uuid::reserved(200), data[at] / 16},
+                   [&bytes](Buffer& out) { out.insert(out.end(), bytes.begin(), bytes.end()); });
+      seal_entries(journal);
+    }
     at += 3 + length;
   }
+  if (!journal.empty()) files.put("/data/barnabas.journal.0", journal);
   (void)make_directories(files, std::string(kDirectory));
   {
     ManualClock clock;

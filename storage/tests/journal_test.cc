@@ -171,6 +171,22 @@ TEST(Journal, ADamagedEntryCostsOtherPartitionsNothing) {
   EXPECT_EQ(disk.log(1)->log_end_offset(), 2);
 }
 
+TEST(Journal, ADamagedCancellationDoesNotBringBackRemovedRecords) {
+  JournaledDisk disk;
+  disk.commit(0, 5);
+  const std::string path = disk.journals().at(0);
+  const std::size_t cancellation = disk.files.content(path).value().size();
+  ASSERT_TRUE(disk.log(0)->truncate_to(1));
+  disk.commit(0, 2);
+  disk.logs.reset();
+  disk.files.crash(CrashLoss::kAllUnsynced);
+  Buffer damaged = disk.files.content(path).value();
+  damaged.at(cancellation + 10) ^= 1;
+  disk.files.put(path, damaged);
+  disk.start();
+  EXPECT_EQ(disk.log(0)->log_end_offset(), 3);
+}
+
 TEST(Journal, ADamagedEntryEndsTheReplayOfItsLog) {
   JournaledDisk first;
   first.commit(0, 3);

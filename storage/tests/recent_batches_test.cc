@@ -12,8 +12,8 @@ namespace {
 // Two logs in real files that get the same changes. Only one of them keeps recent batches.
 class TwoLogs {
  public:
-  explicit TwoLogs(std::size_t recent_bytes) {
-    with_.environment.recent = std::make_unique<RecentBatches>(recent_bytes);
+  explicit TwoLogs(std::size_t ring_bytes) {
+    with_.environment.recent = std::make_unique<RecentBatches>(ring_bytes * RecentBatches::kRings);
     with_.directory = directory_.path() + "/with-0";
     without_.directory = directory_.path() + "/without-0";
     with_.config->segment_bytes = without_.config->segment_bytes = 60'000;
@@ -42,7 +42,7 @@ bool is_from_memory(const ReadResult& result) {
 }
 
 TEST(RecentBatches, SmallNewBatchesComeFromMemoryAndOthersFromTheFile) {
-  TwoLogs logs(16'000);
+  TwoLogs logs(4'000);
   Log& log = *logs.with;
   const auto read = [&](std::int64_t offset) {
     return log.read(offset, 1 << 20, true, ReadBound::kHighWatermark).value();
@@ -68,7 +68,7 @@ TEST(RecentBatches, ReadsGiveWhatTheFileGives) {
     const auto below = [&](std::int64_t bound) {
       return std::uniform_int_distribution<std::int64_t>(0, bound - 1)(random);
     };
-    TwoLogs logs(seed % 2 == 0 ? 12'000 : 400'000);
+    TwoLogs logs(seed % 2 == 0 ? 3'000 : 100'000);
     const auto near_the_end = [&] {
       return std::max(logs.with->log_start_offset(), logs.with->log_end_offset() - below(20));
     };

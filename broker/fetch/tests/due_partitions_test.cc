@@ -16,14 +16,32 @@ using protocol::FetchResponse;
 
 constexpr std::int16_t kFetchByName = 12;
 constexpr std::int32_t kWidth = 4;  // partitions of a topic
-constexpr std::int64_t kSweepMs = 1'000'000;
 constexpr std::int32_t kWaitMs = 10;
 const std::vector<std::string> kTwoTopics{"a", "b"};
 
+// Claims new rules in each request, so that a session reads all its partitions.
+class Restless final : public security::Authorizer {
+ public:
+  explicit Restless(const Authorizer& real) : real_(real) {}
+  bool allows(const security::Subject& subject, security::Operation operation, security::ResourceType type,
+              std::string_view name, security::Audit audit) const override {
+    return real_.allows(subject, operation, type, name, audit);
+  }
+  bool allows_any(const security::Subject& subject, security::Operation operation,
+                  security::ResourceType type) const override {
+    return real_.allows_any(subject, operation, type);
+  }
+  std::uint64_t version() const override { return ++calls_; }
+
+ private:
+  const Authorizer& real_;
+  mutable std::uint64_t calls_ = 0;
+};
+
 // A client with a session, and a handler of its own.
 struct SessionClient {
-  SessionClient(testing::PartitionWorld& world, const security::Authorizer& authorizer, std::int64_t sweep_ms)
-      : sessions({.sweep_ms = sweep_ms}, world.clock, seeded_random(2)),
+  SessionClient(testing::PartitionWorld& world, const security::Authorizer& authorizer)
+      : sessions({}, world.clock, seeded_random(2)),
         service{*world.partitions, sessions, world.scheduler, traffic},
         dispatcher(apis, world.clock, nullptr) {
     apis.serve(handle_fetch, service);
@@ -82,6 +100,7 @@ struct SessionClient {
 
 struct SessionWorld {
   SessionWorld() {
+    world.partitions->watch_logs(world.scheduler);
     for (const std::string& topic : kTwoTopics) world.create_topic(topic, kWidth);
     allow("*");
   }
@@ -128,20 +147,21 @@ void change_something(SessionWorld& one, SessionClient& client, Random& random, 
     one.elect(name, random.below(3) == 0 ? 2 : testing::kBrokerId, is_follower);
   } else if (choice < 97) {
     (void)one.at(name).log().delete_records_before(log.high_watermark());
-    one.at(name).wake_fetches();
+    one.world.scheduler.advance_ms(0);
   } else if (choice < 98) {
     one.world.delete_topic(name.topic);
     one.world.create_topic(name.topic, kWidth);
   } else if (!client.outcome) {
     one.allow(random.below(2) == 0 ? "*" : name.topic);
-    one.world.clock.advance_ms(kSweepMs);
   }
 }
 
 // The responses of a session, and after which step each has come.
-std::vector<std::string> responses_of(std::uint64_t seed, bool is_follower, std::int64_t sweep_ms) {
+std::vector<std::string> responses_of(std::uint64_t seed, bool is_follower, bool reads_all) {
   SessionWorld one;
-  SessionClient client(one.world, one.authorizer, sweep_ms);
+  const Restless restless(one.authorizer);
+  SessionClient client(one.world,
+                       reads_all ? static_cast<const security::Authorizer&>(restless) : one.authorizer);
   client.request.max_bytes = seed % 3 == 0 ? 100 : 10'000;
   if (is_follower) client.request.replica_id = 2;
   for (const std::string& topic : kTwoTopics)
@@ -162,7 +182,7 @@ std::vector<std::string> responses_of(std::uint64_t seed, bool is_follower, std:
 TEST(DuePartitions, ResponsesAreThoseOfReadingAllPartitions) {
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
     const bool is_follower = seed % 2 == 0;
-    const auto all = responses_of(seed, is_follower, 0), due = responses_of(seed, is_follower, kSweepMs);
+    const auto all = responses_of(seed, is_follower, true), due = responses_of(seed, is_follower, false);
     ASSERT_GT(all.size(), 50u);
     for (std::size_t at = 0; at < all.size(); ++at) ASSERT_EQ(due.at(at), all[at]) << "seed " << seed;
   }
@@ -185,7 +205,7 @@ class RestingSession : public ::testing::Test, protected SessionWorld {
     return session->due().size();
   }
 
-  SessionClient client{world, authorizer, kSweepMs};
+  SessionClient client{world, authorizer};
 };
 
 TEST_F(RestingSession, ReadsOnlyWhatHasChanged) {
@@ -205,12 +225,103 @@ TEST_F(RestingSession, GetsNoRecordAfterItsRightHasEnded) {
   EXPECT_EQ(client.take(), "0: a1/29/-1--1/0");
 }
 
-TEST_F(RestingSession, LearnsOfRetentionAtTheNextSweep) {
+TEST_F(RestingSession, LearnsOfRetention) {
   append({"a", 0});
   for (int round = 0; round < 2; ++round) fetch();
   ASSERT_TRUE(at({"a", 0}).log().delete_records_before(1));
-  world.clock.advance_ms(kSweepMs);
   EXPECT_EQ(fetch(), "0: a0/0/1-1/0");
+}
+
+TEST_F(RestingSession, LearnsOfAFailedDirectory) {
+  world.logs->set_offline(world.logs->directories().front(), "a test");
+  world.scheduler.advance_ms(0);
+  EXPECT_EQ(fetch(), "0: a0/56/-1--1/0 a1/56/-1--1/0 a2/56/-1--1/0 a3/56/-1--1/0");
+}
+
+TEST_F(RestingSession, LearnsOfChangedRightsWithoutRecords) {
+  allow("b");
+  EXPECT_EQ(fetch(), "0: a0/29/-1--1/0 a1/29/-1--1/0 a2/29/-1--1/0 a3/29/-1--1/0");
+}
+
+TEST_F(RestingSession, ReadsNothingAfterALongTime) {
+  world.clock.advance_ms(3'600'000);
+  const auto plan =
+      FetchPlan::make(client.request, kFetchByName, client.sessions, false, authorizer.version());
+  EXPECT_TRUE(plan->partitions().empty());
+}
+
+TEST_F(RestingSession, ShowsAnIdleReaderToTheDoctor) {
+  ObservedReaders readers(world.clock);
+  client.service.readers = &readers;
+  ASSERT_TRUE(readers.observe(at({"a", 1}), 60'000));
+  for (int round = 0; round < 2; ++round) fetch();
+  EXPECT_EQ(due(), 1u);
+}
+
+// Broker 2 follows partition a-0.
+class RestingFollower : public ::testing::Test, protected SessionWorld {
+ protected:
+  RestingFollower() {
+    elect(name, testing::kBrokerId, true);
+    client.service.propose = [this](const auto&, controller::AlterPartition) { ++proposals; };
+    client.request.replica_id = 2;
+    client.want(name, 0);
+    fetch_for(100);
+  }
+  void fetch_for(std::int64_t ms) {
+    for (const std::int64_t end = world.clock.monotonic_ms() + ms; world.clock.monotonic_ms() < end;) {
+      client.send();
+      world.scheduler.advance_ms(std::max<std::int64_t>(kWaitMs, ms / 100));
+      client.take();
+    }
+  }
+
+  const TopicPartition name{"a", 0};
+  SessionClient client{world, authorizer};
+  int proposals = 0;
+};
+
+TEST_F(RestingFollower, StaysInSyncWithTheFirstRecordAfterAnHour) {
+  fetch_for(3'600'000);
+  fetch_for(100);
+  append(name);
+  EXPECT_FALSE(at(name).watermark().check());
+  world.clock.advance_ms(31'000);
+  EXPECT_TRUE(at(name).watermark().check()) << "it has not fetched the record";
+}
+
+TEST_F(RestingFollower, ThatHasStoppedLeavesTheSetAtTheFirstRecord) {
+  world.clock.advance_ms(31'000);
+  EXPECT_FALSE(at(name).watermark().check());
+  append(name);
+  EXPECT_TRUE(at(name).watermark().check());
+}
+
+TEST_F(RestingFollower, ThatHasDroppedThePartitionLeavesTheSetAtTheFirstRecord) {
+  elect({"a", 1}, testing::kBrokerId, true);
+  client.want({"a", 1}, 0);
+  auto& forgotten = client.request.forgotten_topics_data.emplace_back();
+  forgotten.topic = name.topic;
+  forgotten.partitions = {name.partition};
+  fetch_for(31'000);
+  append(name);
+  EXPECT_TRUE(at(name).watermark().check());
+}
+
+TEST_F(RestingFollower, ReturnsToTheSetWithoutRecords) {
+  world.active_brokers.erase(2);
+  controller::PartitionImage image;
+  image.replicas = {testing::kBrokerId, 2};
+  image.isr = {testing::kBrokerId};
+  image.leader = testing::kBrokerId;
+  image.leader_epoch = epoch;
+  image.partition_epoch = epoch + 1;
+  at(name).apply(image);
+  fetch_for(100);
+  EXPECT_EQ(proposals, 0);
+  world.active_brokers.insert(2);
+  fetch_for(100);
+  EXPECT_EQ(proposals, 1);
 }
 
 TEST_F(RestingSession, LeavesNoWatchersBehind) {

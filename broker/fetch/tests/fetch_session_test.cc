@@ -23,11 +23,14 @@ class FetchSessions : public ::testing::Test {
     }
     return request;
   }
-  static FetchKey key(std::string topic) { return {FetchTopic({}, std::move(topic)), 0}; }
+  static bool tells(FetchPlan& plan, const std::string& topic, const FetchPlan::Answer& answer) {
+    const auto all = names(plan);
+    return plan.must_tell(static_cast<std::size_t>(std::ranges::find(all, topic) - all.begin()), answer);
+  }
   // Opens a session for `topics` that has sent one response, with high watermark 5.
   std::int32_t open(std::vector<std::string> topics, bool is_follower = false) {
     auto plan = FetchPlan::make(request(0, 0, topics), kVersion, cache, is_follower);
-    for (const auto& topic : topics) EXPECT_TRUE(plan->must_tell(key(topic), at(5)));
+    for (const auto& topic : topics) EXPECT_TRUE(tells(*plan, topic, at(5)));
     return plan->session_id();
   }
   static FetchPlan::Answer at(std::int64_t high_watermark) {
@@ -51,8 +54,8 @@ TEST_F(FetchSessions, SessionlessFetchReturnsEveryPartition) {
   ASSERT_TRUE(plan);
   EXPECT_EQ(plan->session_id(), 0);
   EXPECT_EQ(names(*plan), (std::vector<std::string>{"a", "b"}));
-  EXPECT_TRUE(plan->must_tell(key("a"), at(0)));
-  EXPECT_TRUE(plan->must_tell(key("a"), at(0)));
+  EXPECT_TRUE(tells(*plan, "a", at(0)));
+  EXPECT_TRUE(tells(*plan, "a", at(0)));
 }
 
 TEST_F(FetchSessions, IncrementalFetchReturnsOnlyChanges) {
@@ -61,10 +64,10 @@ TEST_F(FetchSessions, IncrementalFetchReturnsOnlyChanges) {
   auto plan = FetchPlan::make(request(id, 1, {}), kVersion, cache);
   ASSERT_TRUE(plan);
   EXPECT_EQ(names(*plan), (std::vector<std::string>{"a", "b"}));
-  EXPECT_FALSE(plan->must_tell(key("a"), at(5)));
-  EXPECT_TRUE(plan->must_tell(key("b"), at(6)));
+  EXPECT_FALSE(tells(*plan, "a", at(5)));
+  EXPECT_TRUE(tells(*plan, "b", at(6)));
   auto next = FetchPlan::make(request(id, 2, {}), kVersion, cache);
-  EXPECT_FALSE(next->must_tell(key("b"), at(6)));
+  EXPECT_FALSE(tells(*next, "b", at(6)));
 }
 
 TEST_F(FetchSessions, ReturnsErrorsAndTheRecovery) {
@@ -72,10 +75,10 @@ TEST_F(FetchSessions, ReturnsErrorsAndTheRecovery) {
   FetchPlan::Answer failed = at(5);
   failed.has_error = true;
   auto plan = FetchPlan::make(request(id, 1, {}), kVersion, cache);
-  EXPECT_TRUE(plan->must_tell(key("a"), failed));
-  EXPECT_TRUE(plan->must_tell(key("a"), failed));
-  EXPECT_TRUE(plan->must_tell(key("a"), at(5)));
-  EXPECT_FALSE(plan->must_tell(key("a"), at(5)));
+  EXPECT_TRUE(tells(*plan, "a", failed));
+  EXPECT_TRUE(tells(*plan, "a", failed));
+  EXPECT_TRUE(tells(*plan, "a", at(5)));
+  EXPECT_FALSE(tells(*plan, "a", at(5)));
 }
 
 TEST_F(FetchSessions, ServedPartitionsMoveToTheEnd) {
@@ -83,7 +86,7 @@ TEST_F(FetchSessions, ServedPartitionsMoveToTheEnd) {
   auto plan = FetchPlan::make(request(id, 1, {}), kVersion, cache);
   FetchPlan::Answer data = at(9);
   data.has_records = true;
-  plan->must_tell(key("a"), data);
+  tells(*plan, "a", data);
   auto next = FetchPlan::make(request(id, 2, {}), kVersion, cache);
   EXPECT_EQ(names(*next), (std::vector<std::string>{"b", "c", "a"}));
 }
@@ -96,7 +99,7 @@ TEST_F(FetchSessions, AppliesChangesAndForgottenTopics) {
   forgotten.partitions = {0};
   auto plan = FetchPlan::make(change, kVersion, cache);
   EXPECT_EQ(names(*plan), (std::vector<std::string>{"b", "c"}));
-  EXPECT_TRUE(plan->must_tell(key("c"), at(5)));
+  EXPECT_TRUE(tells(*plan, "c", at(5)));
 }
 
 TEST_F(FetchSessions, AWrongEpochOrIdIsRefused) {

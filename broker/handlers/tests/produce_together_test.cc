@@ -21,9 +21,9 @@ constexpr std::int16_t kVersion = 12;
 
 class Traffic final : public TopicTraffic {
  public:
-  void produced(std::string_view, std::int64_t messages, std::int64_t) override { records += messages; }
+  void produced(std::string_view, const TrafficAmount& amount) override { records += amount.messages; }
   void produce_failed(std::string_view, std::int64_t) override { ++failures; }
-  void fetched(std::string_view, std::int64_t) override {}
+  void fetched(std::string_view, const TrafficAmount&) override {}
   void fetch_failed(std::string_view) override {}
 
   std::int64_t records = 0, failures = 0;

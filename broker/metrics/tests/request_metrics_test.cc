@@ -137,9 +137,9 @@ TEST_F(RequestMetricsTest, QueueTimesAreZero) {
 }
 
 TEST_F(RequestMetricsTest, IgnoresUnknownErrorCodesAndApiKeys) {
-  metrics.answered(ApiKey::kProduce, 0);  // not in the table
-  metrics.answered(ApiKey::kDeleteTopics, 32767);
-  metrics.answered(ApiKey::kDeleteTopics, -1);
+  metrics.answered(ApiKey::kProduce, 0, 1);  // not in the table
+  metrics.answered(ApiKey::kDeleteTopics, 32767, 1);
+  metrics.answered(ApiKey::kDeleteTopics, -1, 1);
   EXPECT_THAT(registry.text(), HasSubstr("error=\"UNKNOWN_SERVER_ERROR\"} 1\n"));
 }
 

@@ -17,9 +17,9 @@ class TopicCounters : public ::testing::Test {
 };
 
 TEST_F(TopicCounters, CountTheTopicAndAllTopics) {
-  metrics.fetched("orders", 100);
+  metrics.fetched("orders", {.bytes = 100});
   metrics.fetch_converted("orders");
-  metrics.fetched("events", 20);
+  metrics.fetched("events", {.bytes = 20});
   EXPECT_TRUE(shows("kafka_server_brokertopicmetrics_bytesout_total{topic=\"orders\"} 100"));
   EXPECT_TRUE(shows("kafka_server_brokertopicmetrics_bytesout_total 120"));
   EXPECT_TRUE(shows("kafka_server_brokertopicmetrics_fetchmessageconversions_total{topic=\"orders\"} 1"));
@@ -27,16 +27,16 @@ TEST_F(TopicCounters, CountTheTopicAndAllTopics) {
 }
 
 TEST_F(TopicCounters, BytesForFollowersAreNoBytesOut) {
-  metrics.replicated("orders", 100);
+  metrics.replicated("orders", {.bytes = 100});
   EXPECT_TRUE(shows("kafka_server_brokertopicmetrics_bytesout_total 0"));
   EXPECT_TRUE(shows("kafka_server_brokertopicmetrics_replicationbytesout_total 100"));
 }
 
 TEST_F(TopicCounters, StartAgainWithATopicOfTheSameName) {
-  metrics.fetched("orders", 100);
+  metrics.fetched("orders", {.bytes = 100});
   metrics.forget("orders");
   EXPECT_EQ(registry.text().find("orders"), std::string::npos);
-  metrics.fetched("orders", 7);
+  metrics.fetched("orders", {.bytes = 7});
   EXPECT_TRUE(shows("kafka_server_brokertopicmetrics_bytesout_total{topic=\"orders\"} 7"));
   EXPECT_TRUE(shows("kafka_server_brokertopicmetrics_bytesout_total 107"));
 }

@@ -102,6 +102,31 @@ TEST_F(PartitionReplicas, AWaitEndsWithItsTimeoutOrWithTheLeadership) {
   EXPECT_EQ(answers.size(), 3u) << "a late wait does not hang";
 }
 
+TEST_F(PartitionReplicas, AsksForChecksOnlyWhileAFollowerIsBehind) {
+  const auto asks_again = [this] {
+    const int before = world.checks_asked;
+    partition->watermark().check();
+    return world.checks_asked == before + 1;
+  };
+  EXPECT_TRUE(asks_again()) << "no follower has fetched";
+  for (const std::int32_t broker : {2, 3}) fetch(broker, 0);
+  EXPECT_FALSE(asks_again());
+  world.checks_asked = 0;
+  append("a");
+  fetch(2, append("b"));
+  EXPECT_EQ(world.checks_asked, 1);
+  EXPECT_TRUE(asks_again());
+  fetch(3, 2);
+  EXPECT_FALSE(asks_again());
+
+  ASSERT_TRUE(partition->log().delete_records_before(2));
+  partition->watermark().when_deleted(2, 1'000, [this](ErrorCode error) { answers.push_back(error); });
+  EXPECT_TRUE(asks_again());
+  world.clock.advance_ms(1'000);
+  EXPECT_FALSE(asks_again());
+  EXPECT_EQ(answers, std::vector{ErrorCode::kRequestTimedOut});
+}
+
 TEST_F(PartitionReplicas, TooFewInSyncReplicasRefuseAcksAll) {
   led_by(1, {1});
   EXPECT_EQ(partition->append(batch_of({"a"}), how()).error().error, ErrorCode::kNotEnoughReplicas);

@@ -1,6 +1,8 @@
 #include "broker/share/hosted_partition.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <array>
 #include <atomic>
@@ -9,6 +11,7 @@
 
 #include "broker/tests/support/partition_world.h"
 #include "coordinators/delivery/tests/fake_persister.h"
+#include "network/send_queue.h"
 #include "records/batch_builder.h"
 
 namespace barnabas::share {
@@ -90,6 +93,52 @@ class HostedPartitions : public ::testing::Test {
                               [this](const std::string&) { return config; }};
   std::atomic<int> lost{0};
 };
+
+// A file system in memory never misses, and a fast disk may answer before the kernel looks.
+TEST_F(HostedPartitions, OldRecordsAreFirstReadOnThePool) {
+  constexpr int kRounds = 20;
+  produce(kRounds);
+  storage::Log& log = (*world.partitions->find("orders", 0))->log();
+  ASSERT_TRUE(log.flush());
+  const int file = ::open((log.directory() + "/00000000000000000000.log").c_str(), O_RDONLY | O_CLOEXEC);
+  ASSERT_GE(file, 0);
+  const auto drop_pages = [file] { std::ignore = ::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED); };
+  const auto hosted = host();
+  int misses = 0, deferred = 0;
+  for (int round = 0; round < kRounds; ++round) {
+    drop_pages();
+    misses += network::in_page_cache(file, 0, 1) ? 0 : 1;
+    char byte = 0;
+    ASSERT_EQ(::pread(file, &byte, 1, 0), 1);
+    drop_pages();
+    auto taken = hosted->take(wants("a", 1));
+    if (taken.acquired.empty()) {
+      ++deferred;
+      EXPECT_EQ(taken.error, ErrorCode::kNone);
+      EXPECT_EQ(hosted->numbers().in_flight, round);
+      world.scheduler.run_pending();
+      drop_pages();
+      taken = hosted->take(wants("a", 1));
+    }
+    ASSERT_EQ(taken.acquired.size(), 1u);
+    EXPECT_EQ(taken.acquired.front().first_offset, round);
+  }
+  ::close(file);
+  EXPECT_GE(deferred, misses / 10);
+}
+
+TEST_F(HostedPartitions, KeepsTheSettingsOfItsGroupUntilTheirVersionChanges) {
+  std::int64_t version = 1;
+  environment.config_version = [&version] { return version; };
+  config.partition_max_record_locks = 2;
+  produce(10);
+  const auto hosted = host();
+  EXPECT_EQ(hosted->take(wants("a", 10)).count, 2);
+  config.partition_max_record_locks = 5;
+  EXPECT_EQ(hosted->take(wants("a", 10)).count, 0);
+  ++version;
+  EXPECT_EQ(hosted->take(wants("a", 10)).count, 3);
+}
 
 TEST_F(HostedPartitions, ThreadsGetEachRecordOnce) {
   constexpr int kRecords = 400;

@@ -1,6 +1,7 @@
 // Test fixture: the partitions of a broker in a temporary directory, with a manual clock and scheduler.
 #pragma once
 
+#include <atomic>
 #include <filesystem>
 #include <set>
 #include <string>
@@ -29,6 +30,8 @@ class PartitionWorld {
   std::shared_ptr<const controller::MetadataImage> image() const { return image_; }
   // Only these brokers may join the in-sync replicas.
   std::set<std::int32_t> active_brokers = {1, 2, 3};
+  // Calls of ReplicaRules::check_soon.
+  std::atomic<int> checks_asked = 0;
   Uuid topic_id(const std::string& name) const { return image_->topic(name)->id; }
 
   ManualClock clock;
@@ -45,7 +48,8 @@ class PartitionWorld {
       std::make_shared<const controller::MetadataImage>();
   std::unique_ptr<storage::FileSystem> files_;
   const ReplicaRules replica_rules_{
-      clock, 30'000, [this](std::int32_t broker, std::int64_t) { return active_brokers.contains(broker); }};
+      clock, 30'000, [this](std::int32_t broker, std::int64_t) { return active_brokers.contains(broker); },
+      [this](const TopicPartition&) { ++checks_asked; }};
 
  public:
   std::unique_ptr<storage::LogManager> logs;

@@ -9,9 +9,9 @@ namespace barnabas::broker {
 
 class NoTraffic final : public TopicTraffic {
  public:
-  void produced(std::string_view, std::int64_t, std::int64_t) override {}
+  void produced(std::string_view, const TrafficAmount&) override {}
   void produce_failed(std::string_view, std::int64_t) override {}
-  void fetched(std::string_view, std::int64_t) override {}
+  void fetched(std::string_view, const TrafficAmount&) override {}
   void fetch_failed(std::string_view) override {}
 };
 

@@ -455,6 +455,7 @@ TEST_F(Registry, SubjectHasTheAclsOfItsTopic) {
     bool allows_any(const security::Subject&, Operation, security::ResourceType) const override {
       return true;
     }
+    std::uint64_t version() const override { return 0; }
   } acls;
   options.authorizer = &acls;
   add("e", kEnum);
