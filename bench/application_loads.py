@@ -25,13 +25,16 @@ class Application:
     java: bool = False  # Apache Kafka's clients in place of franz-go
     configs: str = ""  # of the topic
     old_rate: int = 0  # of a consumer that reads old records from the disk
+    pattern: str = "plain"  # or transactions, shares, commits
 
     def command(self, broker: Broker, topic: str) -> list[str]:
+        # The first commit of each log needs several syncs of its own.
+        warm_up = self.warm_up + ((self.active or self.partitions) // 200 if broker.syncs else 0)
         options = {"bootstrap": broker.address, "topic": topic, "partitions": self.partitions,
                    "active": self.active or self.partitions, "rate": self.rate, "linger": self.linger,
-                   "codec": self.codec, "warm-up": self.warm_up, "seconds": self.seconds}
+                   "codec": self.codec, "warm-up": warm_up, "seconds": self.seconds}
         go = [str(PROGRAM), *(f"-{name}={value}" for name, value in options.items()),
-              f"-configs={self.configs}", f"-old-rate={self.old_rate}"]
+              f"-configs={self.configs}", f"-old-rate={self.old_rate}", f"-pattern={self.pattern}"]
         if not self.java:
             return go
         if subprocess.run([*go, "-create-only"], check=False).returncode:

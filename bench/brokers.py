@@ -60,6 +60,8 @@ class Broker:
             "offsets.topic.replication.factor": 1,
             "transaction.state.log.replication.factor": 1,
             "transaction.state.log.min.isr": 1,
+            "share.coordinator.state.topic.replication.factor": 1,
+            "share.coordinator.state.topic.min.isr": 1,
             "log.dirs": self.folder / "data",
             # The pages of a deleted topic are free for the next run, which then does not measure the first
             # touch of new memory.
@@ -76,6 +78,10 @@ class Broker:
 
     def own_settings(self) -> Settings:
         return {}
+
+    @property
+    def syncs(self) -> bool:
+        return self.own_settings().get("barnabas.flush") == "group"
 
     def prepare(self) -> None:
         """Preparations before the first start."""
@@ -158,9 +164,11 @@ class Barnabas(Broker):
     name = "barnabas"
     binary = Path(os.environ.get("BARNABAS", ROOT / "build/release/barnabas"))
     flush = "never"
+    settings: Sequence[str] = ()  # KEY=VALUE
 
     def own_settings(self) -> Settings:
-        return {"admin.listeners": f"http://127.0.0.1:{self.admin_port}", "barnabas.flush": self.flush}
+        return {"admin.listeners": f"http://127.0.0.1:{self.admin_port}", "barnabas.flush": self.flush,
+                **dict(setting.split("=", 1) for setting in self.settings)}
 
     def command(self) -> Command:
         return [self.binary, "server", self.config]
@@ -169,6 +177,7 @@ class Barnabas(Broker):
 class Earlier(Barnabas):
     """Another version of Barnabas, to see what a change costs."""
     name = "earlier"
+    settings = ()
 
 
 class Kafka(Broker):

@@ -1,6 +1,7 @@
 """The scenarios. A sample is one run against one broker: {figure: value}."""
 import json
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -8,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from application_loads import MOST_P99_MS, RATES, ROLLING, Application
-from brokers import Broker, Failure, Kafka
+from brokers import Barnabas, Broker, Failure, Kafka
 from counted import Counted
 from http_lists import measure_lists
 from proxies import MOST_CONNECTIONS, SILENT_CONNECTIONS, Proxy
@@ -119,7 +120,26 @@ def applications(wanted: Application) -> Sample:
         topic = load.fresh_topic()
         figures = wanted.scaled(load.scale).run(broker, topic)
         load.delete(broker, topic)
+        if wanted.pattern == "transactions":
+            load.delete(broker, f"{topic}-out")
         return figures
+    return sample
+
+
+def beside_bare_loop(wanted: Application, nodes: int) -> Sample:
+    """Precedes each run of Barnabas with one of the loop that makes only the system calls."""
+    def sample(load: Load, broker: Broker) -> Figures:
+        if broker.name != Barnabas.name:
+            return applications(wanted)(load, broker)
+        scaled = wanted.scaled(load.scale)
+        with tempfile.TemporaryDirectory(dir=broker.folder) as folder:
+            bare = load.run("bare-loop", {"folder": folder, "nodes": nodes, "linger": wanted.linger,
+                                          "active": wanted.active or wanted.partitions, "rate": wanted.rate,
+                                          "flush": "group" if broker.syncs else "never",
+                                          "warm-up": wanted.warm_up, "seconds": (scaled.seconds + 1) // 2})
+        cpu = bare["cpu_seconds"] * 1e6 / bare["records"]
+        figures = applications(wanted)(load, broker)
+        return figures | {"bare CPU us/record": cpu, "CPU / bare CPU": figures["broker CPU us/record"] / cpu}
     return sample
 
 
@@ -378,8 +398,10 @@ class Scenario:
 
 
 def application(name: str, what: str, wanted: Application, replicated: bool = False) -> Scenario:
-    return Scenario(name, what, applications(wanted), rounds=1, warm=True, writes=False,
-                    family="applications", replicated=replicated)
+    is_plain = wanted.codec == "none" and wanted.pattern == "plain"
+    sample = beside_bare_loop(wanted, 3 if replicated else 1) if is_plain else applications(wanted)
+    return Scenario(name, what, sample, rounds=1, warm=True, writes=False, family="applications",
+                    replicated=replicated)
 
 
 def once(name: str, what: str, sample: Sample, family: str, replicated: bool = False) -> Scenario:
@@ -450,6 +472,11 @@ SCENARIOS = [
     application("app-4000", "4,000 partitions, 5,000", Application(4000, 5000)),
     application("app-1-of-4", "1 of 4 partitions active, 1,000, no linger", Application(4, 1000, 1, 0)),
     application("app-1-of-4000", "the same with 1 of 4,000", Application(4000, 1000, 1, 0)),
+    application("app-transactions", "read, process and write in transactions: 100 partitions, 5,000",
+                Application(100, 5000, warm_up=8, pattern="transactions")),
+    application("app-shares", "a share group: 100 partitions, 5,000",
+                Application(100, 5000, warm_up=8, pattern="shares")),
+    application("app-commits", "1,000 groups commit every 100 ms", Application(1, 10_000, pattern="commits")),
     once("app-java", "Kafka's Java clients: 100 partitions, 5,000",
          applications(Application(100, 5000, warm_up=20, java=True)), "applications"),
     once("app-java-1-of-4000", "Kafka's Java clients: 1 of 4,000 active, 500, no linger",

@@ -35,4 +35,9 @@ void run_raw_transactions(const Arguments& arguments);
 // at the end of the idle time.
 void run_groups(const Arguments& arguments);
 
+// Makes the system calls of --nodes brokers for --warm-up and then --seconds, with files in --folder: --rate
+// records a second to
+// --active partitions, with --linger milliseconds and with --flush never or group. Needs no broker.
+void run_bare_loop(const Arguments& arguments);
+
 }  // namespace barnabas::bench

@@ -16,13 +16,14 @@ int main(int argc, char** argv) {
                                                                   {"startup", run_startup},
                                                                   {"transactions", run_transactions},
                                                                   {"raw-transactions", run_raw_transactions},
-                                                                  {"groups", run_groups}};
+                                                                  {"groups", run_groups},
+                                                                  {"bare-loop", run_bare_loop}};
   const auto run = runs.find(argc > 1 ? argv[1] : "");
   if (run == runs.end()) {
     std::fprintf(stderr,
                  "usage: barnabas_bench "
                  "produce|consume|latency|topics|connections|startup|transactions|raw-transactions|groups"
-                 " --name value...\n");
+                 "|bare-loop --name value...\n");
     return 2;
   }
   try {
