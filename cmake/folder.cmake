@@ -27,6 +27,18 @@ set(BARNABAS_OPTIONS_hot "")
 set(BARNABAS_OPTIONS_warm $<$<CXX_COMPILER_ID:Clang>:-Os>)
 set(BARNABAS_OPTIONS_cold $<IF:$<CXX_COMPILER_ID:Clang>,-Oz,-O1>)
 
+# The preset "tuned" optimizes the path of records by the profile in BARNABAS_PROFILE, and across folders. Without a
+# profile, it makes a program that records one.
+if(BARNABAS_TUNED)
+  set(BARNABAS_TUNED_TARGETS ${BARNABAS_HOT_TARGETS} protocol broker)
+  if(BARNABAS_PROFILE)
+    set(BARNABAS_OPTIONS_tuned -flto=thin -fprofile-use=${BARNABAS_PROFILE})
+  else()
+    set(BARNABAS_OPTIONS_tuned -fprofile-generate -fprofile-update=atomic)
+  endif()
+  add_link_options(${BARNABAS_OPTIONS_tuned})
+endif()
+
 # barnabas_shared_header(<name> <header in cmake/precompiled>): a precompiled header that targets can reuse.
 function(barnabas_shared_header name header)
   add_library(${name} OBJECT EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/cmake/precompiled/empty.cc)
@@ -48,7 +60,10 @@ endif()
 # barnabas_program_code(<target>): sets the optimization and the precompiled header.
 function(barnabas_program_code target)
   set(heat warm)
-  if(target IN_LIST BARNABAS_HOT_TARGETS OR NOT CMAKE_BUILD_TYPE STREQUAL Release)
+  if(target IN_LIST BARNABAS_TUNED_TARGETS)
+    set(heat hot)
+    target_compile_options(${target} PRIVATE ${BARNABAS_OPTIONS_tuned})
+  elseif(target IN_LIST BARNABAS_HOT_TARGETS OR NOT CMAKE_BUILD_TYPE STREQUAL Release)
     set(heat hot)
   elseif(target IN_LIST BARNABAS_COLD_TARGETS)
     set(heat cold)

@@ -26,7 +26,9 @@ add_compile_options(-fPIE -fstack-protector-strong -fstack-clash-protection -Wfo
 add_link_options(-pie LINKER:-z,relro LINKER:-z,now LINKER:-z,noexecstack)
 
 find_program(BARNABAS_MOLD mold)
-if(BARNABAS_MOLD AND NOT CMAKE_CROSSCOMPILING) # a cross compiler does not find it
+if(BARNABAS_TUNED)
+  add_link_options(-fuse-ld=gold LINKER:-z,keep-text-section-prefix LINKER:--gc-sections LINKER:--icf=safe)
+elseif(BARNABAS_MOLD AND NOT CMAKE_CROSSCOMPILING) # a cross compiler does not find it
   # Code for errors and for static initialization stays apart from the rest, and equal or unused functions are left
   # out, so that fewer pages are loaded.
   add_link_options(-fuse-ld=mold LINKER:-z,keep-text-section-prefix
