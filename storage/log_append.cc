@@ -429,12 +429,17 @@ StorageResult<void> Log::publish_append(std::span<const BatchView> batches,
 StorageResult<void> Log::assign_epoch(std::int32_t epoch) {
   // Epochs go back after a restore of older metadata. Among unsynced records, a recovery could take the last
   // batch of the higher epoch for a damaged one.
-  if (epoch < latest_epoch()) {
+  const bool goes_back = epoch < latest_epoch();
+  if (goes_back) {
     if (auto done = flush(); !done) return done;
     if (auto done = store_inventory(); !done) return done;
   }
   const MutexLock writer(writer_);
   if (auto done = check_open(); !done) return done;
+  if (goes_back) {  // a replay does not continue the log with a lower epoch
+    const MutexLock flusher(flusher_);
+    suspend_journal();
+  }
   const MutexLock state(state_);
   epochs_dirty_ |= epochs_.assign(epoch, log_end_offset());
   return {};

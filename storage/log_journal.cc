@@ -29,7 +29,13 @@ StorageResult<void> Log::replay(Journal& journal) {
     for (records::BatchView batch; batches.next(batch) == records::SplitOutcome::kBatch;)
       if (batch.base_offset() >= log_end_offset()) missing.push_back(batch);
     if (missing.empty()) return {};
-    if (const std::int32_t epoch = missing.front().leader_epoch(); epoch >= 0 && epoch < latest_epoch())
+    const std::int32_t epoch = missing.front().leader_epoch();
+    // These records were never committed, or were truncated and their cancellation is damaged.
+    if (epoch >= 0 && epoch < epoch_of(log_end_offset() - 1).value_or(-1)) {
+      lost_until = entry.from;
+      return {};
+    }
+    if (epoch >= 0 && epoch < latest_epoch())
       if (auto done = assign_epoch(epoch); !done) return done;
     if (auto done = append_as_follower(missing); !done) return std::unexpected(done.error());
     return {};

@@ -187,6 +187,37 @@ TEST(Journal, ADamagedCancellationDoesNotBringBackRemovedRecords) {
   EXPECT_EQ(disk.log(0)->log_end_offset(), 3);
 }
 
+TEST(Journal, ADamagedCancellationDoesNotPutOldRecordsAfterANewEpoch) {
+  JournaledDisk disk;
+  disk.commit(0, 5);
+  const std::string path = disk.journals().at(0);
+  ASSERT_TRUE(disk.log(0)->truncate_to(1));
+  const Buffer batch = make_batch({});
+  ASSERT_TRUE(disk.log(0)->append_as_leader(split_all(batch), 7));
+  ASSERT_TRUE(disk.log(0)->commit());
+  disk.logs.reset();
+  disk.files.crash(CrashLoss::kAllUnsynced);
+  Buffer damaged = disk.files.content(path).value();
+  damaged.back() ^= 1;
+  disk.files.put(path, damaged);
+  disk.start();
+  EXPECT_EQ(disk.log(0)->log_end_offset(), 2);
+  EXPECT_EQ(disk.log(0)->latest_epoch(), 7);
+}
+
+TEST(Journal, ACommitSurvivesAfterTheEpochHasGoneBack) {
+  JournaledDisk disk;
+  const Buffer batch = make_batch({});
+  for (const std::int32_t epoch : {7, 7, 2, 2}) {
+    ASSERT_TRUE(disk.log(0)->assign_epoch(epoch));
+    ASSERT_TRUE(disk.log(0)->flush());
+    ASSERT_TRUE(disk.log(0)->append_as_leader(split_all(batch), epoch));
+    ASSERT_TRUE(disk.log(0)->commit());
+    if (disk.log(0)->log_end_offset() > 2) disk.crash();
+  }
+  EXPECT_EQ(disk.log(0)->log_end_offset(), 4);
+}
+
 TEST(Journal, ADamagedEntryEndsTheReplayOfItsLog) {
   JournaledDisk first;
   first.commit(0, 3);
