@@ -4,6 +4,10 @@ barnabas_folder(NAME apps NEEDS node tools proxy_http)
 add_executable(barnabas main/main.cc)
 # Of the copies of an inline function, the linker keeps the first. It must not be one that was optimized for size alone.
 target_link_libraries(barnabas PRIVATE ${BARNABAS_HOT_TARGETS} protocol broker coordinators client proxy apps)
+# With a profile, that must hold for all their units, also for those that only a later library needs.
+foreach(target ${BARNABAS_TUNED_TARGETS})
+  target_sources(barnabas PRIVATE $<TARGET_OBJECTS:${target}>)
+endforeach()
 barnabas_program_code(barnabas)
 
 # Only this small file is compiled again after a commit.
