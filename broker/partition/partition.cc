@@ -142,7 +142,7 @@ void Partition::apply(const controller::PartitionImage& image) {
     leader_epoch_.store(image.leader_epoch, std::memory_order_release);
     leading_.store(leads, std::memory_order_release);
   }
-  if (leads && watermark_->is_replicated()) watermark_->settle();
+  if (leads) watermark_->settle();
   if (leads && !is_new_epoch) return;
   if (!leads) watermark_->fail_waits(ErrorCode::kNotLeaderOrFollower);
   wake_all();

@@ -102,6 +102,17 @@ TEST_F(PartitionReplicas, AWaitEndsWithItsTimeoutOrWithTheLeadership) {
   EXPECT_EQ(answers.size(), 3u) << "a late wait does not hang";
 }
 
+TEST_F(PartitionReplicas, AWaitEndsWhenTheLastFollowerIsMovedAway) {
+  wait(append("a"));
+  controller::PartitionImage image;
+  image.replicas = image.isr = {1};
+  image.leader = 1;
+  image.leader_epoch = ++leader_epoch;
+  image.partition_epoch = ++partition_epoch;
+  partition->apply(image);
+  EXPECT_EQ(answers, std::vector{ErrorCode::kNone});
+}
+
 TEST_F(PartitionReplicas, AsksForChecksOnlyWhileAFollowerIsBehind) {
   const auto asks_again = [this] {
     const int before = world.checks_asked;
