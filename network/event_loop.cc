@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <system_error>
@@ -147,7 +148,9 @@ void EventLoop::run_slow() {
 }
 
 TimerId EventLoop::after(std::chrono::nanoseconds delay, Task task) {
-  const std::int64_t deadline_ns = now_ns() + std::max<std::int64_t>(0, delay.count());
+  const std::int64_t start_ns = now_ns();
+  const std::int64_t deadline_ns =
+      start_ns + std::clamp<std::int64_t>(delay.count(), 0, INT64_MAX - start_ns);
   const MutexLock lock(timer_mutex_);
   if (deadline_ns < armed_ns_) arm_timer(deadline_ns);
   return timers_.add(deadline_ns, std::move(task)) | std::uint64_t{index_} << 56;

@@ -1,5 +1,8 @@
 #include "network/io_threads.h"
 
+#include <algorithm>
+#include <chrono>
+
 #include "common/assert.h"
 #include "common/machine_limits.h"
 #include "common/text.h"
@@ -31,6 +34,8 @@ void IoThreads::resize(std::size_t threads) {
 }
 
 TimerId IoThreads::after(std::chrono::milliseconds delay, Task task) {
+  // Settings say "never" with the largest number, which does not fit into nanoseconds.
+  delay = std::min(delay, std::chrono::floor<std::chrono::milliseconds>(std::chrono::nanoseconds::max()));
   const std::size_t threads = size();
   for (std::size_t index = 0; index < threads; ++index) {
     if (loops_[index]->in_loop()) return loops_[index]->after(delay, std::move(task));

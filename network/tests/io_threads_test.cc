@@ -41,6 +41,15 @@ TEST(IoThreads, EarlierDeadlineFiresFirst) {
   EXPECT_EQ(early.get_future().wait_for(std::chrono::seconds(5)), std::future_status::ready);
 }
 
+TEST(IoThreads, TheLongestDelaysDoNotEnd) {
+  IoThreads threads({.threads = 1});
+  std::promise<void> early;
+  threads.after(milliseconds::max(), [] { FAIL(); });
+  threads.shared_loop(0)->after(std::chrono::nanoseconds::max(), [] { FAIL(); });
+  threads.after(milliseconds(5), [&] { early.set_value(); });
+  EXPECT_EQ(early.get_future().wait_for(std::chrono::seconds(5)), std::future_status::ready);
+}
+
 TEST(IoThreads, OtherTasksRunBetweenSlowOnes) {
   IoThreads threads({.threads = 1});
   std::string order;
