@@ -19,6 +19,8 @@ constexpr std::int64_t kNewBytesMax = 2 * kCheckpointBytes;
 constexpr std::size_t kPendingBytesMax = 4 << 20;
 // To free 64 MiB at once can occupy a disk for 100 ms, while all syncs wait.
 constexpr std::int64_t kFreedBytesMax = 1 << 20;
+// Without a limit, the journals of a few busy directories would keep all threads of the pool.
+constexpr int kSyncsInARow = 4;
 
 std::int64_t end_of(const JournalEntry& entry) {
   std::int64_t end = entry.from;
@@ -204,11 +206,12 @@ StorageResult<void> Journal::write_taken() {
 void Journal::sync_later(Scheduler& pool, Done done) {
   const MutexLock lock(mutex_);
   waiting_.push_back(std::move(done));
-  if (!std::exchange(is_running_, true)) pool.run_blocking([this] { run_syncs(); });
+  if (!std::exchange(is_running_, true)) pool.run_blocking([this, &pool] { run_syncs(pool); });
 }
 
-void Journal::run_syncs() {
-  for (std::vector<Done> served;; served.clear()) {
+void Journal::run_syncs(Scheduler& pool) {
+  std::vector<Done> served;
+  for (int round = 0; round < kSyncsInARow; ++round) {
     {
       const MutexLock lock(mutex_);
       is_running_ = !waiting_.empty();
@@ -217,7 +220,9 @@ void Journal::run_syncs() {
     }
     const auto synced = sync();
     for (Done& done : served) done(synced);
+    served.clear();
   }
+  pool.run_blocking([this, &pool] { run_syncs(pool); });
 }
 
 // --- checkpoints ---

@@ -67,7 +67,7 @@ class Journal {
 
   std::string path_of(std::uint64_t number) const;
   IoResult<void> read_file_of_last_run(std::uint64_t number) REQUIRES(io_);
-  void run_syncs();
+  void run_syncs(Scheduler& pool);
   void take_pending() REQUIRES(io_, mutex_);
   StorageResult<void> write_taken() REQUIRES(io_);
   StorageResult<void> clear_locked() REQUIRES(io_);

@@ -2,8 +2,10 @@
 
 #include <cerrno>
 #include <deque>
+#include <functional>
 
 #include "common/logging.h"
+#include "storage/journal.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {
@@ -56,6 +58,21 @@ class Group : public ::testing::Test {
   std::vector<std::string> answers;
   int syncs = 0, rounds = 0;
 };
+
+TEST_F(Group, ABusyJournalLetsOtherWorkUseThePool) {
+  Journal journal(harness.environment, "/", [](const TopicPartition&) { return StorageResult<void>(); });
+  int done = 0, done_before_other = 0;
+  const std::function<void()> ask = [&] {
+    journal.sync_later(pool, [&](const StorageResult<void>&) {
+      if (++done < 100) ask();
+    });
+  };
+  ask();
+  pool.run_blocking([&] { done_before_other = done; });
+  pool.run();
+  EXPECT_EQ(done, 100);
+  EXPECT_LT(done_before_other, 10);
+}
 
 TEST_F(Group, WaitersShareOneSync) {
   for (int i = 0; i < 10; ++i) wait(write());
