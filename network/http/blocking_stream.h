@@ -1,6 +1,7 @@
 // A connection that blocks its caller until a deadline.
 #pragma once
 
+#include <atomic>
 #include <boost/asio/buffer.hpp>
 #include <boost/system/error_code.hpp>
 #include <chrono>
@@ -18,12 +19,20 @@ namespace barnabas::http {
 // thread.
 class BlockingStream {
  public:
-  using Deadline = std::chrono::steady_clock::time_point;
+  struct Limits {
+    std::chrono::steady_clock::time_point deadline;
+    std::chrono::milliseconds most_silence;  // of one wait for the socket
+    const std::atomic<bool>* is_cancelled;   // outlives the stream
+  };
 
   // Tries each address of the host. `secure` makes the transport; empty: plain.
   static Result<BlockingStream, std::string> connect(const std::string& host, std::uint16_t port,
                                                      const network::TransportFactory& secure,
-                                                     Deadline deadline);
+                                                     const Limits& limits);
+
+  void set_limits(const Limits& limits) { limits_ = limits; }
+  // Between requests: false if the server has closed the connection or sent something.
+  bool is_quiet() const;
 
   template <class Buffers>
   std::size_t read_some(const Buffers& buffers, boost::system::error_code& error) {
@@ -44,8 +53,8 @@ class BlockingStream {
 
  private:
   BlockingStream(network::UniqueSocket socket, std::unique_ptr<network::Transport> transport,
-                 Deadline deadline)
-      : socket_(std::move(socket)), transport_(std::move(transport)), deadline_(deadline) {}
+                 const Limits& limits)
+      : socket_(std::move(socket)), transport_(std::move(transport)), limits_(limits) {}
 
   template <class Buffers>
   static iovec first_of(const Buffers& buffers) {
@@ -59,7 +68,7 @@ class BlockingStream {
 
   network::UniqueSocket socket_;
   std::unique_ptr<network::Transport> transport_;
-  Deadline deadline_;
+  Limits limits_;
   std::string failure_;
 };
 

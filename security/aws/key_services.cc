@@ -8,6 +8,7 @@
 #include "common/file_reader.h"
 #include "common/json.h"
 #include "common/text.h"
+#include "security/aws/xml.h"
 #include "security/oauth/json.h"
 
 namespace barnabas::security::aws {
@@ -16,15 +17,6 @@ namespace {
 using Body = Result<std::string, std::string>;
 
 constexpr std::chrono::milliseconds kLocalTimeout(2'000);  // for the endpoints of a container or an instance
-
-// The text of the first element with this name. The values that are read here have no escapes.
-std::string xml_text(std::string_view document, std::string_view name) {
-  const std::string tag = concat("<", name, ">");
-  const auto at = document.find(tag);
-  if (at == std::string_view::npos) return {};
-  document.remove_prefix(at + tag.size());
-  return std::string(trim(document.substr(0, document.find('<'))));
-}
 
 // Repeats the request after an error that may pass.
 Body ask(const http::ClientRequest& request, std::string_view whom, const Surroundings& around,

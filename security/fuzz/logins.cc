@@ -6,6 +6,7 @@
 #include <string>
 
 #include "common/clock.h"
+#include "security/aws/xml.h"
 #include "security/kerberos/name_rules.h"
 #include "security/oauth/key_set.h"
 #include "security/oauth/token.h"
@@ -65,6 +66,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       break;
     case 7:
       (void)parse_key_set(as_text(bytes));
+      (void)aws::xml_text(as_text(bytes), "Key");
       break;
     case 9:
       if (const auto rules = NameRules::parse(as_text(bytes), "R")) (void)rules->name_of("a/b@R");

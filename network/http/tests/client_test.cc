@@ -1,14 +1,10 @@
 #include "network/http/client.h"
 
 #include <gmock/gmock.h>
-#include <sys/socket.h>
-
-#include <thread>
 
 #include "common/text.h"
+#include "network/http/tests/scripted_server.h"
 #include "network/http/urls.h"
-#include "network/socket_address.h"
-#include "network/unique_socket.h"
 
 namespace barnabas::http {
 namespace {
@@ -18,50 +14,6 @@ using ::testing::Not;
 using ::testing::StartsWith;
 
 constexpr const char* kOk = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
-
-// Answers each connection with the next of its replies, and closes it. A ~ in a reply is a pause of 50 ms.
-class ScriptedServer {
- public:
-  explicit ScriptedServer(std::vector<std::string> replies)
-      : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-    auto address = *network::numeric_address("127.0.0.1", 0);
-    EXPECT_EQ(::bind(socket_.get(), address.get(), address.size), 0);
-    EXPECT_EQ(::listen(socket_.get(), 5), 0);
-    ::getsockname(socket_.get(), address.get(), &address.size);
-    url = concat("http://127.0.0.1:", address.port());
-    thread_ = std::jthread([this, replies = std::move(replies)] {
-      for (const std::string& reply : replies) answer(reply);
-    });
-  }
-  ~ScriptedServer() { ::shutdown(socket_.get(), SHUT_RDWR); }
-
-  // Waits for the last reply.
-  const std::vector<std::string>& requests() {
-    if (thread_.joinable()) thread_.join();
-    return requests_;
-  }
-
-  std::string url;
-
- private:
-  void answer(std::string_view reply) {
-    const network::UniqueSocket client(::accept(socket_.get(), nullptr, nullptr));
-    std::string& request = requests_.emplace_back();
-    for (char letter = 0; !request.ends_with(request.starts_with("POST") ? "=1" : "\r\n\r\n");
-         request += letter)
-      if (::recv(client.get(), &letter, 1, 0) != 1) return;
-    while (!reply.empty()) {
-      const std::string_view piece = reply.substr(0, reply.find('~'));
-      if (::send(client.get(), piece.data(), piece.size(), MSG_NOSIGNAL) < 0) return;
-      reply.remove_prefix(std::min(piece.size() + 1, reply.size()));
-      if (!reply.empty()) std::this_thread::sleep_for(std::chrono::milliseconds(50));
-    }
-  }
-
-  const network::UniqueSocket socket_;
-  std::vector<std::string> requests_;
-  std::jthread thread_;
-};
 
 std::string outcome_of(ClientRequest request) {
   const auto response = fetch(std::move(request));
