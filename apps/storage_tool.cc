@@ -7,6 +7,7 @@
 
 #include "apps/command_line.h"
 #include "apps/storage_check.h"
+#include "apps/storage_restore.h"
 #include "broker/configs/initial_users.h"
 #include "broker/options/all_options.h"
 #include "common/clock.h"
@@ -31,6 +32,7 @@ constexpr std::string_view kUsage =
     "                     [--add-scram 'SCRAM-SHA-256=[name=alice,password=alice-secret]']...\n"
     "       kafka-storage info --config FILE\n"
     "       kafka-storage check (--config FILE | DIRECTORY...)\n"
+    "       kafka-storage restore OPTION...\n"
     "\n"
     "format gives log directories the id of their cluster. The server does this itself when it first "
     "starts.\n"
@@ -39,7 +41,9 @@ constexpr std::string_view kUsage =
     "1@host1:9093:DIRECTORY_ID,2@host2:9093:DIRECTORY_ID, or none, because this node joins later.\n"
     "\n"
     "check finds damaged files of a stopped node, and changes nothing. Its exit code is 0 without damage,\n"
-    "1 with damage, and 2 if it cannot examine the directories.\n";
+    "1 with damage, and 2 if it cannot examine the directories.\n"
+    "\n"
+    "restore brings tiered topics back from their object store. It has a help of its own.\n";
 
 struct Options {
   std::string command;
@@ -248,6 +252,7 @@ int check_named_storage(const Options& options) {
 }  // namespace
 
 int run_storage_tool(std::span<const std::string> words, const broker::ConfigTexts& overrides) {
+  if (!words.empty() && words.front() == "restore") return run_storage_restore(words.subspan(1), overrides);
   if (asks_for_help(words)) return print_text(kUsage);
   auto options = parse_storage_options(words);
   if (!options)

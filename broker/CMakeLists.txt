@@ -1,3 +1,3 @@
-barnabas_folder(NAME broker NEEDS coordinators dispatch client security controller storage network protocol records
-                common)
+barnabas_folder(NAME broker NEEDS coordinators dispatch client security controller storage_remote storage network
+                protocol records common)
 barnabas_fuzzers(broker storage_simulation)

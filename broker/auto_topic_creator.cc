@@ -58,6 +58,15 @@ controller::CreateTopic AutoTopicCreator::description(std::string name) const {
     topic.configs.emplace_back(
         "segment.bytes", std::to_string(layers->integer("share.coordinator.state.topic.segment.bytes")));
     topic.configs.emplace_back("retention.ms", "-1");
+  } else if (topic.name == kRemoteLogMetadataTopic) {
+    const std::string prefix = "rlmm.config.remote.log.metadata.topic.";
+    topic.partitions = static_cast<std::int32_t>(layers->integer(prefix + "num.partitions"));
+    replicate(topic, *layers, prefix + "replication.factor");
+    topic.configs.emplace_back("cleanup.policy", "delete");
+    topic.configs.emplace_back("min.insync.replicas", std::to_string(layers->integer(prefix + "min.isr")));
+    topic.configs.emplace_back("retention.bytes", "-1");
+    topic.configs.emplace_back("retention.ms", std::to_string(layers->integer(prefix + "retention.ms")));
+    topic.configs.emplace_back("unclean.leader.election.enable", "false");
   } else {
     // As in Kafka 4.3, the controller's values apply only where this broker has none.
     if (layers->is_set("num.partitions"))
@@ -80,7 +89,8 @@ void AutoTopicCreator::create(std::vector<std::string> topics, std::move_only_fu
           const ErrorCode code = topic.error.code;
           outcome[topic.name] = code == ErrorCode::kTopicAlreadyExists ? ErrorCode::kNone : code;
           // Clients learn only that there is no coordinator, and keep asking.
-          const bool waits = code == ErrorCode::kInvalidReplicationFactor && is_internal_topic(topic.name);
+          const bool waits = code == ErrorCode::kInvalidReplicationFactor &&
+                             (is_internal_topic(topic.name) || topic.name == kRemoteLogMetadataTopic);
           if (waits && !has_warned->test_and_set())
             auto_topic_logger.warn("Topic ", topic.name, " waits for more brokers. ", topic.error.message);
         }

@@ -4,6 +4,7 @@
 
 #include "broker/cluster/own_client.h"
 #include "broker/configs/component_settings.h"
+#include "broker/tiering/tiered_storage.h"
 #include "common/logging.h"
 #include "common/text.h"
 #include "coordinators/internal_topics.h"
@@ -57,6 +58,7 @@ void Broker::expire_records() {
   }
   logs_.enforce_retention();
   logs_.expire_producers();
+  if (tiering_) tiering_->metadata_changed();
 }
 
 std::shared_ptr<client::Sender> Broker::own_client() const {

@@ -34,6 +34,7 @@
 namespace barnabas::broker {
 
 class OwnClient;
+class TieredStorage;
 
 // One thread constructs it, takes the steps of the start in the order below, and stops it. The other methods
 // can be called from any thread. On a node that is only a controller it joins no cluster and has no
@@ -121,6 +122,7 @@ class Broker {
   std::unique_ptr<AutoTopicCreator> topic_creator_;
   std::unique_ptr<RemoteCluster> remote_;   // null if this node is the only controller, or no broker
   std::unique_ptr<Membership> membership_;  // null if this node is no broker
+  std::unique_ptr<TieredStorage> tiering_;  // null unless it is enabled
   std::unique_ptr<Replication> replication_;
   ReplicaReporter reporter_{environment_.scheduler, logs_, [this](controller::ReplicaReport report) {
                               if (broker_epoch() >= 0) membership_->report(std::move(report));

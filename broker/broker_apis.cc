@@ -9,6 +9,7 @@
 #include "broker/leader_hints.h"
 #include "broker/observations.h"
 #include "broker/served_apis.h"
+#include "broker/tiering/tiered_storage.h"
 
 namespace barnabas::broker {
 namespace {
@@ -106,8 +107,13 @@ void Broker::add_apis() {
     coordinators_.transactions.events().copy_to(all);
     return all;
   };
-  const ObservationSources observed{environment_.clock, events, [this] { return repairs_->damages(); },
-                                    partitions_, observed_readers_};
+  const ObservationSources observed{
+      environment_.clock,
+      events,
+      [this] { return repairs_->damages(); },
+      partitions_,
+      observed_readers_,
+      [this] { return tiering_ ? tiering_->problems() : std::vector<StoreProblem>(); }};
   auto& admin = keep<AdminService>(*own_controller_, metadata_, configs_, shared_.addresses, false,
                                    shared_.other_entries, std::bind_front(add_observations, observed));
   add_description_apis(apis_, admin);

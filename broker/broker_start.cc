@@ -8,9 +8,11 @@
 #include "broker/configs/cluster_settings.h"
 #include "broker/configs/component_settings.h"
 #include "broker/held_replicas.h"
+#include "broker/tiering/tiered_storage.h"
 #include "common/assert.h"
 #include "common/logging.h"
 #include "common/text.h"
+#include "controller/managers/tiered_topics.h"
 
 namespace barnabas::broker {
 namespace {
@@ -47,6 +49,10 @@ void Broker::connect(controller::Controller& own, std::size_t least_brokers) {
   topic_creator_ = std::make_unique<AutoTopicCreator>(
       controller(), configs_,
       AutoTopicCreator::Cluster{.has_other_nodes = remote_ != nullptr, .least_brokers = least_brokers});
+  if (environment_.object_store) {
+    tiering_ = std::make_unique<TieredStorage>(shared_, partitions_, *own_client_, *topic_creator_);
+    logs_.set_remote_tier(&tiering_->reads());
+  }
   make_replication();
   make_moves();
   make_repairs();
@@ -73,6 +79,10 @@ Result<void, std::string> Broker::start() {
   maintenance_ = std::make_unique<storage::LogMaintenance>(logs_, environment_.scheduler,
                                                            maintenance_intervals(*configs_.layers()));
   if (cleaner_) cleaner_->start();
+  if (tiering_)
+    tiering_->start([this, follower = remote_ ? remote_->follower() : nullptr] {
+      return follower != nullptr ? follower->published() : metadata_.get()->offset();
+    });
   reopen_partitions();
   return {};
 }
@@ -106,6 +116,7 @@ void Broker::publish(const std::shared_ptr<const controller::MetadataImage>& ima
   if (!changes.quotas.empty()) shared_.client_quotas.set(image->quotas());
   publisher_.publish(image, changes);
   coordinators_.share_partitions.drop_outdated();
+  if (tiering_ && !(changes.topics.empty() && changes.configs.empty())) tiering_->metadata_changed();
   if (broker_epoch() < 0) return;
   assign_directories(changes);
   if (!changes.brokers.empty()) membership_->brokers_changed();
@@ -114,14 +125,16 @@ void Broker::publish(const std::shared_ptr<const controller::MetadataImage>& ima
 void Broker::make_replication() {
   const auto layers = configs_.layers();
   replication_ = std::make_unique<Replication>(
-      Replication::Environment{environment_.scheduler,
-                               environment_.clock,
-                               metadata_,
-                               partitions_,
-                               controller(),
-                               {shared_.listeners.inter_broker_name, environment_.broker_security},
-                               [this] { return broker_epoch(); },
-                               quotas_.follower},
+      Replication::Environment{
+          environment_.scheduler,
+          environment_.clock,
+          metadata_,
+          partitions_,
+          controller(),
+          {shared_.listeners.inter_broker_name, environment_.broker_security},
+          [this] { return broker_epoch(); },
+          quotas_.follower,
+          tiering_ ? std::bind_front(&TieredStorage::skip_remote_part, tiering_.get()) : SkipRemotePart()},
       fetcher_settings(*layers, node_id_), static_cast<std::size_t>(layers->integer("num.replica.fetchers")));
   partitions_.set_on_role([this](const auto& partition) {
     replication_->role_changed(partition);
@@ -135,6 +148,17 @@ void Broker::make_replication() {
 
 Result<void, std::string> Broker::load_logs() {
   const auto image = publisher_.newest();
+  std::string tiered;
+  if (!tiering_ && shared_.is_broker())
+    image->for_each_topic([&](const auto& topic) {
+      if (controller::is_tiered(*image->configs({controller::ConfigResourceType::kTopic, topic->name})))
+        tiered = topic->name;
+    });
+  if (!tiered.empty())
+    return unexpected(
+        concat("You have to delete all topics with the property remote.storage.enable=true before disabling "
+               "tiered storage cluster-wide. Topic ",
+               tiered, " needs remote.log.storage.system.enable=true."));
   storage::LoadPlan plan;
   plan.default_config = build_topic_rules(*configs_.layers(), {})->log;
   plan.config_of = [this](const std::string& topic) { return publisher_.rules_of(topic)->log; };
@@ -196,6 +220,7 @@ void Broker::leave() {
 void Broker::stop() {
   if (stopped_.exchange(true)) return;
   own_client_->stop();
+  if (tiering_) tiering_->stop();
   // A waiting fetch and its partitions own each other, and its timer will not fire any more. Woken, it finds
   // its client gone. The process may go on to start another broker.
   for (const auto& partition : partitions_.all()) partition->wake_all();

@@ -36,6 +36,10 @@ ErrorCode error_code_of(storage::StorageErrorCode code) {
       return ErrorCode::kKafkaStorageError;
     case StorageErrorCode::kNotFound:
       return ErrorCode::kUnknownTopicOrPartition;
+    case StorageErrorCode::kOnlyRemote:
+      return ErrorCode::kOffsetMovedToTieredStorage;
+    case StorageErrorCode::kStoreUnavailable:
+      return ErrorCode::kRequestTimedOut;
     case StorageErrorCode::kInconsistentTopicId:
       return ErrorCode::kInconsistentTopicId;
     case StorageErrorCode::kClosed:

@@ -108,7 +108,12 @@ std::shared_ptr<const MetadataImage> MetadataPublisher::newest() const {
 
 std::shared_ptr<const TopicRules> MetadataPublisher::rules_of(const std::string& topic) const {
   const auto own = newest()->configs(ConfigResource(ConfigResourceType::kTopic, topic));
-  return build_topic_rules(*parts_.configs.layers(), *own);
+  if (!is_internal_topic(topic) && topic != kRemoteLogMetadataTopic)
+    return build_topic_rules(*parts_.configs.layers(), *own);
+  // As in Kafka, these topics are never tiered.
+  ConfigTexts untiered = *own;
+  untiered.erase("remote.storage.enable");
+  return build_topic_rules(*parts_.configs.layers(), untiered);
 }
 
 void MetadataPublisher::apply_to_partitions(const MetadataImage& image, const ImageChanges& changes) {

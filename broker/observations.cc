@@ -51,6 +51,19 @@ void add_observed_events(const ObservationSources& sources, const Access& access
   }
 }
 
+void add_store_problems(const ObservationSources& sources, const Access& access,
+                        protocol::DescribeClusterResponse& response) {
+  for (StoreProblem& problem : sources.store_problems()) {
+    if (!describes_topic(access, problem.partition.topic)) continue;
+    auto& added = response.store_problems.emplace_back();
+    added.topic = problem.partition.topic;
+    added.partition = problem.partition.partition;
+    added.work = static_cast<std::int8_t>(problem.work);
+    added.waiting_bytes = problem.waiting_bytes;
+    added.cause = std::move(problem.cause);
+  }
+}
+
 void add_observed_damages(const ObservationSources& sources, const Access& access,
                           protocol::DescribeClusterResponse& response) {
   for (const auto& [partition, damage, state] : sources.damages()) {
@@ -109,6 +122,7 @@ void add_observations(const ObservationSources& sources, const Access& access,
   if (!request.include_observations) return;
   add_observed_events(sources, access, response);
   add_observed_damages(sources, access, response);
+  if (sources.store_problems) add_store_problems(sources, access, response);
 }
 
 }  // namespace barnabas::broker

@@ -26,6 +26,7 @@
 #include "network/io_threads.h"
 #include "security/settings.h"
 #include "storage/log_manager.h"
+#include "storage/remote/object_store.h"
 
 namespace barnabas::broker {
 
@@ -46,6 +47,7 @@ struct NodeEnvironment {
   std::function<void(const std::string& reason)> halt = {};
   // Where the test controls have emptied a partition, or 0. Empty without the controls. Any thread.
   std::function<std::int64_t(const Uuid& topic_id, std::int32_t partition)> emptied_below = {};
+  std::shared_ptr<storage::ObjectStore> object_store = {};  // null without tiered storage
 };
 
 struct NodeIdentity {

@@ -115,6 +115,6 @@ for folder in etc/kafka etc/confluent opt/kafka home/appuser var/log/kafka mnt/s
   chmod -R g+w "$root/$folder"
 done
 # A new volume gets the owner and the mode of its folder, and containers may have any user.
-for folder in var/lib/{barnabas,kafka,kafka/data,redpanda,redpanda/data} bitnami{,/kafka,/kafka/data} kafka/data; do
+for folder in var/lib/{barnabas,kafka{,/data,/remote},redpanda{,/data}} bitnami{,/kafka,/kafka/data} kafka/data; do
   install -d -o 1000 -g 1000 -m 777 "$root/$folder"
 done

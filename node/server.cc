@@ -7,6 +7,7 @@
 
 #include "broker/cluster/peers.h"
 #include "broker/configs/component_settings.h"
+#include "broker/configs/tiering_checks.h"
 #include "broker/node_client_id.h"
 #include "broker/options/all_options.h"
 #include "common/config_providers.h"
@@ -16,6 +17,7 @@
 #include "dispatch/faults/injector.h"
 #include "node/listener_security.h"
 #include "node/network_settings.h"
+#include "node/object_stores/open_store.h"
 
 namespace barnabas::node {
 namespace {
@@ -100,6 +102,10 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
   shared_listener_ = find_shared_listener(endpoints_, *layers);
   auto security = secure_connections(configs_, endpoints_);
   if (!security) return unexpected(std::move(security.error()));
+  Result<std::unique_ptr<storage::ObjectStore>, std::string> store;
+  if (layers->flag("remote.log.storage.system.enable") && !endpoints_.broker.empty())
+    store = open_object_store(broker::object_store_settings(*layers), *machine_.files);
+  if (!store) return unexpected(std::move(store.error()));
   broker::NodeIdentity identity;
   identity.node_id = static_cast<std::int32_t>(node_id(*layers));
   identity.cluster_id = wanted_cluster_id(*layers);
@@ -108,7 +114,7 @@ Result<void, std::string> Server::start(const Prepare& prepare) {
       broker::NodeEnvironment{*machine_.files, clock_, *random_, *threads_, metrics_,
                               std::move(security->brokers), std::move(security->controllers),
                               open_files_.logs, open_files_.responses, halt,
-                              emptied_ != nullptr ? emptied_->look_up() : nullptr},
+                              emptied_ != nullptr ? emptied_->look_up() : nullptr, std::move(*store)},
       configs_, std::move(identity), endpoints_,
       NodeHooks{std::bind_front(&Server::serve_controllers, this),
                 std::bind_front(&Server::serve_survey, this), found_other_cluster_, arbiter_});

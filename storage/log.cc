@@ -53,6 +53,7 @@ std::shared_ptr<const LogConfig> Log::config() const {
 void Log::set_config(std::shared_ptr<const LogConfig> config) {
   const MutexLock lock(state_);
   config_ = std::move(config);
+  if (!config_->is_tiered) copied_end_ = -1;
 }
 
 StorageResult<void> Log::set_topic_id(const Uuid& topic_id) {
@@ -128,14 +129,15 @@ void Log::report_change() const {
   if (environment_.on_change) environment_.on_change(partition_);
 }
 
-void Log::set_offsets(std::int64_t log_start, std::int64_t log_end) {
+void Log::set_offsets(std::int64_t log_start, std::int64_t local_start, std::int64_t log_end) {
+  local_start_offset_.store(local_start, std::memory_order_release);
   log_start_offset_.store(log_start, std::memory_order_release);
   log_end_offset_.store(log_end, std::memory_order_release);
 }
 
 std::int64_t Log::set_high_watermark(std::int64_t offset) {
   const MutexLock state(state_);
-  offset = std::clamp(offset, log_start_offset(), std::max(log_start_offset(), log_end_offset()));
+  offset = std::clamp(offset, local_start_offset(), std::max(local_start_offset(), log_end_offset()));
   high_watermark_.store(offset, std::memory_order_release);
   producers_.on_high_watermark(offset);
   update_stable_offset();
@@ -215,7 +217,7 @@ bool Log::may_have_expired(std::int64_t producer_id) const {
     if (producer_id <= producers_.highest_expired()) return true;
   }
   if (log_end_offset() == 0) return false;
-  const auto oldest = offset_for_timestamp(0);
+  const auto oldest = search_local(0);
   return !oldest || !*oldest || (*oldest)->offset > 0 ||
          environment_.clock.wall_ms() - (*oldest)->timestamp >= environment_.producer_expiration_ms;
 }

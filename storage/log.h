@@ -20,112 +20,18 @@
 #include "storage/leader_epoch_cache.h"
 #include "storage/log_config.h"
 #include "storage/log_environment.h"
+#include "storage/log_types.h"
 #include "storage/producer_state.h"
 #include "storage/storage_error.h"
+#include "storage/transaction_index.h"
 
 namespace barnabas::storage {
 
 class Journal;
-class Segment;
 
-struct LogIdentity {
-  TopicPartition partition;
-  Uuid topic_id;          // zero: use the one in partition.metadata and write none
-  std::string directory;  // of the partition: "<log dir>/<topic>-<partition>"
-};
-
-// What the checkpoint files of the log directory contain about a log, and how to recover it.
-struct LogOpenOptions {
-  bool is_new = false;  // the directory was just made and is empty
-  bool clean = false;   // the directory was shut down cleanly: nothing is verified
-  std::int64_t recovery_point = 0;
-  int recovery_threads = 1;  // threads that verify segments, including the caller's
-  // How many bytes of producers' batch headers each thread may buffer before it waits for the segments before
-  // its own.
-  std::size_t recovery_notes_bytes = 64 << 20;
-  // False if the checkpoint of recovery points was lost. A gap between segments may then come from an old
-  // compaction, and the log continues after it. Above a known recovery point a gap means that a crash lost
-  // records.
-  bool recovery_point_known = true;
-  std::int64_t log_start_offset = 0;
-  std::int64_t high_watermark = 0;
-  // Every append is synced, as in the metadata log. So a crash can tear only the end.
-  bool is_always_synced = false;
-  // New damage to synced records fails the opening with kDamaged, and the segments stay as they are.
-  bool refuses_damage = false;
-};
-
-struct AppendOptions {
-  AppendOrigin origin = AppendOrigin::kClient;
-  std::int64_t log_append_time_ms = -1;         // >= 0: written to the batches (message.timestamp.type)
-  std::optional<VerificationGuard> guard = {};  // if set: required to open a transaction (KIP-890)
-  std::int16_t transaction_version = 0;         // of the coordinator that writes a marker
-  bool flush = false;                           // fdatasync before the append returns (the metadata log)
-};
-
-struct AppendInfo {
-  std::int64_t first_offset = -1;
-  std::int64_t last_offset = -1;
-  std::int64_t max_timestamp = -1;
-  std::int64_t log_append_time_ms = -1;
-  std::int64_t log_start_offset = 0;
-  // An idempotent producer repeated a batch that the log already holds. The offsets are those of the first
-  // append.
-  bool duplicate = false;
-  bool recompressed = false;  // set by who appends: the batch came with another codec
-};
-
-enum class ReadBound : std::uint8_t { kLogEnd, kHighWatermark, kLastStable };
-
-struct AbortedTransaction {
-  std::int64_t producer_id = -1;
-  std::int64_t first_offset = -1;
-  auto operator<=>(const AbortedTransaction&) const = default;
-};
-
-struct ReadResult {
-  Payload records;                 // whole batches; the first may begin below the requested offset
-  std::int64_t first_offset = -1;  // the requested offset
-  std::int64_t next_offset = -1;   // where the next read continues
-  std::int64_t log_start_offset = 0;
-  std::int64_t high_watermark = 0;
-  std::int64_t last_stable_offset = 0;
-  std::vector<AbortedTransaction> aborted;  // filled under ReadBound::kLastStable
-};
-
-struct TimestampOffset {
-  std::int64_t timestamp = -1;
-  std::int64_t offset = -1;
-  std::int32_t leader_epoch = -1;
-  bool operator==(const TimestampOffset&) const = default;
-};
-
-struct ActiveProducer {
-  std::int64_t producer_id = -1;
-  std::int32_t producer_epoch = -1;
-  std::int32_t last_sequence = -1;
-  std::int64_t last_timestamp = -1;
-  std::int32_t coordinator_epoch = -1;
-  std::int64_t transaction_start_offset = -1;
-  std::int64_t last_data_offset = -1;  // -1: the producer's last batch is a marker
-};
-
-struct SegmentInfo {
-  std::int64_t base_offset = 0;
-  std::int64_t size_bytes = 0;
-  std::int64_t max_timestamp = -1;
-};
-
-// The state of a log that a compaction starts from. Closed segments do not change while `cuts` stays the
-// same.
-struct CleaningView {
-  std::vector<std::shared_ptr<Segment>> segments;  // the last one is active
-  std::uint64_t cuts = 0;
-  std::int64_t log_start_offset = 0;
-  std::int64_t log_end_offset = 0;
-  std::int64_t last_stable_offset = 0;
-  bool is_loading = false;  // no other thread has the log yet, so the active segment can be replaced, too
-};
+// The first record of a whole batch that has at least this timestamp and this offset.
+std::optional<TimestampOffset> first_record_since(const records::BatchView& batch, std::int64_t timestamp,
+                                                  std::int64_t start_offset);
 
 // Thread-safe. Four mutexes, locked in this order:
 // * `swap_`: truncation, retention, renaming, closing, checks, the inventory and the replacement of
@@ -205,7 +111,8 @@ class Log {
   // outside [log start, log end].
   StorageResult<ReadResult> read(std::int64_t offset, std::int64_t max_bytes, bool min_one_batch,
                                  ReadBound bound) const;
-  // The first record with a timestamp of at least `timestamp`; nullopt if there is none.
+  // The first record with a timestamp of at least `timestamp`; nullopt if there is none. May wait for the
+  // object store, except under CachedReadsOnly.
   StorageResult<std::optional<TimestampOffset>> offset_for_timestamp(std::int64_t timestamp) const;
   // The first record with the largest timestamp; nullopt in a log without timestamps.
   StorageResult<std::optional<TimestampOffset>> offset_of_max_timestamp() const;
@@ -256,6 +163,25 @@ class Log {
   // log sets no time and size, so that only its start offset counts. Returns the number of deleted segments.
   StorageResult<std::size_t> enforce_retention();
   std::size_t expire_producers();
+
+  // --- tiered storage (log_tiering.cc; remote/README.md) ---
+
+  // The records from the log start up to this offset are only in the object store.
+  std::int64_t local_start_offset() const { return local_start_offset_.load(std::memory_order_acquire); }
+  bool has_remote_part() const EXCLUDES(state_);
+  RemoteTier* remote_tier() const { return environment_.remote; }
+  // The object store has all local records below this offset, so retention may delete them. -1 if unknown.
+  std::int64_t copied_end() const { return copied_end_.load(); }
+  // Does nothing if the log was truncated since the view.
+  void set_copied_end(const CleaningView& view, std::int64_t offset);
+  // Lets the log begin with its local records if it is no longer tiered.
+  void drop_unwanted_remote_part();
+  // Syncs and verifies a closed segment, which ends before `end`. kDamaged if any part of the log is damaged.
+  StorageResult<ExportedSegment> export_segment(const Segment& segment, std::int64_t end);
+  // Removes all local records, and continues after `past`.
+  StorageResult<void> continue_after(const LogPast& past);
+  // The aborted transactions that overlap [from, until) and have a local marker.
+  StorageResult<std::vector<AbortedEntry>> local_aborts(std::int64_t from, std::int64_t until) const;
 
   // --- compaction (log_compaction.cc; compaction/ decides what to clean) ---
 
@@ -425,6 +351,15 @@ class Log {
   StorageResult<void> leave_journal() REQUIRES(writer_) EXCLUDES(flusher_);
   void suspend_journal() REQUIRES(writer_, flusher_) EXCLUDES(state_);
 
+  // log_tiering.cc
+  StorageResult<LogPast> past_until(std::int64_t end) const;
+  StorageResult<void> store_past(const LogPast& past) REQUIRES(swap_, writer_, flusher_);
+  // The log start of a tiered log.
+  std::optional<std::int64_t> remote_start() const REQUIRES(state_);
+
+  // log_timestamps.cc
+  StorageResult<std::optional<TimestampOffset>> search_local(std::int64_t timestamp) const;
+
   // log_recall.cc
   IoResult<bool> recall_producers() REQUIRES(writer_);
 
@@ -507,7 +442,7 @@ class Log {
   std::unexpected<StorageError> sync_failure(const IoError& error) const EXCLUDES(state_);
   StorageResult<void> check_open() const REQUIRES(writer_);
   void report_change() const;
-  void set_offsets(std::int64_t log_start, std::int64_t log_end);
+  void set_offsets(std::int64_t log_start, std::int64_t local_start, std::int64_t log_end);
 
   LogEnvironment& environment_;
   const TopicPartition partition_;
@@ -534,6 +469,7 @@ class Log {
   // The offsets in the inventory's file. An end of INT64_MAX: the file must be written again.
   std::int64_t listed_start_ GUARDED_BY(swap_) = 0;
   std::int64_t listed_end_ GUARDED_BY(swap_) = 0;
+  std::optional<std::int64_t> listed_remote_start_ GUARDED_BY(swap_);
   std::int64_t last_snapshot_offset_ GUARDED_BY(writer_) = -1;
   // The buffer of one append. One for all logs of a thread stays in the processor's cache.
   static thread_local ProducerChanges changes_;
@@ -543,6 +479,8 @@ class Log {
   RecentBatches::Link newest_ GUARDED_BY(state_);   // the last batch of the active segment
 
   std::atomic<std::int64_t> log_start_offset_{0};
+  std::atomic<std::int64_t> local_start_offset_{0};
+  std::atomic<std::int64_t> copied_end_{-1};
   std::atomic<std::int64_t> log_end_offset_{0};
   std::atomic<std::int64_t> high_watermark_{0};
   std::atomic<std::int64_t> last_stable_offset_{0};

@@ -10,7 +10,7 @@ namespace barnabas::storage {
 
 CleaningView Log::cleaning_view() const {
   const MutexLock state(state_);
-  return {segments_, cuts_, log_start_offset(), log_end_offset(), last_stable_offset()};
+  return {segments_, cuts_, local_start_offset(), log_end_offset(), last_stable_offset()};
 }
 
 bool Log::allows_cleaning(const CleaningView& view) const {

@@ -25,6 +25,15 @@ struct LogConfig {
   std::int64_t delete_retention_ms = 86'400'000;
   std::int64_t min_compaction_lag_ms = 0;
   std::int64_t max_compaction_lag_ms = std::numeric_limits<std::int64_t>::max();
+  bool is_tiered = false;  // remote.storage.enable
+  bool remote_copy_disable = false;
+  // These four have their effective values. -1: no limit.
+  std::int64_t local_retention_bytes = -1;
+  std::int64_t local_retention_ms = -1;
+  std::int64_t remote_copy_lag_bytes = -1;
+  std::int64_t remote_copy_lag_ms = 0;
+
+  bool copies_segments() const { return is_tiered && !remote_copy_disable; }
 
   // A compacted log rolls early enough for max.compaction.lag.ms to be kept.
   std::int64_t longest_segment_ms() const {

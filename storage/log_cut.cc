@@ -16,6 +16,7 @@ void Log::advance_log_start(std::int64_t offset) {
   const MutexLock state(state_);
   if (offset <= log_start_offset()) return;
   log_start_offset_.store(offset, std::memory_order_release);
+  if (local_start_offset() < offset) local_start_offset_.store(offset, std::memory_order_release);
   if (high_watermark() < offset) high_watermark_.store(offset, std::memory_order_release);
   if (recovery_point() < offset) recovery_point_.store(offset, std::memory_order_release);
   epochs_dirty_ |= epochs_.truncate_from_start(offset);
@@ -73,23 +74,29 @@ StorageResult<void> Log::remove_segments(std::span<const SegmentPtr> removed) {
 // watermark.
 StorageResult<std::size_t> Log::count_deletable(const LogConfig& config) const {
   const auto segments = copy_segments();
-  const std::int64_t now = clock().wall_ms() + clock().skipped_ms(config.retention_ms);
-  const bool by_time = config.cleanup_delete && config.retention_ms >= 0;
-  const bool by_size = config.cleanup_delete && config.retention_bytes >= 0;
-  std::int64_t excess = by_size ? size_bytes() - config.retention_bytes : -1;
+  const bool copies = config.copies_segments();
+  const std::int64_t most_ms = copies ? config.local_retention_ms : config.retention_ms;
+  const std::int64_t most_bytes = copies ? config.local_retention_bytes : config.retention_bytes;
+  const std::int64_t now = clock().wall_ms() + clock().skipped_ms(most_ms);
+  // Without a copy, a segment goes only after the older ones in the object store.
+  const bool deletes = copies || (config.cleanup_delete && !has_remote_part());
+  const bool by_time = deletes && most_ms >= 0;
+  const bool by_size = deletes && most_bytes >= 0;
+  std::int64_t excess = by_size ? size_bytes() - most_bytes : -1;
   std::size_t count = 0;
   for (; count < segments.size(); ++count) {
     const Segment& segment = *segments[count];
     const bool active = count + 1 == segments.size();
     const std::int64_t end = active ? log_end_offset() : segments[count + 1]->base_offset();
     if (high_watermark() < end || (active && segment.size() == 0)) break;
-    bool goes = (!active && end <= log_start_offset()) || (by_size && excess >= segment.size());
+    if (copies && !active && end > std::max(copied_end(), local_start_offset())) break;
+    bool goes = (!active && end <= local_start_offset()) || (by_size && excess >= segment.size());
     if (!goes && by_time) {
       auto newest = segment.newest_ms();
       // A damaged time index must not delete records.
-      if (newest && now - *newest > config.retention_ms) newest = segment.verified_newest_ms();
+      if (newest && now - *newest > most_ms) newest = segment.verified_newest_ms();
       if (!newest) return io_failure(newest.error());
-      goes = now - *newest > config.retention_ms;
+      goes = now - *newest > most_ms;
     }
     if (!goes) break;
     // Counts for every reason of deletion.
@@ -99,6 +106,7 @@ StorageResult<std::size_t> Log::count_deletable(const LogConfig& config) const {
 }
 
 StorageResult<std::size_t> Log::enforce_retention() {
+  drop_unwanted_remote_part();
   const MutexLock swap(swap_);
   // The first count may read much, and the inventory is synced. Appends do not wait for these steps.
   auto deletable = closed_ || is_offline() ? StorageResult<std::size_t>(1) : count_deletable(*config());
@@ -107,15 +115,27 @@ StorageResult<std::size_t> Log::enforce_retention() {
   {
     const MutexLock writer(writer_);
     if (auto done = check_open(); !done) return std::unexpected(done.error());
-    deletable = count_deletable(*config());
+    const auto settings = config();
+    deletable = count_deletable(*settings);
     if (!deletable || *deletable == 0) return deletable;
     const auto& segments = segments_for_writer();
-    if (*deletable == segments.size())
+    if (*deletable == segments.size()) {
       if (auto done = roll_to(log_end_offset()); !done) return std::unexpected(done.error());
+      // The segment that was active must be copied first.
+      if (settings->copies_segments() && --*deletable == 0) return deletable;
+    }
     removed.assign(segments.begin(), segments.begin() + static_cast<std::ptrdiff_t>(*deletable));
     const std::int64_t start = segments[*deletable]->base_offset();
-    cut_logger.info("Deleting ", *deletable, " segments of ", partition_, " up to offset ", start);
-    advance_log_start(start);
+    cut_logger.info("Deleting ", *deletable, settings->is_tiered ? " local" : "", " segments of ", partition_,
+                    " up to offset ", start);
+    if (settings->copies_segments() || has_remote_part()) {
+      // The producer snapshot and the epochs must be on disk before the records that they stand for go.
+      if (auto done = flush_to(start); !done) return std::unexpected(done.error());
+      const MutexLock state(state_);
+      local_start_offset_ = std::max(local_start_offset(), start);
+    } else {
+      advance_log_start(start);
+    }
   }
   if (auto done = refresh_inventory(); !done) return std::unexpected(done.error());
   const MutexLock writer(writer_);
@@ -127,6 +147,7 @@ StorageResult<std::size_t> Log::enforce_retention() {
 void Log::note_cut(std::int64_t offset) {
   const MutexLock state(state_);
   ++cuts_;
+  copied_end_ = -1;
   forget_positions();
   lowest_cut_ = std::min(lowest_cut_.value_or(offset), offset);
 }
@@ -152,6 +173,9 @@ StorageResult<void> Log::truncate_locked(std::int64_t offset) {
   touched_ = true;
   note_cut(offset);
   const auto& segments = segments_for_writer();
+  // The log start must not rise, because a leader deletes the objects below it.
+  if (has_remote_part() && offset < local_start_offset())
+    return restart_at(std::min(offset, log_start_offset()));
   if (segments.empty() || offset < segments.front()->base_offset()) return restart_at(offset);
   if (auto done = truncate_segments(offset); !done) return done;
   // For Apache Kafka, whose recovery keeps the epochs in the file.
@@ -182,7 +206,7 @@ StorageResult<void> Log::truncate_segments(std::int64_t offset) {
     const MutexLock state(state_);
     forget_positions();
     high_watermark_.store(std::min(high_watermark(), offset), std::memory_order_release);
-    set_offsets(std::min(log_start_offset(), offset), offset);
+    set_offsets(std::min(log_start_offset(), offset), std::min(local_start_offset(), offset), offset);
     recovery_point_.store(std::min(recovery_point(), records_end), std::memory_order_release);
     epochs_dirty_ |= epochs_.truncate_from_end(offset);
   }
@@ -219,7 +243,7 @@ StorageResult<void> Log::restart_at(std::int64_t offset) {
   {
     const MutexLock state(state_);
     forget_positions();
-    set_offsets(offset, offset);
+    set_offsets(offset, offset, offset);
     high_watermark_.store(offset, std::memory_order_release);
     recovery_point_.store(offset, std::memory_order_release);
     epochs_.clear();
@@ -234,7 +258,7 @@ StorageResult<void> Log::restart_at(std::int64_t offset) {
   // The name of the new file preserves the offset after a crash.
   if (auto done = add_segment(offset); !done) return done;
   if (auto done = sync_metadata_locked(); !done) return done;
-  return listed_start_ > offset ? refresh_inventory() : StorageResult<void>();
+  return listed_start_ > offset || listed_remote_start_ ? refresh_inventory() : StorageResult<void>();
 }
 
 }  // namespace barnabas::storage

@@ -70,7 +70,10 @@ StorageResult<void> Log::store_inventory() {
 StorageResult<void> Log::refresh_inventory() {
   if (is_offline()) return fail(StorageErrorCode::kDirectoryOffline, partition_.to_string());
   const bool has_news = has_unlisted_segments_.exchange(false);
-  if (!has_news && listed_start_ == log_start_offset() && listed_end_ == recovery_point()) return {};
+  if (!has_news && listed_start_ == local_start_offset() && listed_end_ == recovery_point()) {
+    const MutexLock state(state_);
+    if (listed_remote_start_ == remote_start()) return {};
+  }
   return write_inventory(INT64_MAX, {}, false);
 }
 
@@ -86,7 +89,8 @@ StorageResult<void> Log::write_inventory(std::int64_t end, std::span<const Segme
     const MutexLock state(state_);
     inventory.topic_id = topic_id_;
     inventory.end = std::min(end, recovery_point());
-    inventory.start = log_start_offset();
+    inventory.start = local_start_offset();
+    inventory.remote_start = remote_start();
     inventory.epochs_crc = inventory.crc_of(epochs_);
     inventory.damage = damage_;
     segments = segments_;
@@ -112,10 +116,12 @@ StorageResult<void> Log::write_inventory(std::int64_t end, std::span<const Segme
     if (file && (*file)->read_at(0, head)) inventory.snapshots[offset] = snapshot_crc(head);
   }
   // A power loss must not bring back deleted records, nor hide damage.
-  sync |= inventory.start != listed_start_ || inventory.damage.has_value();
+  sync |= inventory.start != listed_start_ || inventory.remote_start != listed_remote_start_ ||
+          inventory.damage.has_value();
   auto done = inventory.write(files, directory(), sync);
   if (done) {
     listed_start_ = inventory.start;
+    listed_remote_start_ = inventory.remote_start;
     listed_end_ = inventory.is_whole ? inventory.end : INT64_MAX;
     return {};
   }
@@ -164,7 +170,7 @@ StorageResult<Log::Checked> Log::check(std::int64_t offset, std::int64_t max_byt
   {
     const MutexLock state(state_);
     if (closed_ || is_offline()) return fail(StorageErrorCode::kClosed, partition_.to_string());
-    view = {segments_, cuts_, log_start_offset(), log_end_offset()};
+    view = {segments_, cuts_, local_start_offset(), log_end_offset()};
     offset = std::max(offset, view.log_start_offset);
     if (segments_.empty() || offset >= view.log_end_offset) return Checked{view.log_end_offset, 0};
     index = segment_index_of(view, offset);

@@ -17,6 +17,8 @@
 
 namespace barnabas::storage {
 
+class RemoteTier;
+
 // The referenced objects must outlive the logs.
 struct LogEnvironment {
   FileSystem& files;
@@ -38,6 +40,7 @@ struct LogEnvironment {
   std::function<void(const TopicPartition&)> on_change = {};
   // May be null; set before the first log is opened.
   std::unique_ptr<RecentBatches> recent = {};
+  RemoteTier* remote = nullptr;  // null without tiered storage
 };
 
 }  // namespace barnabas::storage

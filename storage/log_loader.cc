@@ -213,6 +213,7 @@ StorageResult<void> LogLoader::read_epochs() {
   }
   const MutexLock state(log_.state_);
   if (epochs) {
+    if (epochs->latest()) first_stored_epoch_offset_ = epochs->entries().front().start_offset;
     log_.epochs_ = std::move(*epochs);
     return {};
   }
@@ -340,6 +341,14 @@ StorageResult<void> LogLoader::drop_segments(std::size_t first, bool keeps_recor
   return {};
 }
 
+// The inventory decides if there is one, because the settings may be those of old metadata.
+std::optional<std::int64_t> LogLoader::remote_start() const {
+  if (inventory_) return inventory_->remote_start;
+  if (!log_.config()->is_tiered) return std::nullopt;
+  // The checkpoint may be lost, or older than the tiering. The epochs begin at the log start, too.
+  return std::max(options_.log_start_offset, first_stored_epoch_offset_);
+}
+
 StorageResult<void> LogLoader::settle_offsets() {
   const auto& segments = log_.segments_for_writer();
   if (!segments.empty() && end_offset_ < options_.log_start_offset) {
@@ -355,7 +364,8 @@ StorageResult<void> LogLoader::settle_offsets() {
     recovered_ = true;
   }
   const std::int64_t first = segments.empty() ? end_offset_ : segments.front()->base_offset();
-  log_.set_offsets(std::max(options_.log_start_offset, first), end_offset_);
+  const std::int64_t local_start = std::max(options_.log_start_offset, first);
+  log_.set_offsets(std::min(local_start, remote_start().value_or(local_start)), local_start, end_offset_);
   log_.recovery_point_.store(
       std::min(options_.clean || inventory_ ? synced_ : options_.recovery_point, end_offset_));
   if (!options_.is_new) {
@@ -415,7 +425,9 @@ StorageResult<bool> LogLoader::load_snapshot(std::int64_t end) {
   ProducerState& producers = log_.producers_;
   const auto& segments = log_.segments_for_writer();
   const std::int64_t first = segments.empty() ? end : segments.front()->base_offset();
-  const std::int64_t start = std::max(options_.log_start_offset, std::max(first, log_.log_start_offset()));
+  const std::int64_t start = std::max(options_.log_start_offset, std::max(first, log_.local_start_offset()));
+  // Transactions may have begun before the local records.
+  const std::int64_t oldest = remote_start() ? start : start + 1;
   bool loaded = false;
   {
     const MutexLock state(log_.state_);
@@ -426,7 +438,7 @@ StorageResult<bool> LogLoader::load_snapshot(std::int64_t end) {
   const auto snapshots = snapshots_;
   for (auto offset = snapshots.rbegin(); offset != snapshots.rend() && !loaded; ++offset) {
     const std::string name = name_of(*offset, kSnapshot);
-    if (*offset <= end && *offset > start) {
+    if (*offset <= end && *offset >= oldest) {
       const auto bytes = read_file(environment.files, path_of(name));
       if (!bytes) return log_.io_failure(bytes.error());
       const MutexLock state(log_.state_);

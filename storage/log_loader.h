@@ -42,6 +42,7 @@ class LogLoader {
   StorageResult<void> drop_segments(std::size_t first, bool keeps_records) REQUIRES(log_.writer_);
   // Returns the first segment that must be recovered. If there is none, it also sets the end offset.
   StorageResult<std::size_t> find_end() REQUIRES(log_.writer_);
+  std::optional<std::int64_t> remote_start() const;
   StorageResult<void> settle_offsets() REQUIRES(log_.writer_);
   // Loads the newest readable snapshot in (log start, end] and deletes all newer ones. Returns false if there
   // is none; all snapshots are deleted then.
@@ -74,6 +75,7 @@ class LogLoader {
   std::optional<Inventory> inventory_;
   std::int64_t synced_ = INT64_MAX;  // records below it cannot have been lost in a crash
   bool may_have_cut_ = false;        // a salvaged segment had unsynced records
+  std::int64_t first_stored_epoch_offset_ = 0;
   bool epochs_lost_ = false;
   bool recovered_ = false;
   ProducerChanges changes_;

@@ -131,9 +131,10 @@ StorageResult<void> LogLoader::settle_inventory() {
   const MutexLock swap(log_.swap_);
   if (inventory_) {
     log_.listed_start_ = inventory_->start;
+    log_.listed_remote_start_ = inventory_->remote_start;
     log_.listed_end_ = inventory_->end;
   } else {
-    log_.listed_start_ = log_.log_start_offset();
+    log_.listed_start_ = log_.local_start_offset();
   }
   const bool is_outdated = inventory_ && (recovered_ || inventory_->end > end_offset_);
   if (!is_outdated && !log_.is_damaged()) return {};

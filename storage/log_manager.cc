@@ -432,7 +432,8 @@ void LogManager::write_recovery_points(LogDirectory& directory) {
     recovery_points[log->partition()] = log->recovery_start();
     const std::int64_t first = log->first_base_offset();
     // Without an entry, the log starts at its first segment.
-    if (log->log_start_offset() > first || (first > 0 && log->has_unsynced_names()))
+    if (log->log_start_offset() > first || log->config()->is_tiered ||
+        (first > 0 && log->has_unsynced_names()))
       start_offsets[log->partition()] = log->log_start_offset();
   }
   {

@@ -140,6 +140,8 @@ class LogManager {
   void set_on_damage(std::function<void(const TopicPartition&)> listener) {
     environment_.on_damage = std::move(listener);
   }
+  // See LogEnvironment::remote. Set it before load().
+  void set_remote_tier(RemoteTier* tier) { environment_.remote = tier; }
   // See LogEnvironment::on_change. Set it before load().
   void set_on_change(std::function<void(const TopicPartition&)> listener) {
     environment_.on_change = std::move(listener);

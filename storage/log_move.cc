@@ -60,14 +60,19 @@ StorageResult<void> Log::append_copies(std::span<const BatchView> batches) {
 
 // The logs agree up to the end of their last common epoch (KIP-101).
 StorageResult<void> Log::cut_to_common(Log& copy) const {
-  if (copy.log_end_offset() < log_start_offset()) return copy.truncate_fully_and_start_at(log_start_offset());
+  const auto restart = [&]() -> StorageResult<void> {
+    if (!has_remote_part()) return copy.truncate_fully_and_start_at(log_start_offset());
+    const auto past = past_until(local_start_offset());
+    return past ? copy.continue_after(*past) : std::unexpected(past.error());
+  };
   for (;;) {
     const std::int64_t end = copy.log_end_offset();
+    if (end < local_start_offset()) return restart();
     std::int64_t common = std::min(end, log_end_offset());
     if (const std::int32_t latest = copy.latest_epoch(); latest >= 0) {
       EpochEndOffset own = end_offset_for_epoch(latest);
       if (own.epoch < 0) own = end_offset_for_epoch(latest_epoch());
-      if (own.epoch < 0) return copy.truncate_fully_and_start_at(log_start_offset());
+      if (own.epoch < 0) return restart();
       const EpochEndOffset other = copy.end_offset_for_epoch(own.epoch);
       common = std::min({common, other.end_offset, own.epoch == other.epoch ? own.end_offset : common});
     }

@@ -5,6 +5,7 @@
 
 #include "common/text.h"
 #include "storage/log.h"
+#include "storage/remote_tier.h"
 #include "storage/segment.h"
 
 namespace barnabas::storage {
@@ -21,6 +22,8 @@ struct Log::ReadPlan {
   std::vector<SegmentPtr> from_here = {};
   std::uint32_t forgotten = 0;
   RecentBatches::Link newest = {};  // if `last`
+  bool is_remote = false;
+  std::uint64_t cuts = 0;  // if `is_remote`
 
   bool lost_a_segment() const {
     const auto is_deleted = [](const SegmentPtr& one) { return one->is_deleted(); };
@@ -45,6 +48,15 @@ StorageResult<Log::ReadPlan> Log::plan_read(std::int64_t offset, ReadBound bound
     plan.bound = std::min(plan.bound, damage_->from);
   }
   if (offset >= plan.bound) return plan;
+  if (offset < local_start_offset()) {
+    if (bound == ReadBound::kLogEnd || environment_.remote == nullptr)
+      return fail(
+          bound == ReadBound::kLogEnd ? StorageErrorCode::kOnlyRemote : StorageErrorCode::kOffsetOutOfRange,
+          concat("offset ", offset, " of ", partition_, " is only in the object store"));
+    plan.is_remote = true;
+    plan.cuts = cuts_;
+    return plan;
+  }
   const auto above = std::upper_bound(
       segments_.begin(), segments_.end(), offset,
       [](std::int64_t at, const SegmentPtr& segment) { return at < segment->base_offset(); });
@@ -73,6 +85,15 @@ StorageResult<ReadResult> Log::read(std::int64_t offset, std::int64_t max_bytes,
     const std::uint32_t renames = renames_;
     auto plan = plan_read(from, bound);
     if (!plan) return std::unexpected(plan.error());
+    if (plan->is_remote) {
+      const RemoteRead wanted{
+          from, plan->bound, max_bytes, min_one_batch, bound == ReadBound::kLastStable, plan->cuts};
+      if (auto done = environment_.remote->read(*this, wanted, result); !done)
+        return std::unexpected(done.error());
+      if (!result.records.empty() || result.next_offset <= from) return result;
+      from = result.next_offset;  // after a gap that a compaction has left
+      continue;
+    }
     if (!plan->segment) return result;
     IoResult<void> done;
     if (!read_recent(*plan, max_bytes, result)) done = read_segment(*plan, max_bytes, min_one_batch, result);

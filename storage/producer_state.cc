@@ -279,6 +279,14 @@ void ProducerState::on_high_watermark(std::int64_t high_watermark) {
   std::erase_if(unreplicated_, [&](const auto& entry) { return entry.second < high_watermark; });
 }
 
+void ProducerState::add_open_transaction(std::int64_t producer_id, std::int64_t first_offset) {
+  ProducerEntry& entry = producers_[producer_id];
+  entry.producer_id = producer_id;
+  entry.epoch = 0;
+  entry.transaction_first_offset = first_offset;
+  ongoing_[first_offset] = producer_id;
+}
+
 void ProducerState::on_log_start_offset(std::int64_t log_start_offset) {
   on_high_watermark(log_start_offset);
 }

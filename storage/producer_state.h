@@ -163,6 +163,9 @@ class ProducerState {
   std::size_t expire(std::int64_t now_ms, std::int64_t age_ms);
   void clear();
 
+  // For a transaction whose batches are elsewhere. The producer is otherwise unknown.
+  void add_open_transaction(std::int64_t producer_id, std::int64_t first_offset);
+
   // Returns the producers that still have only the last batch of their snapshot and what came after it.
   std::vector<ProducerEntry> short_windows() const;
   // Inserts the batches of `earlier` (by producer id) before the known ones. Afterwards all windows count as

@@ -38,6 +38,10 @@ std::string_view to_string(StorageErrorCode code) {
       return "not found";
     case StorageErrorCode::kAlreadyExists:
       return "exists already";
+    case StorageErrorCode::kOnlyRemote:
+      return "only in the object store";
+    case StorageErrorCode::kStoreUnavailable:
+      return "object store unavailable";
     case StorageErrorCode::kInconsistentTopicId:
       return "inconsistent topic id";
     case StorageErrorCode::kInvalidFile:

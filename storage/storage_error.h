@@ -31,6 +31,8 @@ enum class StorageErrorCode : std::uint8_t {
   kInvalidFile,          // a checkpoint, snapshot or metadata file with invalid content
   kLocked,               // another process holds the directory
   kClosed,               // the log is closed or deleted
+  kOnlyRemote,           // a follower asks for records that only the object store has
+  kStoreUnavailable,     // the object store has not answered
 };
 
 std::string_view to_string(StorageErrorCode code);

@@ -4,6 +4,7 @@
 
 #include "common/assert.h"
 #include "common/text.h"
+#include "controller/managers/tiered_topics.h"
 
 namespace barnabas::broker {
 
@@ -15,6 +16,7 @@ class TopicValues {
   TopicValues(const ConfigLayers& layers, const ConfigTexts& own) : layers_(layers), own_(own) {}
 
   std::int64_t integer(std::string_view key) const { return get<std::int64_t>(key); }
+  bool flag(std::string_view key) const { return get<bool>(key); }
   double fraction(std::string_view key) const { return get<double>(key); }
   std::string text(std::string_view key) const { return get<std::string>(key); }
   OptionList list(std::string_view key) const { return get<OptionList>(key); }
@@ -62,6 +64,19 @@ storage::LogConfig build_log_config(const TopicValues& values) {
   const OptionList policy = values.list("cleanup.policy");
   config.cleanup_delete = std::ranges::find(policy, "delete") != policy.end();
   config.cleanup_compact = std::ranges::find(policy, "compact") != policy.end();
+  config.is_tiered = values.flag("remote.storage.enable");
+  if (!config.is_tiered) return config;
+  // The broker's default policy may have changed after the topic's check.
+  config.cleanup_compact = false;
+  config.remote_copy_disable = values.flag("remote.log.copy.disable");
+  const auto own_or = [&values](std::string_view key, std::int64_t inherits, std::int64_t inherited) {
+    const std::int64_t own = values.integer(key);
+    return own == inherits ? inherited : own;
+  };
+  config.local_retention_bytes = own_or("local.retention.bytes", -2, config.retention_bytes);
+  config.local_retention_ms = own_or("local.retention.ms", -2, config.retention_ms);
+  config.remote_copy_lag_bytes = own_or("remote.copy.lag.bytes", -1, config.local_retention_bytes);
+  config.remote_copy_lag_ms = own_or("remote.copy.lag.ms", -1, config.local_retention_ms);
   return config;
 }
 
@@ -108,6 +123,7 @@ std::shared_ptr<const TopicRules> build_topic_rules(const ConfigLayers& layers, 
   rules->min_insync_replicas = static_cast<std::int32_t>(values.integer("min.insync.replicas"));
   rules->throttled_leaders = build_throttled(values.list("leader.replication.throttled.replicas"));
   rules->throttled_followers = build_throttled(values.list("follower.replication.throttled.replicas"));
+  rules->is_being_restored = own.contains(controller::kRestoredTopic);
   rules->log = std::make_shared<const storage::LogConfig>(build_log_config(values));
   return rules;
 }

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "broker/configs/group_configs.h"
+#include "broker/configs/tiering_checks.h"
 #include "common/java_regex.h"
 #include "common/text.h"
 
@@ -100,14 +101,7 @@ ConfigVerdict check_topic_configs(const ConfigLayers& layers, const ConfigTexts&
     return invalid_config(concat("conflict topic config setting min.compaction.lag.ms (", min_lag,
                                  ") > max.compaction.lag.ms (", max_lag, ")"));
   }
-  const auto remote =
-      resolve_option(layers, *layers.registry().find(OptionScope::kTopic, "remote.storage.enable"), all);
-  if (std::get<bool>(*remote)) {
-    return invalid_config(
-        "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log "
-        "storage.");
-  }
-  return std::nullopt;
+  return check_tiered_topic(layers, all);
 }
 
 ConfigVerdict check_group_configs(const ConfigLayers& layers, const ConfigTexts& all) {

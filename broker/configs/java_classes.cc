@@ -27,7 +27,7 @@ constexpr ClassSetting kClassSettings[] = {
     {"kafka.metrics.reporters"},
     {"metric.reporters", "JmxReporter"},  // the default; /metrics takes its place
     {"remote.log.metadata.manager.class.name", "TopicBasedRemoteLogMetadataManager"},
-    {"remote.log.storage.manager.class.name"},
+    {"remote.log.storage.manager.class.name", "RemoteStorageManager"},
     {"replica.selector.class", "RackAwareReplicaSelector"},
     {"security.providers"},
 };

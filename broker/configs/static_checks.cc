@@ -245,7 +245,8 @@ Checked check_promises(const ConfigLayers& layers) {
         found != layers.fixed().end() && !trim(found->second).empty())
       return refuse(concat(policy, " is ", found->second, ", a Java class, which cannot be loaded"));
   if (layers.flag("remote.log.storage.system.enable")) {
-    return refuse("remote.log.storage.system.enable is true, but tiered storage is not supported yet");
+    constexpr std::string_view kManager = "remote.log.metadata.manager.class.name";
+    if (auto classes = foreign_classes(kManager, layers.text(kManager))) return refuse(std::move(*classes));
   }
   return {};
 }
@@ -307,6 +308,13 @@ std::vector<std::string> warnings(const ConfigLayers& layers) {
   const bool has_authorizer = !layers.text("authorizer.class.name").empty();
   for (const auto& [key, value] : layers.fixed()) {
     if (has_authorizer && is_acl_setting(key)) continue;
+    if (key.starts_with("barnabas.remote.") ||
+        key.starts_with(layers.text("remote.log.storage.manager.impl.prefix"))) {
+      // With tiered storage, the object store checks these.
+      if (!layers.flag("remote.log.storage.system.enable"))
+        sentences.push_back(concat(key, " is ignored, because remote.log.storage.system.enable is false"));
+      continue;
+    }
     const std::string_view plain = without_listener_prefix(key);
     const Option* option = layers.registry().find(OptionScope::kBroker, plain);
     if (auto advice = removed_option_advice(key, value)) {

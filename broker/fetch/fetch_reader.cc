@@ -6,6 +6,7 @@
 #include "broker/error_mapping.h"
 #include "broker/fetch/old_format.h"
 #include "common/text.h"
+#include "storage/remote_tier.h"
 
 namespace barnabas::broker {
 namespace {
@@ -142,6 +143,9 @@ FetchPass read_from(std::size_t start, const PartitionManager& manager,
     const storage::ReadResult& read = fetched.read;
     const bool has_more = is_read && read.next_offset < end_of(fetched, limits.bound);
     pass.has_more |= has_more;
+    if (read.is_pending && pass.remote_wait_ms == 0)
+      pass.remote_wait_ms =
+          static_cast<std::int32_t>(fetched.partition->log().remote_tier()->fetch_wait().count());
     fetched.is_idle = is_read && !has_more && read.records.empty();
     const auto bytes = static_cast<std::int64_t>(read.records.size());
     if (bytes > 0) min_one_batch = limits.batch_of_each;

@@ -58,6 +58,8 @@ struct FetchPass {
   // More records are available, but the size limits or the end of a segment cut the read short. Waiting is
   // pointless.
   bool has_more = false;
+  // Not 0 if records are on their way from the object store: how long even a hurried fetch waits for them.
+  std::int32_t remote_wait_ms = 0;
   bool lacks_files = false;  // FetchLimits::files cut the read short
 };
 

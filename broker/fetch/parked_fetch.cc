@@ -21,6 +21,13 @@ constexpr std::int32_t kClientCheckMs = 10'000;
 constexpr std::int32_t kEarlyFetchMs = 100;
 constexpr std::int32_t kEarlyFetchStepMs = 5;
 
+// Repairs and tiered storage log their own state.
+bool is_logged_elsewhere(const FetchedPartition& fetched) {
+  if (!fetched.partition) return false;
+  const storage::Log& log = fetched.partition->log();
+  return log.is_damaged() || fetched.fetch_offset < log.local_start_offset();
+}
+
 FetchPlan::Answer answer_of(const FetchedPartition& fetched) {
   FetchPlan::Answer answer;
   answer.has_error = fetched.error != ErrorCode::kNone;
@@ -57,6 +64,7 @@ void fill(FetchResponse::PartitionData& data, FetchedPartition&& fetched, storag
 }  // namespace
 
 bool ParkedFetch::enough(const FetchPass& pass) const {
+  if (pass.remote_wait_ms > 0) return pass.has_news || pass.bytes > 0;
   return pass.has_news || pass.bytes >= wants_.min_bytes || (pass.has_more && pass.bytes > 0) ||
          wants_.max_wait_ms <= 0 || (pass.partitions.empty() && !plan_.has_session());
 }
@@ -107,6 +115,7 @@ void ParkedFetch::begin() {
     hurry()->held().add(shared_from_this());
     if (hurry()->is_on()) left_ms_ = std::min(left_ms_, FollowerHurry::kLongestWaitMs);
   }
+  left_ms_ = std::max(left_ms_, pass.remote_wait_ms);
   waits_ = true;
   service_.waiting->add(1);
   start_timer();
@@ -129,6 +138,7 @@ void ParkedFetch::watch(const FetchPass& pass) {
 // Detects appends between the first read and the registration of the watch by their effect on the watermarks.
 // This is cheaper than reading again.
 bool ParkedFetch::moved_since(const FetchPass& pass) const {
+  if (pass.remote_wait_ms > 0) return true;
   for (const auto& fetched : pass.partitions) {
     const auto& log = fetched.partition->log();
     const bool has_moved = is_follower() ? log.log_end_offset() != fetched.read.next_offset
@@ -232,9 +242,7 @@ FetchResponse ParkedFetch::response(FetchPass&& pass) {
   TrafficSum traffic(service_.traffic, is_follower() ? &TopicTraffic::replicated : &TopicTraffic::fetched);
   for (std::size_t at = 0; at < pass.partitions.size(); ++at) {
     FetchedPartition& fetched = pass.partitions[at];
-    // A repair logs its own state.
-    const bool awaits_repair = fetched.partition && fetched.partition->log().is_damaged();
-    if (fetched.error == ErrorCode::kKafkaStorageError && !awaits_repair)
+    if (fetched.error == ErrorCode::kKafkaStorageError && !is_logged_elsewhere(fetched))
       parked_fetch_logger.error("Fetch failed: ", fetched.message);
     if (fetched.partition) {
       const std::string& topic = fetched.partition->name().topic;

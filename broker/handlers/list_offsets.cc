@@ -1,12 +1,15 @@
 #include "broker/handlers/list_offsets.h"
 
 #include <algorithm>
+#include <atomic>
 #include <map>
 #include <string_view>
 #include <vector>
 
 #include "broker/access.h"
 #include "broker/error_mapping.h"
+#include "storage/cached_reads.h"
+#include "storage/remote_tier.h"
 #include "storage/segment.h"
 
 namespace barnabas::broker {
@@ -78,15 +81,22 @@ Found look_up(const Partition& partition, std::int64_t timestamp, Reader reader,
     return unexpected(version >= kFirstVersionWithUnavailable ? ErrorCode::kOffsetNotAvailable
                                                               : ErrorCode::kLeaderNotAvailable);
   const std::int64_t start = log.log_start_offset();
+  const std::int64_t copied_end = log.copied_end();
+  const auto at = [&log](std::int64_t offset) {
+    return storage::TimestampOffset{-1, offset, log.epoch_of(offset).value_or(-1)};
+  };
   switch (timestamp) {
     case kLatest:
       return storage::TimestampOffset{-1, bound, partition.leader_epoch()};
     case kEarliest:
+      return at(start);
     case kEarliestLocal:
-      return storage::TimestampOffset{-1, start, log.epoch_of(start).value_or(-1)};
+      return at(log.local_start_offset());
     case kLatestTiered:
+      return at(copied_end > start ? copied_end - 1 : -1);
     case kEarliestPendingUpload:
-      return storage::TimestampOffset{};  // there is no tiered storage
+      if (!log.config()->is_tiered || (copied_end < 0 && log.has_remote_part())) return at(-1);
+      return at(std::max(copied_end, start));
     case kMaxTimestamp:
       return visible(log.offset_of_max_timestamp(), bound);
     default:
@@ -127,7 +137,8 @@ Offsets offsets_until(const storage::Log& log, std::int64_t timestamp, std::int6
   const storage::CleaningView view = log.cleaning_view();
   if (view.segments.empty()) return std::vector{view.log_end_offset};
   std::vector<std::int64_t> offsets;
-  std::size_t count = 0;
+  if (log.has_remote_part()) offsets.push_back(log.log_start_offset());
+  std::size_t count = offsets.size();
   for (const auto& segment : view.segments) {
     offsets.push_back(std::max(segment->base_offset(), view.log_start_offset));
     if (timestamp < 0) continue;
@@ -213,13 +224,8 @@ std::vector<bool> repeated(const ListOffsetsRequest& request) {
   return repeated;
 }
 
-}  // namespace
-
-void handle_list_offsets(const dispatch::RequestContext& context, const PartitionManager& partitions,
-                         const Clock& clock, ListOffsetsRequest&& request,
-                         dispatch::Reply<ListOffsetsResponse> reply) {
-  if (context.api_version == 0)
-    return reply.send(list_segment_offsets(context, partitions, request, clock.wall_ms()));
+ListOffsetsResponse list_offsets(const dispatch::RequestContext& context, const PartitionManager& partitions,
+                                 const ListOffsetsRequest& request) {
   const Access access(context);
   const auto twice = repeated(request);
   std::size_t place = 0;
@@ -244,7 +250,59 @@ void handle_list_offsets(const dispatch::RequestContext& context, const Partitio
       partition.leader_epoch = found->leader_epoch;
     }
   }
-  reply.send(response);
+  return response;
+}
+
+// Null unless a partition of the request is tiered.
+storage::RemoteTier* remote_tier_of(const PartitionManager& partitions, const ListOffsetsRequest& request) {
+  for (const auto& topic : request.topics)
+    for (const auto& wanted : topic.partitions)
+      if (const auto found = partitions.find(topic.name, wanted.partition_index);
+          found && ((*found)->rules()->log->is_tiered || (*found)->log().has_remote_part()))
+        return (*found)->log().remote_tier();
+  return nullptr;
+}
+
+struct TieredSearch {
+  dispatch::RequestContext context;
+  const PartitionManager& partitions;
+  ListOffsetsRequest request;
+  dispatch::Reply<ListOffsetsResponse> reply;
+  std::atomic<bool> is_answered = false;
+
+  ListOffsetsResponse look() const { return list_offsets(context, partitions, request); }
+  void answer(const ListOffsetsResponse& response) {
+    if (!is_answered.exchange(true)) reply.send(response);
+  }
+};
+
+// The first look does without the object store. Its response, with REQUEST_TIMED_OUT for the partitions that
+// need the store, is sent if the second look takes too long.
+void search_both_tiers(storage::RemoteTier& tier, Scheduler& pool, std::shared_ptr<TieredSearch> search) {
+  pool.run_blocking([&tier, &pool, search = std::move(search)] {
+    std::optional<storage::CachedReadsOnly> cached(std::in_place);
+    ListOffsetsResponse first = search->look();
+    const bool is_complete = !cached->has_missed();
+    cached.reset();
+    if (is_complete) return search->answer(first);
+    const std::chrono::milliseconds asked(search->request.timeout_ms);
+    const TimerId timer = pool.after(asked.count() > 0 ? asked : tier.search_timeout(),
+                                     [search, first = std::move(first)] { search->answer(first); });
+    tier.run_search([&pool, weak = std::weak_ptr(search), timer] {
+      if (const auto waiting = weak.lock()) waiting->answer(waiting->look());
+      pool.cancel(timer);
+    });
+  });
+}
+
+}  // namespace
+
+void handle_list_offsets(const dispatch::RequestContext& context, const PartitionManager& partitions,
+                         const Clock& clock, ListOffsetsRequest&& request,
+                         dispatch::Reply<ListOffsetsResponse> reply) {
+  if (context.api_version == 0)
+    return reply.send(list_segment_offsets(context, partitions, request, clock.wall_ms()));
+  reply.send(list_offsets(context, partitions, request));
 }
 
 void dispatch_list_offsets(const dispatch::RequestContext& context, const PartitionManager& partitions,
@@ -256,6 +314,10 @@ void dispatch_list_offsets(const dispatch::RequestContext& context, const Partit
     });
   });
   if (!searches) return handle_list_offsets(context, partitions, clock, std::move(request), std::move(reply));
+  if (storage::RemoteTier* tier = context.api_version > 0 ? remote_tier_of(partitions, request) : nullptr)
+    return search_both_tiers(
+        *tier, pool,
+        std::make_shared<TieredSearch>(context, partitions, std::move(request), std::move(reply)));
   pool.run_blocking(
       [context, &partitions, &clock, request = std::move(request), reply = std::move(reply)]() mutable {
         handle_list_offsets(context, partitions, clock, std::move(request), std::move(reply));

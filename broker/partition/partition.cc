@@ -125,9 +125,13 @@ void Partition::apply(const controller::PartitionImage& image) {
                      static_cast<std::int32_t>(image.isr.size())};
     }
     is_new_epoch = image.leader_epoch != leader_epoch_ || !leading_;
+    if (is_new_epoch || !leads)
+      awaits_remote_part_ = leads && image.leader_epoch > 0 && rules()->log->is_tiered &&
+                            log_->remote_tier() != nullptr && log_->latest_epoch() < 0 &&
+                            log_->log_start_offset() == log_->log_end_offset();
     if (leads) {
       // An error can be ignored: it is an I/O error that took the directory offline, so later appends fail.
-      if (is_new_epoch) (void)log_->assign_epoch(image.leader_epoch);
+      if (is_new_epoch && !awaits_remote_part_) (void)log_->assign_epoch(image.leader_epoch);
       watermark_->lead(image, broker_id_, is_new_epoch);
       // After an unclean shutdown, the recovered records may not be synced yet. Errors can be ignored as
       // above.
@@ -180,18 +184,18 @@ ErrorCode Partition::check_replica(std::int32_t current_leader_epoch) const {
   const std::int32_t known = leader_epoch();
   if (current_leader_epoch >= 0 && current_leader_epoch < known) return ErrorCode::kFencedLeaderEpoch;
   if (current_leader_epoch > known) return ErrorCode::kUnknownLeaderEpoch;
-  return retired_.load(std::memory_order_acquire) ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kNone;
+  return is_retired() || awaits_remote_part() ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kNone;
 }
 
 Result<storage::VerificationGuard, ErrorCode> Partition::begin_verification(
     const storage::VerificationRequest& request) {
-  if (!is_leader()) return unexpected(ErrorCode::kNotLeaderOrFollower);
+  if (!takes_appends()) return unexpected(ErrorCode::kNotLeaderOrFollower);
   return log_->begin_verification(request);
 }
 
 std::optional<AppendRefusal> Partition::refuse_append(const TopicRules& rules,
                                                       const ClientAppend& how) const {
-  if (!is_leader()) return not_leader();
+  if (!takes_appends()) return not_leader();
   if (how.required_acks != -1 || rules.min_insync_replicas <= 1) return std::nullopt;
   const Leadership now = leadership();
   if (now.isr_count >= std::min(rules.min_insync_replicas, now.replica_count)) return std::nullopt;
@@ -267,7 +271,7 @@ std::optional<std::vector<Partition::Appended>> Partition::append_all(std::span<
   std::vector<Appended> written;
   {
     const SharedLock role(role_);
-    if (is_leader())
+    if (takes_appends())
       written = write_all(batches, leader_epoch(), *rules->log, how);
     else
       written.assign(batches.size(), unexpected(not_leader()));
@@ -293,7 +297,7 @@ Partition::Appended Partition::write_and_advance(const BatchView& batch,
   Appended written;
   {
     const SharedLock role(role_);
-    if (!is_leader()) return unexpected(not_leader());
+    if (!takes_appends()) return unexpected(not_leader());
     written = write(batch, leader_epoch(), options);
   }
   if (written && !written->duplicate) advance();

@@ -158,6 +158,12 @@ class Partition {
   // The controller's reply to a proposal of `watermark()`. False if the proposal must be sent again.
   bool altered(const controller::AlterPartition& wanted, const controller::AlteredPartition& reply);
 
+  // A new leader with an empty tiered log may have lost its disk, or its cluster. It serves nothing until
+  // lead_after() has told it what the object store has, so that no offset is used twice.
+  bool awaits_remote_part() const { return awaits_remote_part_.load(std::memory_order_acquire); }
+  storage::StorageResult<void> lead_after(std::int32_t leader_epoch,
+                                          const std::optional<storage::LogPast>& past);
+
   // --- on a follower ---
 
   struct Following {
@@ -191,6 +197,8 @@ class Partition {
   Result<void, AppendRefusal> truncate(std::int32_t leader_epoch, const storage::EpochEndOffset& epoch);
   // Removes all records; copying goes on at `offset`.
   Result<void, AppendRefusal> restart(std::int32_t leader_epoch, std::int64_t offset);
+  // The same after records that only the object store has.
+  Result<void, AppendRefusal> follow_after(std::int32_t leader_epoch, const storage::LogPast& past);
   // See Log::cut_damage. Does nothing unless this broker follows another one.
   storage::StorageResult<void> cut_damage();
   // Whether the log has reached a leader's high watermark since cut_damage().
@@ -199,6 +207,7 @@ class Partition {
  private:
   std::optional<AppendRefusal> refuse_append(const TopicRules& rules, const ClientAppend& how) const;
   records::ValidationOptions validation(const TopicRules& rules, const ClientAppend& how) const;
+  bool takes_appends() const { return is_leader() && !awaits_remote_part(); }
   AppendRefusal not_leader() const;
   Appended write_and_advance(const records::BatchView& batch, const storage::AppendOptions& options);
   // The caller holds role_ for reading and has checked that this broker leads in `epoch`.
@@ -225,6 +234,7 @@ class Partition {
   std::atomic<bool> leading_{false};
   std::atomic<std::int32_t> leader_epoch_{-1};
   std::atomic<bool> retired_{false};
+  std::atomic<bool> awaits_remote_part_{false};
   std::atomic<bool> has_caught_up_{false};
   std::atomic<bool> is_observed_{false};
   mutable Mutex leadership_mutex_;

@@ -4,6 +4,7 @@
 #include "broker/error_mapping.h"
 #include "broker/partition/partition.h"
 #include "common/text.h"
+#include "storage/remote/restoration.h"
 
 namespace barnabas::broker {
 namespace {
@@ -136,6 +137,28 @@ storage::StorageResult<void> Partition::cut_damage() {
 
 Result<void, AppendRefusal> Partition::restart(std::int32_t leader_epoch, std::int64_t offset) {
   return as_follower(leader_epoch, [&] { return log_->truncate_fully_and_start_at(offset); });
+}
+
+Result<void, AppendRefusal> Partition::follow_after(std::int32_t leader_epoch, const storage::LogPast& past) {
+  return as_follower(leader_epoch, [&] {
+    // A repeated attempt must not remove records that were copied and confirmed meanwhile.
+    return log_->log_end_offset() < past.end ? log_->continue_after(past) : storage::StorageResult<void>();
+  });
+}
+
+storage::StorageResult<void> Partition::lead_after(std::int32_t leader_epoch,
+                                                   const std::optional<storage::LogPast>& past) {
+  {
+    const ExclusiveLock role(role_);
+    if (!leading_ || leader_epoch != leader_epoch_ || !awaits_remote_part_) return {};
+    if (past)
+      if (auto done = storage::lead_after(*log_, *past, leader_epoch); !done) return done;
+    if (auto done = log_->assign_epoch(leader_epoch); !done) return done;
+    awaits_remote_part_ = false;
+  }
+  advance();
+  wake_all();
+  return {};
 }
 
 }  // namespace barnabas::broker

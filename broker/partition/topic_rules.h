@@ -33,6 +33,7 @@ struct TopicRules {
   std::int32_t min_insync_replicas = 1;
   ThrottledReplicas throttled_leaders;
   ThrottledReplicas throttled_followers;
+  bool is_being_restored = false;  // from the object store
   std::shared_ptr<const storage::LogConfig> log = std::make_shared<storage::LogConfig>();
 };
 

@@ -207,6 +207,8 @@ void ReplicaFetcher::take(const ReplicaKey& key, const protocol::FetchResponse::
       return copy(source, asked->second.offset, data, work);
     case ErrorCode::kOffsetOutOfRange:
       return find_range(key, source);
+    case ErrorCode::kOffsetMovedToTieredStorage:
+      return skip_remote_part(key, source);
     case ErrorCode::kFencedLeaderEpoch:
       // There is a newer leader, which the metadata will name.
       fetcher_logger.info("The leader of ", source.partition->name(), " has changed after epoch ",
@@ -300,6 +302,25 @@ void ReplicaFetcher::find_range(const ReplicaKey& key, const Source& source) {
       self->match_range(key, epoch, *start, *end);
     });
   });
+}
+
+void ReplicaFetcher::skip_remote_part(const ReplicaKey& key, Source& source) {
+  if (!environment_.skip_remote_part)
+    return pause(source, "remote.log.storage.system.enable is false on this broker");
+  source.not_before = Time::max();
+  const std::int32_t epoch = source.leader_epoch;
+  const auto go_on = [self = shared_from_this(), key, epoch](const std::string& failure) {
+    const auto found = self->sources_.find(key);
+    if (found == self->sources_.end() || found->second.leader_epoch != epoch) return;
+    found->second.not_before = {};
+    if (!failure.empty()) self->pause(found->second, failure);
+    self->due_.insert(key);
+    self->fetch();
+  };
+  environment_.skip_remote_part(source.partition, {leader_, epoch},
+                                [loop = environment_.loop, go_on](std::string failure) {
+                                  loop->post(std::bind_front(go_on, std::move(failure)));
+                                });
 }
 
 void ReplicaFetcher::match_range(const ReplicaKey& key, std::int32_t leader_epoch, std::int64_t start,

@@ -34,6 +34,10 @@ struct FetcherSettings {
   bool syncs = false;                          // barnabas.flush=group: copied records are on disk first
 };
 
+// See TieredStorage::skip_remote_part.
+using SkipRemotePart = std::function<void(std::shared_ptr<Partition>, const Partition::Following&,
+                                          std::function<void(std::string)>)>;
+
 // Has one fetch under way at any time. Its state belongs to the loop's thread, where it appends what it has
 // fetched, like a producer's request; truncations and syncs run on the pool. Held by its callbacks, too.
 class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
@@ -44,7 +48,8 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
     Scheduler& pool;
     const Clock& clock;
     std::function<std::int64_t()> broker_epoch;
-    ReplicationQuota& quota;  // follower.replication.throttled.rate
+    ReplicationQuota& quota;               // follower.replication.throttled.rate
+    SkipRemotePart skip_remote_part = {};  // empty without tiered storage
   };
   // The references in `environment` must outlive the last callback.
   ReplicaFetcher(Environment environment, const FetcherSettings& settings, std::int32_t leader)
@@ -98,6 +103,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   void find_range(const ReplicaKey& key, const Source& source);
   void ask_offset(const Source& source, std::int64_t timestamp,
                   std::function<void(std::optional<std::int64_t>)> done);
+  void skip_remote_part(const ReplicaKey& key, Source& source);
   void match_range(const ReplicaKey& key, std::int32_t leader_epoch, std::int64_t start, std::int64_t end);
 
   const Environment environment_;

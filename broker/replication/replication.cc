@@ -33,7 +33,7 @@ const std::shared_ptr<ReplicaFetcher>& Replication::fetcher_for(const Partition&
   source.fetch_rate = {0, environment_.clock.monotonic_ns()};
   source.fetcher = std::make_shared<ReplicaFetcher>(
       ReplicaFetcher::Environment{*source.peers, loop, threads, environment_.clock, environment_.broker_epoch,
-                                  environment_.quota},
+                                  environment_.quota, environment_.skip_remote_part},
       settings_, leader);
   return source.fetcher;
 }

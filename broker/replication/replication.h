@@ -32,6 +32,7 @@ class Replication {
     PeerListener listener;  // of the other brokers
     std::function<std::int64_t()> broker_epoch;
     ReplicationQuota& quota;  // for copying to this broker
+    SkipRemotePart skip_remote_part = {};
   };
   // All references must outlive the last callback of the threads. `fetchers`: num.replica.fetchers.
   Replication(Environment environment, const FetcherSettings& settings, std::size_t fetchers);

@@ -33,12 +33,15 @@ class RecordFinder {
 
   // Whether the offset is that of a transaction marker.
   bool is_marker(std::int64_t offset) { return find(offset) != nullptr && is_control_; }
+  // Whether the record is still on its way from the object store.
+  bool is_pending(std::int64_t offset) { return find(offset) == nullptr && is_pending_; }
 
  private:
   void load(std::int64_t offset) {
     record_ = nullptr;
     walk_.reset();
     const auto read = log_.read(offset, 1, true, storage::ReadBound::kHighWatermark);
+    is_pending_ = read && read->is_pending;
     if (!read) return;
     try {
       bytes_ = read->records.to_buffer();
@@ -59,6 +62,7 @@ class RecordFinder {
   Buffer bytes_;
   std::int64_t last_offset_ = -1;  // of the batch in bytes_
   bool is_control_ = false;
+  bool is_pending_ = false;
   std::optional<records::BatchRecords> walk_;
   const records::RecordView* record_ = nullptr;
 };
@@ -95,6 +99,7 @@ DeadLetterBatch dead_letter_batch(const storage::Log& source, std::span<const De
         range.is_rejected ? "Offset rejected by client." : "Offset delivery count exceeded the threshold.";
     std::int64_t offset = range.first_offset;
     for (; offset <= range.last_offset; ++offset) {
+      if ((format.copies || !range.is_rejected) && finder.is_pending(offset)) break;
       // A member that never acknowledges also holds the markers between its records.
       if (!range.is_rejected && finder.is_marker(offset)) continue;
       const std::string offset_text = std::to_string(offset);

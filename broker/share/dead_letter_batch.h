@@ -26,9 +26,9 @@ struct DeadLetterBatch {
   std::vector<DeadLetters> letters;  // those in the batch, and transaction markers, which get none
 };
 
-// Returns one batch for as many of `letters` as fit, from the first on, and at least one. A letter has only
-// headers if its record is no longer in `source`, is unreadable or does not fit a batch. Blocks while it
-// reads.
+// Returns one batch for as many of `letters` as fit, from the first on, and at least one unless its record is
+// still on its way from the object store. A letter has only headers if its record is no longer in `source`,
+// is unreadable or does not fit a batch. Blocks while it reads.
 DeadLetterBatch dead_letter_batch(const storage::Log& source, std::span<const DeadLetters> letters,
                                   const DeadLetterFormat& format);
 

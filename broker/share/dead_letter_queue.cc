@@ -157,6 +157,7 @@ void DeadLetterQueue::produce(const WorkPointer& work, const Destination& destin
   DeadLetterBatch batch = dead_letter_batch(source->log(), work->job.letters, destination.format);
   // The log may have been closed or truncated during the read. The next leader has the records.
   if (!work->job.is_wanted()) return leave();
+  if (batch.letters.empty()) return retry(work, "The object store has not sent the records.");
   if (batch.count == 0) {
     leave();
     return work->job.done(batch.letters);

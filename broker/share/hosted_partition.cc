@@ -9,6 +9,7 @@
 #include "broker/share/offset_reset.h"
 #include "common/logging.h"
 #include "storage/cached_reads.h"
+#include "storage/remote_tier.h"
 
 namespace barnabas::share {
 namespace {
@@ -119,13 +120,19 @@ void HostedPartition::on_loaded(PartitionState&& state, bool may_block) {
     const auto offset =
         reset_offset(partition_->log(), environment_.config_of(key_.group_id).auto_offset_reset,
                      environment_.clock.wall_ms());
-    if (cached && cached->has_missed())
-      return environment_.scheduler.run_blocking(
-          [self = shared_from_this(), state = std::move(state)]() mutable {
-            self->on_loaded(std::move(state), true);
-          });
+    if (cached && cached->has_missed()) {
+      Task again = [self = shared_from_this(), state = std::move(state)]() mutable {
+        self->on_loaded(std::move(state), true);
+      };
+      const storage::Log& log = partition_->log();
+      if (log.remote_tier() != nullptr && log.has_remote_part())
+        return log.remote_tier()->run_search(std::move(again));
+      return environment_.scheduler.run_blocking(std::move(again));
+    }
     if (offset) start = *offset;
     if (!offset) result = {broker::error_code_of(offset.error().code), offset.error().message};
+    // Share consumers repeat their fetch only after some errors.
+    if (result.error == ErrorCode::kRequestTimedOut) result.error = ErrorCode::kKafkaStorageError;
   }
   {
     const MutexLock lock(mutex_);

@@ -11,6 +11,9 @@ namespace barnabas::client {
 // Timestamps with a meaning of their own: the offset behind the last record, and the first offset.
 inline constexpr std::int64_t kLatest = -1;
 inline constexpr std::int64_t kEarliest = -2;
+// With tiered storage: the first offset on the leader's disk, and the first one without a copy.
+inline constexpr std::int64_t kEarliestLocal = -4;
+inline constexpr std::int64_t kEarliestPendingUpload = -6;
 
 using Leaders = std::map<TopicPartition, std::int32_t>;
 using FoundOffsets = ByPartition<std::int64_t>;

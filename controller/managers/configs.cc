@@ -7,6 +7,7 @@
 #include "common/text.h"
 #include "controller/features.h"
 #include "controller/managers/cluster_view.h"
+#include "controller/managers/tiered_topics.h"
 
 namespace barnabas::controller {
 
@@ -150,6 +151,8 @@ ApiError ConfigManager::alter_one(const MetadataImage& image, const AlterResourc
             "Cluster-level min.insync.replicas cannot be removed while ELR is enabled."};
   }
   if (ApiError error = schema_.validate(resource, after, set); !error.ok()) return error;
+  if (resource.type == ConfigResourceType::kTopic)
+    if (ApiError error = check_tiering_change(*before, after); !error.ok()) return error;
 
   bool min_isr_changed = false;
   for (const auto& [name, value] : *before) {

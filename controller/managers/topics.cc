@@ -10,6 +10,7 @@
 #include "controller/managers/assignment.h"
 #include "controller/managers/cluster_view.h"
 #include "controller/managers/configs.h"
+#include "controller/managers/tiered_topics.h"
 #include "controller/managers/topic_name.h"
 
 namespace barnabas::controller {
@@ -232,6 +233,11 @@ Decision<std::vector<CreatedTopic>> TopicManager::create(const MetadataImage& im
     if (created.error.ok() && wanted > static_cast<std::size_t>(settings_.max_records_per_batch)) {
       created.error = too_many_partitions();
     }
+    const auto restored = restored_topic(image, created.configs);
+    if (created.error.ok() && !restored) created.error = restored.error();
+    // Two topics of one request could ask for the same id.
+    if (created.error.ok() && *restored && command.topics.size() > 1)
+      created.error = {ErrorCode::kInvalidRequest, "A restored topic needs a request of its own."};
     if (!created.error.ok()) {
       created.configs.clear();
       continue;
@@ -239,7 +245,9 @@ Decision<std::vector<CreatedTopic>> TopicManager::create(const MetadataImage& im
     new_forms.emplace(collision_form(topic.name), topic.name);
     created.partitions = static_cast<std::int32_t>(plan.partitions.size());
     created.replication_factor = plan.replication_factor;
-    created.id = Uuid::random(random_);
+    created.id = *restored ? (*restored)->id : Uuid::random(random_);
+    if (*restored)
+      for (PartitionImage& partition : plan.partitions) partition.leader_epoch = (*restored)->leader_epoch;
     if (command.validate_only) continue;
     write_topic(image, topic, created, plan, decision.records);
   }

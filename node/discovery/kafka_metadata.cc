@@ -226,7 +226,7 @@ class Translation {
             key, is_encrypted ? " is encrypted" : " is dynamic",
             ". Put it into the broker's settings, and delete it here with kafka-configs of Apache Kafka"));
       if (key == "remote.storage.enable" && lower_case(trim(value)) == "true")
-        refuse("the topic has records in tiered storage, which Barnabas does not read");
+        refuse("the topic has records in tiered storage, which the import does not take over");
       const Option* option = broker::config_option(options_, resource.type, key);
       if (option == nullptr) {
         result_.warnings.push_back(concat(key, " in ", path, " is left out: Kafka 4 has no such setting"));

@@ -23,9 +23,10 @@ JARS = {
     "kafka-group-coordinator": "common/message/",
     "kafka-transaction-coordinator": "common/message/",
     "kafka-share-coordinator": "common/message/",
+    "kafka-storage": "message/",
 }
-# An entry of a transaction index, which `storage` reads and writes itself.
-NOT_MESSAGES = {"AbortedTxn"}
+# `storage` reads and writes the first two itself. The third is in no topic.
+NOT_MESSAGES = {"AbortedTxn", "ProducerSnapshot", "RemoteLogSegmentMetadataSnapshotRecord"}
 
 Source = dict[str, Any]  # a definition as Kafka writes it
 
@@ -38,7 +39,9 @@ def definitions(jar: pathlib.Path, folder: str) -> dict[str, Source]:
         for name in archive.namelist():
             if name.startswith(folder) and name.endswith(".json"):
                 text = _COMMENT.sub(lambda match: match.group(1) or "", archive.read(name).decode())
-                found[pathlib.PurePath(name).stem] = json.loads(text)
+                source = found[pathlib.PurePath(name).stem] = json.loads(text)
+                if source["name"].startswith("Remote"):  # "metadata" is only for the controller's log
+                    source["type"] = "data"
     return found
 
 
@@ -184,6 +187,8 @@ def grouped(messages: list[Message]) -> list[tuple[str, list[Message]]]:
 
 
 def file_of(made: Message) -> str:
+    if made.name.startswith("Remote"):
+        return "remote_log_records"
     if made.kind == "metadata":
         return "metadata_records"
     if made.kind == "header":

@@ -46,7 +46,7 @@ TEST(RoundTrip, RandomMessages) {
 }
 
 TEST(RoundTrip, CoversEveryRequestResponseHeaderAndRecord) {
-  EXPECT_EQ(all_messages().size(), 279u);
+  EXPECT_EQ(all_messages().size(), 282u);
   EXPECT_NE(find_message("FetchResponse"), nullptr);
   EXPECT_NE(find_message("StreamsGroupTopologyValue"), nullptr);
   EXPECT_EQ(find_message("NoSuchRequest"), nullptr);

@@ -216,6 +216,36 @@ std::optional<Finding> damaged_replica(const cluster::DamagedReplica& replica, s
   return finding;
 }
 
+std::vector<Finding> failing_store(std::span<const cluster::StoreProblem> problems) {
+  using Work = cluster::StoreProblem::Work;
+  constexpr std::array<std::string_view, 4> kEffects{
+      " cannot copy segments to the object store, so its disk grows.",
+      " cannot read old records from the object store.", " cannot delete old segments from the object store.",
+      " cannot start a replica from the object store."};
+  std::map<std::pair<std::int32_t, Work>, std::vector<const cluster::StoreProblem*>> alike;
+  for (const cluster::StoreProblem& problem : problems)
+    if (problem.work <= Work::kStart) alike[{problem.broker_id, problem.work}].push_back(&problem);
+  std::vector<Finding> findings;
+  for (const auto& entry : alike) {
+    const cluster::StoreProblem& first = *entry.second.front();
+    std::int64_t bytes = 0;
+    for (const cluster::StoreProblem* problem : entry.second) bytes += problem->waiting_bytes;
+    findings.push_back(
+        {.check = "object-store",
+         .is_error = first.work != Work::kDelete,
+         .summary = concat("Broker ", first.broker_id, kEffects[static_cast<std::size_t>(first.work)]),
+         .evidence =
+             concat("This affects ", counted(std::ssize(entry.second), "partition"),
+                    first.work == Work::kCopy ? concat(", with ", counted(bytes, "byte"), " waiting") : "",
+                    ". The last failure for ", first.partition, " was: ", first.cause),
+         .cure = "Check the store, the broker's keys for it, and the topic __remote_log_metadata. The broker "
+                 "tries again by itself, and keeps each segment until it has a copy.",
+         .topic = first.partition.topic,
+         .broker_id = first.broker_id});
+  }
+  return findings;
+}
+
 Finding offline_replicas(const std::string& topic, std::span<const std::int32_t> partitions,
                          std::int32_t broker_id) {
   return {.check = "offline-replica",

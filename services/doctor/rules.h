@@ -14,6 +14,7 @@
 #include "protocol/messages/describe_quorum_response.h"
 #include "services/admin/cluster/damaged_replica.h"
 #include "services/admin/cluster/survey/history.h"
+#include "services/admin/cluster/survey/observations.h"
 #include "services/doctor/finding.h"
 
 namespace barnabas::admin::doctor {
@@ -37,6 +38,8 @@ std::optional<Finding> missing_replicas(const Topic& topic, std::int32_t min_in_
 
 // None for a replica that is repaired.
 std::optional<Finding> damaged_replica(const cluster::DamagedReplica& replica, std::int32_t broker_id);
+// One finding for each broker and kind of work.
+std::vector<Finding> failing_store(std::span<const cluster::StoreProblem> problems);
 // `partitions`: those of the topic whose replica is offline although its broker runs; at least one.
 Finding offline_replicas(const std::string& topic, std::span<const std::int32_t> partitions,
                          std::int32_t broker_id);

@@ -45,6 +45,7 @@ bool read_inventory_line(InventoryLine line, Inventory& inventory) {
     inventory.is_whole = line.word() == "whole";
     return inventory.start >= 0;
   }
+  if (kind == "remote") return line.numbers(inventory.remote_start.emplace()) && *inventory.remote_start >= 0;
   if (kind == "segment") {
     Inventory::Listed& segment = inventory.segments.emplace_back();
     if (!line.numbers(segment.base_offset, segment.bytes, segment.aborted_crc)) return false;
@@ -82,7 +83,7 @@ const Inventory::Listed* Inventory::listed_around(std::int64_t offset) const {
 }
 
 std::uint32_t Inventory::crc_of(LeaderEpochCache epochs) const {
-  epochs.truncate_from_start(start);
+  epochs.truncate_from_start(remote_start.value_or(start));
   epochs.truncate_from_end(end);
   return crc32c(as_bytes(epochs.to_text()));
 }
@@ -101,6 +102,7 @@ std::uint32_t Inventory::crc_of(std::span<const AbortedEntry> aborted) const {
 std::string Inventory::to_text() const {
   std::string lines =
       concat("log ", topic_id, ' ', start, ' ', end, ' ', epochs_crc, is_whole ? " whole\n" : "\n");
+  if (remote_start) lines += concat("remote ", *remote_start, '\n');
   for (const Listed& segment : segments)
     lines += concat("segment ", segment.base_offset, ' ', segment.bytes, ' ', segment.aborted_crc,
                     segment.offsets_sum ? concat(' ', *segment.offsets_sum) : std::string(), '\n');

@@ -32,7 +32,7 @@ struct Inventory {
   };
 
   Uuid topic_id;
-  std::int64_t start = 0;  // the log start offset
+  std::int64_t start = 0;  // of the local records
   std::int64_t end = 0;    // all records below it were synced
   std::uint32_t epochs_crc = 0;
   std::vector<Listed> segments;
@@ -41,6 +41,7 @@ struct Inventory {
   std::map<std::int64_t, std::uint32_t> snapshots = {};
   // No segment between `start` and `end` is left out, as the sources of a compaction are while they go.
   bool is_whole = false;
+  std::optional<std::int64_t> remote_start = {};  // the log start offset of a tiered log
 
   // True for the file that a start writes when it finds damage in a log without an inventory.
   bool has_only_damage() const { return damage && topic_id.is_zero() && end == 0; }

@@ -120,7 +120,9 @@ TEST(CheckStaticConfigs, RejectsUnsupportedFeatures) {
       static_error({{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
                     {"super.users", "User:ann;bob"}}),
       "super.users: expected a string in format principalType:principalName but got bob");
-  EXPECT_THAT(static_error({{"remote.log.storage.system.enable", "true"}}), HasSubstr("tiered storage"));
+  EXPECT_THAT(static_error({{"remote.log.storage.system.enable", "true"},
+                            {"remote.log.metadata.manager.class.name", "com.example.Manager"}}),
+              HasSubstr("com.example.Manager"));
 }
 
 TEST(CheckStaticConfigs, KnowsTheSettingsOfTheAuthorizer) {

@@ -17,7 +17,7 @@ std::size_t count(const OptionRegistry& options, OptionScope scope) {
 // The number that Kafka 4.4.0 defines: 379 static ones of the broker and 3 that are dynamic only.
 TEST(AllOptions, HoldsEveryOptionOfKafka) {
   const OptionRegistry options = all_options();
-  EXPECT_EQ(count(options, OptionScope::kBroker), 382u);
+  EXPECT_EQ(count(options, OptionScope::kBroker), 386u);  // with four of the remote metadata manager
   EXPECT_EQ(count(options, OptionScope::kTopic), 38u);
   EXPECT_EQ(count(options, OptionScope::kGroup), 27u);
   EXPECT_EQ(count(options, OptionScope::kClientMetrics), 3u);

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "client/admin/offsets.h"
 #include "client/consumer/requests.h"
 #include "services/admin/cluster/errors.h"
 #include "services/admin/cluster/offsets.h"
@@ -36,6 +37,8 @@ class FetchedLog final : public ReadableLog {
   Outcome<std::optional<std::int64_t>> offset_at(std::int64_t timestamp_ms) const override;
 
  private:
+  Outcome<Part> fetch(std::int64_t offset, std::int64_t bytes) const;
+
   Requester& requester_;
   const TopicPartition partition_;
   const client::Leader leader_;
@@ -43,7 +46,25 @@ class FetchedLog final : public ReadableLog {
   const bool shows_aborted_;
 };
 
+// A fetch also has no records while the leader waits for its object store. That is no gap in the log.
 Outcome<ReadableLog::Part> FetchedLog::read(std::int64_t offset, std::int64_t bytes) const {
+  auto part = fetch(offset, bytes);
+  if (!part || !part->records.empty()) return part;
+  const auto starts =
+      requester_.call(client::list_offsets({{partition_, leader_.id}}, client::kEarliestLocal));
+  const auto start = starts ? starts->at(partition_) : unexpected(starts.error());
+  if (!start && start.error().may_pass()) return unexpected(start.error());
+  // Servers without tiered storage do not know the question.
+  if (!start || *start <= offset) return part;
+  while (part && part->records.empty()) {
+    if (!requester_.pause())
+      return client::refusal(ErrorCode::kRequestTimedOut, "The object store has not sent the records.");
+    part = fetch(offset, bytes);
+  }
+  return part;
+}
+
+Outcome<ReadableLog::Part> FetchedLog::fetch(std::int64_t offset, std::int64_t bytes) const {
   const auto most = static_cast<std::int32_t>(bytes);
   const auto ask = [&](auto done) {
     client::fetch_records(requester_.admin(), {{partition_, {leader_.id, leader_.epoch}, {offset}}},

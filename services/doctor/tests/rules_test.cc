@@ -219,5 +219,19 @@ TEST(Reports, AnotherServerGivesAnError) {
   }
 }
 
+TEST(FailingStore, IsOneFindingForEachBrokerAndKindOfWork) {
+  using enum cluster::StoreProblem::Work;
+  const std::vector<cluster::StoreProblem> problems{{1, {"t", 0}, kCopy, 300, "status 403"},
+                                                    {1, {"t", 1}, kCopy, 400, "status 403"},
+                                                    {2, {"t", 2}, kDelete, 0, "status 503"}};
+  const auto findings = failing_store(problems);
+  ASSERT_EQ(findings.size(), 2u);
+  EXPECT_THAT(findings[0].summary, HasSubstr("its disk grows"));
+  EXPECT_EQ(findings[0].evidence,
+            "This affects 2 partitions, with 700 bytes waiting. The last failure for t-0 was: status 403");
+  EXPECT_TRUE(findings[0].is_error);
+  EXPECT_FALSE(findings[1].is_error);
+}
+
 }  // namespace
 }  // namespace barnabas::admin::doctor

@@ -28,6 +28,12 @@ void add_response(Observations& all, std::int32_t broker, protocol::DescribeClus
                           std::move(one.subject), std::move(one.client_id), std::move(one.client_host),
                           std::move(one.detail), one.code, one.number, std::move(one.topic), one.count,
                           time_of(one.first_age_ms), broker});
+  for (auto& one : response.store_problems)
+    all.store_problems.push_back({broker,
+                                  {one.topic, one.partition},
+                                  static_cast<StoreProblem::Work>(one.work),
+                                  one.waiting_bytes,
+                                  std::move(one.cause)});
   for (auto& one : response.damages)
     all.damages.push_back({broker,
                            {{std::move(one.topic), one.partition},

@@ -28,12 +28,23 @@ struct ObservedPartition {
   std::vector<PartitionReader> readers = {};
 };
 
+// Work with the object store that fails repeatedly on a broker.
+struct StoreProblem {
+  enum class Work : std::uint8_t { kCopy, kRead, kDelete, kStart };  // as broker::StoreWork
+  std::int32_t broker_id = -1;
+  TopicPartition partition;
+  Work work = Work::kCopy;
+  std::int64_t waiting_bytes = 0;  // in closed segments without a copy
+  std::string cause;
+};
+
 struct Observations {
   std::set<std::int32_t> brokers = {};                  // that have told their observations
   std::map<std::int32_t, client::Error> failures = {};  // a broker of Apache Kafka is in neither list
   std::vector<ClientEvent> events = {};                 // the oldest first
   std::vector<std::pair<std::int32_t, DamagedReplica>> damages = {};  // with the broker
   std::map<TopicPartition, ObservedPartition> partitions = {};
+  std::vector<StoreProblem> store_problems = {};
 };
 
 // Both have the brokers observe the readers of `partitions` for the next samples. In a proxy they ask for no

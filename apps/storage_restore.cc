@@ -1,0 +1,246 @@
+#include "apps/storage_restore.h"
+
+#include <algorithm>
+#include <csignal>
+#include <cstdlib>
+
+#include "broker/configs/live_configs.h"
+#include "broker/configs/tiering_checks.h"
+#include "broker/options/all_options.h"
+#include "broker/tiering/leader_questions.h"
+#include "broker/tiering/segment_topic.h"
+#include "client/admin/configs.h"
+#include "client/admin/offsets.h"
+#include "client/admin/topics.h"
+#include "controller/managers/tiered_topics.h"
+#include "node/object_stores/open_store.h"
+#include "node/server_config.h"
+#include "storage/posix_file_system.h"
+#include "storage/remote/restoration.h"
+#include "tools/admin/client.h"
+#include "tools/framework/print.h"
+#include "tools/tools.h"
+
+namespace barnabas::apps {
+namespace {
+
+using storage::SegmentState;
+using storage::StoredPartition;
+using storage::StoredTopic;
+
+// Clients that have outlived the cluster may know epochs that no uploaded record has.
+constexpr std::int64_t kEpochMargin = 10'000;
+constexpr std::size_t kEventsAtOnce = 500;
+constexpr std::chrono::seconds kRestoreStepTime(60);
+
+tools::Syntax restore_syntax() {
+  return tools::connecting(
+      "Brings tiered topics back from their object store into a running cluster that uses the same store. "
+      "The cluster that has written them must be gone. Can be repeated. Exits with 1 if anything in the "
+      "store was not restored.",
+      {{"config", "file", "The settings of a broker, which name the object store."},
+       {"override", "key=value", "A setting that takes precedence over the file."},
+       {"topic", "name", "Restores only this topic. Can be given several times."},
+       {"dry-run", {}, "Only prints what the store has. Needs no cluster."}});
+}
+
+tools::Failure restore_failure(std::string message) {
+  return {"java.lang.IllegalStateException", std::move(message)};
+}
+
+template <class T>
+T restored_value(storage::StoreResult<T> outcome) {
+  if (!outcome) throw restore_failure(std::move(outcome.error().message));
+  return std::move(*outcome);
+}
+
+// A new topic needs some time to get its leaders.
+void repeat_step(tools::AdminClient& client, FunctionRef<storage::StoreResult<void>()> step) {
+  client::Requester time(client.sender(), kRestoreStepTime);
+  for (auto done = step(); !done; done = step())
+    if (!time.pause()) throw restore_failure(std::move(done.error().message));
+}
+
+std::unique_ptr<storage::ObjectStore> store_of(const tools::Options& options, storage::FileSystem& files) {
+  node::ConfigSources sources{.properties_file = options.optional("config")};
+  for (const std::string& setting : options.values("override")) {
+    const std::size_t equals = setting.find('=');
+    if (equals == std::string::npos) options.refuse("--override needs KEY=VALUE.");
+    sources.overrides.emplace_back(setting.substr(0, equals), setting.substr(equals + 1));
+  }
+  const OptionRegistry registry = broker::all_options();
+  auto config = node::read_server_config(sources, registry);
+  if (!config) throw restore_failure(std::move(config.error()));
+  const broker::LiveConfigs configs(registry, std::move(config->texts));
+  auto store = node::open_object_store(broker::object_store_settings(*configs.layers()), files);
+  if (!store) throw restore_failure(std::move(store.error()));
+  return std::move(*store);
+}
+
+// The events that add the segments which `known` lacks.
+std::vector<storage::RemoteSegment> missing_events(const StoredPartition& stored,
+                                                   const storage::RemoteLog& known) {
+  std::vector<storage::RemoteSegment> events;
+  for (const storage::RemoteSegment& segment : stored.segments) {
+    if (known.state_of(segment.id) != SegmentState::kDeleted) continue;
+    events.push_back(segment);
+    events.emplace_back(segment).state = SegmentState::kCopied;
+  }
+  return events;
+}
+
+// Prints the offsets that the store has, and returns the log's end. Clears `is_whole` if some are missing.
+std::int64_t describe_stored(storage::ObjectStore& store, const StoredTopic& topic, std::int32_t number,
+                             bool& is_whole) {
+  const TopicPartition name{topic.name, number};
+  const auto stored = topic.partitions.find(number);
+  if (stored == topic.partitions.end()) {
+    tools::print_line(name, ": no records in the store; the log begins again at offset 0");
+    return 0;
+  }
+  storage::RemoteLog remote({topic.id, name});
+  for (const auto& event : missing_events(stored->second, remote)) remote.apply(event);
+  const storage::LogPast past = *restored_value(storage::newest_past(store, remote));
+  const std::int64_t end = std::max(past.start, past.end);
+  const std::int64_t reached = stored->second.state ? stored->second.state->end : 0;
+  tools::print_line(
+      name, ": ",
+      past.start < end ? concat("offsets ", past.start, " to ", end - 1) : "all records were deleted",
+      "; records from offset ", end, " on were never uploaded",
+      reached > end ? concat(" (at least up to ", reached - 1, ")") : "");
+  for (std::int64_t offset = remote.covered_until(past.start); offset < end;
+       offset = remote.covered_until(offset)) {
+    const auto next = remote.at_or_after(offset);
+    const std::int64_t first = std::exchange(offset, next ? next->start : end);
+    tools::print_line(name, ": the store lacks the offsets ", first, " to ", offset - 1,
+                      "; consumers must seek past them");
+    is_whole = false;
+  }
+  return end;
+}
+
+client::NewTopic topic_to_restore(const StoredTopic& topic) {
+  client::NewTopic wanted{topic.name, topic.partitions.rbegin()->first + 1};
+  // Without the settings, a default retention could delete the records at once.
+  controller::ConfigMap configs{
+      {"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}};
+  std::int64_t epoch = 0;
+  for (const auto& [number, partition] : topic.partitions) {
+    for (const auto& segment : partition.segments)
+      epoch = std::max<std::int64_t>(epoch, segment.epochs.back().epoch);
+    if (!partition.state) continue;
+    wanted.partitions_count = std::max(*wanted.partitions_count, partition.state->partitions);
+    wanted.replication_factor = partition.state->replicas;
+    configs = partition.state->configs;
+  }
+  if (!wanted.replication_factor)
+    tools::print_line(
+        topic.name,
+        ": the store has no settings; retention is unlimited, and later partitions may be missing");
+  configs["remote.storage.enable"] = "true";
+  configs[std::string(controller::kRestoredTopic)] = concat(topic.id, ':', epoch + kEpochMargin);
+  wanted.configs.assign(configs.begin(), configs.end());
+  return wanted;
+}
+
+client::Topic current_topic(tools::AdminClient& client, const std::string& name) {
+  return client.call(client::find_topics(std::vector{name})).at(0);
+}
+
+void create_restored(tools::AdminClient& client, const StoredTopic& topic, client::NewTopic wanted) {
+  if (const client::Topic existing = current_topic(client, topic.name);
+      existing.error == protocol::ErrorCode::kNone) {
+    if (existing.id != topic.id)
+      throw restore_failure("The cluster has another topic with this name. Delete it first.");
+    return;
+  }
+  if (const auto brokers = static_cast<std::int32_t>(client.nodes().nodes.size());
+      wanted.replication_factor > brokers) {
+    tools::print_line(topic.name, ": the cluster has brokers for only ", brokers, " of its ",
+                      *wanted.replication_factor, " replicas");
+    wanted.replication_factor = brokers;
+  }
+  client.call(client::create_topic(wanted));
+}
+
+storage::StoreResult<void> check_served(tools::AdminClient& client, const std::string& name,
+                                        const std::vector<std::int64_t>& ends) {
+  const client::Topic topic = current_topic(client, name);
+  for (std::size_t i = 0; i < ends.size(); ++i) {
+    const TopicPartition partition{name, static_cast<std::int32_t>(i)};
+    const std::int32_t leader = i < topic.partitions.size() ? topic.partitions[i].leader : -1;
+    const auto end = broker::position_at(client.sender(), {partition, {leader}, {}}, client::kLatest);
+    if (!end || end->offset < ends[i])
+      return storage::unavailable(
+          concat("The leader of ", partition,
+                 " does not serve the records. Read its log, and check that it uses the same store."));
+  }
+  return {};
+}
+
+// The leaders wait while the topic has the setting kRestoredTopic, and then continue after the segments.
+void restore_topic(tools::AdminClient& client, broker::SegmentTopic& segments, const StoredTopic& topic) {
+  for (const auto& [number, stored] : topic.partitions) {
+    const storage::RemotePartition name{topic.id, {topic.name, number}};
+    repeat_step(client, [&] { return segments.catch_up(name); });
+    const auto events = missing_events(stored, *segments.log_of(name));
+    for (std::size_t at = 0; at < events.size(); at += kEventsAtOnce)
+      repeat_step(client, [&] {
+        return segments.publish(name,
+                                std::span(events).subspan(at, std::min(kEventsAtOnce, events.size() - at)));
+      });
+  }
+  client.call(client::alter_configs({client::ConfigType::kTopic, topic.name},
+                                    {{std::string(controller::kRestoredTopic)}}));
+}
+
+int restore_topics(tools::Arguments arguments) {
+  const tools::Options options = tools::options_or_help(restore_syntax(), arguments);
+  const auto files = storage::posix_file_system();
+  const auto store = store_of(options, *files);
+  SystemClock clock;
+  std::optional<tools::AdminClient> client;
+  std::optional<broker::SegmentTopic> segments;
+  if (!options.has("dry-run"))
+    segments.emplace(client.emplace(tools::admin_settings(options)).sender(), clock, storage::kOfLostCluster);
+  const auto& asked = options.values("topic");
+  std::set<std::string> missing(asked.begin(), asked.end()), seen;
+  auto [topics, problems] = restored_value(storage::scan_store(*store, missing));
+  bool is_whole = true;
+  for (const StoredTopic& topic : topics) try {
+      missing.erase(topic.name);
+      if (!seen.insert(topic.name).second)
+        throw restore_failure("The store has a later topic with this name.");
+      client::NewTopic wanted = topic_to_restore(topic);
+      std::vector<std::int64_t> ends(static_cast<std::size_t>(*wanted.partitions_count));
+      for (std::int32_t number = 0; std::int64_t& end : ends)
+        end = describe_stored(*store, topic, number++, is_whole);
+      if (!client) continue;
+      create_restored(*client, topic, std::move(wanted));
+      restore_topic(*client, *segments, topic);
+      repeat_step(*client, [&] { return check_served(*client, topic.name, ends); });
+      tools::print_line("Restored topic ", topic.name, '.');
+    } catch (const tools::Failure& failure) {
+      problems.push_back(
+          concat("Topic ", topic.name, " with the id ", topic.id, " is not restored. ", failure.message()));
+    }
+  for (const std::string& name : missing)
+    problems.push_back(concat("The store has no segment of topic ", name, '.'));
+  if (topics.empty() && problems.empty())
+    problems.emplace_back("The store has no segments. Check its URL and prefix.");
+  for (const std::string& problem : problems) tools::print_error_line(problem);
+  return problems.empty() && is_whole ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+}  // namespace
+
+int run_storage_restore(std::span<const std::string> words, const broker::ConfigTexts& overrides) {
+  std::signal(SIGPIPE, SIG_IGN);  // the store may close a TLS connection
+  const tools::Tool tool{"storage restore", {}, {}, restore_topics};
+  std::vector<std::string> arguments;
+  for (const auto& [key, value] : overrides) arguments.push_back(concat("--override=", key, '=', value));
+  arguments.insert(arguments.end(), words.begin(), words.end());
+  return tools::run({&tool, std::move(arguments)});
+}
+
+}  // namespace barnabas::apps

@@ -1,0 +1,153 @@
+#include "broker/tiering/leader_tasks.h"
+
+#include <algorithm>
+
+#include "broker/tiering/leader_questions.h"
+#include "client/admin/cluster.h"
+#include "common/text.h"
+#include "coordinators/internal_topics.h"
+#include "storage/remote/remote_reader.h"
+
+namespace barnabas::broker {
+namespace {
+
+// How many intervals of the tasks a former leader gets to end its upload.
+constexpr std::int64_t kLateIntervals = 20;
+
+// No object is deleted by old metadata: this waits for all that the controller has committed by now.
+storage::StoreResult<void> await_newest_image(TieringParts& parts) {
+  client::Requester requester(parts.sender, kQuestionTime);
+  const auto quorum = requester.call(client::describe_quorum());
+  if (!quorum) return storage::unavailable(concat("Cannot ask the controller: ", quorum.error().to_string()));
+  const std::int64_t committed = quorum->topics.front().partitions.front().high_watermark;
+  while (committed <= 0 || parts.applied_offset() < committed - 1)
+    if (committed <= 0 || !parts.is_running || !requester.pause())
+      return storage::unavailable("This broker's metadata is behind the controller's");
+  return {};
+}
+
+storage::PublishSegments publisher_of(TieringParts& parts, const storage::RemotePartition& name) {
+  return std::bind_front(&SegmentTopic::publish, &parts.segments, name);
+}
+
+storage::StoreResult<bool> delete_some_with_topic(TieringParts& parts, const storage::RemotePartition& name) {
+  const auto remote = parts.segments.log_of(name);
+  auto garbage = remote->garbage(INT64_MAX, INT64_MAX);
+  if (auto done = await_newest_image(parts); !done) return unexpected(done.error());
+  if (parts.shared.metadata.get()->topic(name.topic_id)) return false;
+  const storage::PartitionObjects objects(parts.store, name);
+  const bool has_segments = !garbage.empty();
+  auto done = has_segments ? storage::delete_segments(objects, std::move(garbage), publisher_of(parts, name))
+                           : objects.remove_state();
+  if (done && !has_segments) done = parts.segments.publish(name, {});
+  if (!done) return unexpected(done.error());
+  return has_segments;
+}
+
+}  // namespace
+
+TaskOutcome delete_with_topic(TieringParts& parts, const storage::RemotePartition& name) {
+  const auto deleted = delete_some_with_topic(parts, name);
+  return {deleted.value_or(false),
+          parts.is_running ? parts.health.note(name.name, StoreWork::kDelete, without_value(deleted)) : 0};
+}
+
+void confirm_copies(TieringParts& parts, storage::Log& log) {
+  const storage::CleaningView view = log.cleaning_view();
+  const auto remote = parts.segments.log_of(remote_name(log));
+  storage::align(*remote, log);
+  const std::int64_t end = remote->covered_until(view.log_start_offset);
+  const auto topic = parts.shared.metadata.get()->topic(kRemoteLogMetadataTopic);
+  if (!topic || end == log.copied_end()) return;
+  // A power loss must not keep the deletion of a segment and lose the record of its copy.
+  if (const auto events =
+          parts.partitions.find(topic->id, event_partition(remote->partition(), topic->partition_count())))
+    if (!(*events)->log().flush_to((*events)->log().log_end_offset())) return;
+  log.set_copied_end(view, end);
+}
+
+LeaderTasks::LeaderTasks(TieringParts& parts, ReplicationQuota& quota, std::shared_ptr<Partition> partition)
+    : parts_(parts),
+      quota_(quota),
+      partition_(std::move(partition)),
+      uploader_({parts.store, parts.shared.environment.random, parts.shared.identity.node_id,
+                 publisher_of(parts, name_), [this] { return is_current(); }},
+                parts.segments.log_of(name_)) {}
+
+bool LeaderTasks::is_current() const {
+  return parts_.is_running && partition_->check_leader(epoch_) == protocol::ErrorCode::kNone &&
+         parts_.segments.log_of(name_) == uploader_.remote();
+}
+
+TaskOutcome LeaderTasks::step() {
+  TaskOutcome outcome;
+  // A store that refuses one kind of request must not hold up the other.
+  for (const auto& [work, function] : {std::pair(StoreWork::kDelete, &LeaderTasks::delete_some),
+                                       {StoreWork::kCopy, &LeaderTasks::copy_one}}) {
+    const auto done = is_current() ? (this->*function)() : false;
+    if (!is_current()) return {};
+    outcome.has_more |= done.value_or(false);
+    outcome.failures = std::max(outcome.failures, parts_.health.note(name_.name, work, without_value(done)));
+  }
+  if (quota_.is_exceeded()) outcome.failures = std::max(outcome.failures, 1);
+  return outcome;
+}
+
+storage::StoreResult<bool> LeaderTasks::delete_some() {
+  storage::Log& log = partition_->log();
+  const std::int64_t now_ms = parts_.clock.monotonic_ms();
+  if ((now_ms - late_objects_ms_) / kLateIntervals >= parts_.setting("remote.log.manager.task.interval.ms")) {
+    if (auto done = uploader_.remove_late_objects(); !done) return unexpected(done.error());
+    late_objects_ms_ = now_ms;
+  }
+  if (uploader_.garbage(log).empty() && (log.config()->is_tiered || has_removed_state_)) return false;
+  if (auto done = await_newest_image(parts_); !done) return unexpected(done.error());
+  log.drop_unwanted_remote_part();
+  auto garbage = uploader_.garbage(log);
+  if (!is_current()) return false;
+  // The new log start must be durable first.
+  if (auto done = log.store_inventory(); !done) return storage::unavailable(done.error().message);
+  const bool has_segments = !garbage.empty();
+  auto done = storage::delete_segments(uploader_.objects(), std::move(garbage), publisher_of(parts_, name_));
+  if (!has_segments && !log.config()->is_tiered) {
+    done = uploader_.objects().remove_state();
+    has_removed_state_ = done.has_value();
+  }
+  if (!done) return unexpected(done.error());
+  return has_segments;
+}
+
+storage::StoreResult<bool> LeaderTasks::copy_one() {
+  storage::Log& log = partition_->log();
+  if (!log.config()->is_tiered) return false;
+  confirm_copies(parts_, log);
+  // During an outage, this small object fails before a whole segment is read.
+  if (auto done = store_state(); !done) return unexpected(done.error());
+  quota_.set_rate(parts_.setting("remote.log.manager.copy.max.bytes.per.second"));
+  if (quota_.is_exceeded()) return false;
+  const auto bytes = uploader_.copy_next(log);
+  if (!bytes) return unexpected(bytes.error());
+  quota_.record(bytes->value_or(0));
+  parts_.health.copied_bytes.add(bytes->value_or(0));
+  return bytes->has_value();
+}
+
+storage::StoreResult<void> LeaderTasks::store_state() {
+  const auto image = parts_.shared.metadata.get();
+  const auto topic = image->topic(name_.topic_id);
+  // Without an event, the deletion of the topic would miss the object.
+  if (!topic || !parts_.segments.has_events(name_)) return {};
+  has_removed_state_ = false;
+  const storage::Log& log = partition_->log();
+  auto configs = *image->configs({controller::ConfigResourceType::kTopic, topic->name});
+  // The defaults of a new cluster could delete the restored records.
+  const auto effective = log.config();
+  configs["cleanup.policy"] = effective->cleanup_delete ? "delete" : "";
+  configs["retention.ms"] = concat(std::max<std::int64_t>(effective->retention_ms, -1));
+  configs["retention.bytes"] = concat(effective->retention_bytes);
+  auto done = uploader_.store_state({topic->partition_count(), partition_->leadership().replica_count,
+                                     std::move(configs), log.log_start_offset(), log.high_watermark()});
+  return parts_.shared.metadata.get()->topic(name_.topic_id) ? done : uploader_.objects().remove_state();
+}
+
+}  // namespace barnabas::broker

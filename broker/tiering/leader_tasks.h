@@ -1,0 +1,49 @@
+// The steps in the object store for one partition that this broker leads, and for a deleted one.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "broker/replication_quota.h"
+#include "broker/tiering/tiering_parts.h"
+#include "storage/remote/uploader.h"
+
+namespace barnabas::broker {
+
+struct TaskOutcome {
+  bool has_more = false;  // the next step can follow at once
+  int failures = 0;       // in a row; a step that the quota holds back counts as one
+};
+
+// For one leader epoch. One thread at a time, which may block.
+class LeaderTasks {
+ public:
+  LeaderTasks(TieringParts& parts, ReplicationQuota& quota, std::shared_ptr<Partition> partition);
+
+  // False after a change of the leader, or of the metadata topic. Any thread.
+  bool is_current() const;
+  // Deletes some segments and copies one.
+  TaskOutcome step();
+
+ private:
+  storage::StoreResult<bool> delete_some();
+  storage::StoreResult<bool> copy_one();
+  storage::StoreResult<void> store_state();
+
+  TieringParts& parts_;
+  ReplicationQuota& quota_;
+  const std::shared_ptr<Partition> partition_;
+  const std::int32_t epoch_ = partition_->leader_epoch();
+  const storage::RemotePartition name_ = remote_name(partition_->log());
+  storage::Uploader uploader_;
+  std::int64_t late_objects_ms_ = 0;
+  bool has_removed_state_ = false;
+};
+
+// Deletes some objects of a partition whose topic is not in the metadata. Blocks.
+TaskOutcome delete_with_topic(TieringParts& parts, const storage::RemotePartition& name);
+
+// Lets retention delete the local segments that have a copy. The metadata has just been read. Blocks.
+void confirm_copies(TieringParts& parts, storage::Log& log);
+
+}  // namespace barnabas::broker

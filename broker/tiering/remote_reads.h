@@ -1,0 +1,43 @@
+// Reads the remote parts of logs, on threads of its own.
+#pragma once
+
+#include "broker/replication_quota.h"
+#include "broker/tiering/repeated_task.h"
+#include "broker/tiering/tiering_parts.h"
+#include "network/blocking_pool.h"
+#include "storage/remote/read_cache.h"
+#include "storage/remote_tier.h"
+
+namespace barnabas::broker {
+
+class RemoteReads final : public storage::RemoteTier {
+ public:
+  explicit RemoteReads(TieringParts& parts);
+  void stop();
+
+  storage::StorageResult<void> read(const storage::Log& log, const storage::RemoteRead& wanted,
+                                    storage::ReadResult& result) override;
+  storage::StorageResult<std::optional<storage::TimestampOffset>> search(const storage::Log& log,
+                                                                         std::int64_t timestamp) override;
+  void run_search(Task task) override { searchers_.run(std::move(task)); }
+  std::chrono::milliseconds fetch_wait() const override;
+  std::chrono::milliseconds search_timeout() const override;
+
+ private:
+  void load(const storage::ReadCache::Load& wanted);
+  storage::StoreResult<storage::Stretch> read_stretch(const storage::Log& log,
+                                                      const storage::ReadCache::Load& wanted);
+  // Reads the metadata if it lacks some of the log's remote part from `offset` on.
+  storage::StoreResult<std::shared_ptr<storage::RemoteLog>> segments_of(const storage::Log& log,
+                                                                        std::int64_t offset);
+  void tidy();
+  void wake(const storage::RemotePartition& partition) const;
+
+  TieringParts& parts_;
+  ReplicationQuota quota_;
+  storage::ReadCache cache_;
+  RepeatedTask tidying_{[this] { tidy(); }};
+  network::BlockingPool readers_, searchers_;
+};
+
+}  // namespace barnabas::broker

@@ -1,0 +1,78 @@
+#include "broker/tiering/replica_starts.h"
+
+#include "broker/tiering/leader_questions.h"
+#include "client/admin/offsets.h"
+#include "common/logging.h"
+#include "common/text.h"
+#include "storage/remote/restoration.h"
+
+namespace barnabas::broker {
+namespace {
+
+const Logger replica_starts_logger("kafka.log.remote.RemoteLogManager");
+
+// The segment of the leader's log that has the record before `first`.
+storage::StoreResult<storage::RemoteSegment> segment_before(TieringParts& parts, client::AskedPartition asked,
+                                                            const client::Position& first) {
+  const storage::RemotePartition name{asked.leader.topic_id, asked.partition};
+  if (auto done = parts.segments.catch_up(name); !done) return unexpected(done.error());
+  for (storage::RemoteSegment& segment : parts.segments.log_of(name)->all_with(first.offset - 1)) {
+    asked.position = {segment.end, segment.epochs.back().epoch};
+    const auto common =
+        only_answer<client::Position>(parts.sender, [&](const client::Admin& admin, auto done) {
+          client::validate_positions(admin, {asked}, std::move(done));
+        });
+    if (!common) return storage::unavailable(common.error().to_string());
+    if (common->offset == segment.end) return std::move(segment);
+  }
+  return storage::unavailable(concat("__remote_log_metadata names no segment for offset ", first.offset - 1));
+}
+
+}  // namespace
+
+storage::StoreResult<void> start_follower(TieringParts& parts, Partition& partition,
+                                          const Partition::Following& following) {
+  const storage::Log& log = partition.log();
+  const client::AskedPartition asked{
+      partition.name(), {following.leader, following.leader_epoch, partition.topic_id()}, {}};
+  const bool skips_copied = log.size_bytes() == 0 &&
+                            parts.shared.configs.layers()->flag("follower.fetch.last.tiered.offset.enable");
+  const auto first = position_at(parts.sender, asked,
+                                 skips_copied ? client::kEarliestPendingUpload : client::kEarliestLocal);
+  const auto start = first ? position_at(parts.sender, asked, client::kEarliest) : first;
+  if (!start) return storage::unavailable(start.error().to_string());
+  if (first->offset <= std::max(start->offset, log.log_end_offset()))
+    return storage::unavailable("The leader's offsets have changed");
+  const auto segment = segment_before(parts, asked, *first);
+  if (!segment) return unexpected(segment.error());
+  const auto past = storage::PartitionObjects(parts.store, remote_name(log)).past(*segment, start->offset);
+  if (!past) return unexpected(past.error());
+  if (auto done = partition.follow_after(following.leader_epoch, *past); !done)
+    return storage::unavailable(done.error().message);
+  replica_starts_logger.info("Copying ", partition.name(), " from offset ", past->end,
+                             " on; the object store has the records before it");
+  return {};
+}
+
+storage::StoreResult<void> start_leader(TieringParts& parts, Partition& partition,
+                                        std::int32_t leader_epoch) {
+  const storage::RemotePartition name = remote_name(partition.log());
+  if (auto done = parts.segments.catch_up(name); !done) return done;
+  const auto remote = parts.segments.log_of(name);
+  const std::int64_t end = partition.log().log_end_offset();
+  storage::StoreResult<std::optional<storage::LogPast>> past;
+  if (const auto newest = remote->newest(); newest && newest->end > end)
+    past = storage::newest_past(parts.store, *remote);
+  if (!past) return unexpected(past.error());
+  if (*past) (*past)->start = std::max((*past)->start, end);
+  if (auto done = partition.lead_after(leader_epoch, *past); !done)
+    return storage::unavailable(done.error().message);
+  if (*past)
+    replica_starts_logger.warn(
+        "The log of ", partition.name(),
+        " was empty, and continues after the records in the object store. Any records from offset ",
+        (*past)->end, " on were never uploaded, and are lost");
+  return {};
+}
+
+}  // namespace barnabas::broker

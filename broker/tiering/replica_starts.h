@@ -1,0 +1,15 @@
+// Lets the log of a replica begin after records that only the object store has. Both functions block.
+#pragma once
+
+#include "broker/tiering/tiering_parts.h"
+
+namespace barnabas::broker {
+
+// For a follower that has got OFFSET_MOVED_TO_TIERED_STORAGE.
+storage::StoreResult<void> start_follower(TieringParts& parts, Partition& partition,
+                                          const Partition::Following& following);
+
+// For a leader that awaits its remote part.
+storage::StoreResult<void> start_leader(TieringParts& parts, Partition& partition, std::int32_t leader_epoch);
+
+}  // namespace barnabas::broker

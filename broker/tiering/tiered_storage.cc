@@ -1,0 +1,159 @@
+#include "broker/tiering/tiered_storage.h"
+
+#include <algorithm>
+
+#include "broker/configs/component_settings.h"
+#include "broker/tiering/replica_starts.h"
+#include "common/logging.h"
+#include "coordinators/internal_topics.h"
+#include "storage/remote/tiering_rules.h"
+
+namespace barnabas::broker {
+namespace {
+
+const Logger tiering_logger("kafka.log.remote.RemoteLogManager");
+
+// Changes of the metadata come in bursts.
+constexpr std::chrono::milliseconds kRoundAfterChange(100);
+// The metadata topic is briefly unavailable after its creation, and after a change of its leaders.
+constexpr int kQuietRounds = 3;
+
+}  // namespace
+
+TieredStorage::TieredStorage(SharedParts& shared, const PartitionManager& partitions,
+                             client::Sender& own_client, TopicCreator& creator)
+    : parts_(shared, partitions, own_client),
+      creator_(creator),
+      copy_quota_(parts_.clock, quota_samples(*shared.configs.layers(), "remote.log.manager.copy")),
+      copiers_(parts_.threads("remote.log.manager.copier.thread.pool.size"), "remote-copy"),
+      starters_(parts_.threads("remote.log.manager.follower.thread.pool.size"), "remote-start") {}
+
+void TieredStorage::start(std::function<std::int64_t()> applied_offset) {
+  parts_.applied_offset = std::move(applied_offset);
+  metrics_ = parts_.shared.environment.metrics.collect(
+      [this](MetricsWriter& writer) { parts_.health.write(writer); });
+  parts_.is_running = true;
+  rounds_.within({});
+}
+
+void TieredStorage::stop() {
+  parts_.is_running = false;
+  metrics_ = {};
+  parts_.store.cancel();
+  rounds_.stop();
+  copiers_.stop();
+  starters_.stop();
+  reads_.stop();
+  leaders_.clear();
+}
+
+void TieredStorage::metadata_changed() {
+  if (parts_.is_running) rounds_.within(kRoundAfterChange);
+}
+
+void TieredStorage::retry_after(int failures) {
+  if (failures == 0) return;
+  const std::int64_t first_ms =
+      std::min<std::int64_t>(parts_.setting("remote.log.manager.task.retry.backoff.ms"), INT32_MAX);
+  rounds_.within(
+      std::chrono::milliseconds(std::min(first_ms << std::min(failures - 1, 16),
+                                         parts_.setting("remote.log.manager.task.retry.backoff.max.ms"))));
+}
+
+void TieredStorage::round() {
+  const auto sources = parts_.segments.catch_up_all();
+  std::erase_if(leaders_, [](const auto& entry) { return !entry.second->is_current(); });
+  bool has_failed = false;
+  for (const auto& partition : parts_.partitions.all()) {
+    if (!parts_.is_running) return;
+    const storage::RemotePartition name = remote_name(partition->log());
+    if (!partition->rules()->log->is_tiered) {
+      partition->log().drop_unwanted_remote_part();
+      // A failure takes the directory offline.
+      if (partition->awaits_remote_part())
+        (void)partition->lead_after(partition->leader_epoch(), std::nullopt);
+      if (!parts_.segments.has_events(name)) continue;
+    }
+    const SegmentTopic::Done read = sources ? (*sources)[static_cast<std::size_t>(event_partition(
+                                                  name, static_cast<std::int32_t>(sources->size())))]
+                                            : without_value(sources);
+    if (read) tend(partition);
+    has_failed |= !read;
+    if (!read && partition->is_leader() && failed_rounds_ >= kQuietRounds)
+      parts_.health.note(name.name, StoreWork::kCopy, read);
+  }
+  if (sources) sweep_deleted_topics(*sources);
+  if (has_failed && !sources)
+    creator_.create({std::string(kRemoteLogMetadataTopic)}, [](const TopicCreator::Outcome&) {});
+  parts_.segments.drop_unused();
+  parts_.health.forget_old();
+  failed_rounds_ = has_failed ? failed_rounds_ + 1 : 0;
+  retry_after(failed_rounds_);
+  rounds_.within(std::chrono::milliseconds(parts_.setting("remote.log.manager.task.interval.ms")));
+}
+
+void TieredStorage::tend(const std::shared_ptr<Partition>& partition) {
+  storage::Log& log = partition->log();
+  const storage::RemotePartition name = remote_name(log);
+  if (!partition->is_leader()) return confirm_copies(parts_, log);
+  if (partition->awaits_remote_part()) {
+    if (partition->rules()->is_being_restored) return;
+    return begin(starters_, name, [this, partition, epoch = partition->leader_epoch()] {
+      const int failures =
+          parts_.health.note(partition->name(), StoreWork::kStart, start_leader(parts_, *partition, epoch));
+      if (failures == 0) metadata_changed();
+      return TaskOutcome{false, failures};
+    });
+  }
+  auto& tasks = leaders_[name];
+  if (!tasks) tasks = std::make_shared<LeaderTasks>(parts_, copy_quota_, partition);
+  if (log.config()->is_tiered) {
+    const auto remote = parts_.segments.log_of(name);
+    storage::align(*remote, log);
+    const std::int64_t start = storage::retained_start(log, *remote);
+    if (start > log.log_start_offset() && tasks->is_current() && log.delete_records_before(start))
+      tiering_logger.info("Retention has moved the start of ", name.name, " to offset ", start);
+  }
+  begin(copiers_, name, [tasks] { return tasks->step(); });
+}
+
+// The leader of a partition's events deletes its objects, because the partition itself has no leader now.
+void TieredStorage::sweep_deleted_topics(const std::vector<SegmentTopic::Done>& sources) {
+  const auto image = parts_.shared.metadata.get();
+  for (const storage::RemotePartition& name : parts_.segments.with_events()) {
+    if (image->topic(name.topic_id)) continue;
+    const std::int32_t number = event_partition(name, static_cast<std::int32_t>(sources.size()));
+    const auto events = parts_.partitions.find(kRemoteLogMetadataTopic, number);
+    if (events && (*events)->is_leader() && sources[static_cast<std::size_t>(number)])
+      begin(copiers_, name, [this, name] { return delete_with_topic(parts_, name); });
+  }
+}
+
+void TieredStorage::begin(network::BlockingPool& pool, const storage::RemotePartition& name, Step step) {
+  const MutexLock lock(mutex_);
+  if (busy_.insert(name).second) take_steps(pool, name, std::move(step));
+}
+
+// Each step goes to the end of the queue, so that a long backlog does not hold up other partitions.
+void TieredStorage::take_steps(network::BlockingPool& pool, const storage::RemotePartition& name, Step step) {
+  pool.run([this, &pool, name, step = std::move(step)]() mutable {
+    const TaskOutcome outcome = parts_.is_running ? step() : TaskOutcome();
+    if (outcome.has_more) return take_steps(pool, name, std::move(step));
+    const MutexLock lock(mutex_);
+    busy_.erase(name);
+    retry_after(outcome.failures);
+  });
+}
+
+void TieredStorage::skip_remote_part(std::shared_ptr<Partition> partition,
+                                     const Partition::Following& following,
+                                     std::function<void(std::string)> done) {
+  if (!parts_.is_running) return done("this broker is starting or stopping");
+  starters_.run([this, partition = std::move(partition), following, done = std::move(done)] {
+    const auto started = start_follower(parts_, *partition, following);
+    parts_.health.note(partition->name(), StoreWork::kStart, started);
+    done(started ? std::string() : started.error().message);
+  });
+}
+
+}  // namespace barnabas::broker

@@ -1,0 +1,44 @@
+// What the classes of this folder share.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+
+#include "broker/partition/partition_manager.h"
+#include "broker/shared_parts.h"
+#include "broker/tiering/segment_topic.h"
+#include "broker/tiering/store_health.h"
+
+namespace barnabas::broker {
+
+// Any thread, until TieredStorage::stop() returns.
+struct TieringParts {
+  TieringParts(SharedParts& node, const PartitionManager& hosted, client::Sender& own_client)
+      : shared(node), partitions(hosted), sender(own_client) {}
+
+  std::int64_t setting(std::string_view key) const { return shared.configs.layers()->integer(key); }
+  std::size_t threads(std::string_view key) const { return static_cast<std::size_t>(setting(key)); }
+
+  SharedParts& shared;
+  const PartitionManager& partitions;
+  client::Sender& sender;
+  const Clock& clock = shared.environment.clock;
+  storage::ObjectStore& store = *shared.environment.object_store;
+  SegmentTopic segments{sender, clock, shared.identity.node_id};
+  StoreHealth health{clock, partitions};
+  std::atomic<bool> is_running = false;
+  // The last offset of the controller's log that this broker has applied. Set before `is_running`.
+  std::function<std::int64_t()> applied_offset;
+};
+
+inline storage::RemotePartition remote_name(const storage::Log& log) {
+  return {log.topic_id(), log.partition()};
+}
+
+template <class T>
+storage::StoreResult<void> without_value(const storage::StoreResult<T>& outcome) {
+  return outcome ? storage::StoreResult<void>() : unexpected(outcome.error());
+}
+
+}  // namespace barnabas::broker

@@ -1,0 +1,28 @@
+// What the controller decides about topics with tiered storage.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "controller/api_error.h"
+#include "controller/image/metadata_image.h"
+
+namespace barnabas::controller {
+
+// A setting of a topic, with the value "ID:EPOCH", while `barnabas storage restore` brings it back. The topic
+// needs the id that its objects have, and leader epochs above those of its records.
+inline constexpr std::string_view kRestoredTopic = "barnabas.remote.restore";
+
+struct RestoredTopic {
+  Uuid id;
+  std::int32_t leader_epoch = 0;
+};
+// Nullopt for the settings of an ordinary new topic.
+ApiResult<std::optional<RestoredTopic>> restored_topic(const MetadataImage& image, const ConfigMap& configs);
+
+bool is_tiered(const ConfigMap& configs);
+// Tiering may end only together with the remote records (KIP-950).
+ApiError check_tiering_change(const ConfigMap& before, const ConfigMap& after);
+
+}  // namespace barnabas::controller

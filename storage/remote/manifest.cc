@@ -1,0 +1,165 @@
+#include "storage/remote/manifest.h"
+
+#include <nlohmann/json.hpp>
+
+#include "common/crc32c.h"
+#include "common/json.h"
+#include "common/text.h"
+
+namespace barnabas::storage {
+namespace {
+
+constexpr std::array<const char*, 5> kPartNames{"offset", "timestamp", "producerSnapshot", "leaderEpoch",
+                                                "transaction"};
+constexpr std::int32_t kMostPartitions = 1'000'000;
+constexpr std::int32_t kChunkBytes = 4 << 20;  // in which the plugin reads
+
+// Reads members, and remembers the first one that is missing or invalid.
+class Members {
+ public:
+  const json::Value& object(const json::Value& in, std::string_view name) {
+    const json::Value* value = json::member(in, name);
+    if (value != nullptr && value->is_object()) return *value;
+    refuse(name);
+    return empty_;
+  }
+  template <class Number>
+  void number(const json::Value& in, std::string_view name, Number& into, std::int64_t min = 0,
+              std::int64_t max = std::numeric_limits<Number>::max()) {
+    const json::Value* value = json::member(in, name);
+    const auto found = value == nullptr ? std::nullopt : json::integer_in(*value, min, max);
+    if (!found) refuse(name);
+    into = static_cast<Number>(found.value_or(0));
+  }
+  std::string text(const json::Value& in, std::string_view name) {
+    const std::string* value = json::text_member(in, name);
+    if (value == nullptr) refuse(name);
+    return value == nullptr ? std::string() : *value;
+  }
+  Uuid id(const json::Value& in, std::string_view name) {
+    const auto parsed = Uuid::parse(text(in, name));
+    if (!parsed) refuse(name);
+    return parsed.value_or(Uuid());
+  }
+  void refuse(std::string_view name) {
+    if (error.empty()) error = concat("it has no valid member ", name);
+  }
+
+  std::string error;
+
+ private:
+  const json::Value empty_ = json::Value::object();
+};
+
+void read_segment_members(Members& read, const json::Value& described, Manifest& manifest) {
+  RemoteSegment& segment = manifest.segment;
+  const json::Value& id = read.object(described, "remoteLogSegmentId");
+  const json::Value& owner = read.object(id, "topicIdPartition");
+  const json::Value& name = read.object(owner, "topicPartition");
+  segment.id = read.id(id, "id");
+  manifest.partition.topic_id = read.id(owner, "topicId");
+  manifest.partition.name.topic = read.text(name, "topic");
+  read.number(name, "partition", manifest.partition.name.partition, 0, kMostPartitions - 1);
+  read.number(described, "startOffset", segment.start);
+  read.number(described, "endOffset", segment.end, 0, INT64_MAX - 1);
+  ++segment.end;
+  read.number(described, "maxTimestampMs", segment.max_timestamp, -1);
+  read.number(described, "brokerId", segment.broker, -1);
+  read.number(described, "eventTimestampMs", manifest.written_ms);
+  for (const auto& entry : read.object(described, "segmentLeaderEpochs").items()) {
+    const auto epoch = parse_number<std::int32_t>(entry.key());
+    const auto offset = json::integer_in(entry.value(), 0);
+    if (!epoch || !offset) return read.refuse("segmentLeaderEpochs");
+    segment.epochs.push_back({*epoch, *offset});
+  }
+  if (!segment.normalize()) read.refuse("remoteLogSegmentMetadata");
+}
+
+}  // namespace
+
+std::string Manifest::to_text() const {
+  std::string indexes, epochs;
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    const bool is_absent = i + 1 == parts.size() && !segment.may_have_aborts;
+    indexes +=
+        concat(i == 0 ? "\"" : ",\"", kPartNames[i], "\":",
+               is_absent ? "null"
+                         : concat(R"({"position":)", parts[i].position, R"(,"size":)", parts[i].bytes, '}'));
+  }
+  for (const EpochEntry& entry : segment.epochs)
+    epochs += concat(epochs.empty() ? "\"" : ",\"", entry.epoch, "\":", entry.start_offset);
+  const std::string chunks =
+      concat(R"({"type":"fixed","originalChunkSize":)", kChunkBytes, R"(,"originalFileSize":)", segment.bytes,
+             R"(,"transformedChunkSize":)", kChunkBytes, R"(,"finalTransformedChunkSize":)",
+             (segment.bytes - 1) % kChunkBytes + 1, '}');
+  const std::string id =
+      concat(R"({"topicIdPartition":{"topicId":")", partition.topic_id, R"(","topicPartition":{"topic":)",
+             json::print(partition.name.topic), R"(,"partition":)", partition.name.partition, R"(}},"id":")",
+             segment.id, "\"}");
+  return concat(R"({"version":"1","chunkIndex":)", chunks, R"(,"segmentIndexes":{)", indexes,
+                R"(},"compression":false,"remoteLogSegmentMetadata":{"remoteLogSegmentId":)", id,
+                R"(,"startOffset":)", segment.start, R"(,"endOffset":)", segment.end - 1,
+                R"(,"maxTimestampMs":)", segment.max_timestamp, R"(,"brokerId":)", segment.broker,
+                R"(,"eventTimestampMs":)", written_ms, R"(,"segmentLeaderEpochs":{)", epochs, "}}}");
+}
+
+Result<Manifest, std::string> Manifest::parse(std::string_view text) {
+  const json::Value all = json::parse_or_null(text);
+  for (const char* name : {"compression", "encryption"})
+    if (const json::Value* value = json::member(all, name);
+        value != nullptr && !value->is_null() && *value != false)
+      return unexpected(concat("the segment was written with ", name, ", which Barnabas does not read"));
+  Members read;
+  Manifest manifest;
+  if (read.text(all, "version") != "1") read.refuse("version");
+  read.number(read.object(all, "chunkIndex"), "originalFileSize", manifest.segment.bytes);
+  read_segment_members(read, read.object(all, "remoteLogSegmentMetadata"), manifest);
+  const json::Value& indexes = read.object(all, "segmentIndexes");
+  const json::Value* transactions = json::member(indexes, kPartNames.back());
+  manifest.segment.may_have_aborts = transactions == nullptr || !transactions->is_null();
+  auto& parts = manifest.parts;
+  for (std::size_t i = 0; i < parts.size() - (manifest.segment.may_have_aborts ? 0 : 1); ++i) {
+    const json::Value& part = read.object(indexes, kPartNames[i]);
+    read.number(part, "position", parts[i].position, 0, INT32_MAX);
+    read.number(part, "size", parts[i].bytes, 0, kPartBytesMax);
+    const std::int64_t gap = manifest.has_crcs() ? kCrcBytes : 0;
+    if (parts[i].position != (i == 0 ? 0 : parts[i - 1].position + parts[i - 1].bytes + gap))
+      read.refuse("position");
+  }
+  if (!read.error.empty()) return unexpected(std::move(read.error));
+  return manifest;
+}
+
+std::string LogState::to_text() const {
+  std::string settings;
+  for (const auto& [key, value] : configs)
+    settings += concat(settings.empty() ? "" : ",", json::print(key), ':', json::print(value));
+  const std::string members =
+      concat(R"({"version":1,"partitions":)", partitions, R"(,"replicas":)", replicas, R"(,"configs":{)",
+             settings, R"(},"logStartOffset":)", start, R"(,"highWatermark":)", end);
+  return concat(members, R"(,"crc32c":)", crc32c(as_bytes(members)), '}');
+}
+
+Result<LogState, std::string> LogState::parse(std::string_view text) {
+  const json::Value all = json::parse_or_null(text);
+  Members read;
+  LogState state;
+  std::uint32_t version = 0, crc = 0;
+  read.number(all, "version", version, 1, 1);
+  read.number(all, "crc32c", crc);
+  if (crc != crc32c(as_bytes(text.substr(0, text.rfind(','))))) read.refuse("crc32c");
+  read.number(all, "partitions", state.partitions, 1, kMostPartitions);
+  read.number(all, "replicas", state.replicas, 1);
+  read.number(all, "logStartOffset", state.start);
+  read.number(all, "highWatermark", state.end);
+  for (const auto& entry : read.object(all, "configs").items()) {
+    if (entry.value().is_string())
+      state.configs[entry.key()] = entry.value().get<std::string>();
+    else
+      read.refuse("configs");
+  }
+  if (!read.error.empty()) return unexpected(std::move(read.error));
+  return state;
+}
+
+}  // namespace barnabas::storage

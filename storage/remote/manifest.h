@@ -1,0 +1,54 @@
+// The JSON objects in the store: a segment's manifest, as Aiven's plugin has it, and the state of a log.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "common/result.h"
+#include "storage/remote/remote_segment.h"
+
+namespace barnabas::storage {
+
+// The parts of the object with a segment's indexes, in their order.
+enum class IndexKind : std::uint8_t { kOffsets, kTimes, kProducers, kEpochs, kTransactions };
+
+struct Manifest {
+  struct Part {
+    std::int64_t position = 0;
+    std::int64_t bytes = 0;
+    bool operator==(const Part&) const = default;
+  };
+  // Barnabas puts a CRC-32C after each part. The plugin leaves no room there, and does not read it.
+  static constexpr std::int64_t kCrcBytes = 4;
+  static constexpr std::int64_t kPartBytesMax = 256 << 20;
+
+  RemotePartition partition;
+  RemoteSegment segment;
+  std::int64_t written_ms = 0;
+  std::array<Part, 5> parts = {};  // by IndexKind
+
+  bool has_crcs() const { return parts[1].position != parts[0].bytes; }
+  std::string to_text() const;
+  // The error says what is wrong, and names compression and encryption.
+  static Result<Manifest, std::string> parse(std::string_view text);
+  bool operator==(const Manifest&) const = default;
+};
+
+// What a restore needs besides the segments.
+struct LogState {
+  std::int32_t partitions = 1;  // of the topic
+  std::int32_t replicas = 1;
+  std::map<std::string, std::string, std::less<>> configs = {};
+  std::int64_t start = 0;
+  std::int64_t end = 0;  // the high watermark when the state was written
+
+  // The text has a checksum, because a wrong start would delete records.
+  std::string to_text() const;
+  static Result<LogState, std::string> parse(std::string_view text);
+  bool operator==(const LogState&) const = default;
+};
+
+}  // namespace barnabas::storage

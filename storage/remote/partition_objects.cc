@@ -1,0 +1,183 @@
+#include "storage/remote/partition_objects.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "common/crc32c.h"
+#include "common/text.h"
+#include "storage/segment.h"
+
+namespace barnabas::storage {
+namespace {
+
+constexpr std::string_view kIndexesSuffix = ".indexes";
+constexpr std::string_view kStateName = "log-state.json";
+constexpr std::int64_t kVerifiedAtOnce = 2 << 20;
+
+StoreResult<void> get_exactly(ObjectStore& store, const std::string& key, std::int64_t position,
+                              std::span<std::uint8_t> into) {
+  if (into.empty()) return {};
+  const auto got = store.get(key, position, into);
+  if (!got) return std::unexpected(got.error());
+  if (*got < into.size()) return corrupt(concat(key, " is too short"));
+  return {};
+}
+
+template <class Document>
+StoreResult<Document> get_document(ObjectStore& store, const std::string& key) {
+  for (const std::size_t most : {std::size_t{8} << 10, std::size_t{1} << 20}) {
+    Buffer text(most);
+    const auto got = store.get(key, 0, text);
+    if (!got) return std::unexpected(got.error());
+    if (*got == most) continue;
+    auto parsed = Document::parse(as_text(text).substr(0, *got));
+    if (!parsed) return corrupt(concat("Cannot use ", key, ": ", parsed.error()));
+    return std::move(*parsed);
+  }
+  return corrupt(concat(key, " is larger than 1 MiB"));
+}
+
+StoreResult<void> put_verified(ObjectStore& store, const std::string& key, std::int64_t size,
+                               ObjectSource source) {
+  if (auto done = store.put(key, size, source); !done) return done;
+  Buffer buffer;
+  for (std::int64_t position = 0; position < size; position += kVerifiedAtOnce) {
+    buffer.resize(static_cast<std::size_t>(std::min(kVerifiedAtOnce, size - position)));
+    if (auto done = get_exactly(store, key, position, buffer); !done) return done;
+    const std::uint32_t stored = crc32c(buffer);
+    if (auto done = source(position, buffer); !done) return done;
+    if (stored != crc32c(buffer))
+      return corrupt(concat("The store returns other bytes for ", key, " than it was given"));
+  }
+  return {};
+}
+
+StoreResult<void> put_verified(ObjectStore& store, const std::string& key, ByteView content) {
+  return put_verified(
+      store, key, std::ssize(content), [content](std::int64_t position, std::span<std::uint8_t> into) {
+        std::ranges::copy(content.subspan(static_cast<std::size_t>(position), into.size()), into.begin());
+        return StoreResult<void>();
+      });
+}
+
+// The segment's id is a part of the sum, so that the index of another segment does not pass.
+std::uint32_t crc_of_part(const RemoteSegment& segment, ByteView part) {
+  return crc32c(part, crc32c(segment.id.bytes));
+}
+
+}  // namespace
+
+StoreResult<Manifest> read_manifest(ObjectStore& store, const std::string& key) {
+  auto manifest = get_document<Manifest>(store, key);
+  if (manifest && PartitionObjects(store, manifest->partition).key(manifest->segment, kManifestSuffix) != key)
+    return corrupt(concat(key, " describes another segment"));
+  return manifest;
+}
+
+std::string PartitionObjects::in_folder(std::string_view name) const {
+  return concat(partition_.name.topic, '-', partition_.topic_id, '/', partition_.name.partition, '/', name);
+}
+
+std::string PartitionObjects::key(const RemoteSegment& segment, std::string_view suffix) const {
+  return in_folder(concat(offset_name(segment.start), '-', segment.id, suffix));
+}
+
+StoreResult<void> PartitionObjects::upload(const RemoteSegment& segment, const ExportedSegment& files,
+                                           std::int64_t now_ms) const {
+  const auto from_file = [&files](std::int64_t position, std::span<std::uint8_t> into) -> StoreResult<void> {
+    const auto got = files.records->read_at(position, into);
+    if (got && *got == into.size()) return {};
+    return unavailable(got ? "The local segment has become shorter" : got.error().to_string());
+  };
+  if (auto done = put_verified(store_, key(segment), segment.bytes, from_file); !done) return done;
+
+  Manifest described{partition_, segment, now_ms};
+  const std::string epochs = files.past.epochs.to_text();
+  const std::array<ByteView, 5> parts{files.offset_index, files.time_index, files.past.producers,
+                                      as_bytes(epochs), files.transaction_index};
+  Buffer indexes;
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    if (std::ssize(parts[i]) > Manifest::kPartBytesMax)
+      return unavailable(concat("An index of ", key(segment), " exceeds 256 MiB"));
+    described.parts[i] = {std::ssize(indexes), std::ssize(parts[i])};
+    indexes.insert(indexes.end(), parts[i].begin(), parts[i].end());
+    indexes.resize(indexes.size() + Manifest::kCrcBytes);
+    store_be(&indexes[indexes.size() - Manifest::kCrcBytes], crc_of_part(segment, parts[i]));
+  }
+  if (auto done = put_verified(store_, key(segment, kIndexesSuffix), indexes); !done) return done;
+  return put_verified(store_, key(segment, kManifestSuffix), as_bytes(described.to_text()));
+}
+
+StoreResult<void> PartitionObjects::remove(const RemoteSegment& segment) const {
+  for (const std::string& object :
+       {key(segment, kManifestSuffix), key(segment, kIndexesSuffix), key(segment)})
+    if (auto done = store_.remove(object); !done) return done;
+  return {};
+}
+
+StoreResult<SharedBytes> PartitionObjects::records(const RemoteSegment& segment, std::int64_t position,
+                                                   std::int64_t bytes) const {
+  const auto size = static_cast<std::size_t>(bytes);
+  std::shared_ptr<std::uint8_t[]> memory = std::make_unique_for_overwrite<std::uint8_t[]>(size);
+  const std::span into(memory.get(), size);
+  if (auto done = get_exactly(store_, key(segment), position, into); !done)
+    return std::unexpected(done.error());
+  return SharedBytes{std::move(memory), into};
+}
+
+StoreResult<Manifest> PartitionObjects::manifest(const RemoteSegment& segment) const {
+  return read_manifest(store_, key(segment, kManifestSuffix));
+}
+
+StoreResult<Buffer> PartitionObjects::index(const RemoteSegment& segment, IndexKind kind) const {
+  const auto described = manifest(segment);
+  if (!described) return std::unexpected(described.error());
+  if (kind == IndexKind::kTransactions && !described->segment.may_have_aborts) return Buffer();
+  const Manifest::Part part = described->parts[static_cast<std::size_t>(kind)];
+  const auto size = static_cast<std::size_t>(part.bytes);
+  const std::string object = key(segment, kIndexesSuffix);
+  Buffer content(size + (described->has_crcs() ? Manifest::kCrcBytes : 0));
+  if (auto done = get_exactly(store_, object, part.position, content); !done)
+    return std::unexpected(done.error());
+  if (described->has_crcs() &&
+      load_be<std::uint32_t>(&content[size]) != crc_of_part(segment, ByteView(content).first(size)))
+    return corrupt(concat(object, " has a wrong checksum"));
+  content.resize(size);
+  return content;
+}
+
+StoreResult<LogPast> PartitionObjects::past(const RemoteSegment& segment, std::int64_t start) const {
+  const auto text = index(segment, IndexKind::kEpochs);
+  auto snapshot = text ? index(segment, IndexKind::kProducers) : text;
+  if (!snapshot) return std::unexpected(snapshot.error());
+  auto epochs = LeaderEpochCache::parse(as_text(*text));
+  ProducerState producers;
+  if (!epochs || !producers.load_snapshot(*snapshot, 0, INT64_MAX))
+    return corrupt(concat(key(segment, kIndexesSuffix), " has invalid epochs or producers"));
+  if (segment.broker == kOfLostCluster) {
+    // This cluster gives the same ids to other producers, whose batches would look like duplicates.
+    ProducerState open;
+    for (const ProducerEntry& entry : producers.entries())
+      if (entry.transaction_first_offset >= 0)
+        open.add_open_transaction(entry.producer_id, entry.transaction_first_offset);
+    *snapshot = open.to_snapshot();
+  }
+  return LogPast{start, segment.end, std::move(*epochs), std::move(*snapshot)};
+}
+
+StoreResult<void> PartitionObjects::write_state(const LogState& state) const {
+  return put_verified(store_, in_folder(kStateName), as_bytes(state.to_text()));
+}
+
+StoreResult<std::optional<LogState>> PartitionObjects::state() const {
+  auto found = get_document<LogState>(store_, in_folder(kStateName));
+  if (found) return std::move(*found);
+  if (found.error().kind == StoreError::Kind::kMissing) return std::nullopt;
+  return std::unexpected(found.error());
+}
+
+StoreResult<void> PartitionObjects::remove_state() const {
+  return store_.remove(in_folder(kStateName));
+}
+
+}  // namespace barnabas::storage

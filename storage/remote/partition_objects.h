@@ -1,0 +1,59 @@
+// The objects of one partition: their names, and how they are written, verified, read and removed.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "storage/log_types.h"
+#include "storage/remote/manifest.h"
+#include "storage/remote/object_store.h"
+
+namespace barnabas::storage {
+
+inline constexpr std::string_view kManifestSuffix = ".rsm-manifest";
+
+inline std::unexpected<StoreError> unavailable(std::string message) {
+  return std::unexpected(StoreError{StoreError::Kind::kUnavailable, std::move(message)});
+}
+inline std::unexpected<StoreError> corrupt(std::string message) {
+  return std::unexpected(StoreError{StoreError::Kind::kCorrupt, std::move(message)});
+}
+
+// Also checks that the manifest belongs under this key.
+StoreResult<Manifest> read_manifest(ObjectStore& store, const std::string& key);
+
+// A value for any thread that may block. The store outlives it.
+class PartitionObjects {
+ public:
+  PartitionObjects(ObjectStore& store, RemotePartition partition)
+      : store_(store), partition_(std::move(partition)) {}
+
+  std::string key(const RemoteSegment& segment, std::string_view suffix = ".log") const;
+
+  // Reads each object back and compares its checksum. The manifest comes last and goes first, so a segment
+  // that has one is complete.
+  StoreResult<void> upload(const RemoteSegment& segment, const ExportedSegment& files,
+                           std::int64_t now_ms) const;
+  StoreResult<void> remove(const RemoteSegment& segment) const;
+
+  StoreResult<SharedBytes> records(const RemoteSegment& segment, std::int64_t position,
+                                   std::int64_t bytes) const;
+  StoreResult<Manifest> manifest(const RemoteSegment& segment) const;
+  StoreResult<Buffer> index(const RemoteSegment& segment, IndexKind kind) const;
+  // For a log that begins at `start` and continues after the segment.
+  StoreResult<LogPast> past(const RemoteSegment& segment, std::int64_t start) const;
+
+  StoreResult<void> write_state(const LogState& state) const;
+  // Nullopt if there is none: Apache Kafka writes none.
+  StoreResult<std::optional<LogState>> state() const;
+  StoreResult<void> remove_state() const;
+
+ private:
+  std::string in_folder(std::string_view name) const;
+
+  ObjectStore& store_;
+  const RemotePartition partition_;
+};
+
+}  // namespace barnabas::storage

@@ -1,0 +1,92 @@
+// Serves remote records from memory, and decides what is loaded next.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "common/clock.h"
+#include "common/mutex.h"
+#include "storage/remote/remote_reader.h"
+#include "storage/remote_tier.h"
+
+namespace barnabas::storage {
+
+// A load does not belong to a fetch, so it goes on if the store is slower than the fetch's wait. Loads begin
+// in the order of their requests when there is room; what was loaded stays until its reader had time to
+// come. Thread-safe; never blocks.
+class ReadCache {
+ public:
+  struct Key {
+    RemotePartition partition;
+    std::uint64_t cuts = 0;
+    std::int64_t offset = 0;
+    auto operator<=>(const Key&) const = default;
+  };
+  struct Load {
+    Key key;
+    std::int64_t bytes = 0;
+    RemotePlace known = {};
+  };
+  struct Limits {
+    std::int64_t load_bytes = 4 << 20;  // a quarter of it while other loads wait
+    std::int64_t bytes = 32 << 20;
+    std::int64_t bytes_with_responses = 256 << 20;  // unsent responses keep their stretches, too
+  };
+  // Both are called under the cache's mutex. After `begin`, another thread calls loaded().
+  struct Loader {
+    std::function<bool()> may_begin;
+    std::function<void(Load)> begin;
+  };
+
+  ReadCache(const Clock& clock, Loader loader, const Limits& limits)
+      : clock_(clock), loader_(std::move(loader)), limits_(limits) {}
+
+  // See RemoteTier::read. Reads ahead up to `remote_end`. An error is reported only if waiting will not help.
+  StoreResult<void> read(const RemotePartition& partition, const RemoteRead& wanted, std::int64_t remote_end,
+                         ReadResult& result);
+  void loaded(const Key& key, StoreResult<Stretch> stretch);
+  // Frees unused memory and begins waiting loads. Returns the partitions whose readers should try again.
+  // Call it several times a second until the cache is empty.
+  std::vector<RemotePartition> tidy();
+  bool is_empty() const;
+
+ private:
+  enum class State : std::uint8_t { kQueued, kLoading, kReady, kEvicted, kFailed };
+  struct Entry {
+    State state = State::kQueued;
+    Stretch stretch = {};    // before the load, `begin` is the known place; kEvicted keeps both places
+    std::int64_t bytes = 0;  // of the budget
+    std::int64_t used_ms = 0;
+    bool is_passed = false;  // its reader has gone on to the next one
+    std::int64_t remote_end = 0;
+    int ahead = 0;  // stretches to load after this one
+    std::optional<StoreError> error = {};
+  };
+  using Entries = std::map<Key, Entry>;
+
+  Entries::iterator last_until(const Key& key) REQUIRES(mutex_);
+  void enqueue(const Key& key, Entry entry) REQUIRES(mutex_);
+  void read_ahead(Entries::iterator from) REQUIRES(mutex_);
+  void begin_loads() REQUIRES(mutex_);
+  bool make_room(std::int64_t bytes) REQUIRES(mutex_);
+  void evict(Entries::iterator entry) REQUIRES(mutex_);
+
+  const Clock& clock_;
+  const Loader loader_;
+  const Limits limits_;
+  const std::shared_ptr<std::atomic<std::int64_t>> live_bytes_ =
+      std::make_shared<std::atomic<std::int64_t>>(0);
+  mutable Mutex mutex_;
+  Entries entries_ GUARDED_BY(mutex_);
+  std::deque<Entries::iterator> queue_ GUARDED_BY(mutex_);
+  std::vector<Entries::iterator> ready_ GUARDED_BY(mutex_);
+  std::int64_t bytes_ GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace barnabas::storage

@@ -1,0 +1,61 @@
+// Reads and verifies the batches of a log's remote part.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "storage/log.h"
+#include "storage/remote/partition_objects.h"
+#include "storage/remote/remote_log.h"
+
+namespace barnabas::storage {
+
+// The start of a batch. All batches before it end at or below `offset`.
+struct RemotePlace {
+  Uuid segment = {};  // zero: unknown
+  std::int64_t position = 0;
+  std::int64_t offset = 0;
+};
+
+// Whole batches of one segment. There may be none if a compaction has removed the segment's last records.
+struct Stretch {
+  SharedBytes batches = {};
+  RemotePlace begin = {}, end = {};
+  std::vector<AbortedEntry> aborted = {};
+  std::int64_t memory_bytes = 0;  // that `batches` keeps alive
+};
+
+// Calls RemoteLog::align with the offsets and epochs of the log.
+void align(RemoteLog& remote, const Log& log);
+
+// For one thread, which may block. The arguments outlive it.
+class RemoteReader {
+ public:
+  // Aligns `remote` with the log.
+  RemoteReader(ObjectStore& store, RemoteLog& remote, const Log& log);
+
+  // At most `bytes` from `offset` on, but at least one batch. A known place before it saves the index.
+  StoreResult<Stretch> read(std::int64_t offset, std::int64_t bytes, const RemotePlace& known = {}) const;
+  // False if the metadata alone shows that search() finds nothing.
+  bool may_have(std::int64_t timestamp) const;
+  // The first record of at least `timestamp`.
+  StoreResult<std::optional<TimestampOffset>> search(std::int64_t timestamp) const;
+  // Fails unless the metadata has segments for all offsets in [from, until).
+  StoreResult<void> check_covered(std::int64_t from, std::int64_t until) const;
+
+ private:
+  StoreResult<Stretch> read_in(const RemoteSegment& segment, std::int64_t offset, std::int64_t bytes,
+                               const RemotePlace& known) const;
+  StoreResult<Stretch> read_on(const RemoteSegment& segment, std::int64_t offset, std::int64_t bytes,
+                               RemotePlace place) const;
+  StoreResult<std::optional<TimestampOffset>> search_in(const RemoteSegment& segment, std::int64_t offset,
+                                                        std::int64_t timestamp) const;
+  StoreResult<std::vector<AbortedEntry>> aborts(std::int64_t from, std::int64_t until) const;
+
+  const PartitionObjects objects_;
+  const RemoteLog& remote_;
+  const Log& log_;
+};
+
+}  // namespace barnabas::storage

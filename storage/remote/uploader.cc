@@ -1,0 +1,115 @@
+#include "storage/remote/uploader.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/logging.h"
+#include "storage/remote/remote_reader.h"
+#include "storage/remote/tiering_rules.h"
+#include "storage/segment.h"
+
+namespace barnabas::storage {
+namespace {
+
+const Logger uploader_logger("kafka.log.remote.RemoteLogManager");
+
+}  // namespace
+
+StoreResult<void> delete_segments(const PartitionObjects& objects, std::vector<RemoteSegment> segments,
+                                  const PublishSegments& publish) {
+  std::vector<RemoteSegment> begun;
+  for (const RemoteSegment& segment : segments)
+    if (segment.state != SegmentState::kDeleting) begun.emplace_back(segment).state = SegmentState::kDeleting;
+  if (!begun.empty())
+    if (auto done = publish(begun); !done) return done;
+  StoreResult<void> removed;
+  std::size_t count = 0;
+  for (; count < segments.size(); ++count) {
+    removed = objects.remove(segments[count]);
+    if (!removed) break;
+    uploader_logger.info("Deleted ", objects.key(segments[count]), " from the object store");
+    segments[count].state = SegmentState::kDeleted;
+  }
+  if (count > 0)
+    if (auto done = publish(std::span(segments).first(count)); !done) return done;
+  return removed;
+}
+
+StoreResult<std::optional<std::int64_t>> Uploader::copy_next(Log& log) {
+  if (attempt_ && attempt_->state == SegmentState::kCopied &&
+      remote_->state_of(attempt_->id) != SegmentState::kCopying)
+    attempt_.reset();
+  if (!attempt_ || attempt_->state != SegmentState::kCopied) {
+    const CleaningView view = log.cleaning_view();
+    align(*remote_, log);
+    const auto index = next_to_copy(log, view, remote_->covered_until(view.log_start_offset));
+    if (!index) return std::nullopt;
+    stored_state_.reset();
+    if (auto done = upload(log, view, *index); !done) return std::unexpected(done.error());
+  }
+  if (auto done = environment_.publish({&*attempt_, 1}); !done) return std::unexpected(done.error());
+  const RemoteSegment copied = *std::exchange(attempt_, std::nullopt);
+  uploader_logger.info("Copied the offsets ", copied.start, " to ", copied.end - 1, " of ", log.partition(),
+                       " to ", objects_.key(copied));
+  return copied.bytes;
+}
+
+StoreResult<void> Uploader::upload(Log& log, const CleaningView& view, std::size_t index) {
+  const Segment& local = *view.segments[index];
+  const std::int64_t end = view.segments[index + 1]->base_offset();
+  const auto files = log.export_segment(local, end);
+  if (!files) return unavailable(files.error().message);
+  const auto newest_ms = local.verified_newest_ms();
+  if (!newest_ms) return unavailable(newest_ms.error().to_string());
+  LeaderEpochCache epochs = files->past.epochs;
+  epochs.truncate_from_start(local.base_offset());
+  if (!epochs.latest()) epochs.assign(0, local.base_offset());
+  RemoteSegment segment{.id = attempt_ ? attempt_->id : Uuid(),
+                        .start = local.base_offset(),
+                        .end = end,
+                        .max_timestamp = *newest_ms,
+                        .bytes = static_cast<std::int32_t>(local.size()),
+                        .broker = environment_.broker_id,
+                        .may_have_aborts = !files->transaction_index.empty(),
+                        .epochs = {epochs.entries().begin(), epochs.entries().end()}};
+  if (segment != attempt_ || remote_->state_of(segment.id) != SegmentState::kCopying) {
+    segment.id = Uuid::random(environment_.random);
+    if (auto done = environment_.publish({&segment, 1}); !done) return done;
+    attempt_ = segment;
+  }
+  auto done = objects_.upload(segment, *files, log.clock().wall_ms());
+  if (!environment_.is_leader() || log.damage() || log.cleaning_view().cuts != view.cuts) {
+    (void)objects_.remove(segment);  // the leader tries that, too
+    return unavailable("The replica has changed during the copy");
+  }
+  if (done) attempt_->state = SegmentState::kCopied;
+  return done;
+}
+
+// An unfinished copy of a former leader may still be finished, and replicas would then rely on it. So it
+// stays until other segments have its offsets.
+std::vector<RemoteSegment> Uploader::garbage(const Log& log) const {
+  if (!log.config()->is_tiered) return remote_->garbage(INT64_MAX, INT64_MAX);
+  align(*remote_, log);
+  const std::int64_t start = log.log_start_offset();
+  return remote_->garbage(start, remote_->covered_until(start));
+}
+
+StoreResult<void> Uploader::store_state(LogState state) {
+  if (stored_state_) stored_state_->end = state.end;
+  if (state == stored_state_) return {};
+  stored_state_.reset();
+  auto done = objects_.write_state(state);
+  if (done) stored_state_ = std::move(state);
+  return done;
+}
+
+StoreResult<void> Uploader::remove_late_objects() {
+  for (; !abandoned_.empty(); abandoned_.pop_back())
+    if (remote_->state_of(abandoned_.back().id) == SegmentState::kDeleted)
+      if (auto done = objects_.remove(abandoned_.back()); !done) return done;
+  abandoned_ = remote_->take_abandoned();
+  return {};
+}
+
+}  // namespace barnabas::storage

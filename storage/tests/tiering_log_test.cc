@@ -1,0 +1,308 @@
+#include <gmock/gmock.h>
+
+#include "storage/damage/inventory.h"
+#include "storage/remote/restoration.h"
+#include "storage/segment.h"
+#include "storage/tests/tiering_support.h"
+
+namespace barnabas::storage {
+namespace {
+
+class Tiering : public testing::Test {
+ protected:
+  // Offsets 0 to 1 are an aborted transaction whose marker is in the active segment.
+  void write_long_abort() {
+    ASSERT_TRUE(append(*leader.log, data_batch(7, 0, 0, 2, true)));
+    leader.write(30);
+    ASSERT_TRUE(append(*leader.log, marker_batch(7, 0, false), {.origin = AppendOrigin::kCoordinator}));
+  }
+  static std::vector<AbortedTransaction> aborted_at(const Log& log, std::int64_t offset) {
+    return log.read(offset, 1, true, ReadBound::kLastStable).value().aborted;
+  }
+  LogPast newest() { return newest_past(world.store, *world.remote).value().value(); }
+
+  TieredWorld world;
+  TieredReplica leader{world};
+  const std::vector<AbortedTransaction> long_abort{{7, 0}};
+};
+
+TEST_F(Tiering, ReadsAndSearchesEachOffsetInBothTiers) {
+  leader.write(50);
+  const Buffer written = leader.consumed();
+  leader.tier();
+  ASSERT_GT(leader.log->local_start_offset(), 120);
+  EXPECT_EQ(leader.consumed(), written);
+  for (std::int64_t offset = 0; offset < 150; ++offset) {
+    EXPECT_EQ(leader.log->read(offset, 1, true, ReadBound::kHighWatermark).value().next_offset,
+              offset / 3 * 3 + 3);
+    EXPECT_EQ(leader.log->offset_for_timestamp(1000 + offset).value().value().offset, offset);
+  }
+  EXPECT_EQ(leader.log->read(0, 1, true, ReadBound::kLogEnd).error().code, StorageErrorCode::kOnlyRemote);
+  ASSERT_TRUE(leader.log->delete_records_before(40));
+  EXPECT_EQ(leader.log->offset_for_timestamp(0).value().value().offset, 40);
+}
+
+TEST_F(Tiering, ReadsLargeBatchesAndTheGapsOfAFormerCompaction) {
+  for (const std::int64_t offset : {5, 100, 101, 250, 900, 901}) {
+    BatchSpec spec{.value_bytes = 420};
+    spec.options.base_offset = offset;
+    spec.options.leader_epoch = 0;
+    ASSERT_TRUE(leader.log->append_as_follower(split_all(make_batch(spec))));
+  }
+  leader.log->set_high_watermark(902);
+  const Buffer written = leader.consumed();
+  leader.tier();
+  ASSERT_GT(leader.log->local_start_offset(), 250);
+  EXPECT_EQ(leader.consumed(), written);
+}
+
+TEST_F(Tiering, KeepsLocalSegmentsIfTheStoreReturnsOtherBytes) {
+  leader.write(30);
+  Uploader uploader = world.uploader();
+  for (const char* ending : {".log", ".indexes", ".rsm-manifest"}) {
+    world.store.spoils = ending;
+    EXPECT_FALSE(leader.lead(uploader));
+    ASSERT_TRUE(leader.free_disk());
+    EXPECT_EQ(leader.log->local_start_offset(), 0);
+  }
+  EXPECT_EQ(world.remote->size(), 1u);
+}
+
+TEST_F(Tiering, DamagedReplicaUploadsNothing) {
+  leader.write(30);
+  ASSERT_TRUE(leader.log->cleaning_view().segments[0]->file().value()->write_at(200, as_bytes("?")));
+  Uploader uploader = world.uploader();
+  EXPECT_FALSE(leader.lead(uploader));
+  EXPECT_TRUE(leader.log->is_damaged());
+  EXPECT_TRUE(world.store.objects.empty());
+}
+
+TEST_F(Tiering, FailureAtAnyStepLosesNoRecordAndLeavesNoObject) {
+  for (int step = 0, has_failed = 1; has_failed != 0; ++step) {
+    TieredWorld own;
+    TieredReplica replica(own);
+    replica.write(30);
+    replica.config.retention_bytes = 1500;
+    replica.reconfigure();
+    const Buffer written = replica.consumed();
+    own.store.fails_from = step / 2;
+    Uploader uploader = own.uploader();
+    has_failed = replica.lead(uploader) ? 0 : 1;
+    ASSERT_TRUE(replica.free_disk());
+    own.store.fails_from = INT32_MAX;
+    if (step % 2 == 0) {
+      ASSERT_TRUE(replica.lead(uploader));
+    }
+    replica.tier();
+    const Buffer kept = replica.consumed();
+    ASSERT_GE(kept.size(), 1500u) << step;
+    ASSERT_TRUE(as_text(written).ends_with(as_text(kept))) << step;
+    ASSERT_EQ(own.remote->size(), 1u) << step;
+    ASSERT_EQ(own.store.objects.size(), 3u) << step;
+  }
+}
+
+TEST_F(Tiering, ChangedByteOfAnObjectGivesNoWrongRecord) {
+  write_long_abort();
+  leader.write(10);
+  const Buffer written = leader.consumed();
+  leader.tier();
+  for (auto& [key, object] : world.store.objects)
+    for (std::size_t at = 0; at < object.size(); at += 23) {
+      object[at] ^= 4;
+      ASSERT_TRUE(as_text(written).starts_with(as_text(leader.consumed()))) << key << " " << at;
+      const auto first = leader.log->read(0, 1, true, ReadBound::kLastStable);
+      ASSERT_TRUE(!first || first->aborted == long_abort) << key << " " << at;
+      object[at] ^= 4;
+    }
+}
+
+TEST_F(Tiering, TellsAnAbortWhoseMarkerIsInALaterSegmentOfEitherTier) {
+  write_long_abort();
+  for (int round = 0; round < 2; ++round) {
+    leader.tier();
+    ASSERT_TRUE(leader.log->has_remote_part());
+    EXPECT_EQ(aborted_at(*leader.log, 0), long_abort);
+    leader.write(20);
+  }
+}
+
+TEST_F(Tiering, OpenTransactionAndCopyLagHoldCopiesBack) {
+  leader.write(30);
+  leader.config.remote_copy_lag_ms = -1;
+  leader.config.remote_copy_lag_bytes = 2000;
+  leader.reconfigure();
+  leader.tier();
+  EXPECT_EQ(world.remote->size(), 1u);
+  ASSERT_TRUE(append(*leader.log, data_batch(7, 0, 0, 2, true)));
+  leader.write(60);
+  leader.tier();
+  EXPECT_EQ(world.remote->newest()->end, 90);
+}
+
+TEST_F(Tiering, NewFollowerLearnsOpenTransactionsAlsoWithoutSnapshotsAndAfterACrash) {
+  write_long_abort();
+  for (const std::string& path : leader.files.paths())
+    if (path.ends_with(".snapshot")) leader.files.remove_file(path).value();
+  leader.tier();
+  const LogPast past = newest();
+  const Buffer rest =
+      leader.log->read(past.end, 1 << 20, true, ReadBound::kLogEnd).value().records.to_buffer();
+  for (std::uint64_t step = 1, is_done = 0; is_done == 0; ++step)
+    for (const CrashLoss loss : {CrashLoss::kNothing, CrashLoss::kAllUnsynced, CrashLoss::kRandom}) {
+      TieredReplica follower(world, 1000, step);
+      follower.files.stop_at(follower.files.operations() + step);
+      is_done = follower.log->continue_after(past) ? 1 : 0;
+      follower.files.crash(loss);
+      follower.open();
+      ASSERT_EQ(follower.log->log_start_offset(), 0) << step;
+      if (is_done == 0 && follower.log->log_end_offset() == 0) follower.log->continue_after(past).value();
+      ASSERT_EQ(follower.log->log_end_offset(), past.end) << step;
+      ASSERT_TRUE(follower.log->append_copies(split_all(rest)));
+      follower.log->set_high_watermark(INT64_MAX);
+      ASSERT_EQ(follower.log->epochs(), leader.log->epochs()) << step;
+      ASSERT_EQ(aborted_at(*follower.log, 0), long_abort) << step;
+    }
+}
+
+TEST_F(Tiering, CrashDuringLocalRetentionKeepsTheLogStartEvenWithOldSettings) {
+  for (std::uint64_t step = 1, is_done = 0; is_done == 0; ++step) {
+    TieredWorld own;
+    TieredReplica replica(own, 1000, step);
+    replica.write(15, 1);
+    replica.write(15, 3);
+    ASSERT_TRUE(replica.log->flush());
+    const Buffer written = replica.consumed();
+    Uploader uploader = own.uploader();
+    ASSERT_TRUE(replica.lead(uploader));
+    replica.files.stop_at(replica.files.operations() + step);
+    is_done = replica.free_disk() ? 1 : 0;
+    replica.files.crash(CrashLoss::kRandom);
+    replica.config.is_tiered = step % 2 == 0;
+    replica.open();
+    ASSERT_FALSE(replica.log->damage()) << step;
+    ASSERT_EQ(replica.consumed(), written) << step;
+    ASSERT_EQ(replica.log->epoch_of(0), 1) << step;
+  }
+}
+
+TEST_F(Tiering, LogStartSurvivesWithoutInventoryAndCheckpoint) {
+  leader.write(50);
+  leader.tier();
+  ASSERT_TRUE(leader.log->delete_records_before(31));
+  ASSERT_TRUE(leader.log->close());
+  ASSERT_TRUE(leader.files.remove_file(join_path("/data/topic-0", kInventoryName)));
+  leader.open({.clean = true});
+  EXPECT_EQ(leader.log->log_start_offset(), 31);
+}
+
+TEST_F(Tiering, TruncationIntoTheRemotePartDoesNotRaiseTheLogStart) {
+  leader.write(50);
+  leader.tier();
+  ASSERT_TRUE(leader.log->truncate_to(30));
+  EXPECT_EQ(leader.log->log_start_offset(), 0);
+  EXPECT_EQ(leader.log->log_end_offset(), 0);
+}
+
+TEST_F(Tiering, MoveToAnotherDirectoryKeepsTheRemotePartAndItsTransactions) {
+  write_long_abort();
+  leader.tier();
+  TieredReplica copy(world);
+  while (leader.log->copy_to(*copy.log, 300).value() > 0) continue;
+  EXPECT_EQ(copy.consumed(), leader.consumed());
+  EXPECT_EQ(aborted_at(*copy.log, 0), long_abort);
+}
+
+TEST_F(Tiering, NewLeaderCountsOverlappingSegmentsOnce) {
+  TieredReplica next(world, 1500);
+  leader.write(35);
+  leader.tier();
+  next.write(35);
+  next.write(30, 1);
+  const Buffer written = next.consumed();
+  next.config.retention_bytes = std::ssize(written) - 800;  // less than a segment too much
+  next.reconfigure();
+  next.tier();
+  next.tier();
+  EXPECT_EQ(next.consumed(), written);
+}
+
+TEST_F(Tiering, NewLeaderSkipsWhatTheFormerOneHasDeletedButNoOtherGap) {
+  TieredReplica next(world);
+  leader.write(50);
+  next.write(50);
+  leader.tier();
+  ASSERT_TRUE(next.free_disk());
+  ASSERT_TRUE(leader.log->delete_records_before(48));
+  leader.tier();
+  next.tier();
+  EXPECT_EQ(next.log->log_start_offset(), 48);
+  world.remote = std::make_shared<RemoteLog>(world.remote->partition());
+  next.tier();
+  EXPECT_THAT(next.log->read(48, 1, true, ReadBound::kHighWatermark).error().message,
+              testing::HasSubstr("offsets 48 to 143"));
+}
+
+TEST_F(Tiering, SegmentsFromBeforeAnUncleanElectionAreNotRead) {
+  leader.write(50);
+  leader.tier();
+  TieredReplica unclean(world);
+  unclean.write(12);
+  unclean.write(50, 2);
+  const Buffer written = unclean.consumed();
+  ASSERT_TRUE(unclean.free_disk());
+  EXPECT_EQ(unclean.log->local_start_offset(), 24);
+  unclean.tier();
+  EXPECT_EQ(unclean.consumed(), written);
+}
+
+TEST_F(Tiering, SwitchingOffKeepsOnlyTheLocalRecords) {
+  leader.write(50);
+  leader.tier();
+  leader.config.is_tiered = false;
+  leader.reconfigure();
+  leader.tier();
+  EXPECT_EQ(leader.log->log_start_offset(), 144);
+  EXPECT_TRUE(world.store.objects.empty());
+}
+
+TEST_F(Tiering, RestoreAbortsOpenTransactionsAndForgetsTheProducers) {
+  write_long_abort();
+  leader.tier();
+  const auto contents = scan_store(world.store, {"topic"}).value();
+  world.remote = std::make_shared<RemoteLog>(world.remote->partition());
+  for (RemoteSegment segment : contents.topics.at(0).partitions.at(0).segments) {
+    world.remote->apply(segment);
+    segment.state = SegmentState::kCopied;
+    world.remote->apply(segment);
+  }
+  TieredReplica restored(world);
+  ASSERT_TRUE(lead_after(*restored.log, newest(), 9));
+  EXPECT_FALSE(append(*restored.log, data_batch(7, 0, 0, 2), {}, 9).value().duplicate);
+  EXPECT_EQ(restored.log->last_stable_offset(), newest().end + 3);
+  EXPECT_EQ(aborted_at(*restored.log, 0), long_abort);
+}
+
+TEST_F(Tiering, ManifestNamesCompression) {
+  EXPECT_THAT(Manifest::parse(R"({"version":"1","compression":true})").error(),
+              testing::HasSubstr("compression"));
+}
+
+// Work in proportion to all segments would exceed the time limit of the test.
+TEST_F(Tiering, RoundsDoNotVisitAllOfAHundredThousandSegments) {
+  RemoteLog& remote = *world.remote;
+  for (std::int64_t i = 0; i < 100'000; ++i) {
+    RemoteSegment segment{Uuid::random(*world.random), i * 10,       i * 10 + 10, i, 100, 1, false,
+                          SegmentState::kCopying,      {{0, i * 10}}};
+    remote.apply(segment);
+    segment.state = SegmentState::kCopied;
+    remote.apply(segment);
+    remote.align(0, segment.end, {{0, 0}});
+    if (i % 4 != 0) continue;
+    ASSERT_EQ(remote.bytes_below(remote.covered_until(0)), (i + 1) * 100);
+    ASSERT_EQ(remote.next_since(0, i)->id, segment.id);
+  }
+}
+
+}  // namespace
+}  // namespace barnabas::storage
