@@ -24,13 +24,10 @@
 namespace barnabas::apps {
 namespace {
 
-using storage::SegmentState;
-using storage::StoredPartition;
 using storage::StoredTopic;
 
 // Clients that have outlived the cluster may know epochs that no uploaded record has.
 constexpr std::int64_t kEpochMargin = 10'000;
-constexpr std::size_t kEventsAtOnce = 500;
 constexpr std::chrono::seconds kRestoreStepTime(60);
 
 tools::Syntax restore_syntax() {
@@ -77,37 +74,32 @@ std::unique_ptr<storage::ObjectStore> store_of(const tools::Options& options, st
   return std::move(*store);
 }
 
-// The events that add the segments which `known` lacks.
-std::vector<storage::RemoteSegment> missing_events(const StoredPartition& stored,
-                                                   const storage::RemoteLog& known) {
-  std::vector<storage::RemoteSegment> events;
-  for (const storage::RemoteSegment& segment : stored.segments) {
-    if (known.state_of(segment.id) != SegmentState::kDeleted) continue;
-    events.push_back(segment);
-    events.emplace_back(segment).state = SegmentState::kCopied;
-  }
-  return events;
-}
-
 // Prints the offsets that the store has, and returns the log's end. Clears `is_whole` if some are missing.
 std::int64_t describe_stored(storage::ObjectStore& store, const StoredTopic& topic, std::int32_t number,
                              bool& is_whole) {
   const TopicPartition name{topic.name, number};
   const auto stored = topic.partitions.find(number);
-  if (stored == topic.partitions.end()) {
+  if (stored != topic.partitions.end())
+    for (const std::string& problem : stored->second.problems) {
+      tools::print_error_line(problem);
+      is_whole = false;
+    }
+  if (stored == topic.partitions.end() || (stored->second.segments.empty() && !stored->second.state)) {
     tools::print_line(name, ": no records in the store; the log begins again at offset 0");
     return 0;
   }
   storage::RemoteLog remote({topic.id, name});
   for (const auto& event : missing_events(stored->second, remote)) remote.apply(event);
-  const storage::LogPast past = *restored_value(storage::newest_past(store, remote));
+  const storage::LogPast past =
+      restored_value(storage::newest_past(store, remote)).value_or(storage::LogPast());
   const std::int64_t end = std::max(past.start, past.end);
+  const std::int64_t lost = stored->second.segments.empty() ? stored->second.state->start : end;
   const std::int64_t reached = stored->second.state ? stored->second.state->end : 0;
-  tools::print_line(
-      name, ": ",
-      past.start < end ? concat("offsets ", past.start, " to ", end - 1) : "all records were deleted",
-      "; records from offset ", end, " on were never uploaded",
-      reached > end ? concat(" (at least up to ", reached - 1, ")") : "");
+  tools::print_line(name, ": ",
+                    past.start < end ? concat("offsets ", past.start, " to ", end - 1)
+                                     : concat("no records; the log continues at offset ", end),
+                    "; records from offset ", lost, " on were never uploaded",
+                    reached > lost ? concat(" (at least up to ", reached - 1, ")") : "");
   for (std::int64_t offset = remote.covered_until(past.start); offset < end;
        offset = remote.covered_until(offset)) {
     const auto next = remote.at_or_after(offset);
@@ -180,16 +172,9 @@ storage::StoreResult<void> check_served(tools::AdminClient& client, const std::s
 
 // The leaders wait while the topic has the setting kRestoredTopic, and then continue after the segments.
 void restore_topic(tools::AdminClient& client, broker::SegmentTopic& segments, const StoredTopic& topic) {
-  for (const auto& [number, stored] : topic.partitions) {
-    const storage::RemotePartition name{topic.id, {topic.name, number}};
-    repeat_step(client, [&] { return segments.catch_up(name); });
-    const auto events = missing_events(stored, *segments.log_of(name));
-    for (std::size_t at = 0; at < events.size(); at += kEventsAtOnce)
-      repeat_step(client, [&] {
-        return segments.publish(name,
-                                std::span(events).subspan(at, std::min(kEventsAtOnce, events.size() - at)));
-      });
-  }
+  for (const auto& entry : topic.partitions)
+    repeat_step(client,
+                [&] { return segments.add_missing({topic.id, {topic.name, entry.first}}, entry.second); });
   client.call(client::alter_configs({client::ConfigType::kTopic, topic.name},
                                     {{std::string(controller::kRestoredTopic)}}));
 }
@@ -205,7 +190,8 @@ int restore_topics(tools::Arguments arguments) {
     segments.emplace(client.emplace(tools::admin_settings(options)).sender(), clock, storage::kOfLostCluster);
   const auto& asked = options.values("topic");
   std::set<std::string> missing(asked.begin(), asked.end()), seen;
-  auto [topics, problems] = restored_value(storage::scan_store(*store, missing));
+  std::vector<std::string> problems;
+  const auto topics = restored_value(storage::scan_store(*store, missing));
   bool is_whole = true;
   for (const StoredTopic& topic : topics) try {
       missing.erase(topic.name);
@@ -219,7 +205,8 @@ int restore_topics(tools::Arguments arguments) {
       create_restored(*client, topic, std::move(wanted));
       restore_topic(*client, *segments, topic);
       repeat_step(*client, [&] { return check_served(*client, topic.name, ends); });
-      tools::print_line("Restored topic ", topic.name, '.');
+      tools::print_line("Restored topic ", topic.name,
+                        ". Its objects now belong to this cluster, which deletes them with it.");
     } catch (const tools::Failure& failure) {
       problems.push_back(
           concat("Topic ", topic.name, " with the id ", topic.id, " is not restored. ", failure.message()));

@@ -56,9 +56,10 @@ void Broker::expire_records() {
     if (is_internal_topic(log->partition().topic) || log->size_bytes() == 0) continue;
     if (log->roll() && cleaner_) cleaner_->clean_whole(log);
   }
+  if (tiering_)
+    for (const auto& partition : partitions_.all()) tiering_->apply_retention(*partition);
   logs_.enforce_retention();
   logs_.expire_producers();
-  if (tiering_) tiering_->metadata_changed();
 }
 
 std::shared_ptr<client::Sender> Broker::own_client() const {

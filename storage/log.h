@@ -54,6 +54,7 @@ class Log {
   Log& operator=(const Log&) = delete;
 
   const TopicPartition& partition() const { return partition_; }
+  bool is_new() const { return is_new_; }  // see LogOpenOptions
   Uuid topic_id() const;
   std::string directory() const EXCLUDES(state_);
   std::shared_ptr<const LogConfig> config() const EXCLUDES(state_);
@@ -176,6 +177,9 @@ class Log {
   void set_copied_end(const CleaningView& view, std::int64_t offset);
   // Lets the log begin with its local records if it is no longer tiered.
   void drop_unwanted_remote_part();
+  // Deletes the damaged segments that have a copy, and all before them. The damage then ends, or begins
+  // later.
+  StorageResult<void> leave_damage_to_copies();
   // Syncs and verifies a closed segment, which ends before `end`. kDamaged if any part of the log is damaged.
   StorageResult<ExportedSegment> export_segment(const Segment& segment, std::int64_t end);
   // Removes all local records, and continues after `past`.
@@ -446,6 +450,7 @@ class Log {
 
   LogEnvironment& environment_;
   const TopicPartition partition_;
+  bool is_new_ = false;
   std::shared_ptr<const LogConfig> config_ GUARDED_BY(state_);
   std::shared_ptr<const std::string> directory_ GUARDED_BY(state_);
   Uuid topic_id_ GUARDED_BY(state_);

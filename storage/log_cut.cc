@@ -95,6 +95,8 @@ StorageResult<std::size_t> Log::count_deletable(const LogConfig& config) const {
       auto newest = segment.newest_ms();
       // A damaged time index must not delete records.
       if (newest && now - *newest > most_ms) newest = segment.verified_newest_ms();
+      // One timestamp in the future must not keep all later segments on the disk.
+      if (copies && newest && *newest > now) newest = segment.modified_ms();
       if (!newest) return io_failure(newest.error());
       goes = now - *newest > most_ms;
     }

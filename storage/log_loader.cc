@@ -213,7 +213,6 @@ StorageResult<void> LogLoader::read_epochs() {
   }
   const MutexLock state(log_.state_);
   if (epochs) {
-    if (epochs->latest()) first_stored_epoch_offset_ = epochs->entries().front().start_offset;
     log_.epochs_ = std::move(*epochs);
     return {};
   }
@@ -344,9 +343,7 @@ StorageResult<void> LogLoader::drop_segments(std::size_t first, bool keeps_recor
 // The inventory decides if there is one, because the settings may be those of old metadata.
 std::optional<std::int64_t> LogLoader::remote_start() const {
   if (inventory_) return inventory_->remote_start;
-  if (!log_.config()->is_tiered) return std::nullopt;
-  // The checkpoint may be lost, or older than the tiering. The epochs begin at the log start, too.
-  return std::max(options_.log_start_offset, first_stored_epoch_offset_);
+  return log_.config()->is_tiered ? std::optional(options_.log_start_offset) : std::nullopt;
 }
 
 StorageResult<void> LogLoader::settle_offsets() {

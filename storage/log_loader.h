@@ -75,7 +75,6 @@ class LogLoader {
   std::optional<Inventory> inventory_;
   std::int64_t synced_ = INT64_MAX;  // records below it cannot have been lost in a crash
   bool may_have_cut_ = false;        // a salvaged segment had unsynced records
-  std::int64_t first_stored_epoch_offset_ = 0;
   bool epochs_lost_ = false;
   bool recovered_ = false;
   ProducerChanges changes_;

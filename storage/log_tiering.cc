@@ -28,6 +28,29 @@ void Log::drop_unwanted_remote_part() {
   if (!config()->is_tiered) advance_log_start(local_start_offset());
 }
 
+StorageResult<void> Log::leave_damage_to_copies() {
+  {
+    const MutexLock swap(swap_);
+    std::optional<Damage> rest = damage();
+    if (closed_ || !rest || rest->is_cut) return {};
+    const std::int64_t end = std::max(rest->to, rest->from + 1);
+    std::int64_t start = -1;
+    for (const SegmentPtr& segment : copy_segments())
+      if (start < end && segment->base_offset() <= copied_end()) start = segment->base_offset();
+    if (start <= rest->from) return {};
+    {
+      const MutexLock state(state_);
+      local_start_offset_ = std::max(local_start_offset(), start);
+    }
+    rest->from = start;
+    rest->last_from = std::max(rest->last_from, start);
+    set_damage(start < end ? std::move(rest) : std::nullopt);
+    if (auto done = write_inventory(INT64_MAX, {}, true); !done) return done;
+  }
+  if (const auto deleted = enforce_retention(); !deleted) return std::unexpected(deleted.error());
+  return {};
+}
+
 StorageResult<std::vector<AbortedEntry>> Log::local_aborts(std::int64_t from, std::int64_t until) const {
   std::vector<AbortedEntry> found;
   for (const SegmentPtr& segment : copy_segments()) {

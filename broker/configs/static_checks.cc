@@ -322,6 +322,8 @@ std::vector<std::string> warnings(const ConfigLayers& layers) {
     } else if (const auto classes = foreign_classes(key, value);
                classes && (option != nullptr || plain.starts_with("config.providers."))) {
       sentences.push_back(concat("Without effect: ", *classes));
+    } else if (key.starts_with("rlmm.config.remote.log.metadata.common.client.")) {
+      idle += concat(idle.empty() ? "" : ", ", key);
     } else if (option == nullptr && !plain.starts_with("config.providers.")) {
       const auto closest = layers.registry().closest(OptionScope::kBroker, plain);
       sentences.push_back(

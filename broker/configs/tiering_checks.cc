@@ -62,7 +62,7 @@ std::map<std::string, std::string> object_store_settings(const ConfigLayers& lay
   for (const auto& [key, value] : layers.fixed()) {
     if (key.starts_with("barnabas.remote.") || key == "remote.log.storage.manager.class.name")
       settings[key] = value;
-    else if (key.starts_with(prefix))
+    else if (key.starts_with(prefix) && layers.registry().find(OptionScope::kBroker, key) == nullptr)
       settings["rsm.config." + key.substr(prefix.size())] = value;
   }
   return settings;

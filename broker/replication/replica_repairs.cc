@@ -41,6 +41,10 @@ storage::StorageResult<RepairState> end_repair(storage::Log& log, storage::Damag
 storage::StorageResult<RepairState> give_up_records(Partition& partition, std::int64_t followers_end,
                                                     storage::Damage& damage) {
   storage::Log& log = partition.log();
+  // The object store may have the records.
+  if (log.config()->is_tiered && log.remote_tier() != nullptr && log.copied_end() < 0)
+    return RepairState::kWaiting;
+  if (auto done = log.leave_damage_to_copies(); !done) return std::unexpected(done.error());
   const auto is_done = log.give_up_damage(followers_end);
   if (!is_done) return std::unexpected(is_done.error());
   partition.wake_all();

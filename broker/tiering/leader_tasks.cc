@@ -11,9 +11,6 @@
 namespace barnabas::broker {
 namespace {
 
-// How many intervals of the tasks a former leader gets to end its upload.
-constexpr std::int64_t kLateIntervals = 20;
-
 // No object is deleted by old metadata: this waits for all that the controller has committed by now.
 storage::StoreResult<void> await_newest_image(TieringParts& parts) {
   client::Requester requester(parts.sender, kQuestionTime);
@@ -30,7 +27,8 @@ storage::PublishSegments publisher_of(TieringParts& parts, const storage::Remote
   return std::bind_front(&SegmentTopic::publish, &parts.segments, name);
 }
 
-storage::StoreResult<bool> delete_some_with_topic(TieringParts& parts, const storage::RemotePartition& name) {
+storage::StoreResult<bool> delete_some_with_topic(TieringParts& parts, const storage::RemotePartition& name,
+                                                  bool is_final) {
   const auto remote = parts.segments.log_of(name);
   auto garbage = remote->garbage(INT64_MAX, INT64_MAX);
   if (auto done = await_newest_image(parts); !done) return unexpected(done.error());
@@ -38,16 +36,33 @@ storage::StoreResult<bool> delete_some_with_topic(TieringParts& parts, const sto
   const storage::PartitionObjects objects(parts.store, name);
   const bool has_segments = !garbage.empty();
   auto done = has_segments ? storage::delete_segments(objects, std::move(garbage), publisher_of(parts, name))
-                           : objects.remove_state();
-  if (done && !has_segments) done = parts.segments.publish(name, {});
+                           : objects.remove_all();
+  if (done && !has_segments && is_final) done = parts.segments.publish(name, {});
   if (!done) return unexpected(done.error());
   return has_segments;
 }
 
+// A broker with a store of its own, by mistake, must keep its segments.
+bool finds_copies(TieringParts& parts, const storage::RemoteLog& remote, std::int64_t from, std::int64_t to) {
+  if (parts.shares_store) return true;
+  for (auto segment = remote.at_or_after(from); segment && segment->end <= to;
+       segment = remote.at_or_after(segment->end)) {
+    if (segment->broker == parts.shared.identity.node_id) continue;
+    auto found = without_value(storage::PartitionObjects(parts.store, remote.partition()).manifest(*segment));
+    if (!found && found.error().kind == storage::StoreError::Kind::kMissing)
+      found.error().message +=
+          concat(". Broker ", segment->broker, " has written it; all brokers need the same store");
+    if (parts.is_running) parts.health.note(remote.partition().name, StoreWork::kRead, found);
+    if (found) parts.shares_store = true;
+    return found.has_value();
+  }
+  return true;
+}
+
 }  // namespace
 
-TaskOutcome delete_with_topic(TieringParts& parts, const storage::RemotePartition& name) {
-  const auto deleted = delete_some_with_topic(parts, name);
+TaskOutcome delete_with_topic(TieringParts& parts, const storage::RemotePartition& name, bool is_final) {
+  const auto deleted = delete_some_with_topic(parts, name, is_final);
   return {deleted.value_or(false),
           parts.is_running ? parts.health.note(name.name, StoreWork::kDelete, without_value(deleted)) : 0};
 }
@@ -58,7 +73,7 @@ void confirm_copies(TieringParts& parts, storage::Log& log) {
   storage::align(*remote, log);
   const std::int64_t end = remote->covered_until(view.log_start_offset);
   const auto topic = parts.shared.metadata.get()->topic(kRemoteLogMetadataTopic);
-  if (!topic || end == log.copied_end()) return;
+  if (!topic || end == log.copied_end() || !finds_copies(parts, *remote, view.log_start_offset, end)) return;
   // A power loss must not keep the deletion of a segment and lose the record of its copy.
   if (const auto events =
           parts.partitions.find(topic->id, event_partition(remote->partition(), topic->partition_count())))
@@ -95,10 +110,9 @@ TaskOutcome LeaderTasks::step() {
 
 storage::StoreResult<bool> LeaderTasks::delete_some() {
   storage::Log& log = partition_->log();
-  const std::int64_t now_ms = parts_.clock.monotonic_ms();
-  if ((now_ms - late_objects_ms_) / kLateIntervals >= parts_.setting("remote.log.manager.task.interval.ms")) {
+  if (parts_.have_uploads_ended(late_objects_ms_)) {
     if (auto done = uploader_.remove_late_objects(); !done) return unexpected(done.error());
-    late_objects_ms_ = now_ms;
+    late_objects_ms_ = parts_.clock.monotonic_ms();
   }
   if (uploader_.garbage(log).empty() && (log.config()->is_tiered || has_removed_state_)) return false;
   if (auto done = await_newest_image(parts_); !done) return unexpected(done.error());

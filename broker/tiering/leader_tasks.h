@@ -40,10 +40,12 @@ class LeaderTasks {
   bool has_removed_state_ = false;
 };
 
-// Deletes some objects of a partition whose topic is not in the metadata. Blocks.
-TaskOutcome delete_with_topic(TieringParts& parts, const storage::RemotePartition& name);
+// Deletes some objects of a partition whose topic is not in the metadata. Until `is_final`, the partition
+// stays known, because late uploads may arrive. Blocks.
+TaskOutcome delete_with_topic(TieringParts& parts, const storage::RemotePartition& name, bool is_final);
 
-// Lets retention delete the local segments that have a copy. The metadata has just been read. Blocks.
+// Lets retention delete the local segments that have a copy. The metadata has just been read. Blocks, and may
+// ask the store until `shares_store` is set.
 void confirm_copies(TieringParts& parts, storage::Log& log);
 
 }  // namespace barnabas::broker

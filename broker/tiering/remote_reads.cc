@@ -6,7 +6,7 @@
 namespace barnabas::broker {
 namespace {
 
-constexpr std::chrono::milliseconds kTidyInterval(200);
+constexpr std::chrono::milliseconds kTidyInterval(50);
 
 // Clients repeat a request after both errors.
 std::unexpected<storage::StorageError> as_storage_error(const storage::StoreError& error) {

@@ -58,10 +58,17 @@ storage::StoreResult<void> start_leader(TieringParts& parts, Partition& partitio
                                         std::int32_t leader_epoch) {
   const storage::RemotePartition name = remote_name(partition.log());
   if (auto done = parts.segments.catch_up(name); !done) return done;
+  // The lost disk may have had the metadata, too.
+  if (partition.is_latecomer()) {
+    const auto stored = storage::scan_partition(parts.store, *parts.segments.log_of(name));
+    if (!stored) return unexpected(stored.error());
+    for (const std::string& problem : stored->problems) replica_starts_logger.error(problem);
+    if (auto done = parts.segments.add_missing(name, *stored); !done) return done;
+  }
   const auto remote = parts.segments.log_of(name);
   const std::int64_t end = partition.log().log_end_offset();
   storage::StoreResult<std::optional<storage::LogPast>> past;
-  if (const auto newest = remote->newest(); newest && newest->end > end)
+  if (const auto newest = remote->newest(); newest ? newest->end > end : partition.is_latecomer())
     past = storage::newest_past(parts.store, *remote);
   if (!past) return unexpected(past.error());
   if (*past) (*past)->start = std::max((*past)->start, end);

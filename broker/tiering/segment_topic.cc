@@ -149,6 +149,16 @@ SegmentTopic::Done SegmentTopic::publish(const storage::RemotePartition& partiti
   return written ? read(*source) : cannot_use(*source, written.error());
 }
 
+SegmentTopic::Done SegmentTopic::add_missing(const storage::RemotePartition& partition,
+                                             const storage::StoredPartition& stored) {
+  constexpr std::size_t kEventsAtOnce = 500;  // even, so that both events of a segment are in one batch
+  Done done = catch_up(partition);
+  const auto events = storage::missing_events(stored, *log_of(partition));
+  for (std::size_t at = 0; done && at < events.size(); at += kEventsAtOnce)
+    done = publish(partition, std::span(events).subspan(at, std::min(kEventsAtOnce, events.size() - at)));
+  return done;
+}
+
 SegmentTopic::Known& SegmentTopic::known(const storage::RemotePartition& partition) {
   Known& entry = logs_[partition];
   if (!entry.log) entry.log = std::make_shared<storage::RemoteLog>(partition);

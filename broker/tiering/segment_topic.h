@@ -13,6 +13,7 @@
 #include "common/mutex.h"
 #include "storage/remote/object_store.h"
 #include "storage/remote/remote_log.h"
+#include "storage/remote/store_scan.h"
 
 namespace barnabas::broker {
 
@@ -31,6 +32,8 @@ class SegmentTopic {
   storage::StoreResult<std::vector<Done>> catch_up_all();
   // Writes the segments' states, and catches up. Without segments, writes the deletion of the partition.
   Done publish(const storage::RemotePartition& partition, std::span<const storage::RemoteSegment> segments);
+  // Publishes the segments of a scan that the topic lacks.
+  Done add_missing(const storage::RemotePartition& partition, const storage::StoredPartition& stored);
 
   // Never null. If the topic has lost records, later calls return another object.
   std::shared_ptr<storage::RemoteLog> log_of(const storage::RemotePartition& partition);

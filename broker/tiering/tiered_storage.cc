@@ -1,6 +1,7 @@
 #include "broker/tiering/tiered_storage.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "broker/configs/component_settings.h"
 #include "broker/tiering/replica_starts.h"
@@ -63,27 +64,28 @@ void TieredStorage::retry_after(int failures) {
 void TieredStorage::round() {
   const auto sources = parts_.segments.catch_up_all();
   std::erase_if(leaders_, [](const auto& entry) { return !entry.second->is_current(); });
+  const bool has_topic = parts_.shared.metadata.get()->topic(kRemoteLogMetadataTopic) != nullptr;
   bool has_failed = false;
   for (const auto& partition : parts_.partitions.all()) {
     if (!parts_.is_running) return;
     const storage::RemotePartition name = remote_name(partition->log());
-    if (!partition->rules()->log->is_tiered) {
-      partition->log().drop_unwanted_remote_part();
-      // A failure takes the directory offline.
-      if (partition->awaits_remote_part())
-        (void)partition->lead_after(partition->leader_epoch(), std::nullopt);
-      if (!parts_.segments.has_events(name)) continue;
-    }
+    const bool is_tiered = partition->rules()->log->is_tiered;
+    // A failure takes the directory offline.
+    if (partition->awaits_remote_part() &&
+        (!is_tiered || !(has_topic || partition->is_latecomer() || partition->rules()->is_being_restored)))
+      (void)partition->lead_after(partition->leader_epoch(), std::nullopt);
+    if (!is_tiered) partition->log().drop_unwanted_remote_part();
+    if (!is_tiered && !parts_.segments.has_events(name)) continue;
     const SegmentTopic::Done read = sources ? (*sources)[static_cast<std::size_t>(event_partition(
                                                   name, static_cast<std::int32_t>(sources->size())))]
                                             : without_value(sources);
-    if (read) tend(partition);
+    read ? tend(partition) : apply_retention(*partition);
     has_failed |= !read;
     if (!read && partition->is_leader() && failed_rounds_ >= kQuietRounds)
       parts_.health.note(name.name, StoreWork::kCopy, read);
   }
   if (sources) sweep_deleted_topics(*sources);
-  if (has_failed && !sources)
+  if (has_failed && !has_topic)
     creator_.create({std::string(kRemoteLogMetadataTopic)}, [](const TopicCreator::Outcome&) {});
   parts_.segments.drop_unused();
   parts_.health.forget_old();
@@ -95,7 +97,13 @@ void TieredStorage::round() {
 void TieredStorage::tend(const std::shared_ptr<Partition>& partition) {
   storage::Log& log = partition->log();
   const storage::RemotePartition name = remote_name(log);
-  if (!partition->is_leader()) return confirm_copies(parts_, log);
+  if (!partition->is_leader()) {
+    const auto confirm = [this, partition] {
+      confirm_copies(parts_, partition->log());
+      return TaskOutcome();
+    };
+    return parts_.shares_store ? (void)confirm() : begin(copiers_, name, confirm);
+  }
   if (partition->awaits_remote_part()) {
     if (partition->rules()->is_being_restored) return;
     return begin(starters_, name, [this, partition, epoch = partition->leader_epoch()] {
@@ -108,24 +116,39 @@ void TieredStorage::tend(const std::shared_ptr<Partition>& partition) {
   auto& tasks = leaders_[name];
   if (!tasks) tasks = std::make_shared<LeaderTasks>(parts_, copy_quota_, partition);
   if (log.config()->is_tiered) {
+    apply_retention(*partition);
     const auto remote = parts_.segments.log_of(name);
-    storage::align(*remote, log);
-    const std::int64_t start = storage::retained_start(log, *remote);
-    if (start > log.log_start_offset() && tasks->is_current() && log.delete_records_before(start))
-      tiering_logger.info("Retention has moved the start of ", name.name, " to offset ", start);
+    const std::int64_t local_start = log.local_start_offset();
+    if (const auto whole = storage::RemoteReader(parts_.store, *remote, log)
+                               .check_covered(log.log_start_offset(), local_start);
+        !whole)
+      parts_.health.note(name.name, StoreWork::kRead, whole);
   }
   begin(copiers_, name, [tasks] { return tasks->step(); });
+}
+
+void TieredStorage::apply_retention(Partition& partition) {
+  storage::Log& log = partition.log();
+  if (!log.config()->is_tiered) return;
+  const auto remote = parts_.segments.log_of(remote_name(log));
+  storage::align(*remote, log);
+  const std::int64_t start = storage::retained_start(log, *remote);
+  if (start > log.log_start_offset() && partition.is_leader() && log.delete_records_before(start))
+    tiering_logger.info("Retention has moved the start of ", partition.name(), " to offset ", start);
 }
 
 // The leader of a partition's events deletes its objects, because the partition itself has no leader now.
 void TieredStorage::sweep_deleted_topics(const std::vector<SegmentTopic::Done>& sources) {
   const auto image = parts_.shared.metadata.get();
+  auto earlier = std::exchange(deleted_since_ms_, {});
   for (const storage::RemotePartition& name : parts_.segments.with_events()) {
     if (image->topic(name.topic_id)) continue;
+    deleted_since_ms_[name] = earlier.try_emplace(name, parts_.clock.monotonic_ms()).first->second;
+    const bool is_final = parts_.have_uploads_ended(deleted_since_ms_[name]);
     const std::int32_t number = event_partition(name, static_cast<std::int32_t>(sources.size()));
     const auto events = parts_.partitions.find(kRemoteLogMetadataTopic, number);
     if (events && (*events)->is_leader() && sources[static_cast<std::size_t>(number)])
-      begin(copiers_, name, [this, name] { return delete_with_topic(parts_, name); });
+      begin(copiers_, name, [this, name, is_final] { return delete_with_topic(parts_, name, is_final); });
   }
 }
 

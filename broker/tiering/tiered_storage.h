@@ -30,6 +30,8 @@ class TieredStorage {
   std::vector<StoreProblem> problems() { return parts_.health.problems(); }
   // Call it after a change of topics, leaders or settings.
   void metadata_changed();
+  // Moves the start of a tiered log that this broker leads. With old metadata, it moves less far.
+  void apply_retention(Partition& partition);
   // See start_follower(). `done` gets the reason of a failure, or an empty text, on any thread.
   void skip_remote_part(std::shared_ptr<Partition> partition, const Partition::Following& following,
                         std::function<void(std::string)> done);
@@ -51,7 +53,8 @@ class TieredStorage {
   TopicCreator& creator_;
   RemoteReads reads_{parts_};
   ReplicationQuota copy_quota_;
-  Leaders leaders_;  // these two belong to the rounds
+  Leaders leaders_;  // these three belong to the rounds
+  std::map<storage::RemotePartition, std::int64_t> deleted_since_ms_;
   int failed_rounds_ = 0;
   Mutex mutex_;
   std::set<storage::RemotePartition> busy_ GUARDED_BY(mutex_);

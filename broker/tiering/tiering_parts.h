@@ -19,6 +19,10 @@ struct TieringParts {
 
   std::int64_t setting(std::string_view key) const { return shared.configs.layers()->integer(key); }
   std::size_t threads(std::string_view key) const { return static_cast<std::size_t>(setting(key)); }
+  // Whether a former leader has had enough time since then to end its upload: 20 intervals of the tasks.
+  bool have_uploads_ended(std::int64_t since_ms) const {
+    return (clock.monotonic_ms() - since_ms) / 20 >= setting("remote.log.manager.task.interval.ms");
+  }
 
   SharedParts& shared;
   const PartitionManager& partitions;
@@ -28,6 +32,7 @@ struct TieringParts {
   SegmentTopic segments{sender, clock, shared.identity.node_id};
   StoreHealth health{clock, partitions};
   std::atomic<bool> is_running = false;
+  std::atomic<bool> shares_store = false;  // this broker has found a segment of another one in its store
   // The last offset of the controller's log that this broker has applied. Set before `is_running`.
   std::function<std::int64_t()> applied_offset;
 };

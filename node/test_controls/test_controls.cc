@@ -1,11 +1,13 @@
 #include "node/test_controls/test_controls.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <thread>
 
 #include "common/contains.h"
 #include "common/logging.h"
 #include "common/text.h"
+#include "coordinators/internal_topics.h"
 #include "node/log_directories.h"
 #include "node/test_controls/placement.h"
 
@@ -260,6 +262,11 @@ TestControls::Outcome TestControls::take_snapshot(const std::string& name) {
     return refused(400, concat("The name of a snapshot has at most ", kSnapshotNameBytes, " bytes."));
   if (!snapshots_.contains(name) && snapshots_.size() == kSnapshotsMax)
     return refused(409, concat("There are ", kSnapshotsMax, " snapshots. Delete one first."));
+  for (std::size_t place = 1; place <= cluster_.size(); ++place)
+    for (const auto& directory : directories_of(place))
+      if (std::error_code ignored;
+          std::filesystem::exists(concat(directory, '/', kRemoteLogMetadataTopic, "-0"), ignored))
+        return refused(409, "A snapshot cannot hold the objects of tiered topics.");
   std::size_t bytes_left = kSnapshotBytes;
   for (const auto& [other, all] : snapshots_)
     for (const LogFiles& files : all) bytes_left -= other == name ? 0 : bytes_of(files);

@@ -11,7 +11,6 @@ namespace {
 
 constexpr std::array<const char*, 5> kPartNames{"offset", "timestamp", "producerSnapshot", "leaderEpoch",
                                                 "transaction"};
-constexpr std::int32_t kMostPartitions = 1'000'000;
 constexpr std::int32_t kChunkBytes = 4 << 20;  // in which the plugin reads
 
 // Reads members, and remembers the first one that is missing or invalid.
@@ -59,7 +58,7 @@ void read_segment_members(Members& read, const json::Value& described, Manifest&
   segment.id = read.id(id, "id");
   manifest.partition.topic_id = read.id(owner, "topicId");
   manifest.partition.name.topic = read.text(name, "topic");
-  read.number(name, "partition", manifest.partition.name.partition, 0, kMostPartitions - 1);
+  read.number(name, "partition", manifest.partition.name.partition, 0, kMostStoredPartitions - 1);
   read.number(described, "startOffset", segment.start);
   read.number(described, "endOffset", segment.end, 0, INT64_MAX - 1);
   ++segment.end;
@@ -148,7 +147,7 @@ Result<LogState, std::string> LogState::parse(std::string_view text) {
   read.number(all, "version", version, 1, 1);
   read.number(all, "crc32c", crc);
   if (crc != crc32c(as_bytes(text.substr(0, text.rfind(','))))) read.refuse("crc32c");
-  read.number(all, "partitions", state.partitions, 1, kMostPartitions);
+  read.number(all, "partitions", state.partitions, 1, kMostStoredPartitions);
   read.number(all, "replicas", state.replicas, 1);
   read.number(all, "logStartOffset", state.start);
   read.number(all, "highWatermark", state.end);

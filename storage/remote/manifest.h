@@ -12,6 +12,8 @@
 
 namespace barnabas::storage {
 
+inline constexpr std::int32_t kMostStoredPartitions = 1'000'000;  // of a topic
+
 // The parts of the object with a segment's indexes, in their order.
 enum class IndexKind : std::uint8_t { kOffsets, kTimes, kProducers, kEpochs, kTransactions };
 

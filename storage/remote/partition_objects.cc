@@ -10,8 +10,6 @@
 namespace barnabas::storage {
 namespace {
 
-constexpr std::string_view kIndexesSuffix = ".indexes";
-constexpr std::string_view kStateName = "log-state.json";
 constexpr std::int64_t kVerifiedAtOnce = 2 << 20;
 
 StoreResult<void> get_exactly(ObjectStore& store, const std::string& key, std::int64_t position,
@@ -178,6 +176,15 @@ StoreResult<std::optional<LogState>> PartitionObjects::state() const {
 
 StoreResult<void> PartitionObjects::remove_state() const {
   return store_.remove(in_folder(kStateName));
+}
+
+StoreResult<void> PartitionObjects::remove_all() const {
+  std::vector<std::string> keys;
+  auto done = remove_state();
+  if (done) done = store_.list(in_folder(""), [&keys](const std::string& found) { keys.push_back(found); });
+  for (const std::string& found : keys)
+    if (done) done = store_.remove(found);
+  return done;
 }
 
 }  // namespace barnabas::storage

@@ -12,6 +12,8 @@
 namespace barnabas::storage {
 
 inline constexpr std::string_view kManifestSuffix = ".rsm-manifest";
+inline constexpr std::string_view kIndexesSuffix = ".indexes";
+inline constexpr std::string_view kStateName = "log-state.json";
 
 inline std::unexpected<StoreError> unavailable(std::string message) {
   return std::unexpected(StoreError{StoreError::Kind::kUnavailable, std::move(message)});
@@ -29,6 +31,7 @@ class PartitionObjects {
   PartitionObjects(ObjectStore& store, RemotePartition partition)
       : store_(store), partition_(std::move(partition)) {}
 
+  std::string in_folder(std::string_view name) const;
   std::string key(const RemoteSegment& segment, std::string_view suffix = ".log") const;
 
   // Reads each object back and compares its checksum. The manifest comes last and goes first, so a segment
@@ -48,10 +51,10 @@ class PartitionObjects {
   // Nullopt if there is none: Apache Kafka writes none.
   StoreResult<std::optional<LogState>> state() const;
   StoreResult<void> remove_state() const;
+  // Also removes the objects that no metadata names.
+  StoreResult<void> remove_all() const;
 
  private:
-  std::string in_folder(std::string_view name) const;
-
   ObjectStore& store_;
   const RemotePartition partition_;
 };

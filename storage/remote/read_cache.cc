@@ -9,9 +9,10 @@ namespace {
 constexpr int kStretchesAhead = 2;
 constexpr std::size_t kMostEntries = 20'000;
 constexpr std::int64_t kRetryMs = 500;
-// An unused stretch makes room after the first time, and is freed after the second. Its places, and a load
-// that no reader asks for, are forgotten after the third.
-constexpr std::int64_t kProtectedMs = 2'000;
+// A stretch makes room after one of these times without use: the long one if its reader is expected back.
+constexpr std::int64_t kBrieflyProtectedMs = 50, kProtectedMs = 2'000;
+// It is freed after the first of these. Its places, and a load that no reader asks for, are forgotten after
+// the second.
 constexpr std::int64_t kKeptMs = 10'000;
 constexpr std::int64_t kRememberedMs = 60'000;
 
@@ -50,18 +51,24 @@ StoreResult<void> ReadCache::read(const RemotePartition& partition, const Remote
                                   std::int64_t remote_end, ReadResult& result) {
   const Key key{partition, wanted.cuts, wanted.offset};
   const MutexLock lock(mutex_);
-  Entry fresh{.used_ms = clock_.monotonic_ms(), .remote_end = remote_end};
+  // A look at a few records, as in the console, loads little. The loads grow while a reader continues.
+  Entry fresh{.used_ms = clock_.monotonic_ms(),
+              .is_awaited = true,
+              .load_bytes = std::clamp(wanted.max_bytes, limits_.load_bytes / 16, limits_.load_bytes),
+              .remote_end = remote_end};
   const auto before = last_until({partition, wanted.cuts, wanted.offset - 1});
   const bool continues = before != entries_.end() && before->second.stretch.end.offset == wanted.offset;
   if (continues) {
     before->second.is_passed = true;
     fresh.stretch.begin = before->second.stretch.end;
+    fresh.load_bytes = std::clamp(4 * before->second.load_bytes, fresh.load_bytes, limits_.load_bytes);
+    if (fresh.load_bytes == limits_.load_bytes) fresh.ahead = kStretchesAhead;
   }
   const auto found = last_until(key);
   if (found != entries_.end() && (found->first == key || wanted.offset < found->second.stretch.end.offset)) {
     Entry& entry = found->second;
-    // A look at a few records, as in the console, loads nothing more.
-    if (continues || found->first != key) entry.ahead = kStretchesAhead;
+    entry.ahead = std::max(entry.ahead, fresh.ahead);
+    entry.is_awaited = entry.state != State::kReady;
     if (entry.state != State::kFailed) entry.used_ms = fresh.used_ms;
     if (entry.state == State::kReady) {
       entry.is_passed = false;
@@ -79,7 +86,6 @@ StoreResult<void> ReadCache::read(const RemotePartition& partition, const Remote
     entries_.erase(found);
   }
   result.is_pending = true;
-  fresh.ahead = continues ? kStretchesAhead : 0;
   enqueue(key, std::move(fresh));
   begin_loads();
   return {};
@@ -100,34 +106,39 @@ void ReadCache::read_ahead(Entries::iterator from) {
   }
   Entry next{.stretch = {.begin = entry.stretch.end},
              .used_ms = entry.used_ms,
+             .load_bytes = limits_.load_bytes,
              .remote_end = entry.remote_end,
              .ahead = entry.ahead - 1};
   // Room for two more loads stays free for other readers.
-  if (queue_.empty() && make_room(3 * limits_.load_bytes)) enqueue(key, std::move(next));
+  if (queue_.empty() && make_room(3 * limits_.load_bytes, false)) enqueue(key, std::move(next));
 }
 
 void ReadCache::begin_loads() {
   while (!queue_.empty()) {
-    const std::int64_t bytes = limits_.load_bytes / (queue_.size() > 1 ? 4 : 1);
-    if (!make_room(bytes) || *live_bytes_ > limits_.bytes_with_responses || !loader_.may_begin()) return;
     auto& [key, entry] = *queue_.front();
+    // A small load grows if its first batch is larger.
+    const std::int64_t bytes = std::max(queue_.size() > 1 ? 0 : entry.load_bytes, limits_.load_bytes / 4);
+    if (!make_room(bytes, true) || *live_bytes_ > limits_.bytes_with_responses || !loader_.may_begin())
+      return;
     queue_.pop_front();
     entry.state = State::kLoading;
     entry.bytes = bytes;
     bytes_ += bytes;
-    loader_.begin({key, bytes, entry.stretch.begin});
+    loader_.begin({key, std::min(bytes, entry.load_bytes), entry.stretch.begin});
   }
 }
 
-bool ReadCache::make_room(std::int64_t bytes) {
-  const std::int64_t now_ms = clock_.monotonic_ms();
+bool ReadCache::make_room(std::int64_t bytes, bool is_urgent) {
+  const auto free_from_ms = [is_urgent](Entries::iterator one) {
+    const Entry& entry = one->second;
+    if (entry.is_passed) return entry.used_ms - kKeptMs;
+    const bool is_expected = !is_urgent || entry.is_awaited || entry.ahead == kStretchesAhead;
+    return entry.used_ms + (is_expected ? kProtectedMs : kBrieflyProtectedMs);
+  };
   while (bytes_ + bytes > limits_.bytes) {
-    const auto unused = std::ranges::min_element(ready_, {}, [](Entries::iterator one) {
-      return std::pair(!one->second.is_passed, one->second.used_ms);
-    });
-    if (unused == ready_.end()) return false;
+    const auto unused = std::ranges::min_element(ready_, {}, free_from_ms);
+    if (unused == ready_.end() || clock_.monotonic_ms() < free_from_ms(*unused)) return false;
     const auto entry = *unused;
-    if (!entry->second.is_passed && now_ms - entry->second.used_ms < kProtectedMs) return false;
     evict(entry);
     if (entry->second.is_passed) entries_.erase(entry);
   }

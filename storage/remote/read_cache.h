@@ -34,7 +34,7 @@ class ReadCache {
     RemotePlace known = {};
   };
   struct Limits {
-    std::int64_t load_bytes = 4 << 20;  // a quarter of it while other loads wait
+    std::int64_t load_bytes = 4 << 20;  // at most; a quarter of it while other loads wait
     std::int64_t bytes = 32 << 20;
     std::int64_t bytes_with_responses = 256 << 20;  // unsent responses keep their stretches, too
   };
@@ -63,7 +63,9 @@ class ReadCache {
     Stretch stretch = {};    // before the load, `begin` is the known place; kEvicted keeps both places
     std::int64_t bytes = 0;  // of the budget
     std::int64_t used_ms = 0;
-    bool is_passed = false;  // its reader has gone on to the next one
+    bool is_passed = false;   // its reader has gone on to the next one
+    bool is_awaited = false;  // a reader has asked for it, and has got nothing yet
+    std::int64_t load_bytes = 0;
     std::int64_t remote_end = 0;
     int ahead = 0;  // stretches to load after this one
     std::optional<StoreError> error = {};
@@ -74,7 +76,7 @@ class ReadCache {
   void enqueue(const Key& key, Entry entry) REQUIRES(mutex_);
   void read_ahead(Entries::iterator from) REQUIRES(mutex_);
   void begin_loads() REQUIRES(mutex_);
-  bool make_room(std::int64_t bytes) REQUIRES(mutex_);
+  bool make_room(std::int64_t bytes, bool is_urgent) REQUIRES(mutex_);
   void evict(Entries::iterator entry) REQUIRES(mutex_);
 
   const Clock& clock_;

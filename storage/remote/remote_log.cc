@@ -85,6 +85,14 @@ void RemoteLog::drop_links(std::size_t count) {
   }
 }
 
+void RemoteLog::note_no_aborts(const Uuid& id) {
+  const MutexLock lock(mutex_);
+  const auto found = segments_.find(id);
+  if (found == segments_.end()) return;
+  found->second.may_have_aborts = false;
+  linked_with_aborts_.erase(&found->second);
+}
+
 SegmentState RemoteLog::state_of(const Uuid& id) const {
   const MutexLock lock(mutex_);
   const auto found = segments_.find(id);

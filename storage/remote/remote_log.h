@@ -25,6 +25,8 @@ class RemoteLog {
 
   // After kCopying, only id and state count. A state never goes back, so an event may be repeated.
   void apply(const RemoteSegment& event);
+  // Older versions of Kafka do not say in the metadata that a segment has no aborted transactions.
+  void note_no_aborts(const Uuid& id);
   SegmentState state_of(const Uuid& id) const;
   std::size_t size() const;
   // Up to 100 segments to delete: those whose deletion has begun, copies that end at or below `start`,

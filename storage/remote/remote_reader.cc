@@ -157,6 +157,7 @@ StoreResult<std::vector<AbortedEntry>> RemoteReader::aborts(std::int64_t from, s
     if (!segment || segment->start >= needed_end) break;
     const auto index = objects_.index(*segment, IndexKind::kTransactions);
     if (!index) return std::unexpected(index.error());
+    if (index->empty()) remote_.note_no_aborts(segment->id);
     for (std::size_t at = 0; at < index->size(); at += AbortedEntry::kBytes) {
       AbortedEntry entry;
       if (index->size() - at < AbortedEntry::kBytes || !AbortedEntry::decode(index->data() + at, entry) ||

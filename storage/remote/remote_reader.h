@@ -54,7 +54,7 @@ class RemoteReader {
   StoreResult<std::vector<AbortedEntry>> aborts(std::int64_t from, std::int64_t until) const;
 
   const PartitionObjects objects_;
-  const RemoteLog& remote_;
+  RemoteLog& remote_;
   const Log& log_;
 };
 

@@ -23,6 +23,24 @@ bool is_older(const Clock& clock, std::int64_t timestamp, std::int64_t age_ms) {
   return age_ms >= 0 && timestamp < clock.wall_ms() + clock.skipped_ms(age_ms) - age_ms;
 }
 
+// Expired segments need no copy. So a shorter retention frees the disk, also while the store fails.
+std::int64_t retained_without_copies(const Log& log, const CleaningView& view, std::int64_t start) {
+  const auto config = log.config();
+  std::size_t next = std::max<std::size_t>(index_above(view, start), 1);
+  for (std::int64_t rest = bytes_from_segment(view, next); next < view.segments.size();
+       rest -= view.segments[next++]->size()) {
+    const Segment& segment = *view.segments[next - 1];
+    const auto has_expired = [&](const IoResult<std::int64_t>& newest_ms) {
+      return newest_ms && is_older(log.clock(), *newest_ms, config->retention_ms);
+    };
+    const bool goes = (config->retention_bytes >= 0 && rest >= config->retention_bytes) ||
+                      (has_expired(segment.newest_ms()) && has_expired(segment.verified_newest_ms()));
+    if (!goes || view.segments[next]->base_offset() > log.high_watermark()) break;
+    start = view.segments[next]->base_offset();
+  }
+  return start;
+}
+
 }  // namespace
 
 std::optional<std::size_t> next_to_copy(const Log& log, const CleaningView& view, std::int64_t copied_end) {
@@ -32,9 +50,11 @@ std::optional<std::size_t> next_to_copy(const Log& log, const CleaningView& view
       view.segments[next]->base_offset() > view.last_stable_offset)
     return std::nullopt;
   const std::int64_t lag_ms = config->remote_copy_lag_ms, lag_bytes = config->remote_copy_lag_bytes;
+  const std::int64_t newest_ms = view.segments[next - 1]->newest_ms().value_or(0);
   const bool is_due = lag_ms == 0 || (lag_ms < 0 && lag_bytes < 0) ||
                       (lag_bytes >= 0 && bytes_from_segment(view, next) >= lag_bytes) ||
-                      is_older(log.clock(), view.segments[next - 1]->newest_ms().value_or(0), lag_ms);
+                      is_older(log.clock(), newest_ms, lag_ms) ||
+                      (lag_ms > 0 && newest_ms > log.clock().wall_ms());
   return is_due ? std::optional(next - 1) : std::nullopt;
 }
 
@@ -71,7 +91,9 @@ std::int64_t retained_start(const Log& log, const RemoteLog& remote) {
     if (!is_excess && !is_older(log.clock(), segment->max_timestamp, config->retention_ms)) break;
     start = segment->end;
   }
-  return start;
+  return start < view.log_start_offset || remote.at_or_after(start)
+             ? start
+             : retained_without_copies(log, view, start);
 }
 
 }  // namespace barnabas::storage

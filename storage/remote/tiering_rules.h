@@ -19,7 +19,7 @@ struct CopyLag {
 // The closed segments that have no copy yet.
 CopyLag copy_lag(const Log& log);
 
-// The log start after retention.ms and retention.bytes over both tiers. `remote` is aligned and current.
+// The log start after retention.ms and retention.bytes over both tiers. `remote` is aligned.
 std::int64_t retained_start(const Log& log, const RemoteLog& remote);
 
 }  // namespace barnabas::storage

@@ -8,7 +8,8 @@ class RemoteReadCache : public testing::Test {
  protected:
   StoreResult<ReadResult> read(std::int32_t partition, std::int64_t offset) {
     ReadResult result;
-    if (auto done = cache.read({{}, {"t", partition}}, {.offset = offset}, 100, result); !done)
+    if (auto done = cache.read({{}, {"t", partition}}, {.offset = offset, .max_bytes = 400}, 100, result);
+        !done)
       return unexpected(done.error());
     return result;
   }
@@ -64,6 +65,15 @@ TEST_F(RemoteReadCache, ManyPartitionsTakeTurnsWithinTheBudget) {
     ASSERT_LE(finished - served, 32);
   }
   EXPECT_GE(std::ranges::min(offsets), 3);
+}
+
+TEST_F(RemoteReadCache, LooksAtManyPartitionsDoNotWaitForEachOther) {
+  for (std::int32_t partition = 0; partition < 100; ++partition) {
+    ASSERT_TRUE(read(partition, 0)->is_pending);
+    finish_loads();
+    ASSERT_FALSE(read(partition, 0)->is_pending) << partition;
+    clock.advance_ms(10);
+  }
 }
 
 TEST_F(RemoteReadCache, UnsentResponsesAndTheQuotaHoldLoadsBack) {

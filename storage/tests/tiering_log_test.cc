@@ -2,6 +2,7 @@
 
 #include "storage/damage/inventory.h"
 #include "storage/remote/restoration.h"
+#include "storage/remote/store_scan.h"
 #include "storage/segment.h"
 #include "storage/tests/tiering_support.h"
 
@@ -186,14 +187,68 @@ TEST_F(Tiering, CrashDuringLocalRetentionKeepsTheLogStartEvenWithOldSettings) {
   }
 }
 
-TEST_F(Tiering, LogStartSurvivesWithoutInventoryAndCheckpoint) {
+TEST_F(Tiering, LostEpochsInventoryAndCheckpointDeleteNoObject) {
+  leader.write(50);
+  ASSERT_TRUE(leader.log->delete_records_before(24));
+  leader.tier();
+  ASSERT_TRUE(leader.log->delete_records_before(48));
+  leader.tier();
+  const Buffer kept = leader.consumed();
+  for (const std::string_view name : {std::string_view("leader-epoch-checkpoint"), kInventoryName}) {
+    ASSERT_TRUE(leader.log->close());
+    ASSERT_TRUE(leader.files.remove_file(join_path("/data/topic-0", name)));
+    leader.open({.clean = true});
+    leader.tier();
+    EXPECT_EQ(leader.consumed(), kept) << name;
+  }
+}
+
+TEST_F(Tiering, RetentionDeletesSegmentsWithoutACopy) {
+  leader.write(50);
+  leader.config.retention_bytes = 1500;
+  leader.reconfigure();
+  EXPECT_EQ(retained_start(*leader.log, *world.remote), 96);
+  leader.config.retention_ms = 1;
+  leader.reconfigure();
+  EXPECT_EQ(retained_start(*leader.log, *world.remote), 144);
+}
+
+TEST_F(Tiering, FutureTimestampKeepsNoSegmentOnTheDisk) {
+  ASSERT_TRUE(append(*leader.log, make_batch({.timestamp = 9'000'000'000'000})));
+  leader.write(30);
+  ASSERT_TRUE(leader.log->cleaning_view().segments[0]->set_modified_ms(0));
+  leader.config.local_retention_bytes = -1;
+  leader.config.local_retention_ms = leader.config.remote_copy_lag_ms = 1000;
+  leader.reconfigure();
+  leader.tier();
+  EXPECT_GT(leader.log->local_start_offset(), 60);
+}
+
+TEST_F(Tiering, CopyTakesThePlaceOfADamagedSegment) {
+  leader.config.local_retention_bytes = -1;
+  leader.reconfigure();
+  leader.write(50);
+  const Buffer written = leader.consumed();
+  leader.tier();
+  ASSERT_TRUE(leader.log->cleaning_view().segments[1]->file().value()->write_at(200, as_bytes("?")));
+  ASSERT_TRUE(leader.log->check(24, 1000));
+  ASSERT_TRUE(leader.log->leave_damage_to_copies());
+  EXPECT_EQ(leader.log->first_base_offset(), 48);
+  EXPECT_EQ(leader.consumed(), written);
+}
+
+TEST_F(Tiering, ScanNamesMissingObjectsAndFindsALogWithoutSegments) {
   leader.write(50);
   leader.tier();
-  ASSERT_TRUE(leader.log->delete_records_before(31));
-  ASSERT_TRUE(leader.log->close());
-  ASSERT_TRUE(leader.files.remove_file(join_path("/data/topic-0", kInventoryName)));
-  leader.open({.clean = true});
-  EXPECT_EQ(leader.log->log_start_offset(), 31);
+  world.store.objects.erase(world.objects.key(*world.remote->at_or_after(30)));
+  world.store.objects.erase(world.objects.key(*world.remote->newest(), kIndexesSuffix));
+  const StoredPartition stored = scan_store(world.store, {}).value().at(0).partitions.at(0);
+  EXPECT_EQ(stored.segments.size(), 4u);
+  EXPECT_EQ(stored.problems.size(), 2u);
+  ASSERT_TRUE(delete_segments(world.objects, world.remote->garbage(150, 150), world.publish));
+  ASSERT_TRUE(world.objects.write_state({.start = 144, .end = 150}));
+  EXPECT_EQ(scan_store(world.store, {}).value().at(0).name, "topic");
+  EXPECT_EQ(newest().start, 150);
 }
 
 TEST_F(Tiering, TruncationIntoTheRemotePartDoesNotRaiseTheLogStart) {
@@ -269,13 +324,9 @@ TEST_F(Tiering, SwitchingOffKeepsOnlyTheLocalRecords) {
 TEST_F(Tiering, RestoreAbortsOpenTransactionsAndForgetsTheProducers) {
   write_long_abort();
   leader.tier();
-  const auto contents = scan_store(world.store, {"topic"}).value();
+  const auto topics = scan_store(world.store, {"topic"}).value();
   world.remote = std::make_shared<RemoteLog>(world.remote->partition());
-  for (RemoteSegment segment : contents.topics.at(0).partitions.at(0).segments) {
-    world.remote->apply(segment);
-    segment.state = SegmentState::kCopied;
-    world.remote->apply(segment);
-  }
+  ASSERT_TRUE(world.publish(missing_events(topics.at(0).partitions.at(0), *world.remote)));
   TieredReplica restored(world);
   ASSERT_TRUE(lead_after(*restored.log, newest(), 9));
   EXPECT_FALSE(append(*restored.log, data_batch(7, 0, 0, 2), {}, 9).value().duplicate);

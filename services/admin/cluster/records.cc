@@ -56,12 +56,9 @@ Outcome<ReadableLog::Part> FetchedLog::read(std::int64_t offset, std::int64_t by
   if (!start && start.error().may_pass()) return unexpected(start.error());
   // Servers without tiered storage do not know the question.
   if (!start || *start <= offset) return part;
-  while (part && part->records.empty()) {
-    if (!requester_.pause())
-      return client::refusal(ErrorCode::kRequestTimedOut, "The object store has not sent the records.");
-    part = fetch(offset, bytes);
-  }
-  return part;
+  while (part && part->records.empty() && requester_.pause()) part = fetch(offset, bytes);
+  if (part ? !part->records.empty() : requester_.pause()) return part;
+  return client::refusal(ErrorCode::kRequestTimedOut, "The object store has not sent the records.");
 }
 
 Outcome<ReadableLog::Part> FetchedLog::fetch(std::int64_t offset, std::int64_t bytes) const {

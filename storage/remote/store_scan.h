@@ -1,0 +1,37 @@
+// Finds segments in the object store without their metadata.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "storage/remote/partition_objects.h"
+#include "storage/remote/remote_log.h"
+
+namespace barnabas::storage {
+
+struct StoredPartition {
+  std::vector<RemoteSegment> segments;
+  std::optional<LogState> state;
+  std::int64_t written_ms = 0;        // of its latest segment
+  std::vector<std::string> problems;  // objects that are missing or cannot be used
+};
+struct StoredTopic {
+  std::string name;
+  Uuid id;
+  std::int64_t written_ms = 0;
+  std::map<std::int32_t, StoredPartition> partitions = {};
+};
+
+// The topics with these names, or all. Sorted by name, and then the latest first.
+StoreResult<std::vector<StoredTopic>> scan_store(ObjectStore& store, const std::set<std::string>& names);
+// Leaves out the segments that are known.
+StoreResult<StoredPartition> scan_partition(ObjectStore& store, const RemoteLog& known);
+
+// The events that add the segments which `known` lacks.
+std::vector<RemoteSegment> missing_events(const StoredPartition& stored, const RemoteLog& known);
+
+}  // namespace barnabas::storage
