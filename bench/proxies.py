@@ -1,7 +1,9 @@
 """Starts the measured proxies, each in front of a Barnabas broker of its own."""
 import resource
+import string
 import subprocess
 from pathlib import Path
+from typing import Self
 
 from brokers import ROOT, Barnabas, Broker, Command, Failure, Settings, free_ports
 
@@ -10,6 +12,13 @@ MOST_CONNECTIONS = min(10_000, (resource.getrlimit(resource.RLIMIT_NOFILE)[1] - 
 # Barnabas opens the second file at the first request. If files are short, so many of 10,000 connections send
 # none.
 SILENT_CONNECTIONS = 2 * (10_000 - MOST_CONNECTIONS)
+
+
+def install(need: str) -> None:
+    done = subprocess.run([ROOT / "dev", "compat", "install", need], stdin=subprocess.DEVNULL, check=False,
+                          capture_output=True, text=True)
+    if done.returncode:
+        raise Failure(f"{need} could not be installed:\n{done.stdout}{done.stderr}")
 
 
 class Upstream(Barnabas):
@@ -30,6 +39,7 @@ class Upstream(Barnabas):
             "advertised.listeners": f"PLAINTEXT://127.0.0.1:{self.advertised_port or self.port},"
                                     f"DIRECT://{self.direct}",
             "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,DIRECT:PLAINTEXT,CONTROLLER:PLAINTEXT",
+            "message.max.bytes": 3_000_000,  # encryption makes batches longer
         }
 
 
@@ -41,7 +51,7 @@ class Proxy(Broker):
         super().__init__(folder)
         self.upstream = Upstream(folder / "upstream", None if self.replaces_addresses else self.port)
 
-    def start(self) -> "Proxy":
+    def start(self) -> Self:
         self.upstream.start()
         super().start()
         return self
@@ -81,32 +91,17 @@ class Kroxylicious(Proxy):
     home = ROOT / "build/kroxylicious"
 
     def prepare(self) -> None:
-        """Fetches the jars from Maven Central and compiles the main class, unless that is done."""
-        if (self.home / "Kroxylicious.class").exists():
-            return
-        commands: list[Command] = [
-            ["mvn", "-q", "-B", "-f", self.sources / "pom.xml", "dependency:copy-dependencies",
-             f"-DoutputDirectory={self.home}/libs"],
-            ["javac", "-d", self.home, "-cp", f"{self.home}/libs/*", self.sources / "Kroxylicious.java"],
-        ]
-        for command in commands:
-            done = subprocess.run(command, stdin=subprocess.DEVNULL, check=False, capture_output=True,
-                                  text=True)
-            if done.returncode:
-                raise Failure(f"Kroxylicious could not be installed:\n{done.stdout}{done.stderr}")
+        install("kroxylicious")
+
+    def template(self, name: str, **values: object) -> str:
+        return string.Template((self.sources / f"{name}.yaml").read_text()).substitute(values)
+
+    def filters(self) -> str:
+        return ""
 
     def command(self) -> Command:
-        (broker_port,) = free_ports(1)
         path = self.folder / "kroxylicious.yaml"
-        path.write_text("virtualClusters:\n"
-                        "  - name: bench\n"
-                        "    targetCluster:\n"
-                        f"      bootstrapServers: {self.upstream.address}\n"
-                        "    gateways:\n"
-                        "      - name: default\n"
-                        "        portIdentifiesNode:\n"
-                        f"          bootstrapAddress: {self.address}\n"
-                        f"          nodeStartPort: {broker_port}\n"
-                        "          nodeIdRanges: [{name: all, start: 1, end: 1}]\n")
+        path.write_text(self.template("cluster", upstream=self.upstream.address, address=self.address,
+                                      broker_port=free_ports(1)[0]) + self.filters())
         return ["java", "-XX:+ExitOnOutOfMemoryError", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
                 "-cp", f"{self.home}:{self.home}/libs/*", "Kroxylicious", path]

@@ -512,4 +512,10 @@ SCENARIOS = [
              connections(MOST_CONNECTIONS), rounds=1, family="proxy", proxied=True),
     Scenario("proxy-idle", f"through a proxy: 10,000 idle connections; {SILENT_CONNECTIONS} sent nothing",
              connections(10_000, SILENT_CONNECTIONS), rounds=1, family="proxy", proxied=True, alone=True),
+    Scenario("encrypt-1mb", "a proxy encrypts 1 KiB records in 1 MB batches", produce(KIB, MB, 250_000),
+             warm=True, family="encryption", proxied=True),
+    Scenario("encrypt-16k", "a proxy encrypts 1 KiB records in 16 KiB batches", produce(KIB, 16_384, 250_000),
+             warm=True, family="encryption", proxied=True),
+    Scenario("decrypt", "a proxy decrypts 1 KiB records of 1 MB batches", consume(KIB, 250_000),
+             warm=True, writes=False, family="encryption", proxied=True),
 ]

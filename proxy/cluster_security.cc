@@ -6,6 +6,7 @@
 #include "common/digest.h"
 #include "common/logging.h"
 #include "common/text.h"
+#include "proxy/encryption/key_service.h"
 #include "proxy/login/identities.h"
 #include "proxy/login/properties_file.h"
 #include "security/settings.h"
@@ -90,11 +91,14 @@ Buffer digest_of_credentials(const ClusterSettings& settings) {
   const auto clients = ListenerFile::read(settings.client_security);
   std::string texts = concat(clients && clients->has_sasl(), digest_of_settings(settings.upstream_security));
   for (const IdentityRule& rule : settings.upstream_identities) texts += digest_of_settings(rule.file);
+  texts += digest_of_settings(settings.filters.encryption.keys_file);
   return sha256(as_bytes(texts));
 }
 
 Result<ClusterSecurity, std::string> read_security(const ClusterSettings& settings, const Clock& clock,
                                                    Scheduler& scheduler) {
+  if (const std::string error = check_keys(settings.filters.encryption); !error.empty())
+    return unexpected(concat("encryption_keys: ", error));
   ClusterSecurity security;
   auto upstream = read_upstream_security(settings);
   if (!upstream) return unexpected(std::move(upstream.error()));

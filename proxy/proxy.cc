@@ -155,6 +155,9 @@ std::string Proxy::replace(std::size_t index, const ClusterSettings& settings) {
     if (const std::string error = try_open(settings); !error.empty()) return concat("not changed: ", error);
     before = settings_.clusters[index];
     brokers = clusters()[index]->brokers().remember();
+    // An outstanding fetch would return records of the new rules without decrypting them.
+    if (before->filters.encryption.rules != settings.filters.encryption.rules)
+      clusters()[index]->stop(std::chrono::milliseconds(0));
     retire(index);  // frees the ports
   }
   auto cluster = open(settings);

@@ -75,6 +75,20 @@ std::string set_validate(ProxySettings&, ClusterSettings* cluster, std::string_v
   return set_rules(cluster->filters.validation, text, parse_validation_rule);
 }
 
+std::string set_encrypt(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
+  return set_rules(cluster->filters.encryption.rules, text, parse_encrypt_rule);
+}
+
+std::string set_decrypt(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
+  if (trim(text).empty()) return "the list is empty; without this setting, all clients get plain records";
+  return set_rules(cluster->filters.encryption.readers, text, parse_decrypt_rule);
+}
+
+std::string set_encryption_keys(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
+  cluster->filters.encryption.keys_file = text;
+  return {};
+}
+
 std::string set_schema_registry(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
   cluster->filters.schema_registry = text;
   const auto transport = client::registry_transport(cluster->filters.schema_registry);
@@ -236,6 +250,14 @@ constexpr std::array kSettings{
     Setting{"schema_registry", "--schema-registry", "URL,...",
             "The schema registry for --validate and for records over HTTP. Default: none.", true, true,
             set_schema_registry},
+    Setting{"encrypt", "--encrypt", "RULE,...",
+            "Topics whose values are encrypted, such as 'topic=orders key=shop'. Default: none.", true, true,
+            set_encrypt},
+    Setting{"decrypt", "--decrypt", "RULE,...",
+            "Who gets decrypted values, such as 'key=shop principal=User:alice'. Default: all clients.", true,
+            true, set_decrypt},
+    Setting{"encryption_keys", "--encryption-keys", "FILE",
+            "The keys for --encrypt, or the address and token of Vault.", false, true, set_encryption_keys},
     Setting{"report_only", "--report-only", "KEY,...",
             "Policies that only write to the audit log, such as topic_names. Default: none.", true, true,
             set_report_only},
@@ -290,6 +312,9 @@ std::string check_order(const ClusterSettings& cluster) {
   for (const ValidationRule& rule : cluster.filters.validation)
     if (is_hidden(rule.topic)) return error("validate", rule.text);
   earlier.clear();
+  for (const EncryptRule& rule : cluster.filters.encryption.rules)
+    if (is_hidden(rule.topic)) return error("encrypt", rule.text);
+  earlier.clear();
   for (const IdentityRule& rule : cluster.upstream_identities)
     if (is_hidden(rule.principal)) return error("upstream_identities", rule.principal);
   earlier.clear();
@@ -336,7 +361,11 @@ std::string check(const ClusterSettings& cluster) {
   const FilterSettings& filters = cluster.filters;
   if (cluster.newer_requests == NewerRequests::kTransparent && filters.reads_requests())
     return "newer_requests: transparent would pass on requests that name_prefix, access and policies cannot "
-           "check, nor tenants and audit: all";
+           "check, nor tenants, validate, encrypt and audit: all";
+  const EncryptionSettings& encryption = filters.encryption;
+  if (encryption.is_active() && encryption.keys_file.empty()) return "encrypt needs encryption_keys";
+  if (!encryption.is_active() && (!encryption.keys_file.empty() || !encryption.readers.empty()))
+    return "encryption_keys and decrypt have no effect without encrypt";
   if (filters.schema_registry.empty() &&
       std::ranges::any_of(filters.validation, &ValidationRule::needs_registry))
     return "validate with subject or payload needs schema_registry";

@@ -73,10 +73,12 @@ bool VirtualCluster::restricts_strangers() const {
     const std::string principal = rule.principal.value_or("*");
     return matches(principal, kHttpPrincipal) == rule.allows && matches(principal, kAnonymous) != rule.allows;
   };
+  const auto favors_http = [](const DecryptRule& rule) { return rule.principal == kHttpPrincipal; };
   const auto prefix = prefix_of(filters.tenants, filters.prefix, kAnonymous);
   const bool shows_other_subjects = prefix != "" && !filters.schema_registry.empty();  // they have no prefix
   return !settings_.client_security.empty() || login_.ends_sasl || security_.upstream->begin_login ||
          std::ranges::any_of(filters.access, tells_apart) || shows_other_subjects ||
+         std::ranges::any_of(filters.encryption.readers, favors_http) ||
          prefix != prefix_of(filters.tenants, filters.prefix, kHttpPrincipal);
 }
 

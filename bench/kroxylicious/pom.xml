@@ -1,4 +1,4 @@
-<!-- The run-time dependencies of Kroxylicious; bench/proxies.py copies them. -->
+<!-- The run-time dependencies of Kroxylicious; `./dev compat install kroxylicious` copies them. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>barnabas</groupId>
@@ -9,6 +9,16 @@
     <dependency>
       <groupId>io.kroxylicious</groupId>
       <artifactId>kroxylicious-runtime</artifactId>
+      <version>0.12.0</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kroxylicious</groupId>
+      <artifactId>kroxylicious-record-encryption</artifactId>
+      <version>0.12.0</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kroxylicious</groupId>
+      <artifactId>kroxylicious-kms-provider-hashicorp-vault</artifactId>
       <version>0.12.0</version>
     </dependency>
     <dependency>

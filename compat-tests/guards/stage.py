@@ -11,9 +11,9 @@ from harness.waiting import wait
 from harness.wire import Connection
 
 
-def recipe(heading: str) -> str:
-    """The settings that docs/proxy.md shows right after this heading."""
-    section = (ROOT / "docs/proxy.md").read_text().split(f"# {heading}\n\n")[1]
+def recipe(heading: str, page: str = "proxy.md") -> str:
+    """The settings that a page of the manual shows right after this heading."""
+    section = (ROOT / "docs" / page).read_text().split(f"# {heading}\n\n")[1]
     return textwrap.dedent(section.split("\n\n")[0])
 
 

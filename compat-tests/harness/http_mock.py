@@ -12,6 +12,7 @@ class Asked:
     target: str  # the path with its query
     headers: Mapping[str, str]  # with names in lower case
     fields: Mapping[str, str]  # of the query, or of a form
+    body: str = ""
 
 
 class HttpMock:
@@ -23,7 +24,7 @@ class HttpMock:
                 form = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
                 headers = {name.lower(): value for name, value in self.headers.items()}
                 fields = dict(parse_qsl(form or self.path.partition("?")[2]))
-                status, body = answer(Asked(self.path, headers, fields))
+                status, body = answer(Asked(self.path, headers, fields, form))
                 self.send_response(status)
                 self.send_header("Content-Length", str(len(body.encode())))
                 self.end_headers()

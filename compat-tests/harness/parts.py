@@ -104,7 +104,7 @@ PARTS = {
                      "logins with Kerberos"),
     "proxy-logins": Part("security/tests/proxy*_test.py", "barnabas", "logins to and from the proxy"),
     "guards": Part("guards/tests", "barnabas kafka",
-                   "rules, tenants, limits and audit of the proxy; each route for each caller"),
+                   "rules, tenants, limits, audit and encryption of the proxy; each route for each caller"),
     "half-open": Part("security/tests/half_open*_test.py", "barnabas", "10,000 unfinished logins"),
     "kernel-tls": Part("security/tests/kernel_tls*_test.py", "barnabas compat cluster emulator",
                        "TLS in the kernel of an emulated machine", quick=()),

@@ -7,6 +7,8 @@ namespace {
 
 class FetchSizeFilter final : public Filter {
  public:
+  explicit FetchSizeFilter(bool reads_all_responses) : reads_all_(reads_all_responses) {}
+
   bool begin(Passage& passage) override { return passage.api == protocol::ApiKey::kFetch; }
 
   void on_request(Passage& passage, Message& request) override {
@@ -14,19 +16,22 @@ class FetchSizeFilter final : public Filter {
     constexpr std::int64_t kMostBytes = 4 << 20;
     const bool has_names = !passage.prefix().empty() && passage.version < kFirstWithTopicIds;
     const bool opens_session = request["session_epoch"].number() == 0;
-    if (!has_names && !opens_session && !passage.has_refused_items()) return;
+    if (!reads_all_ && !has_names && !opens_session && !passage.has_refused_items()) return;
     for (const Field& bytes : {request["min_bytes"], request["max_bytes"]}) {
       if (bytes.number() <= kMostBytes) continue;
       bytes.set(kMostBytes);
       request.is_changed = true;
     }
   }
+
+ private:
+  const bool reads_all_;
 };
 
 }  // namespace
 
-FilterPtr make_fetch_size_filter() {
-  return std::make_unique<FetchSizeFilter>();
+FilterPtr make_fetch_size_filter(bool reads_all_responses) {
+  return std::make_unique<FetchSizeFilter>(reads_all_responses);
 }
 
 }  // namespace barnabas::proxy

@@ -7,6 +7,7 @@
 #include "protocol/header.h"
 #include "protocol/messages/request_header.h"
 #include "protocol/messages/response_header.h"
+#include "proxy/encryption/key_ring.h"
 #include "proxy/filters/filters.h"
 #include "proxy/frame_layout.h"
 
@@ -65,14 +66,21 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, di
   if (!settings_.limits.empty()) filters_.push_back(make_limit_filter(settings_.limits, clock));
   observers_ = filters_.size();
   const bool validates = !settings_.validation.empty();
-  if (has_rules || validates || settings_.has_tenants()) filters_.push_back(make_topic_id_filter(*topics_));
+  const bool encrypts = settings_.encryption.is_active();
+  const bool guards_fetches = has_rules || encrypts || settings_.has_tenants();
+  if (guards_fetches || validates) filters_.push_back(make_topic_id_filter(*topics_));
   if (has_rules) filters_.push_back(make_access_filter(settings_.access, *topics_));
   if (has_policies) filters_.push_back(make_policy_filter(settings_.policies));
   if (validates) filters_.push_back(make_validation_filter(settings_, *topics_));
+  if (encrypts) {
+    const auto ring = std::make_shared<KeyRing>(settings_.encryption.keys_file, clock);
+    filters_.push_back(make_encryption_filter(settings_, *topics_, ring));
+    filters_.push_back(make_decryption_filter(settings_, *topics_, ring));
+  }
   if (has_rules || has_policies)
     filters_.push_back(make_creation_filter(settings_.access, settings_.policies, *topics_));
-  if (has_rules || settings_.has_tenants()) filters_.push_back(make_session_filter());
-  if (has_rules || settings_.has_tenants()) filters_.push_back(make_fetch_size_filter());
+  if (guards_fetches) filters_.push_back(make_session_filter());
+  if (guards_fetches) filters_.push_back(make_fetch_size_filter(encrypts));
   if (settings_.audit == AuditLevel::kAll) filters_.push_back(make_change_filter(settings_.access, *topics_));
   if (settings_.has_tenants()) filters_.push_back(make_prefix_filter(*topics_));
 }

@@ -7,7 +7,7 @@
 namespace barnabas::proxy {
 
 bool FilterSettings::uses_principals() const {
-  return !tenants.empty() || audit == AuditLevel::kAll ||
+  return !tenants.empty() || audit == AuditLevel::kAll || !encryption.readers.empty() ||
          std::ranges::any_of(access, [](const AccessRule& rule) { return rule.principal.has_value(); }) ||
          std::ranges::any_of(limits, [](const LimitRule& rule) {
            return rule.principal != "*" || rule.per == LimitRule::Per::kPrincipal;

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "proxy/encryption/rules.h"
 #include "proxy/filters/access_rules.h"
 #include "proxy/filters/audit.h"
 #include "proxy/filters/limits.h"
@@ -23,12 +24,13 @@ struct FilterSettings {
   std::string schema_registry = {};  // valid for client::registry_transport(), or empty
   std::vector<LimitRule> limits = {};
   AuditLevel audit = AuditLevel::kRefusals;
+  EncryptionSettings encryption = {};
 
   bool has_tenants() const { return !prefix.empty() || !tenants.empty(); }
   // Whether the proxy must understand each request.
   bool reads_requests() const {
     return has_tenants() || !access.empty() || policies.is_active() || !validation.empty() ||
-           audit == AuditLevel::kAll;
+           encryption.is_active() || audit == AuditLevel::kAll;
   }
   bool uses_principals() const;
   // A rule that restricts only clients with a login; empty if there is none.

@@ -18,6 +18,8 @@
 
 namespace barnabas::proxy {
 
+class KeyRing;
+
 using FilterPtr = std::unique_ptr<Filter>;
 using AccessRules = std::vector<AccessRule>;
 
@@ -31,9 +33,13 @@ FilterPtr make_topic_id_filter(TopicLookup& topics);
 FilterPtr make_access_filter(const AccessRules& rules, TopicLookup& topics);
 FilterPtr make_policy_filter(const Policies& policies);
 FilterPtr make_validation_filter(const FilterSettings& settings, TopicLookup& topics);
+FilterPtr make_encryption_filter(const FilterSettings& settings, TopicLookup& topics,
+                                 std::shared_ptr<KeyRing> ring);
+FilterPtr make_decryption_filter(const FilterSettings& settings, TopicLookup& topics,
+                                 std::shared_ptr<KeyRing> ring);
 FilterPtr make_creation_filter(const AccessRules& rules, const Policies& policies, TopicLookup& topics);
 FilterPtr make_session_filter();
-FilterPtr make_fetch_size_filter();
+FilterPtr make_fetch_size_filter(bool reads_all_responses);
 FilterPtr make_change_filter(const AccessRules& rules, TopicLookup& topics);
 FilterPtr make_prefix_filter(TopicLookup& topics);
 

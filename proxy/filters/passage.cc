@@ -59,6 +59,16 @@ Fate Passage::refuse(const Name& name, const Refusal& why) {
   return Fate::kLeaves;
 }
 
+// Refuses a topic that has only this partition, so that the other partitions pass.
+Fate Passage::refuse_partition(Name topic, const Field& partition, const Refusal& why) {
+  const auto scratch = Message::make_request(api, sent_version_);
+  const Field alone = (*scratch)["topic_data"].add();
+  for (const char* field : {"name", "topic_id"}) alone[field].copy(topic.item[field]);
+  alone["partition_data"].add()["index"].copy(partition["index"]);
+  topic.item = alone;
+  return refuse(topic, why);
+}
+
 void Passage::refuse_all(const Refusal& why) {
   if (!of_all_ && is_enforced(why)) of_all_ = why;
 }

@@ -60,7 +60,7 @@ struct FoundTopic {
   std::int32_t partitions = 0;
 };
 
-// Belongs to its client's thread, except that a lookup sets `found` and `is_waiting`.
+// Belongs to its client's thread, except that a lookup sets its results and `is_waiting`.
 class Passage : public std::enable_shared_from_this<Passage> {
  public:
   Passage(std::shared_ptr<Client> from, Audit& audit, protocol::ApiKey key, std::int16_t in_version,
@@ -75,6 +75,8 @@ class Passage : public std::enable_shared_from_this<Passage> {
   // Refuses one item, which then leaves the request, or the whole request if the name is not that of an item.
   // The first refusal of the whole request counts.
   Fate refuse(const Name& name, const Refusal& why);
+  // Refuses one partition of a topic in Produce. The caller removes it.
+  Fate refuse_partition(Name topic, const Field& partition, const Refusal& why);
   void refuse_all(const Refusal& why);
   bool has_refused_items() const { return refused_ != nullptr; }
   // Takes a topic out of a response. If the client has asked for it by id, it gets `code` instead.

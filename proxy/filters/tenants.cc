@@ -87,4 +87,18 @@ std::optional<std::string> prefix_of(const std::vector<TenantRule>& rules, const
                                                                             : std::nullopt;
 }
 
+std::string_view without_any_prefix(const std::vector<std::string>& prefixes, std::string_view name) {
+  for (std::string_view prefix : prefixes) {
+    std::string_view rest = name;
+    if (const auto user = prefix.find(kUserMark); user != std::string_view::npos) {
+      const auto end = name.find_first_of("._", user);
+      if (!name.starts_with(prefix.substr(0, user)) || end == std::string_view::npos) continue;
+      rest.remove_prefix(end);
+      prefix.remove_prefix(user + kUserMark.size());
+    }
+    if (rest.starts_with(prefix)) return rest.substr(prefix.size());
+  }
+  return name;
+}
+
 }  // namespace barnabas::proxy

@@ -30,4 +30,7 @@ std::string check_apart(const std::vector<std::string>& left, const std::vector<
 std::optional<std::string> prefix_of(const std::vector<TenantRule>& rules, const std::string& otherwise,
                                      std::string_view principal);
 
+// The name that a topic of the cluster has for its tenant. `prefixes` may have "{user}".
+std::string_view without_any_prefix(const std::vector<std::string>& prefixes, std::string_view name);
+
 }  // namespace barnabas::proxy

@@ -102,16 +102,10 @@ class ValidationFilter final : public Filter {
         .reports_only = rule.reports_only};
   }
 
-  // Refuses a topic that has only this partition, so that the other partitions pass.
-  static Fate refuse(Passage& passage, const Message& request, Name name, const Field& partition,
+  static Fate refuse(Passage& passage, const Message& request, const Name& name, const Field& partition,
                      const Refusal& why, const Flaw& flaw) {
     constexpr std::int16_t kFirstWithRecordErrors = 8;
-    const auto scratch = Message::make_request(request.api, request.version);
-    const Field alone = (*scratch)["topic_data"].add();
-    for (const char* field : {"name", "topic_id"}) alone[field].copy(name.item[field]);
-    alone["partition_data"].add()["index"].copy(partition["index"]);
-    name.item = alone;
-    const Fate fate = passage.refuse(name, why);
+    const Fate fate = passage.refuse_partition(name, partition, why);
     if (fate == Fate::kLeaves && !flaw.may_pass && flaw.record >= 0 &&
         request.version >= kFirstWithRecordErrors) {
       const Field error = passage.last_refused["partition_responses"].item(0)["record_errors"].add();

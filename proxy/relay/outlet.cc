@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <span>
+#include <utility>
 
 namespace barnabas::proxy {
 namespace {
@@ -34,8 +35,8 @@ void Outlet::add(ByteView bytes) {
   added_.push_back({data, bytes.size()});
 }
 
-void Outlet::add_copy(ByteView bytes) {
-  copies_.emplace_back(bytes.begin(), bytes.end());
+void Outlet::add_owned(Buffer bytes) {
+  copies_.push_back(std::move(bytes));
   add(copies_.back());
 }
 

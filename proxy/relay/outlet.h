@@ -23,7 +23,8 @@ class Outlet {
 
   // Adds bytes that stay valid until the next flush().
   void add(ByteView bytes);
-  void add_copy(ByteView bytes);
+  void add_copy(ByteView bytes) { add_owned(Buffer(bytes.begin(), bytes.end())); }
+  void add_owned(Buffer bytes);
 
   enum class Progress : std::uint8_t { kSent, kBlocked, kWantsRead, kFailed };
   // Sends what was added. kBlocked, kWantsRead: the rest is kept; call again when the socket is writable, or
@@ -45,7 +46,7 @@ class Outlet {
   void keep(const std::vector<iovec>& pieces);
 
   std::vector<iovec> added_;
-  std::vector<Buffer> copies_;  // memory of add_copy(), until the next flush()
+  std::vector<Buffer> copies_;  // memory of add_owned(), until the next flush()
   Buffer backlog_;              // bytes that the socket did not accept; the first `sent_` of them are sent
   std::size_t sent_ = 0;
   bool held_ = false;

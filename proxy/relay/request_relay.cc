@@ -246,8 +246,13 @@ std::string RequestRelay::on_whole(ByteView frame, bool lasting) {
     note_client_id(frame);
   }
   if (exchange_.gate && exchange_.gate->asks_versions()) return {};
-  const Buffer& changed = filtered.frame.empty() ? converted.frame : filtered.frame;
-  on_part(changed.empty() ? frame : changed, lasting && changed.empty());
+  Buffer& changed = filtered.frame.empty() ? converted.frame : filtered.frame;
+  if (changed.empty()) {
+    on_part(frame, lasting);
+  } else {
+    if (exchange_.tap) exchange_.tap->add_request(changed);
+    exchange_.to_server.add_owned(std::move(changed));
+  }
   return passage_ ? passage_->closes : std::string();
 }
 

@@ -81,7 +81,7 @@ std::string ResponseRelay::on_whole(ByteView frame, bool lasting) {
   }
   if (!changed_.empty()) {
     if (exchange_.tap) exchange_.tap->add_response(frame);
-    exchange_.to_client.add_copy(std::exchange(changed_, {}));
+    exchange_.to_client.add_owned(std::exchange(changed_, {}));
   } else {
     on_part(frame, lasting);
   }

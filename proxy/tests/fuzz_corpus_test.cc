@@ -11,10 +11,17 @@
 #define LLVMFuzzerTestOneInput fuzz_proxy_login
 #include "proxy/fuzz/proxy_login.cc"
 #undef LLVMFuzzerTestOneInput
+#define LLVMFuzzerTestOneInput fuzz_envelope
+#include "proxy/fuzz/envelope.cc"
+#undef LLVMFuzzerTestOneInput
 // clang-format on
 
 namespace barnabas::proxy {
 namespace {
+
+TEST(FuzzCorpus, EnvelopeFuzzerAcceptsAllInputsAndTheirPrefixes) {
+  EXPECT_GT(replay_corpus("proxy/fuzz/corpus/envelope", fuzz_envelope), 40u);
+}
 
 TEST(FuzzCorpus, RelayFuzzerAcceptsAllInputsAndTheirPrefixes) {
   EXPECT_GT(replay_corpus("proxy/fuzz/corpus/relay", fuzz_relay), 40u);

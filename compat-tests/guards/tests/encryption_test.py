@@ -1,0 +1,351 @@
+"""The recipes and promises of docs/proxy-encryption.md, with keys from a file or from a mock of Vault."""
+import itertools
+import random
+import struct
+import time
+import zlib
+
+import pytest
+from confluent_kafka import Producer
+
+from guards.encrypted import (
+    MARK,
+    SECRET,
+    Transit,
+    fetch,
+    files_with,
+    key_line,
+    read,
+    shown,
+    vault_lines,
+    write,
+)
+from guards.stage import Guard, create, errors, succeed, writing
+from harness.broker import Broker, broker_kind, run, write_properties
+from harness.codec import frame, newest
+from harness.http_mock import HttpMock
+from harness.records import batch_of, crc32c
+from harness.rest import ask, call, cluster_url
+from harness.secured import PLAIN
+from harness.waiting import wait
+from harness.wire import Connection, User
+
+pytestmark = [pytest.mark.quick, pytest.mark.xdist_group("encryption")]
+SETTINGS = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
+            "log.retention.ms": -1, "log.cleaner.backoff.ms": 100,
+            **{f"share.coordinator.state.topic.{key}": 1
+               for key in ("num.partitions", "replication.factor", "min.isr")}}
+BATCH = batch_of(len(SECRET))
+CORRUPT, NOT_ENOUGH_REPLICAS, STORAGE_ERROR, INVALID_RECORD, NOT_FOUND, NO_SESSION = 2, 19, 56, 87, 91, 122
+
+
+@pytest.fixture(scope="module")
+def broker(options, tmp_path_factory):
+    folder = tmp_path_factory.mktemp("broker")
+    with broker_kind(options.peer)(folder, SETTINGS) as started:
+        yield started
+    assert not files_with(SECRET, folder)
+
+
+@pytest.fixture
+def direct(broker, stack):
+    return stack.enter_context(Connection(broker.address))
+
+
+@pytest.fixture
+def topic(direct, name):
+    create(direct, f"orders-{name}")
+    return f"orders-{name}"
+
+
+@pytest.fixture
+def keys(tmp_path):
+    run("sh", "-c", shown("Make a key", tmp_path))
+    return tmp_path / "keys.properties"
+
+
+@pytest.fixture
+def transit(keys, stack):
+    engine = Transit()
+    keys.write_text(vault_lines(stack.enter_context(HttpMock(engine)).url))
+    return engine
+
+
+@pytest.fixture
+def start(broker, keys, tmp_path, stack):
+    """Returns a new proxy with the manual's rules and these settings, and a connection to it."""
+    numbers = itertools.count()
+
+    def started(more="", users=()):
+        if users:
+            logins = " ".join(f'user_{name}="{name}"' for name in users)
+            file = write_properties(tmp_path / "clients.properties", {
+                "sasl.enabled.mechanisms": "PLAIN", "sasl.jaas.config": f"{PLAIN} required {logins};"})
+            more += f"\nclient_security: {file}"
+        proxy = stack.enter_context(Guard(tmp_path / f"proxy-{next(numbers)}", broker.address,
+                                          shown("Choose the topics", keys.parent) + more))
+        return proxy, stack.enter_context(Connection(proxy.address))
+    return started
+
+
+def produce(client, topic, batch=BATCH):
+    return errors(client.call("Produce", writing(topic, batch), 9))
+
+
+def counts(client, *topics, **more):
+    """The error and the number of plain values for each topic."""
+    return [(error, records.count(SECRET)) for error, records in fetch(client, *topics, **more)]
+
+
+def changed(batch):
+    """Flips a bit in the tag of the last value, and corrects the checksum."""
+    rest = bytearray(batch[21:])
+    rest[rest.rindex(MARK[0].encode()) - 3] ^= 1
+    return batch[:17] + struct.pack(">I", crc32c(rest)) + rest
+
+
+def test_each_codec_tombstones_and_history(broker, start, topic):
+    write(broker.address, topic, [b"history"])
+    proxy, _ = start()
+    values = [SECRET * 100, None, b""]
+    for codec in ("none", "gzip", "snappy", "lz4", "zstd"):
+        write(proxy.address, topic, values, codec)
+    assert [(one.key(), one.value(), one.headers()) for one in read(proxy.address, topic)] == [
+        (b"key", value, [("own", b"header")]) for value in [b"history", *values * 5]]
+    for one, value in zip(read(broker.address, topic)[1:], values * 5, strict=True):
+        assert (MARK in one.headers()) == (one.value() is not None) == (value is not None)
+        assert SECRET not in (one.value() or b"")
+
+
+def test_other_topics_stay_plain_and_decrypt_no_copy(direct, start, topic):
+    _, client = start()
+    assert not produce(client, topic)
+    [(_, stored)] = fetch(direct, topic)
+    for other, refusal in (("orders.public", [INVALID_RECORD]), ("visits", [])):
+        create(direct, other)
+        assert not produce(client, other, batch_of(20))
+        assert b"x" * 20 in fetch(direct, other)[0][1]
+        assert produce(client, other, stored) == refusal
+        assert counts(client, other) == [(0, 0)]
+    assert not produce(direct, "orders.public", stored)  # as from before the word "plain"
+    assert counts(client, "orders.public") == [(0, 1)]
+
+
+def test_each_version_of_produce_and_fetch(direct, start, topic):
+    _, client = start()
+    message = struct.pack(">bbii", 0, 0, -1, len(SECRET)) + SECRET
+    old = struct.pack(">qiI", 0, len(message) + 4, zlib.crc32(message)) + message
+    topic_id = direct.call("Metadata", {"Topics": [{"Name": topic}]})["Topics"][0]["TopicId"]
+    versions = range(newest("Produce") + 1)
+    for version, acks in itertools.product(versions, (0, -1)):
+        request = writing(topic, old if version < 3 else BATCH, acks)
+        request["TopicData"][0]["TopicId"] = topic_id
+        assert not errors(client.call("Produce", request, version)), version
+    _, reader = start()
+    for version in range(newest("Fetch") + 1):
+        assert counts(reader, topic, version=version) == [(0, 2 * len(versions))], version
+    assert produce(client, topic, old) == produce(client, topic, BATCH + SECRET) == [INVALID_RECORD]
+    newer = bytearray(frame("Produce", versions[-1], request))
+    newer[3] += 1
+    assert client.exchange(bytes(newer)) is None
+
+
+def test_transactions_retries_and_compaction(direct, start, topic):
+    proxy, client = start()
+    producer_id = succeed(client, "InitProducerId", {"TransactionalId": None}, 1)["ProducerId"]
+    for _ in range(2):
+        assert not produce(client, topic, batch_of(len(SECRET), producer=producer_id, sequence=0))
+    assert counts(client, topic) == [(0, 1)]
+    create(direct, "orders.latest", configs={"cleanup.policy": "compact", "segment.ms": "1",
+                                             "min.cleanable.dirty.ratio": "0"})
+    producer = Producer({"bootstrap.servers": proxy.address, "transactional.id": topic})
+    producer.init_transactions(30)
+    producer.list_topics("orders.latest", 30)
+    for names, end in (("abacb", producer.commit_transaction), ("a", producer.abort_transaction),
+                       ("d", producer.commit_transaction)):
+        producer.begin_transaction()
+        for key in names:
+            producer.produce("orders.latest", SECRET, key)
+        assert producer.flush(30) == 0
+        end(30)
+    wait("the compaction", lambda: [(one.offset(), one.value()) for one in read(
+        proxy.address, "orders.latest")] == [(offset, SECRET) for offset in (2, 3, 4, 8)])
+
+
+def test_readers_and_http(direct, start, topic, tmp_path):
+    proxy, _ = start(shown("Choose the readers", tmp_path), ("billing-1", "backup"))
+    call("POST", f"{cluster_url(proxy.http)}/topics/{topic}/records",
+         {"value": {"type": "STRING", "data": SECRET.decode()}})
+    with User(proxy.address, "billing-1") as billing, User(proxy.address, "backup") as backup:
+        assert counts(billing, topic) == [(0, 1)]
+        assert fetch(backup, topic) == fetch(direct, topic)
+    for readers, is_plain in (("principal=Proxy:http", True), ("key=other principal=*", False)):
+        proxy, client = start(f"decrypt: {readers}")
+        assert counts(client, topic) == [(0, 0)]
+        for route in ("records", "records/export?value=auto", "records/search?text=xxxx"):
+            url = f"{proxy.http}/barnabas/v1/topics/{topic}/{route}"
+            assert (SECRET.decode() in str(call("GET", url))) == is_plain, route
+            assert SECRET.decode() not in run("curl", "-s", "--noproxy", "*", url)
+
+
+def test_tenants_and_validation(direct, keys, start):
+    keys.write_text(keys.read_text() + key_line("of-users.ann.pay.1"))
+    proxy, _ = start("  - topic=pay key=of-{topic}\ntenants: ['User:admin=', '*=users.{user}.']\n",
+                     ("admin", "ann", "bob"))
+    with User(proxy.address, "admin") as admin, User(proxy.address, "ann") as ann, \
+            User(proxy.address, "bob") as bob:
+        create(ann, "pay")
+        create(bob, "pay")
+        assert produce(ann, "pay") == produce(admin, "users.ann.pay") == []
+        assert produce(bob, "pay") == [NOT_FOUND]
+        for version in (3, 12, 13):
+            assert counts(ann, "pay", version=version) == [(0, 2)]
+            assert counts(admin, "users.ann.pay", version=version) == [(0, 2)]
+    proxy, client = start("  - key=shop\nname_prefix: users.ann.\nvalidate: value=json")
+    assert produce(client, "pay") == [INVALID_RECORD]
+    write(proxy.address, "pay", [b'"' + SECRET + b'"'])
+    assert counts(client, "pay", offset=2) + counts(direct, "users.ann.pay", offset=2) == [(0, 1), (0, 0)]
+
+
+def test_rotation_a_lost_key_and_a_changed_record(direct, keys, start, topic):
+    proxy, client = start()
+    assert not produce(client, topic)
+    second, other = key_line("shop.2"), f"{topic}-2"
+    create(direct, other)
+    for text, result in ((keys.read_text() + second, (0, 2)), (second, (NOT_FOUND, 0))):
+        keys.write_text(text)
+        call("POST", f"{proxy.http}/barnabas/v1/proxy/reload")
+        with Connection(proxy.address) as client:
+            assert produce(client, topic) == produce(client, other) == []
+            assert counts(client, topic) == [result]
+    with Connection(proxy.address) as client:
+        assert counts(client, topic, other) == [(NOT_FOUND, 0), (0, 2)]
+        assert counts(client, topic, offset=1) == [(0, 2)]
+        assert not produce(direct, other, bytes(8) + changed(fetch(direct, other, offset=1)[0][1])[8:])
+        assert not produce(client, other)
+        assert [counts(client, other, offset=at)[0] for at in (0, 2, 3)] == [(0, 2), (CORRUPT, 0), (0, 1)]
+    assert ask("GET", f"{proxy.http}/barnabas/v1/topics/{topic}/records")[0] == 404
+    for line in (f"offset 0 of {topic}-0: the key shop is missing", f"offset 2 of {other}-0: the value was"):
+        wait(line, lambda line=line: line in proxy.log())
+
+
+def test_a_fetch_from_before_the_rule_gets_no_ciphertext(broker, keys, topic, tmp_path):
+    with Guard(tmp_path / "proxy", broker.address, "") as proxy, Connection(proxy.address) as consumer:
+        request = frame("Fetch", 12, {"MaxWaitMs": 9000, "MinBytes": 1, "Topics": [
+            {"Topic": topic, "Partitions": [{"PartitionMaxBytes": 1000}]}]})
+        consumer.socket.sendall(len(request).to_bytes(4) + request)
+        wait("it waits", lambda: "Fetch" in run("curl", "-s", "--noproxy", "*", f"{proxy.http}/metrics"))
+        proxy.configure(shown("Choose the topics", keys.parent))
+        call("POST", f"{proxy.http}/barnabas/v1/proxy/reload")
+        with Connection(proxy.address) as producer:
+            assert not produce(producer, topic)
+        assert not consumer.stream.read(4)
+
+
+@pytest.mark.parametrize("failure", [(503, '{"errors":["Vault is sealed"]}'), (403, '{"errors":[]}'),
+                                     (404, "<html>"), (400, "<html>"), (200, '{"data":{"plaintext":""}}')])
+def test_clients_may_retry_without_a_definite_answer(failure, transit, start, topic):
+    _, warm = start()
+    assert not produce(warm, topic)
+    transit.failure = failure
+    _, cold = start()
+    assert produce(cold, topic) == [NOT_ENOUGH_REPLICAS]
+    assert counts(cold, topic) == [(STORAGE_ERROR, 0)]
+    assert cold.ask("Produce", writing(topic, BATCH, 0), 9) is None
+    assert not produce(warm, topic)
+    assert counts(warm, topic) == [(0, 2)]
+
+
+def test_a_share_group_drops_no_withheld_record(direct, transit, start, topic):
+    _, client = start()
+    succeed(direct, "UpdateFeatures", {"FeatureUpdates": [
+        {"Feature": "share.version", "MaxVersionLevel": 2, "UpgradeType": 1}]})
+    create(direct, "dlq.orders", configs={"errors.deadletterqueue.group.enable": "true"})
+    settings = {"share.auto.offset.reset": "earliest", "errors.deadletterqueue.topic.name": "dlq.orders",
+                "errors.deadletterqueue.copy.record.enable": "true"}
+    succeed(direct, "IncrementalAlterConfigs", {"Resources": [{
+        "ResourceType": 32, "ResourceName": topic,
+        "Configs": [{"Name": key, "Value": value} for key, value in settings.items()]}]})
+    assert not produce(client, topic)
+    assert not produce(direct, topic, changed(fetch(direct, topic)[0][1]))
+    assert not produce(client, topic)
+    succeed(direct, "FindCoordinator", {"CoordinatorKeys": [topic]})
+    wait("the assignment", lambda: (succeed(direct, "ShareGroupHeartbeat", {
+        "GroupId": topic, "MemberId": "a" * 22, "SubscribedTopicNames": [topic]})["Assignment"] or {}).get(
+            "TopicPartitions"))
+    topic_id = direct.call("Metadata", {"Topics": [{"Name": topic}]})["Topics"][0]["TopicId"]
+
+    def share(via, member, epoch=0, acknowledged=()):
+        answer = via.call("ShareFetch", {
+            "GroupId": topic, "MemberId": member * 22, "ShareSessionEpoch": epoch, "MaxWaitMs": 100,
+            "MinBytes": 1, "MaxRecords": 100, "BatchSize": 100, "Topics": [
+                {"TopicId": topic_id, "Partitions": [{"AcknowledgementBatches": list(acknowledged)}]}]})
+        found = [one for each in answer["Responses"] for one in each["Partitions"]]
+        return (errors(answer), sum((one["Records"] or b"").count(SECRET) for one in found),
+                [(at["FirstOffset"], at["LastOffset"]) for one in found for at in one["AcquiredRecords"]])
+
+    wait("the good records", lambda: share(client, "a") == ([], 2, [(0, 0), (2, 2)]))
+    assert not share(client, "a", 1, [{"AcknowledgeTypes": [3]}])[0]  # rejects offset 0
+    wait("the dead letter", lambda: counts(client, "dlq.orders") == [(0, 1)])
+
+    transit.failure = 503, ""
+    _, cold = start()
+    for error in (STORAGE_ERROR, NO_SESSION):
+        assert not produce(client, topic)
+        assert share(cold, "b") == ([error], 0, [])
+    transit.failure = None
+    wait("the record from the outage", lambda: 4 in [last for _, last in share(cold, "b")[2]])
+
+
+@pytest.mark.rounds(1)
+def test_no_plain_text_and_no_nonce_twice_after_faults(seed, transit, keys, tmp_path, stack):
+    first, second = (stack.enter_context(Broker(tmp_path / name, SETTINGS)) for name in ("first", "second"))
+    for node in (first, second):
+        with Connection(node.address) as admin:
+            create(admin, "orders")
+    settings = shown("Choose the topics", tmp_path) + f"compare_with: {second.address}\ntrace: true\n"
+    proxies = [stack.enter_context(Guard(tmp_path / name, first.address, settings)) for name in "ab"]
+    producers = [Producer({"bootstrap.servers": one.address, "enable.idempotence": True, "log_level": 0,
+                           "reconnect.backoff.max.ms": 100, "retry.backoff.max.ms": 100}) for one in proxies]
+    sent, text = [], keys.read_text()
+
+    def send():
+        for producer in producers * 30:
+            sent.append(SECRET + str(len(sent)).encode())
+            producer.produce("orders", sent[-1])
+            time.sleep(0.002)
+
+    def reload(content):
+        keys.write_text(content)
+        for proxy in proxies:
+            ask("POST", f"{proxy.http}/barnabas/v1/proxy/reload")
+
+    faults = ["outage", "damaged file", "proxy", "broker"]
+    for fault in ["none", *random.Random(seed).sample(faults, len(faults))]:
+        send()
+        if fault == "outage":
+            transit.failure = 503, ""
+            reload(text.replace("/transit", "/transit/"))  # a changed file drops the data keys
+            send()
+            wait("the refusals", lambda: all("cannot encrypt" in one.log() for one in proxies))
+        elif fault == "damaged file":
+            reload(text[:15])
+        elif fault != "none":
+            victim = first if fault == "broker" else proxies[0]
+            victim.kill()
+            (victim.folder / "broker.log").rename(victim.folder / "killed.log")
+            victim.start()
+        send()
+        transit.failure = None
+        reload(text)
+        assert [producer.flush(40) for producer in producers] == [0, 0]
+    assert sorted(one.value() for one in read(proxies[1].address, "orders")) == sorted(sent)
+    stored = [one.value() for one in read(first.address, "orders")]
+    assert len({value[value[1] + 3:][:12] for value in stored}) == len(sent)
+    with Connection(proxies[0].address) as client:
+        assert not produce(client, "orders")
+    wait("the second cluster has records", lambda: files_with(MARK[0].encode(), second.data / "orders-0"))
+    stack.close()
+    assert files_with(MARK[0].encode(), first.data)
+    for secret in (SECRET, *(key.encode() for key in transit.keys.values())):
+        assert not files_with(secret, tmp_path)

@@ -1,0 +1,69 @@
+// Encrypted records, in version 2 of Kroxylicious's format.
+//
+//   first header   "kroxylicious.io/encryption" with the byte 02
+//   value          00 (AES-256-GCM), varint and key id, 00 (no additional data), nonce, ciphertext, tag
+//   key id         varint and name of the master key, wrapped data key
+//   plain text     signed varint and value, 03 (the headers are not included)
+//
+// A record with a null value stays as it is. So do all other fields of records and batches.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+
+#include "common/function_ref.h"
+#include "proxy/encryption/data_key.h"
+#include "records/batch.h"
+
+namespace barnabas::proxy {
+
+// The limit for an encrypted batch without compression, and for the work on one message.
+constexpr std::size_t kCryptBytesMax = std::size_t{64} << 20;
+
+// Encrypts the batches of one request. Single-threaded.
+class Encryptor {
+ public:
+  // The batches keep their codecs. Fails unless all of `batches` is understood. With a null key the values
+  // stay plain, and one that is encrypted already is an error, since its writer could read it back decrypted.
+  Result<Buffer, CryptError> encrypt(ByteView batches, const std::shared_ptr<DataKey>& key);
+
+ private:
+  Result<void, CryptError> add_records(const records::BatchView& batch, Buffer& out);
+
+  std::shared_ptr<DataKey> key_;
+  std::optional<Cipher> cipher_;
+  Buffer head_;  // of a value, up to its nonce
+  std::size_t spent_ = 0;
+};
+
+// Decrypts the batches of one response. Single-threaded.
+class Decryptor {
+ public:
+  // Called when a record has another key than the one before. For a null key, the record stays encrypted.
+  using KeyOf = FunctionRef<FoundKey(const KeyId&)>;
+  // What `key_of` refers to outlives the object.
+  explicit Decryptor(KeyOf key_of) : key_of_(key_of) {}
+
+  // Only calls `key_of`.
+  void visit_keys(const records::BatchView& batch);
+  // Appends the batch to `out`, without compression if it has changed. Appends nothing after an error.
+  Result<void, CryptError> decrypt(const records::BatchView& batch, Buffer& out);
+  // Whether further batches should be left for the next response.
+  bool is_spent() const { return spent_ >= kCryptBytesMax; }
+
+ private:
+  // Sets key_ for an encrypted value, and returns its box.
+  Result<ByteView, CryptError> select_key(ByteView value);
+  // Nullopt: it stays encrypted. The view is valid until the next call.
+  Result<std::optional<ByteView>, CryptError> plain_value(ByteView value);
+
+  const KeyOf key_of_;
+  Buffer head_;  // of the last value, up to its nonce
+  FoundKey key_;
+  std::optional<Cipher> cipher_;
+  Buffer text_;
+  std::size_t spent_ = 0;
+};
+
+}  // namespace barnabas::proxy

@@ -1,0 +1,69 @@
+// The data keys that a virtual cluster has in memory, and how it gets others.
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "common/clock.h"
+#include "common/mutex.h"
+#include "common/once_a_second.h"
+#include "network/blocking_pool.h"
+#include "proxy/encryption/key_service.h"
+#include "proxy/filters/filter.h"
+
+namespace barnabas::proxy {
+
+// The keys of one message, as a note of its passage. They stay while the ring forgets them.
+struct MessageKeys {
+  // The error is temporary if the key was not looked up.
+  FoundKey get(const KeyId& id) const;
+
+  std::map<KeyId, FoundKey> found;
+  std::set<KeyId> missing;
+};
+
+// Any thread. Only its own thread waits for the key service, so that many requests cause one lookup.
+class KeyRing {
+ public:
+  // Each lookup reads the file again, which may have a new key or token. `clock` outlives the object.
+  KeyRing(std::string keys_file, const Clock& clock) : keys_file_(std::move(keys_file)), clock_(clock) {}
+  ~KeyRing() { is_stopping_ = true; }
+
+  // Adds the key to those that are found or missing.
+  void want(MessageKeys& keys, const KeyId& id) const;
+  // Looks up the missing keys of the passage's MessageKeys, and returns as Filter::waits() does.
+  bool find_missing(Passage& passage, const Resume& resume);
+
+  static constexpr std::int64_t kKeyMs = 3'600'000, kFailureMs = 1000;  // for which answers are kept
+  static constexpr std::uint64_t kRecordsOfKey = 5'000'000;  // then the next request gets a new data key
+
+ private:
+  static constexpr std::size_t kKnownMax = 10'000;
+  // A message does without further keys, and its client tries again.
+  static constexpr std::size_t kMissingMax = 1000;
+  static constexpr std::int64_t kLookupMs = 5000;
+
+  struct Known {
+    FoundKey key;
+    std::int64_t until_ms = 0;
+  };
+
+  std::optional<FoundKey> known(const KeyId& id) const;
+  void remember(const KeyId& id, const FoundKey& key);
+  void look_up(MessageKeys& keys, std::int64_t deadline_ms);
+
+  const std::string keys_file_;
+  const Clock& clock_;
+  mutable SharedMutex mutex_;
+  std::map<KeyId, Known> known_ GUARDED_BY(mutex_);
+  std::atomic<std::int64_t> down_until_ms_ = INT64_MIN;
+  std::atomic<bool> is_stopping_ = false;
+  OnceASecond warning_;
+  network::BlockingPool thread_{1, "keys"};  // last, so that its tasks end first
+};
+
+}  // namespace barnabas::proxy

@@ -1,0 +1,220 @@
+// Decrypts the values in the responses to Fetch and ShareFetch. A batch that cannot be decrypted is withheld.
+#include <algorithm>
+
+#include "common/logging.h"
+#include "common/text.h"
+#include "proxy/encryption/envelope.h"
+#include "proxy/encryption/key_ring.h"
+#include "proxy/filters/filters.h"
+
+namespace barnabas::proxy {
+namespace {
+
+using protocol::ApiKey;
+using protocol::ErrorCode;
+
+const Logger decryption_logger("proxy.Encryption");
+
+// Java's consumers repeat a failed fetch at once.
+constexpr std::chrono::milliseconds kPauseAfterFailedFetch(100);
+
+// A note of a share consumer's connection. Each fetch without this key would use up a delivery attempt.
+struct AwaitedKey {
+  std::optional<KeyId> id;
+};
+
+// A share consumer would report acquired offsets without records as gaps, and the broker would drop them.
+void remove_acquired(const Field& ranges, std::int64_t first, std::int64_t last) {
+  for (std::size_t index = 0, count = ranges.size(); index < count; ++index) {
+    if (ranges.item(index)["first_offset"].number() >= first ||
+        ranges.item(index)["last_offset"].number() <= last)
+      continue;
+    ranges.add();  // splits the range, and keeps the order
+    for (std::size_t to = count; to > index; --to)
+      for (const char* field : {"first_offset", "last_offset", "delivery_count"})
+        ranges.item(to)[field].copy(ranges.item(to - 1)[field]);
+    ranges.item(index)["last_offset"].set(first - 1);
+    ranges.item(index + 1)["first_offset"].set(last + 1);
+    return;
+  }
+  ranges.keep_if([&](const Field& range) {
+    const Field from = range["first_offset"], to = range["last_offset"];
+    if (from.number() < first) {
+      to.set(std::min(to.number(), first - 1));
+    } else if (to.number() > last) {
+      from.set(std::max(from.number(), last + 1));
+    } else {
+      return false;
+    }
+    return true;
+  });
+}
+
+class DecryptionFilter final : public Filter {
+ public:
+  DecryptionFilter(const FilterSettings& settings, TopicLookup& topics, std::shared_ptr<KeyRing> ring)
+      : settings_(settings.encryption),
+        prefixes_(settings.prefixes()),
+        topics_(topics),
+        ring_(std::move(ring)) {}
+
+  bool begin(Passage& passage) override {
+    return passage.api == ApiKey::kShareFetch && passage.client->notes.get<AwaitedKey>().id;
+  }
+
+  bool waits(Passage& passage, Message& message, const Resume& resume) override {
+    MessageKeys& keys = passage.notes.get<MessageKeys>();
+    if (message.is_request) {
+      if (const auto& id = passage.client->notes.get<AwaitedKey>().id) ring_->want(keys, *id);
+      return ring_->find_missing(passage, resume);
+    }
+    const auto want = [&](const KeyId& id) {
+      if (settings_.decrypts_for(passage.who.principal, id.master)) ring_->want(keys, id);
+      return FoundKey();
+    };
+    Decryptor decryptor(want);
+    // The names still have the tenant's prefix.
+    for_each_ruled(passage, message, "", [&](const Place& place) {
+      records::BatchSplitter splitter(place.partition["records"].records()->contiguous());
+      for (records::BatchView batch; !decryptor.is_spent();) {
+        const records::SplitOutcome outcome = splitter.next(batch);
+        if (outcome == records::SplitOutcome::kLegacy) continue;
+        if (outcome != records::SplitOutcome::kBatch) break;
+        decryptor.visit_keys(batch);
+      }
+    });
+    return ring_->find_missing(passage, resume);
+  }
+
+  void on_request(Passage& passage, Message& request) override {
+    auto& awaited = passage.client->notes.get<AwaitedKey>().id;
+    const bool closes_session = request["share_session_epoch"].number() < 0;
+    if (!awaited || closes_session) return;
+    const FoundKey key = passage.notes.get<MessageKeys>().get(*awaited);
+    if (key || !key.error().is_temporary()) return awaited.reset();
+    passage.refuse_all(
+        {ErrorCode::kShareSessionNotFound, concat("The proxy waits: ", key.error().reason, ".")});
+    passage.delay = std::max(passage.delay, kPauseAfterFailedFetch);
+  }
+
+  bool wants_response(Passage& passage) override {
+    return passage.api == ApiKey::kFetch || passage.api == ApiKey::kShareFetch;
+  }
+
+  void on_response(Passage& passage, Message& response) override {
+    const auto key_of = [&](const KeyId& id) {
+      if (!settings_.decrypts_for(passage.who.principal, id.master)) return FoundKey();
+      FoundKey key = passage.notes.get<MessageKeys>().get(id);
+      if (!key && key.error().is_temporary() && passage.api == ApiKey::kShareFetch)
+        passage.client->notes.get<AwaitedKey>().id = id;
+      return key;
+    };
+    Decryptor decryptor(key_of);
+    bool has_failed = false, has_records = false;
+    for_each_ruled(passage, response, passage.prefix(), [&](const Place& place) {
+      response.is_changed = true;
+      (decrypt(passage, place, decryptor) ? has_records : has_failed) = true;
+    });
+    if (has_failed && !has_records) passage.delay = std::max(passage.delay, kPauseAfterFailedFetch);
+  }
+
+ private:
+  // A partition with records, of a topic with a rule.
+  struct Place {
+    const std::string& topic;  // in the cluster
+    const EncryptRule& rule;
+    const Field& partition;
+  };
+
+  // `removed` is the prefix that the names in the response lack.
+  void for_each_ruled(Passage& passage, Message& response, std::string_view removed,
+                      FunctionRef<void(const Place&)> visit) const {
+    visit_names(response, [&](const Name& name) {
+      const auto own = topics_.name_of(passage, name);
+      const std::string topic = concat(name.text != nullptr ? removed : passage.prefix(), own.value_or(""));
+      const EncryptRule* rule = settings_.rule_for(topic, prefixes_);
+      name.item["partitions"].for_each([&](const Field& partition) {
+        const Payload* payload = partition["records"].records();
+        if (payload == nullptr || payload->empty()) return;
+        // On a new connection, the client names the topics of its session again.
+        if (!own) passage.closes = "a response has records of a topic with an unknown id";
+        if (own && rule != nullptr) visit({topic, *rule, partition});
+      });
+      return Fate::kStays;
+    });
+  }
+
+  // A consumer gets the batches before a bad one, and a share consumer also those after it. If there are
+  // none, it gets the error, and the result is false.
+  bool decrypt(Passage& passage, const Place& place, Decryptor& decryptor) {
+    const bool is_shared = passage.api == ApiKey::kShareFetch;
+    const Field acquired = place.partition["acquired_records"];
+    Payload& payload = *place.partition["records"].records();
+    const ByteView stored = payload.contiguous();
+    Buffer out;
+    out.reserve(stored.size());
+    std::optional<CryptError> error;
+    records::BatchSplitter splitter(stored);
+    for (records::BatchView batch; is_shared || !error;) {
+      const std::size_t start = splitter.position();
+      const records::SplitOutcome outcome = splitter.next(batch);
+      if (outcome == records::SplitOutcome::kLegacy) {  // has no headers, so it is plain
+        out.insert(out.end(), stored.data() + start, stored.data() + splitter.position());
+      } else if (outcome != records::SplitOutcome::kBatch) {
+        if (start == 0) return true;  // a cut first batch tells an old client to ask for more bytes
+        break;
+      } else if (decryptor.is_spent()) {
+        remove_acquired(acquired, batch.base_offset(), INT64_MAX);
+        break;
+      } else if (const auto done = decryptor.decrypt(batch, out); !done) {
+        remove_acquired(acquired, batch.base_offset(), batch.last_offset());
+        if (!error) error = report(passage, place, batch, done.error());
+      }
+    }
+    const bool fails = error && (is_shared ? acquired.size() == 0 : out.empty());
+    payload = fails ? Payload() : Payload::own(std::move(out));
+    if (!fails) return true;
+    place.partition["error_code"].set(protocol::wire(code_of(passage, *error)));
+    place.partition["error_message"].set(error->reason);
+    return false;
+  }
+
+  // Returns the error with the logged sentence as its reason.
+  CryptError report(const Passage& passage, const Place& place, const records::BatchView& batch,
+                    CryptError error) {
+    error.reason = concat("Cannot decrypt offset ", error.offset, " of ", place.topic, "-",
+                          place.partition["partition_index"].number(), ": ", error.reason,
+                          ". The next batch begins at offset ", batch.next_offset());
+    passage.audit({.event = "request",
+                   .result = "refused",
+                   .rule = place.rule.text,
+                   .resource = "topic",
+                   .name = place.topic,
+                   .detail = error.reason});
+    if (warning_.is_due()) decryption_logger.warn(error.reason);
+    return error;
+  }
+
+  static ErrorCode code_of(const Passage& passage, const CryptError& error) {
+    constexpr std::int16_t kFirstWithStorageError = 6;
+    if (error.kind == CryptError::Kind::kKeyLost) return ErrorCode::kResourceNotFound;
+    if (!error.is_temporary()) return ErrorCode::kCorruptMessage;
+    const bool is_old = passage.api == ApiKey::kFetch && passage.version < kFirstWithStorageError;
+    return is_old ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kKafkaStorageError;
+  }
+
+  const EncryptionSettings& settings_;
+  const std::vector<std::string> prefixes_;
+  TopicLookup& topics_;
+  const std::shared_ptr<KeyRing> ring_;
+  OnceASecond warning_;
+};
+
+}  // namespace
+
+FilterPtr make_decryption_filter(const FilterSettings& settings, TopicLookup& topics,
+                                 std::shared_ptr<KeyRing> ring) {
+  return std::make_unique<DecryptionFilter>(settings, topics, std::move(ring));
+}
+
+}  // namespace barnabas::proxy
