@@ -84,6 +84,11 @@ std::string set_send_header(ProxySettings&, ClusterSettings* cluster, std::strin
   return {};
 }
 
+std::string set_max_age(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
+  return set_number<std::int64_t>(cluster->connection_max_age_ms, text, text == "-1" ? -1 : 1000,
+                                  INT64_MAX / 1'000'000);
+}
+
 std::string set_client_security(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
   cluster->client_security = text;
   return {};
@@ -187,6 +192,9 @@ constexpr std::array kConnectionSettings{
             set_accept_header},
     Setting{"send_proxy_header", "--send-proxy-header", "none | v1 | v2",
             "PROXY header for another proxy behind this one. Default: none.", false, true, set_send_header},
+    Setting{"connection_max_age_ms", "--connection-max-age-ms", "MS",
+            "Closes older connections, so that a load balancer spreads them again. Default: -1, never.",
+            false, true, set_max_age},
     Setting{"client_security", "--client-security", "FILE",
             "TLS and logins for clients: a file with the settings of a broker's listener. Default: none.",
             false, true, set_client_security},

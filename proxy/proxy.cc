@@ -12,8 +12,6 @@ namespace {
 
 const Logger proxy_logger("proxy.Proxy");
 
-constexpr std::chrono::milliseconds kRetirement(30'000);
-
 }  // namespace
 
 Proxy::Proxy(ProxySettings settings)
@@ -130,7 +128,10 @@ std::vector<std::string> Proxy::reload(const ProxySettings& settings) {
     const bool is_new = known == settings_.clusters.end();
     const Buffer credentials = digest_of_credentials(wanted);
     if (!is_new && *known == wanted && credentials_[wanted.name] == credentials) continue;
-    const std::string error = replace(static_cast<std::size_t>(known - settings_.clusters.begin()), wanted);
+    const auto index = static_cast<std::size_t>(known - settings_.clusters.begin());
+    const bool stays_open =
+        !is_new && credentials_[wanted.name] == credentials && replace_rules(index, wanted);
+    const std::string error = stays_open ? "" : replace(index, wanted);
     if (error.empty()) credentials_[wanted.name] = credentials;
     report.push_back(concat("cluster ", wanted.name, ": ",
                             !error.empty() ? error
@@ -144,6 +145,20 @@ std::vector<std::string> Proxy::reload(const ProxySettings& settings) {
   rest.clusters = settings_.clusters;
   if (rest != settings_) report.push_back("settings outside of `clusters` need a restart");
   return report;
+}
+
+// False, without any effect, unless the settings are valid and differ only in rules.
+bool Proxy::replace_rules(std::size_t index, const ClusterSettings& settings) {
+  ClusterSettings with_rules = settings_.clusters[index];
+  with_rules.filters = settings.filters;
+  const ClusterPtr cluster = clusters()[index];
+  if (with_rules != settings || !cluster->can_take(settings.filters) || !try_open(settings).empty())
+    return false;
+  settings_.clusters[index] = settings;
+  const MutexLock lock(mutex_);
+  cluster->take(settings.filters);
+  endpoint_rules_.restricts_strangers |= cluster->restricts_strangers();
+  return true;
 }
 
 // Opens a cluster in the place of the one at `index`, or at the end. Returns an error or an empty string.

@@ -40,8 +40,9 @@ class Proxy {
   // The reasons why start() would fail, except for ports that are in use. Accepts no client.
   std::vector<std::string> check();
   // Applies the clusters of `settings`, the files with their credentials, and the endpoint's rules.
-  // Connections of clusters that stay the same are not touched; those of others finish their outstanding
-  // requests. Returns a line for each difference, and for each other setting that needs a restart.
+  // Connections of clusters that stay the same, or only get other rules, stay open; those of others finish
+  // their outstanding requests. Returns a line for each difference, and for each other setting that needs a
+  // restart.
   std::vector<std::string> reload(const ProxySettings& settings);
   // Lets outstanding requests finish for up to `grace`.
   void stop(std::chrono::milliseconds grace);
@@ -57,6 +58,7 @@ class Proxy {
   Result<ClusterPtr, std::string> open(const ClusterSettings& settings);
   std::string try_open(ClusterSettings settings);
   std::string replace(std::size_t index, const ClusterSettings& settings) REQUIRES(changing_);
+  bool replace_rules(std::size_t index, const ClusterSettings& settings) REQUIRES(changing_);
   void retire(std::size_t index) REQUIRES(changing_);
   void adopt_endpoint_rules(const ProxySettings& settings) REQUIRES(changing_);
   void save_state();

@@ -51,6 +51,7 @@ struct ClusterSettings {
   bool trace = false;           // logs each request
   std::vector<Address> compare_with =
       {};  // bootstrap servers of a second cluster that gets the same requests
+  std::int64_t connection_max_age_ms = -1;  // -1: none
   bool operator==(const ClusterSettings&) const = default;
 };
 

@@ -23,11 +23,12 @@ VirtualCluster::VirtualCluster(ClusterSettings settings, ClusterSecurity securit
       resources_(resources),
       options_(options),
       traces_(settings_.trace),
-      filters_(settings_.name, settings_.filters, faults_, traces_, *resources.clock,
-               [this] {
-                 const MutexLock lock(mutex_);
-                 return started_ ? upstream_.get() : nullptr;
-               }),
+      filters_(std::make_shared<FilterChain>(settings_.name, std::exchange(settings_.filters, {}), faults_,
+                                             traces_, *resources.clock,
+                                             [this] {
+                                               const MutexLock lock(mutex_);
+                                               return started_ ? upstream_.get() : nullptr;
+                                             })),
       brokers_(
           settings_, *resources.clock, [this](std::uint16_t port) { return open_broker(port); },
           std::move(changed)),
@@ -49,8 +50,8 @@ VirtualCluster::VirtualCluster(ClusterSettings settings, ClusterSecurity securit
                                             : std::function<std::int32_t(std::string_view)>(),
           .login = login_.rules ? &login_ : nullptr,
           .upstream_security = security_.upstream,
-          .follows_logins = !login_.ends_sasl && settings_.filters.uses_principals(),
-          .rule_for_logins = settings_.filters.rule_for_logins()} {
+          .follows_logins = !login_.ends_sasl && filters()->settings().uses_principals(),
+          .connection_max_age_ms = settings_.connection_max_age_ms} {
   faults_.set(settings_.faults);
 }
 
@@ -68,7 +69,8 @@ LoginContext VirtualCluster::login_context() {
 }
 
 bool VirtualCluster::restricts_strangers() const {
-  const FilterSettings& filters = settings_.filters;
+  const auto chain = filters_.get();
+  const FilterSettings& filters = chain->settings();
   const auto tells_apart = [](const AccessRule& rule) {
     const std::string principal = rule.principal.value_or("*");
     return matches(principal, kHttpPrincipal) == rule.allows && matches(principal, kAnonymous) != rule.allows;
@@ -80,6 +82,24 @@ bool VirtualCluster::restricts_strangers() const {
          std::ranges::any_of(filters.access, tells_apart) || shows_other_subjects ||
          std::ranges::any_of(filters.encryption.readers, favors_http) ||
          prefix != prefix_of(filters.tenants, filters.prefix, kHttpPrincipal);
+}
+
+bool VirtualCluster::can_take(const FilterSettings& wanted) const {
+  const auto chain = filters();
+  const FilterSettings& now = chain->settings();
+  // Otherwise the proxy may not have learned the principals of the open connections.
+  const bool knows_clients =
+      login_.ends_sasl || (now.uses_principals() == wanted.uses_principals() &&
+                           now.rule_for_logins().empty() == wanted.rule_for_logins().empty());
+  return knows_clients && now.prefix == wanted.prefix && now.tenants == wanted.tenants &&
+         now.audit == wanted.audit && now.encryption.rules == wanted.encryption.rules;
+}
+
+void VirtualCluster::take(FilterSettings wanted) {
+  const Clock& clock = *resources_.clock;
+  auto chain = std::make_shared<FilterChain>(settings_.name, std::move(wanted), faults_, traces_, clock,
+                                             OwnClient(), filters().get());
+  resources_.threads->run_blocking([unused = filters_.replace(std::move(chain), clock.monotonic_ns())] {});
 }
 
 bool VirtualCluster::is_stopped() const {

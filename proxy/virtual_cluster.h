@@ -41,6 +41,7 @@ class VirtualCluster {
   // drain(), waits up to `grace`, and closes the remaining connections. Idempotent.
   void stop(std::chrono::milliseconds grace);
 
+  // Without `filters`, which are those of the current chain.
   const ClusterSettings& settings() const { return settings_; }
   const ClusterSecurity& security() const { return security_; }
   // Whether a client without a login gets less than the proxy's own requests.
@@ -52,8 +53,12 @@ class VirtualCluster {
   const LiveConnections& connections() const { return connections_; }
   dispatch::Faults& faults() { return faults_; }
   const dispatch::Faults& faults() const { return faults_; }
-  FilterChain& filters() { return filters_; }
-  const FilterChain& filters() const { return filters_; }
+  // The cluster must outlive the use of a chain.
+  std::shared_ptr<FilterChain> filters() const { return filters_.get(); }
+  // Whether open connections can continue with these filters.
+  bool can_take(const FilterSettings& wanted) const;
+  // They apply to the next request of each connection. Requires can_take().
+  void take(FilterSettings wanted);
   // Begins or ends the trace.
   void trace(bool on) { traces_ = on; }
   // Null without compare_with.
@@ -88,7 +93,7 @@ class VirtualCluster {
   LiveConnections connections_;
   dispatch::Faults faults_;
   std::atomic<bool> traces_;
-  FilterChain filters_;
+  CurrentFilters filters_;
   BrokerDirectory brokers_;
   Upstreams upstreams_;
   const std::unique_ptr<compare::Comparison> comparison_;

@@ -52,12 +52,13 @@ bool needs_broker(Message& response) {
 }  // namespace
 
 FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, dispatch::Faults& faults,
-                         const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client)
+                         const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client,
+                         const FilterChain* earlier)
     : settings_(std::move(settings)),
       faults_(faults),
       traces_(traces),
-      audit_(cluster, settings_.audit, clock),
-      topics_(std::make_shared<TopicLookup>(std::move(own_client))),
+      audit_(earlier != nullptr ? earlier->audit_ : std::make_shared<Audit>(cluster, settings_.audit, clock)),
+      topics_(earlier != nullptr ? earlier->topics_ : std::make_shared<TopicLookup>(std::move(own_client))),
       is_configured_(settings_.reads_requests() || !settings_.limits.empty()) {
   const bool has_rules = !settings_.access.empty();
   const bool has_policies = settings_.policies.is_active();
@@ -87,7 +88,7 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, di
 
 std::shared_ptr<Passage> FilterChain::begin(const std::shared_ptr<Client>& client, std::int16_t key,
                                             std::int16_t version, std::size_t bytes) {
-  auto passage = std::make_shared<Passage>(client, audit_, static_cast<ApiKey>(key), version, bytes);
+  auto passage = std::make_shared<Passage>(client, *audit_, static_cast<ApiKey>(key), version, bytes);
   if (client->has_logged_in && !client->prefix) {
     client->prefix = prefix_of(settings_.tenants, settings_.prefix, client->principal);
     if (!client->prefix) {

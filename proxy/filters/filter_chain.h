@@ -34,9 +34,13 @@ struct Filtered {
 // Any thread. Frames include their length. After each call, see what the passage asks of the connection.
 class FilterChain {
  public:
-  // The references outlive the chain, which outlives its passages.
+  // The references outlive the chain, which outlives its passages. It continues the audit and the known
+  // topics of `earlier`, which has the same audit level.
   FilterChain(const std::string& cluster, FilterSettings settings, dispatch::Faults& faults,
-              const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client = {});
+              const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client = {},
+              const FilterChain* earlier = nullptr);
+
+  const FilterSettings& settings() const { return settings_; }
 
   // If not, requests need no passage.
   bool is_active() const {
@@ -44,8 +48,9 @@ class FilterChain {
   }
   // By the settings, apart from faults and trace, which are turned on and off while the proxy runs.
   bool is_configured() const { return is_configured_; }
-  Audit& audit() { return audit_; }
-  const Audit& audit() const { return audit_; }
+  const std::string& rule_for_logins() const { return rule_for_logins_; }
+  Audit& audit() { return *audit_; }
+  const Audit& audit() const { return *audit_; }
 
   std::shared_ptr<Passage> begin(const std::shared_ptr<Client>& client, std::int16_t key,
                                  std::int16_t version, std::size_t bytes);
@@ -63,9 +68,10 @@ class FilterChain {
   Filtered unreadable(Passage& passage, bool is_needed, std::string_view what, std::string_view reason) const;
 
   const FilterSettings settings_;
+  const std::string rule_for_logins_ = settings_.rule_for_logins();
   dispatch::Faults& faults_;
   const std::atomic<bool>& traces_;
-  Audit audit_;
+  const std::shared_ptr<Audit> audit_;
   const std::shared_ptr<TopicLookup> topics_;
   std::vector<std::unique_ptr<Filter>> filters_;
   std::size_t observers_ = 0;  // the first filters; the others are guards

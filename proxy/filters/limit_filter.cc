@@ -67,7 +67,7 @@ class LimitFilter final : public Filter {
     if (!client.has_logged_in) return false;
     if (client.notes.find<Accounts>() == nullptr) {
       client.notes.get<Accounts>() = accounts_of(passage);
-      if (client.live) count_connection(passage);
+      if (client.live && client.is_new) count_connection(passage);
     }
     const milliseconds wait = passage.api == ApiKey::kProduce ? admit_produce(passage) : debt(passage);
     if (client.live)

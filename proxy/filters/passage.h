@@ -51,6 +51,7 @@ struct Client {
   std::optional<std::string> prefix = {};  // of its tenant, from its first request after the login on
   Notes notes = {};
   std::string login = {};  // as in Requester
+  bool is_new = true;      // otherwise it has sent requests before the rules were replaced
 };
 
 // A topic of the upstream, by its name there.

@@ -49,7 +49,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   LiveConnections connections;
   dispatch::Faults faults;
   const std::atomic<bool> traces = false;
-  FilterChain filters("fuzz", {}, faults, traces, clock);
+  const CurrentFilters filters(
+      std::make_shared<FilterChain>("fuzz", FilterSettings(), faults, traces, clock));
   const RelayContext context{.cluster = "fuzz",
                              .bootstrap_servers = servers,
                              .rules = {.addresses = addresses, .ends_sasl = true},

@@ -51,7 +51,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     settings.access = {*parse_access_rule("deny topic=*a*"), *parse_access_rule("deny cluster")};
     settings.policies = {.topic_names = "[a-m].*", .codecs = {records::Codec::kLz4}};
   }
-  FilterChain filters("fuzz", std::move(settings), faults, traces, clock);
+  const CurrentFilters filters(
+      std::make_shared<FilterChain>("fuzz", std::move(settings), faults, traces, clock));
   const RelayContext context{.cluster = "fuzz",
                              .bootstrap_servers = servers,
                              .rules = {.addresses = addresses},

@@ -24,7 +24,7 @@ void write_cluster(MetricsWriter& writer, const VirtualCluster& cluster) {
           metrics.bytes_from_clients.value());
   counter("barnabas_proxy_sent_bytes_total", "Bytes sent to clients.", metrics.bytes_to_clients.value());
   counter("barnabas_proxy_faults_total", "Faults injected.", cluster.faults().injected.value());
-  for (const auto& [kind, count] : cluster.filters().audit().counts()) {
+  for (const auto& [kind, count] : cluster.filters()->audit().counts()) {
     MetricLabels of_event = labels;
     const auto& [event, result, rule] = kind;
     of_event.insert(of_event.end(), {{"event", event}, {"result", result}, {"rule", rule}});

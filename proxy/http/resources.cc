@@ -115,8 +115,7 @@ class ProxyResources {
     const Clusters before = known();
     Clusters latest;
     for (const auto& cluster : proxy_.clusters()) {
-      const auto same =
-          std::ranges::find(before, cluster.get(), [](const auto& one) { return one->cluster(); });
+      const auto same = std::ranges::find_if(before, [&](const auto& one) { return one->serves(*cluster); });
       latest.push_back(same != before.end()
                            ? *same
                            : std::make_shared<ServedCluster>(*threads_, workers_, cluster,

@@ -100,7 +100,7 @@ Items list_of_connections(const Proxy& proxy) {
 Items list_of_refusals(const Proxy& proxy) {
   Items items;
   for (const auto& cluster : proxy.clusters()) {
-    for (Audit::Refused& one : cluster->filters().audit().refusals()) {
+    for (Audit::Refused& one : cluster->filters()->audit().refusals()) {
       items.push_back({cluster->settings().name, std::ssize(items), [refused = std::move(one)] {
                          Json json{{"last_at", admin::format_time(refused.last_ms)},
                                    {"count", refused.count}};
@@ -135,12 +135,12 @@ void add_list(http::Router& router, std::string_view path, std::string_view oper
 
 void audit_change(VirtualCluster& cluster, const http::Request& request) {
   const std::string query = request.query_without({"cluster"});
-  cluster.filters().audit().write({{}, request.address, std::string(kHttpPrincipal)},
-                                  {.event = "change",
-                                   .result = "passed",
-                                   .resource = "proxy",
-                                   .name = request.path,
-                                   .detail = std::string_view(query).substr(query.empty() ? 0 : 1)});
+  cluster.filters()->audit().write({{}, request.address, std::string(kHttpPrincipal)},
+                                   {.event = "change",
+                                    .result = "passed",
+                                    .resource = "proxy",
+                                    .name = request.path,
+                                    .detail = std::string_view(query).substr(query.empty() ? 0 : 1)});
 }
 
 // The cluster that the query names; null if there is none.

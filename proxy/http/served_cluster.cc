@@ -25,7 +25,7 @@ ServedCluster::ServedCluster(network::IoThreads& threads, admin::Workers& worker
       workers_(workers),
       cluster_(std::move(cluster)),
       client_(open_client(cluster_->security().upstream)),
-      schemas_(registry_at(cluster_->settings().filters.schema_registry)),
+      schemas_(registry_at(filters_->settings().schema_registry)),
       list_clusters_(std::move(clusters)) {}
 
 std::string ServedCluster::id() const {
@@ -61,7 +61,7 @@ void ServedCluster::handle(const admin::Serve& serve, http::RequestPtr request, 
 }
 
 std::shared_ptr<admin::Service> ServedCluster::service_for(const http::Request& request) {
-  const bool is_filtered = cluster_->filters().is_configured() || !request.user.empty();
+  const bool is_filtered = filters_->is_configured() || !request.user.empty();
   const Requester who{std::string(kHttpClientId), is_filtered ? request.address : "",
                       request.user.empty() ? std::string(kHttpPrincipal) : request.user};
   const Caller caller{who.principal, who.address, request.realms};
@@ -82,13 +82,14 @@ std::shared_ptr<admin::Service> ServedCluster::service_for(const http::Request& 
              .name = name(),
              .clusters = std::bind_front(list_clusters_, request.realms),
              .schemas = schemas_,
-             .allows_subjects = subject_rights(cluster.settings().filters, who, sender),
-             .is_replaced = [&cluster] { return cluster.is_stopped(); }});
+             .allows_subjects = subject_rights(filters_->settings(), who, sender),
+             .is_replaced = [&cluster,
+                             own = filters_] { return cluster.is_stopped() || cluster.filters() != own; }});
 }
 
 std::shared_ptr<client::Cluster> ServedCluster::client_of(const std::string& user) {
   if (user.empty()) return client_;
-  const FilterSettings& filters = cluster_->settings().filters;
+  const FilterSettings& filters = filters_->settings();
   const LoginContext& login = cluster_->security().login;
   if (!login.ends_sasl || !prefix_of(filters.tenants, filters.prefix, user)) return nullptr;
   if (cluster_->settings().upstream_identities.empty()) return client_;
@@ -117,9 +118,10 @@ std::shared_ptr<client::Cluster> ServedCluster::open_client(
 std::shared_ptr<client::Sender> ServedCluster::filtered(std::shared_ptr<client::Cluster> upstream,
                                                         const Requester& who) const {
   return std::shared_ptr<FilteredSender>(
-      new FilteredSender(std::move(upstream), {cluster_, &cluster_->filters()}, who.address, who.principal),
-      [&threads = threads_, own = client_](FilteredSender* sender) mutable {
-        threads.run_blocking([ended = std::unique_ptr<FilteredSender>(sender), last = std::move(own)] {});
+      new FilteredSender(std::move(upstream), filters_, who.address, who.principal),
+      [&threads = threads_, own = client_, cluster = cluster_](FilteredSender* sender) mutable {
+        threads.run_blocking([ended = std::unique_ptr<FilteredSender>(sender), last = std::move(own),
+                              kept = std::move(cluster)] {});
       });
 }
 

@@ -26,7 +26,8 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
                 ListClusters clusters);
 
   const std::string& name() const { return cluster_->settings().name; }
-  const VirtualCluster* cluster() const { return cluster_.get(); }
+  // Whether it has the current rules of this cluster.
+  bool serves(const VirtualCluster& cluster) const { return cluster.filters() == filters_; }
   client::Cluster& own_client() const { return *client_; }
 
   // The id that the upstream had last time; empty: not known yet.
@@ -53,6 +54,7 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
   network::IoThreads& threads_;
   admin::Workers& workers_;
   const std::shared_ptr<VirtualCluster> cluster_;
+  const std::shared_ptr<FilterChain> filters_ = cluster_->filters();
   const std::shared_ptr<client::Cluster> client_;  // with the proxy's own login
   const std::shared_ptr<client::RegistryClient> schemas_;
   const ListClusters list_clusters_;

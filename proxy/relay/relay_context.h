@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -14,7 +15,7 @@
 #include "common/histogram.h"
 #include "common/metrics.h"
 #include "proxy/compare/comparison.h"
-#include "proxy/filters/filter_chain.h"
+#include "proxy/filters/current_filters.h"
 #include "proxy/login/login_context.h"
 #include "proxy/relay/live_connections.h"
 #include "proxy/relay/proxy_header.h"
@@ -22,6 +23,9 @@
 #include "security/client_security.h"
 
 namespace barnabas::proxy {
+
+// The time that requests under replaced settings have for their responses.
+constexpr std::chrono::milliseconds kRetirement(30'000);
 
 // Totals since the start. Any thread.
 struct RelayMetrics {
@@ -49,15 +53,15 @@ struct RelayContext {
   const Clock& clock;
   RelayMetrics& metrics;
   LiveConnections& connections;
-  FilterChain& filters;
+  const CurrentFilters& filters;
   const compare::Comparison* comparison = nullptr;  // null without a second cluster
   // The broker that a client names in TLS, or -1. Empty: each broker has a port. Needs `login`. Any thread.
   std::function<std::int32_t(std::string_view server_name)> broker_of = {};
   const LoginContext* login = nullptr;  // null: the proxy does not identify clients
   // Of connections to the brokers, unless `login` chooses it; null: PLAINTEXT.
   const std::shared_ptr<const security::ClientSecurity> upstream_security = {};
-  bool follows_logins = false;       // the filters need the principals of logins at the brokers
-  std::string rule_for_logins = {};  // as in FilterSettings
+  bool follows_logins = false;  // the filters need the principals of logins at the brokers
+  std::int64_t connection_max_age_ms = -1;
 };
 
 }  // namespace barnabas::proxy

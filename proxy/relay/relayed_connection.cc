@@ -76,20 +76,18 @@ RelayedConnection::RelayedConnection(std::shared_ptr<network::ConnectionGroup> g
 
 void RelayedConnection::open() {
   open_ = true;
-  active_at_ns_ = group_->now_ns();
+  opened_ns_ = active_at_ns_ = group_->now_ns();
   const RelayContext& context = route_.context;
   exchange_.live = context.connections.add(
       {.id = info_.id, .listener = info_.listener, .opened_ms = context.clock.wall_ms()});
   note_client();
   if (context.login != nullptr) open_gate();
   if (context.follows_logins) exchange_.passed_login = std::make_unique<PassedLogin>();
-  if (context.filters.is_configured()) {
-    exchange_.resume = [weak = weak_from_this(), loop = group_->shared_loop()] {
-      loop->post([weak] {
-        if (const auto self = weak.lock()) self->end_lookup();
-      });
-    };
-  }
+  exchange_.resume = [weak = weak_from_this(), loop = group_->shared_loop()] {
+    loop->post([weak] {
+      if (const auto self = weak.lock()) self->end_lookup();
+    });
+  };
   arm_read(client_);
 }
 
@@ -331,9 +329,23 @@ void RelayedConnection::leave(std::string_view reason) {
   }
 }
 
+void RelayedConnection::check_age(std::int64_t now_ns) {
+  // Up to a tenth less, so that connections that began together do not end together.
+  const std::int64_t most_ms = route_.context.connection_max_age_ms;
+  const std::int64_t early_ms = most_ms * static_cast<std::int64_t>(info_.id * 37 % 100) / 1000;
+  if (most_ms >= 0 && (now_ns - opened_ns_) / 1'000'000 >= most_ms - early_ms)
+    leave("it has reached connection_max_age_ms");
+  if (exchange_.pending.empty() || exchange_.pending.front().is_of_proxy) return;
+  const std::int64_t asked_ns = exchange_.pending.front().received_ns;
+  if (asked_ns <= route_.context.filters.replaced_ns() &&
+      std::chrono::nanoseconds(now_ns - asked_ns) > kRetirement)
+    end("a request from before the new rules has no response yet", false);
+}
+
 void RelayedConnection::check_timeouts(std::int64_t now_ns, bool memory_short) {
   if (!open_ || (!server_.watch && !client_.read_armed)) return;  // connecting has a timeout of its own
   if (stands_in() && route_.upstreams.can_reach(broker())) leave("its port leads to another broker now");
+  check_age(now_ns);
   if (!open_ || waits_for_memory_) return;
   const network::ListenerOptions& options = group_->options();
   const std::int64_t quiet_ms = (now_ns - active_at_ns_) / 1'000'000;

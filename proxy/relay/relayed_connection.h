@@ -67,6 +67,7 @@ class RelayedConnection final : public network::GroupMember,
     bool ended = false;             // the peer sends no more
   };
 
+  void check_age(std::int64_t now_ns);
   void note_client();
   void read_header();
   Side& other(const Side& side) { return &side == &client_ ? server_ : client_; }
@@ -140,7 +141,8 @@ class RelayedConnection final : public network::GroupMember,
   bool waits_for_memory_ = false;
   int holds_ = 0;  // delays that have not ended
   bool open_ = false;
-  std::string_view leaving_;       // why the connection takes no further requests; empty: it does
+  std::string_view leaving_;  // why the connection takes no further requests; empty: it does
+  std::int64_t opened_ns_ = 0;
   std::int64_t active_at_ns_ = 0;  // when bytes last moved
 };
 

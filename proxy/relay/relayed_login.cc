@@ -37,7 +37,7 @@ void RelayedConnection::open_gate() {
               [weak = weak_from_this()](const std::string& principal, std::string_view refusal) {
                 const auto self = weak.lock();
                 if (!self) return;
-                self->route_.context.filters.audit().write(
+                self->route_.context.filters.get()->audit().write(
                     {self->exchange_.live->names().client_id, self->exchange_.client_address, principal},
                     {.event = "login",
                      .result = refusal.empty() ? "accepted" : "refused",

@@ -76,6 +76,14 @@ std::optional<bool> has_response(ByteView head) {
 
 FrameAction RequestRelay::on_head(ByteView head, std::size_t size) {
   if (drops_) return {FrameAction::Kind::kSkip};
+  if (!context_.filters.is_current(filters_.get())) {
+    // Nothing of this request was passed on yet. Its fetch session, too, must begin again under the new
+    // rules.
+    is_new_ = !filters_ || (client_ && !client_->has_logged_in);
+    passage_.reset();
+    client_.reset();
+    filters_ = context_.filters.get();
+  }
   if (exchange_.gate) {
     if (auto action = exchange_.gate->on_head(head, size)) return std::move(*action);
   }
@@ -99,7 +107,7 @@ FrameAction RequestRelay::on_head(ByteView head, std::size_t size) {
     return {FrameAction::Kind::kFail, 0, std::string(kUnreachable)};
   if (context_.comparison)
     context_.comparison->attend(exchange_.tap, *exchange_.live, exchange_.pending.empty());
-  if (context_.filters.is_active() && !passage_) begin_passage(head, size);
+  if (filters_->is_active() && !passage_) begin_passage(head, size);
   if (passage_ && !passage_->closes.empty()) return {FrameAction::Kind::kFail, 0, passage_->closes};
   if (passage_ && passage_->drops) {
     drops_ = true;
@@ -139,7 +147,7 @@ std::optional<FrameAction> RequestRelay::follow_login(ByteView head, std::size_t
     return FrameAction{FrameAction::Kind::kFail, 0, concat("a frame of ", size, " bytes in a login")};
   }
   std::string error = login->take_request(
-      head, is_token, exchange_.has_own_name() ? std::string_view() : context_.rule_for_logins);
+      head, is_token, exchange_.has_own_name() ? std::string_view() : filters_->rule_for_logins());
   if (error.empty()) return std::nullopt;
   return FrameAction{FrameAction::Kind::kFail, 0, std::move(error)};
 }
@@ -153,8 +161,10 @@ void RequestRelay::begin_passage(ByteView head, std::size_t size) {
   // The filters may have answered requests before the login, which the broker has never seen.
   if (login != nullptr && client_ && client_->principal != exchange_.principal()) client_.reset();
   if (!client_) {
-    client_ = std::make_shared<Client>(
-        Client{.address = exchange_.client_address, .has_logged_in = false, .live = exchange_.live});
+    client_ = std::make_shared<Client>(Client{.address = exchange_.client_address,
+                                              .has_logged_in = false,
+                                              .live = exchange_.live,
+                                              .is_new = is_new_});
   }
   if (!client_->has_logged_in) {
     client_->principal = exchange_.principal();
@@ -164,7 +174,7 @@ void RequestRelay::begin_passage(ByteView head, std::size_t size) {
   }
   if (login != nullptr && client_->login.empty()) client_->login = login->principal();
   note_client_id(head);
-  passage_ = context_.filters.begin(client_, key_of(head), version_of(head), size);
+  passage_ = filters_->begin(client_, key_of(head), version_of(head), size);
   exchange_.take_delay(*passage_);
 }
 
@@ -194,7 +204,7 @@ FrameAction RequestRelay::collect(ByteView head, std::size_t size) {
   if (passage_) {
     const Buffer& converted = prepared.converted.frame;
     prepared.filtered =
-        context_.filters.pass_request(*passage_, converted.empty() ? head : converted, exchange_.resume);
+        filters_->pass_request(*passage_, converted.empty() ? head : converted, exchange_.resume);
     exchange_.take_delay(*passage_);
     exchange_.request_waits = prepared.filtered.kind == Filtered::Kind::kWaits;
     if (exchange_.request_waits) return {FrameAction::Kind::kPause};
@@ -207,7 +217,7 @@ FrameAction RequestRelay::collect(ByteView head, std::size_t size) {
 
 void RequestRelay::on_end() {
   if (exchange_.tap) exchange_.tap->end_request();
-  if (passage_) context_.filters.end(*std::exchange(passage_, nullptr));  // the upstream does not respond
+  if (passage_) filters_->end(*std::exchange(passage_, nullptr));  // the upstream does not respond
 }
 
 void RequestRelay::on_part(ByteView part, bool lasting) {
@@ -228,7 +238,7 @@ std::string RequestRelay::on_whole(ByteView frame, bool lasting) {
   const std::int16_t key = key_of(frame);
   const std::int16_t version = version_of(frame);
   if (!prepared_) {  // ApiVersions before the login
-    if (context_.filters.is_active()) begin_passage(frame, frame.size());
+    if (filters_->is_active()) begin_passage(frame, frame.size());
     if (FrameAction action = collect(frame, frame.size()); !prepared_) return std::move(action.reason);
   }
   auto [converted, filtered] = std::move(*std::exchange(prepared_, nullptr));
@@ -327,6 +337,7 @@ void RequestRelay::expect_response(ByteView head, std::int16_t version,
                           .correlation_id = load_be<std::int32_t>(head.data() + kRequestCorrelationIdAt),
                           .received_ns = context_.clock.monotonic_ns(),
                           .is_of_passed_login = note_login_sent(),
+                          .filters = passage_ ? filters_ : nullptr,
                           .passage = std::move(passage_),
                           .conversion = std::move(conversion)});
   count_request(key);

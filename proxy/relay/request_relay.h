@@ -47,11 +47,13 @@ class RequestRelay final : public FrameVisitor {
 
   const RelayContext& context_;
   Exchange& exchange_;
-  std::shared_ptr<Client> client_;      // for the filters, from their first request on
-  std::shared_ptr<Passage> passage_;    // of the current request, while there are filters
-  std::unique_ptr<Prepared> prepared_;  // from on_head() to on_whole()
-  bool drops_ = false;                  // a fault ignores all requests from now on
-  bool takes_tokens_ = false;           // after SaslHandshake 0, frames without a header follow
+  std::shared_ptr<FilterChain> filters_;  // of the current request
+  std::shared_ptr<Client> client_;        // for the filters, from their first request on
+  std::shared_ptr<Passage> passage_;      // of the current request, while there are filters
+  std::unique_ptr<Prepared> prepared_;    // from on_head() to on_whole()
+  bool is_new_ = true;                    // as in Client
+  bool drops_ = false;                    // a fault ignores all requests from now on
+  bool takes_tokens_ = false;             // after SaslHandshake 0, frames without a header follow
 };
 
 }  // namespace barnabas::proxy
