@@ -1,6 +1,7 @@
 #include "apps/proxy_check.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "common/host_port.h"
@@ -45,8 +46,10 @@ std::vector<std::string> check_proxy(const proxy::ProxySettings& settings) {
   if (!endpoint) errors.push_back(endpoint.error());
   std::vector<Listening> all;
   all.reserve(settings.clusters.size() + settings.admin_listeners.size());
+  std::set<std::string> named;  // addresses that clusters may share
   for (const proxy::ClusterSettings& cluster : settings.clusters)
-    all.push_back({concat("cluster ", cluster.name), {cluster.listen.host, cluster.listen.port}});
+    if (cluster.server_name.empty() || named.insert(cluster.listen.to_string()).second)
+      all.push_back({concat("cluster ", cluster.name), {cluster.listen.host, cluster.listen.port}});
   const http::Router no_routes;
   for (const std::string& listener : settings.admin_listeners) {
     std::string_view text = listener;

@@ -17,9 +17,10 @@ bool is_letter(char letter) {
   return (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z');
 }
 
-// Whether clients can resolve this name and send it in TLS, which they do not with addresses.
+}  // namespace
+
 bool is_host_name(std::string_view name) {
-  if (name.size() > kNameMax) return false;
+  if (name.empty() || name.size() > kNameMax) return false;
   std::size_t begin = 0;
   for (std::size_t end = 0; end != name.size(); begin = end + 1) {
     end = std::min(name.find('.', begin), name.size());
@@ -34,8 +35,6 @@ bool is_host_name(std::string_view name) {
   return std::ranges::any_of(name.substr(name.rfind('.') + 1), is_letter);
 }
 
-}  // namespace
-
 std::optional<std::int32_t> BrokerNames::find(std::string_view server_name) const {
   const auto at = pattern.find(kId);
   if (at == std::string::npos) return std::nullopt;
@@ -47,6 +46,10 @@ std::optional<std::int32_t> BrokerNames::find(std::string_view server_name) cons
   const std::string digits = name.substr(before.size(), name.size() - before.size() - after.size());
   const auto id = parse_number<std::int32_t>(digits);
   return id && *id >= 0 && std::to_string(*id) == digits ? id : std::nullopt;
+}
+
+std::string BrokerNames::name_of(std::int32_t id) const {
+  return std::string(pattern).replace(pattern.find(kId), kId.size(), std::to_string(id));
 }
 
 Result<BrokerNames, std::string> parse_broker_names(std::string_view text) {
@@ -61,9 +64,7 @@ Result<BrokerNames, std::string> parse_broker_names(std::string_view text) {
   const auto at = names.pattern.find(kId);
   if (at == std::string::npos || names.pattern.find(kId, at + 1) != std::string::npos)
     return unexpected(concat("'", text, "' needs {id} once, in the place of the broker's id"));
-  std::string longest = names.pattern;
-  longest.replace(at, kId.size(), std::to_string(std::numeric_limits<std::int32_t>::max()));
-  if (!is_host_name(longest))
+  if (!is_host_name(names.name_of(std::numeric_limits<std::int32_t>::max())))
     return unexpected(concat("'", text, "' is not a host name such as broker-{id}.kafka.example"));
   return names;
 }

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/letter_case.h"
 #include "common/text.h"
 
 namespace barnabas::proxy {
@@ -64,6 +65,11 @@ std::string set_advertised(ProxySettings&, ClusterSettings* cluster, std::string
   if (!names) return std::move(names.error());
   cluster->advertised = std::move(*names);
   return {};
+}
+
+std::string set_server_name(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
+  cluster->server_name = lower_case(text);
+  return is_host_name(text) ? "" : concat("'", text, "' is not a host name such as orders.kafka.example");
 }
 
 std::string set_port_offset(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
@@ -184,6 +190,9 @@ constexpr std::array kConnectionSettings{
     Setting{"advertised", "--advertised", "HOST:PORT",
             "One port for all brokers, with TLS: a host with {id}, such as broker-{id}.kafka.example:9093.",
             false, true, set_advertised},
+    Setting{"server_name", "--server-name", "HOST",
+            "The bootstrap name in TLS, for a port with several clusters. Default: any name.", false, true,
+            set_server_name},
     Setting{"advertised_port_offset", "--advertised-port-offset", "N",
             "Added to a port to get the one that clients connect to, behind a port mapping.", false, true,
             set_port_offset},
@@ -230,6 +239,7 @@ std::string check_connections(const ClusterSettings& cluster) {
     return "advertised cannot be combined with broker_ports or advertised_host";
   if (cluster.advertised && cluster.client_security.empty())
     return "advertised needs TLS for clients; see client_security";
+  if (!cluster.server_name.empty() && !cluster.advertised) return "server_name needs advertised";
   const std::uint16_t lowest =
       cluster.broker_ports.first != 0 ? cluster.broker_ports.first : cluster.listen.port;
   if (const int port = lowest + cluster.advertised_port_offset;
@@ -239,6 +249,11 @@ std::string check_connections(const ClusterSettings& cluster) {
 }
 
 std::uint16_t shared_port(const ClusterSettings& left, const ClusterSettings& right) {
+  const auto has_own_names = [](const ClusterSettings& one, const ClusterSettings& other) {
+    return !one.server_name.empty() && one.advertised && !has_server_name(other, one.server_name) &&
+           !has_server_name(other, one.advertised.name_of(1));
+  };
+  if (left.listen == right.listen && has_own_names(left, right) && has_own_names(right, left)) return 0;
   if (!left.listen.host.empty() && !right.listen.host.empty() && left.listen.host != right.listen.host)
     return 0;
   for (const auto& [left_first, left_last] : ranges(left)) {

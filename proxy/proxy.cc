@@ -56,7 +56,18 @@ void Proxy::adopt_endpoint_rules(const ProxySettings& settings) {
 }
 
 Result<Proxy::ClusterPtr, std::string> Proxy::open(const ClusterSettings& settings) {
-  auto opened = VirtualCluster::open(settings, resources_, options_, [this] { save_state(); });
+  std::shared_ptr<NamedPort> named_port;
+  if (!settings.server_name.empty()) {
+    auto& known = named_ports_[settings.listen.to_string()];
+    named_port = known.lock();
+    if (!named_port) {
+      auto bound = NamedPort::open(settings.listen, resources_);
+      if (!bound) return unexpected(std::move(bound.error()));
+      known = named_port = std::move(*bound);
+    }
+  }
+  auto opened =
+      VirtualCluster::open(settings, resources_, options_, [this] { save_state(); }, std::move(named_port));
   if (!opened) return unexpected(std::move(opened.error()));
   return ClusterPtr(std::move(*opened));
 }

@@ -55,8 +55,8 @@ class Proxy {
  private:
   using ClusterPtr = std::shared_ptr<VirtualCluster>;
 
-  Result<ClusterPtr, std::string> open(const ClusterSettings& settings);
-  std::string try_open(ClusterSettings settings);
+  Result<ClusterPtr, std::string> open(const ClusterSettings& settings) REQUIRES(changing_);
+  std::string try_open(ClusterSettings settings) REQUIRES(changing_);
   std::string replace(std::size_t index, const ClusterSettings& settings) REQUIRES(changing_);
   bool replace_rules(std::size_t index, const ClusterSettings& settings) REQUIRES(changing_);
   void retire(std::size_t index) REQUIRES(changing_);
@@ -67,6 +67,7 @@ class Proxy {
   Mutex changing_ ACQUIRED_BEFORE(mutex_);        // held by start(), reload() and stop()
   ProxySettings settings_ GUARDED_BY(changing_);  // `clusters` as in clusters_, but without derived values
   std::map<std::string, Buffer> credentials_ GUARDED_BY(changing_);  // their digests, by cluster
+  std::map<std::string, std::weak_ptr<NamedPort>> named_ports_ GUARDED_BY(changing_);  // by address
   const std::string state_file_;
   Mutex saving_ ACQUIRED_BEFORE(mutex_);
   network::IoThreads threads_;

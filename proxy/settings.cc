@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "common/letter_case.h"
+
 namespace barnabas::proxy {
 namespace {
 
@@ -21,6 +23,10 @@ std::string host_name() {
 }
 
 }  // namespace
+
+bool has_server_name(const ClusterSettings& cluster, std::string_view name) {
+  return cluster.server_name == lower_case(name) || cluster.advertised.find(name);
+}
 
 void complete(ClusterSettings& cluster) {
   if (cluster.advertised) {

@@ -52,6 +52,7 @@ struct ClusterSettings {
   std::vector<Address> compare_with =
       {};  // bootstrap servers of a second cluster that gets the same requests
   std::int64_t connection_max_age_ms = -1;  // -1: none
+  std::string server_name = {};  // in lower case; with it, other clusters may have the same `listen`
   bool operator==(const ClusterSettings&) const = default;
 };
 
@@ -70,6 +71,8 @@ struct ProxySettings {
   bool operator==(const ProxySettings&) const = default;
 };
 
+// Whether a client that names this server in TLS means the cluster, which has a server_name.
+bool has_server_name(const ClusterSettings& cluster, std::string_view name);
 // Fills in what follows from other settings: the ports of the brokers and the advertised host.
 void complete(ClusterSettings& cluster);
 

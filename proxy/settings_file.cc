@@ -100,7 +100,9 @@ class Parser {
         fail(node, concat(overlap, "; see the cluster '", other.name, "' in line ", lines_[i]));
       if (const auto port = shared_port(other, cluster); port != 0)
         fail(node, concat("port ", port, " belongs to cluster '", other.name, "' in line ", lines_[i],
-                          ", too; see listen and broker_ports"));
+                          cluster.advertised
+                              ? ", too; to share it, each needs its own names in server_name and advertised"
+                              : ", too; see listen and broker_ports"));
     }
     settings.clusters.push_back(std::move(cluster));
     lines_.push_back(node.Mark().line + 1);

@@ -122,33 +122,40 @@ VirtualCluster::~VirtualCluster() {
 
 Result<std::unique_ptr<VirtualCluster>, std::string> VirtualCluster::open(
     ClusterSettings settings, const network::NetworkResources& resources,
-    const network::ListenerOptions& options, BrokerDirectory::Changed changed) {
+    const network::ListenerOptions& options, BrokerDirectory::Changed changed,
+    std::shared_ptr<NamedPort> named_port) {
   auto security = read_security(settings, *resources.clock, *resources.threads);
   if (!security) return unexpected(std::move(security.error()));
   std::unique_ptr<VirtualCluster> cluster(
       new VirtualCluster(std::move(settings), std::move(*security), resources, options, std::move(changed)));
-  auto door = cluster->open_door(cluster->settings_.listen.port);
+  auto door = cluster->open_door(cluster->settings_.listen.port, std::move(named_port));
   if (!door) return unexpected(std::move(door.error()));
   cluster->bootstrap_ = std::move(*door);
-  cluster->settings_.listen.port = cluster->bootstrap_->listener->port();
+  cluster->settings_.listen.port = cluster->bootstrap_->route.port;
   complete(cluster->settings_);
   return cluster;
 }
 
-Result<std::unique_ptr<VirtualCluster::Door>, std::string> VirtualCluster::open_door(std::uint16_t port) {
+Result<std::unique_ptr<VirtualCluster::Door>, std::string> VirtualCluster::open_door(
+    std::uint16_t port, std::shared_ptr<NamedPort> named_port) {
   std::unique_ptr<Door> door(new Door{{context_, upstreams_}, nullptr});
   network::ListenerOptions options = options_;
   options.name = settings_.name;
   options.host = settings_.listen.host;
   options.port = port;
   options.make_transport = security_.clients;
-  auto listener = network::Listener::open(
-      std::move(options), resources_,
+  const network::MemberFactory relay =
       [&route = door->route](std::shared_ptr<network::ConnectionGroup> group, network::UniqueSocket socket,
                              network::ConnectionInfo info, network::Admission admission) {
         return std::make_shared<RelayedConnection>(std::move(group), std::move(socket), std::move(info),
                                                    std::move(admission), route);
-      });
+      };
+  if (named_port) {
+    door->route.port = named_port->port();
+    share_ = std::make_unique<PortShare>(std::move(named_port), settings_, options, resources_, relay);
+    return door;
+  }
+  auto listener = network::Listener::open(std::move(options), resources_, relay);
   if (!listener) return unexpected(std::move(listener.error()));
   door->listener = std::move(*listener);
   door->route.port = door->listener->port();
@@ -179,6 +186,7 @@ void VirtualCluster::start() {
   follow_brokers();
   const MutexLock lock(mutex_);
   started_ = true;
+  if (share_) return share_->start();
   bootstrap_->listener->start();
   for (const auto& door : doors_) door->listener->start();
 }
@@ -206,11 +214,13 @@ void VirtualCluster::drain() {
     stopped_ = true;
   }
   if (upstream_) upstream_->stop();
+  if (share_) share_->drain();
   for (network::Listener* listener : listeners()) listener->drain();
 }
 
 void VirtualCluster::stop(std::chrono::milliseconds grace) {
   drain();
+  if (share_) return share_->stop(grace);
   const auto deadline = std::chrono::steady_clock::now() + grace;
   for (network::Listener* listener : listeners()) {
     const auto left =
@@ -223,12 +233,13 @@ void VirtualCluster::stop(std::chrono::milliseconds grace) {
 std::vector<network::Listener*> VirtualCluster::listeners() const {
   const MutexLock lock(mutex_);
   std::vector<network::Listener*> all;
-  if (bootstrap_) all.push_back(bootstrap_->listener.get());
+  if (bootstrap_ && !share_) all.push_back(bootstrap_->listener.get());
   for (const auto& door : doors_) all.push_back(door->listener.get());
   return all;
 }
 
 network::ListenerCounters VirtualCluster::counters() const {
+  if (share_) return share_->counters();
   network::ListenerCounters sum;
   for (const network::Listener* listener : listeners()) sum += listener->counters();
   return sum;

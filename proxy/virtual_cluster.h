@@ -19,6 +19,7 @@
 #include "proxy/compare/comparison.h"
 #include "proxy/relay/relayed_connection.h"
 #include "proxy/settings.h"
+#include "proxy/sni/port_share.h"
 #include "proxy/upstreams.h"
 
 namespace barnabas::proxy {
@@ -27,10 +28,12 @@ namespace barnabas::proxy {
 class VirtualCluster {
  public:
   // Binds the bootstrap address; connections wait until start(). `changed` is called when a broker is new or
-  // moves. `resources` and what they refer to outlive the cluster. The error names the address.
+  // moves. `resources` and what they refer to outlive the cluster. The error names the address. With
+  // `named_port`, the cluster uses that instead of binding the address.
   static Result<std::unique_ptr<VirtualCluster>, std::string> open(
       ClusterSettings settings, const network::NetworkResources& resources,
-      const network::ListenerOptions& options, BrokerDirectory::Changed changed = [] {});
+      const network::ListenerOptions& options, BrokerDirectory::Changed changed = [] {},
+      std::shared_ptr<NamedPort> named_port = nullptr);
   ~VirtualCluster();  // stop()
   VirtualCluster(const VirtualCluster&) = delete;
 
@@ -70,13 +73,14 @@ class VirtualCluster {
   // A listener and the route of its connections.
   struct Door {
     Route route;
-    std::unique_ptr<network::Listener> listener;
+    std::unique_ptr<network::Listener> listener;  // null on a named port
   };
 
   VirtualCluster(ClusterSettings settings, ClusterSecurity security,
                  const network::NetworkResources& resources, const network::ListenerOptions& options,
                  BrokerDirectory::Changed changed);
-  Result<std::unique_ptr<Door>, std::string> open_door(std::uint16_t port);
+  Result<std::unique_ptr<Door>, std::string> open_door(std::uint16_t port,
+                                                       std::shared_ptr<NamedPort> named_port = nullptr);
   std::int32_t broker_of(std::string_view server_name) const;
   LoginContext login_context();
   std::unique_ptr<compare::Comparison> make_comparison() const;
@@ -99,6 +103,7 @@ class VirtualCluster {
   const std::unique_ptr<compare::Comparison> comparison_;
   const RelayContext context_;
   std::unique_ptr<Door> bootstrap_;
+  std::unique_ptr<PortShare> share_;           // instead of all listeners
   std::unique_ptr<client::Cluster> upstream_;  // constant after start()
   mutable Mutex mutex_;
   std::vector<std::unique_ptr<Door>> doors_ GUARDED_BY(mutex_);  // of the brokers

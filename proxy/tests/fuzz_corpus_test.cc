@@ -14,10 +14,17 @@
 #define LLVMFuzzerTestOneInput fuzz_envelope
 #include "proxy/fuzz/envelope.cc"
 #undef LLVMFuzzerTestOneInput
+#define LLVMFuzzerTestOneInput fuzz_client_hello
+#include "proxy/fuzz/client_hello.cc"
+#undef LLVMFuzzerTestOneInput
 // clang-format on
 
 namespace barnabas::proxy {
 namespace {
+
+TEST(FuzzCorpus, ClientHelloFuzzerAcceptsAllInputsAndTheirPrefixes) {
+  EXPECT_GT(replay_corpus("proxy/fuzz/corpus/client_hello", fuzz_client_hello), 40u);
+}
 
 TEST(FuzzCorpus, EnvelopeFuzzerAcceptsAllInputsAndTheirPrefixes) {
   EXPECT_GT(replay_corpus("proxy/fuzz/corpus/envelope", fuzz_envelope), 40u);
