@@ -93,19 +93,19 @@ std::int64_t describe_stored(storage::ObjectStore& store, const StoredTopic& top
   const storage::LogPast past =
       restored_value(storage::newest_past(store, remote)).value_or(storage::LogPast());
   const std::int64_t end = std::max(past.start, past.end);
-  const std::int64_t lost = stored->second.segments.empty() ? stored->second.state->start : end;
+  if (const std::size_t count = stored->second.before_start; count > 0)
+    tools::print_line(name, ": ", count, " segments before the start of the log stay unused in the store");
   const std::int64_t reached = stored->second.state ? stored->second.state->end : 0;
   tools::print_line(name, ": ",
-                    past.start < end ? concat("offsets ", past.start, " to ", end - 1)
-                                     : concat("no records; the log continues at offset ", end),
-                    "; records from offset ", lost, " on were never uploaded",
-                    reached > lost ? concat(" (at least up to ", reached - 1, ")") : "");
+                    past.start < end ? concat("offsets ", past.start, " to ", end - 1) : "no records",
+                    "; records from offset ", end, " on were never uploaded",
+                    reached > end ? concat(" (at least up to ", reached - 1, ")") : "");
   for (std::int64_t offset = remote.covered_until(past.start); offset < end;
        offset = remote.covered_until(offset)) {
     const auto next = remote.at_or_after(offset);
     const std::int64_t first = std::exchange(offset, next ? next->start : end);
     tools::print_line(name, ": the store lacks the offsets ", first, " to ", offset - 1,
-                      "; consumers must seek past them");
+                      "; put them back and repeat this, or let consumers seek past them");
     is_whole = false;
   }
   return end;
@@ -155,26 +155,41 @@ void create_restored(tools::AdminClient& client, const StoredTopic& topic, clien
   client.call(client::create_topic(wanted));
 }
 
+// -1 unless a leader serves the partition.
+std::int64_t served_offset(tools::AdminClient& client, const client::Topic& topic, std::int32_t number,
+                           std::int64_t timestamp) {
+  if (number >= std::ssize(topic.partitions)) return -1;
+  const client::Leader leader{topic.partitions[static_cast<std::size_t>(number)].leader};
+  return broker::position_at(client.sender(), {{topic.name, number}, leader, {}}, timestamp)
+      .value_or(client::Position{-1})
+      .offset;
+}
+
 storage::StoreResult<void> check_served(tools::AdminClient& client, const std::string& name,
                                         const std::vector<std::int64_t>& ends) {
   const client::Topic topic = current_topic(client, name);
   for (std::size_t i = 0; i < ends.size(); ++i) {
     const TopicPartition partition{name, static_cast<std::int32_t>(i)};
-    const std::int32_t leader = i < topic.partitions.size() ? topic.partitions[i].leader : -1;
-    const auto end = broker::position_at(client.sender(), {partition, {leader}, {}}, client::kLatest);
-    if (!end || end->offset < ends[i])
-      return storage::unavailable(
-          concat("The leader of ", partition,
-                 " does not serve the records. Read its log, and check that it uses the same store."));
+    if (served_offset(client, topic, partition.partition, client::kLatest) < ends[i])
+      return storage::unavailable(concat("The leader of ", partition,
+                                         " does not serve the records. Read its log, and check that it uses "
+                                         "the same store. An empty log finds the records after a restart."));
   }
   return {};
 }
 
 // The leaders wait while the topic has the setting kRestoredTopic, and then continue after the segments.
 void restore_topic(tools::AdminClient& client, broker::SegmentTopic& segments, const StoredTopic& topic) {
-  for (const auto& entry : topic.partitions)
-    repeat_step(client,
-                [&] { return segments.add_missing({topic.id, {topic.name, entry.first}}, entry.second); });
+  const client::Topic current = current_topic(client, topic.name);
+  for (auto entry : topic.partitions) {
+    const TopicPartition name{topic.name, entry.first};
+    // A leader that already serves the log would delete the segments before its start.
+    const std::int64_t start = served_offset(client, current, name.partition, client::kEarliest);
+    if (std::erase_if(entry.second.segments, [start](const auto& segment) { return segment.end <= start; }) >
+        0)
+      tools::print_line(name, ": the log now begins at offset ", start, "; earlier segments stay unused");
+    repeat_step(client, [&] { return segments.add_missing({topic.id, name}, entry.second); });
+  }
   client.call(client::alter_configs({client::ConfigType::kTopic, topic.name},
                                     {{std::string(controller::kRestoredTopic)}}));
 }

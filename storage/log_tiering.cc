@@ -37,6 +37,7 @@ StorageResult<void> Log::leave_damage_to_copies() {
     std::int64_t start = -1;
     for (const SegmentPtr& segment : copy_segments())
       if (start < end && segment->base_offset() <= copied_end()) start = segment->base_offset();
+    if (copied_end() < end) start = copied_end();
     if (start <= rest->from) return {};
     {
       const MutexLock state(state_);

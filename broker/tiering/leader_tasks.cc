@@ -121,6 +121,8 @@ storage::StoreResult<bool> LeaderTasks::delete_some() {
   if (!is_current()) return false;
   // The new log start must be durable first.
   if (auto done = log.store_inventory(); !done) return storage::unavailable(done.error().message);
+  // Otherwise a restore would miss these segments. A full store refuses the write, but needs the deletion.
+  if (log.config()->is_tiered) (void)store_state();
   const bool has_segments = !garbage.empty();
   auto done = storage::delete_segments(uploader_.objects(), std::move(garbage), publisher_of(parts_, name_));
   if (!has_segments && !log.config()->is_tiered) {

@@ -12,12 +12,14 @@ StoreResult<std::optional<LogPast>> newest_past(ObjectStore& store, RemoteLog& r
   const auto state = objects.state();
   if (!state && state.error().kind != StoreError::Kind::kCorrupt) return std::unexpected(state.error());
   if (!newest && !(state && *state)) return std::nullopt;
-  if (!newest) return LogPast{(*state)->end, (*state)->end, {}, ProducerState().to_snapshot()};
+  if (!newest) return LogPast{(*state)->start, (*state)->start, {}, ProducerState().to_snapshot()};
   auto past = objects.past(*newest, state && *state ? (*state)->start : 0);
   if (!past) return std::unexpected(past.error());
   const auto epochs = past->epochs.entries();
   remote.align(past->start, past->end, {epochs.begin(), epochs.end()});
-  if (const auto first = remote.at_or_after(past->start)) past->start = std::max(past->start, first->start);
+  // With a known start, missing first segments are a gap. They may still be put back.
+  if (const auto first = remote.at_or_after(past->start); first && !(state && *state))
+    past->start = std::max(past->start, first->start);
   return std::move(*past);
 }
 

@@ -10,7 +10,7 @@
 
 namespace barnabas::storage {
 
-// The newest log that the copied segments form; without any, an empty one at the last known end, or else
+// The newest log that the copied segments form; without any, an empty one at the last known start, or else
 // nullopt. Aligns `remote` with it.
 StoreResult<std::optional<LogPast>> newest_past(ObjectStore& store, RemoteLog& remote);
 

@@ -70,6 +70,10 @@ StoreResult<StoredPartition> scan_partition(ObjectStore& store, const RemoteLog&
   for (auto& manifest : read_manifests(store, manifests)) {
     if (!manifest && is_fatal(manifest.error())) return std::unexpected(manifest.error());
     if (!manifest || !is_there(objects.key(manifest->segment))) continue;
+    if (stored.state && manifest->segment.end <= stored.state->start) {
+      ++stored.before_start;
+      continue;
+    }
     stored.written_ms = std::max(stored.written_ms, manifest->written_ms);
     stored.segments.emplace_back(manifest->segment).broker = kOfLostCluster;
     if (is_there(objects.key(manifest->segment, kIndexesSuffix))) usable = stored.segments.size();

@@ -16,6 +16,8 @@ namespace barnabas::storage {
 struct StoredPartition {
   std::vector<RemoteSegment> segments;
   std::optional<LogState> state;
+  // Segments before the start in the state are left out, because a leader would delete them.
+  std::size_t before_start = 0;
   std::int64_t written_ms = 0;        // of its latest segment
   std::vector<std::string> problems;  // objects that are missing or cannot be used
 };

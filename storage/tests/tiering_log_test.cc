@@ -237,6 +237,27 @@ TEST_F(Tiering, CopyTakesThePlaceOfADamagedSegment) {
   EXPECT_EQ(leader.consumed(), written);
 }
 
+TEST_F(Tiering, RepeatedRestoreDeletesNoSegmentThatWasMissingAtFirst) {
+  leader.write(50);
+  leader.tier();
+  ASSERT_TRUE(world.objects.write_state({.start = 24}));
+  auto late = world.store.objects.extract(world.objects.key(*world.remote->at_or_after(24), kManifestSuffix));
+  world.remote = std::make_shared<RemoteLog>(world.remote->partition());
+  const auto restore = [this] {
+    world.publish(missing_events(scan_partition(world.store, *world.remote).value(), *world.remote)).value();
+  };
+  restore();
+  TieredReplica restored(world);
+  ASSERT_TRUE(lead_after(*restored.log, newest(), 9));
+  restored.tier();
+  world.store.objects.insert(std::move(late));
+  const auto objects = world.store.objects;
+  restore();
+  restored.tier();
+  EXPECT_EQ(world.store.objects, objects);
+  EXPECT_EQ(split_all(restored.consumed()).size(), 40u);
+}
+
 TEST_F(Tiering, ScanNamesMissingObjectsAndFindsALogWithoutSegments) {
   leader.write(50);
   leader.tier();
@@ -248,7 +269,7 @@ TEST_F(Tiering, ScanNamesMissingObjectsAndFindsALogWithoutSegments) {
   ASSERT_TRUE(delete_segments(world.objects, world.remote->garbage(150, 150), world.publish));
   ASSERT_TRUE(world.objects.write_state({.start = 144, .end = 150}));
   EXPECT_EQ(scan_store(world.store, {}).value().at(0).name, "topic");
-  EXPECT_EQ(newest().start, 150);
+  EXPECT_EQ(newest().start, 144);
 }
 
 TEST_F(Tiering, TruncationIntoTheRemotePartDoesNotRaiseTheLogStart) {
