@@ -134,7 +134,13 @@ std::vector<std::string> Proxy::reload(const ProxySettings& settings) {
     retire(i);
     report.push_back(concat("cluster ", name, ": removed"));
   }
-  for (const ClusterSettings& wanted : settings.clusters) {
+  // A new cluster may need a port that a known one frees or begins to share.
+  std::vector<ClusterSettings> in_order = settings.clusters;
+  const std::vector<ClusterSettings>& running = settings_.clusters;
+  std::ranges::stable_partition(in_order, [&running](const ClusterSettings& one) {
+    return std::ranges::find(running, one.name, &ClusterSettings::name) != running.end();
+  });
+  for (const ClusterSettings& wanted : in_order) {
     const auto known = std::ranges::find(settings_.clusters, wanted.name, &ClusterSettings::name);
     const bool is_new = known == settings_.clusters.end();
     const Buffer credentials = digest_of_credentials(wanted);

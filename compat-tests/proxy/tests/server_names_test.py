@@ -92,6 +92,19 @@ def test_a_reload_leaves_the_other_server_names_alone(proxy):
 
 
 @pytest.mark.quick
+def test_one_reload_adds_server_names_to_a_port_in_use(proxy):
+    both = proxy.file.read_text()
+    alone = "clusters:\n" + both[both.index("  - name: tests"):].replace("server_name:", "#")
+    for text in (alone, both):
+        proxy.file.write_text(text)
+        proxy.reload()
+    wait("the second reload", lambda: proxy.log().count("cluster orders: ") == 2)
+    for name in NAMES:
+        with Named(proxy, name) as client:
+            assert name in client.sees()
+
+
+@pytest.mark.quick
 def test_server_names_must_differ(proxy):
     text = proxy.file.read_text()
     run(PROGRAM, "proxy", "--check", proxy.file)
