@@ -42,6 +42,12 @@ FoundKey unwrap_file_key(const KeyId& id, const KeyVersions& versions) {
   return std::make_shared<DataKey>(id, std::move(bytes));
 }
 
+// If the "=" after a name is missing or mistyped, the name ends with the key itself.
+std::string without_secret(const std::string& name) {
+  constexpr std::size_t kKeyLetters = 43;
+  return name.size() > kKeyLetters ? name.substr(0, name.size() - kKeyLetters) + "..." : name;
+}
+
 }  // namespace
 
 Result<KeyService, std::string> open_file_keys(const SettingsReader& settings) {
@@ -54,7 +60,7 @@ Result<KeyService, std::string> open_file_keys(const SettingsReader& settings) {
     const std::string name = rest.substr(0, dot);
     const auto version = parse_number<std::uint32_t>(rest.substr(dot + 1));
     if (!version || !is_key_name(name) || rest != concat(name, ".", *version))
-      return unexpected(concat(line.first, " is not like key.NAME.1"));
+      return unexpected(concat(without_secret(line.first), " is not like key.NAME.1=KEY"));
     const auto bytes = base64_decode(trim(*settings.find(line.first)), Base64::kStandard);
     if (!bytes || bytes->size() != kKeyBytes)
       return unexpected(concat(line.first, " is not 32 bytes in Base64, as from `openssl rand -base64 32`"));

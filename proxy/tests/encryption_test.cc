@@ -184,6 +184,7 @@ TEST_F(RecordEncryption, AMistakeInTheFileIsNamedWithoutASecret) {
   for (const auto& [text, error] : std::initializer_list<std::pair<std::string, const char*>>{
            {line("shop"), "is not like key.NAME.1"},
            {line("shop.01"), "is not like key.NAME.1"},
+           {line("shop.1").erase(10, 1), "key.shop.1... is not like"},
            {"key.shop.1=AQEB", "is not 32 bytes"},
            {line("shop.1") + "AQEB==", "a line has no effect"},
            {line("shop.1") + line("shop.1", 2), "more than once"},
