@@ -160,16 +160,19 @@ Result<Buffer, CryptError> Encryptor::encrypt(ByteView batches, const std::share
     if (!batch.crc_is_valid()) return damaged("the batch has a wrong checksum");
     const std::size_t start = out.size();
     append_bytes(out, key ? batch.bytes().first(kBatchHeaderBytes) : batch.bytes());
-    if (auto added = add_records(batch, out); !added) return unexpected(std::move(added.error()));
-    if (key) finish_batch(out, start, batch.codec());
+    const auto ciphertext = add_records(batch, out);
+    if (!ciphertext) return unexpected(ciphertext.error());
+    const bool may_shrink = *ciphertext < (out.size() - start) / 10 * 9;
+    if (key) finish_batch(out, start, may_shrink ? batch.codec() : records::Codec::kNone);
   }
 }
 
-Result<void, CryptError> Encryptor::add_records(const records::BatchView& batch, Buffer& out) {
+Result<std::size_t, CryptError> Encryptor::add_records(const records::BatchView& batch, Buffer& out) {
   const std::size_t start = out.size();
   records::BatchRecords walk(batch, kCryptLimits);
   const auto total = [&] { return spent_ + std::max(out.size() - start, cost_of(batch, walk)); };
   Buffer value = head_;
+  std::size_t ciphertext = 0;
   const RecordView* record = nullptr;
   while (total() <= kCryptBytesMax && (record = walk.next()) != nullptr) {
     if (!key_) {
@@ -184,6 +187,7 @@ Result<void, CryptError> Encryptor::add_records(const records::BatchView& batch,
       value.push_back(kWithoutHeaders);
       value.resize(value.size() + kTagBytes);
       cipher_->seal(std::span(value).subspan(head_.size()));
+      ciphertext += record->value->size();
       RecordView sealed = *record;
       sealed.value = value;
       append_record(out, sealed, kEnvelopeMark);
@@ -193,7 +197,7 @@ Result<void, CryptError> Encryptor::add_records(const records::BatchView& batch,
   if (walk.fault() != records::RecordFault::kNone) return unreadable_batch(walk.fault());
   if (spent_ > kCryptBytesMax) return unreadable_batch(records::RecordFault::kTooLarge);
   if (record != nullptr) return damaged("a record is encrypted already");
-  return {};
+  return ciphertext;
 }
 
 Result<ByteView, CryptError> Decryptor::select_key(ByteView value) {
@@ -263,7 +267,9 @@ Result<void, CryptError> Decryptor::decrypt(const records::BatchView& batch, Buf
   if (walk.fault() != records::RecordFault::kNone) return fail(unreadable_batch(walk.fault()).error());
   spent_ += walk.bytes_read();
   if (is_changed) {
-    finish_batch(out, start, records::Codec::kNone);
+    // Otherwise keys and headers that compress well would make the response larger than the client allows.
+    const bool has_grown = out.size() - start > batch.bytes().size();
+    finish_batch(out, start, has_grown ? batch.codec() : records::Codec::kNone);
   } else {
     out.resize(start);
     append_bytes(out, batch.bytes());

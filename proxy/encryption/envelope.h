@@ -24,12 +24,14 @@ constexpr std::size_t kCryptBytesMax = std::size_t{64} << 20;
 // Encrypts the batches of one request. Single-threaded.
 class Encryptor {
  public:
-  // The batches keep their codecs. Fails unless all of `batches` is understood. With a null key the values
-  // stay plain, and one that is encrypted already is an error, since its writer could read it back decrypted.
+  // The batches keep their codecs if that can save a tenth. Fails unless all of `batches` is understood. With
+  // a null key the values stay plain, and one that is encrypted already is an error, since its writer could
+  // read it back decrypted.
   Result<Buffer, CryptError> encrypt(ByteView batches, const std::shared_ptr<DataKey>& key);
 
  private:
-  Result<void, CryptError> add_records(const records::BatchView& batch, Buffer& out);
+  // Returns the size of the values that it has encrypted.
+  Result<std::size_t, CryptError> add_records(const records::BatchView& batch, Buffer& out);
 
   std::shared_ptr<DataKey> key_;
   std::optional<Cipher> cipher_;
@@ -47,7 +49,8 @@ class Decryptor {
 
   // Only calls `key_of`.
   void visit_keys(const records::BatchView& batch);
-  // Appends the batch to `out`, without compression if it has changed. Appends nothing after an error.
+  // Appends the batch to `out`, without compression if it has changed and is no larger that way. Appends
+  // nothing after an error.
   Result<void, CryptError> decrypt(const records::BatchView& batch, Buffer& out);
   // Whether further batches should be left for the next response.
   bool is_spent() const { return spent_ >= kCryptBytesMax; }

@@ -40,8 +40,10 @@ class EncryptionFilter final : public Filter {
       request.is_changed = true;
       const FoundKey key =
           rule->key.empty() ? FoundKey() : passage.notes.get<MessageKeys>().get({rule->key_for(topic)});
-      if (!key) return passage.refuse(name, refusal_of(key.error(), topic, *rule));
       const Field partitions = name.item["partition_data"];
+      if (!key && key.error().is_temporary())
+        partitions.for_each([&](const Field& partition) { await_batch(passage, name, partition); });
+      if (!key) return passage.refuse(name, refusal_of(key.error(), topic, *rule));
       partitions.keep_if([&](const Field& partition) {
         Payload* const payload = partition["records"].records();
         if (payload == nullptr) return true;

@@ -72,6 +72,7 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, di
   if (guards_fetches || validates) filters_.push_back(make_topic_id_filter(*topics_));
   if (has_rules) filters_.push_back(make_access_filter(settings_.access, *topics_));
   if (has_policies) filters_.push_back(make_policy_filter(settings_.policies));
+  if (validates || encrypts) filters_.push_back(make_order_filter());
   if (validates) filters_.push_back(make_validation_filter(settings_, *topics_));
   if (encrypts) {
     const auto ring = std::make_shared<KeyRing>(settings_.encryption.keys_file, clock);

@@ -32,6 +32,7 @@ FilterPtr make_limit_filter(const std::vector<LimitRule>& rules, const Clock& cl
 FilterPtr make_topic_id_filter(TopicLookup& topics);
 FilterPtr make_access_filter(const AccessRules& rules, TopicLookup& topics);
 FilterPtr make_policy_filter(const Policies& policies);
+FilterPtr make_order_filter();
 FilterPtr make_validation_filter(const FilterSettings& settings, TopicLookup& topics);
 FilterPtr make_encryption_filter(const FilterSettings& settings, TopicLookup& topics,
                                  std::shared_ptr<KeyRing> ring);
@@ -47,6 +48,8 @@ FilterPtr make_prefix_filter(TopicLookup& topics);
 std::optional<Refusal> access_refusal(const AccessRules& rules, const Passage& passage,
                                       dispatch::Operation operation, dispatch::Resource resource,
                                       std::string_view name);
+// Tells the order filter that the batch of this partition in Produce is refused, and will be repeated.
+void await_batch(Passage& passage, const Name& topic, const Field& partition);
 // Requests of group members: a member with fewer topics than it has asked for would be another member.
 bool is_heartbeat_with_topics(protocol::ApiKey api);
 

@@ -35,7 +35,7 @@ bool Passage::is_enforced(const Refusal& why) const {
            .operation = why.operation,
            .resource = why.resource,
            .name = why.name,
-           .detail = why.message});
+           .detail = why.logged.empty() ? std::string_view(why.message) : why.logged});
   }
   return !why.reports_only;
 }

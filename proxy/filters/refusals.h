@@ -20,7 +20,8 @@ struct Refusal {
   std::string_view operation = {};
   std::string_view resource = {};  // "topic"
   std::string name = {};
-  bool reports_only = false;  // the request passes
+  bool reports_only = false;     // the request passes
+  std::string_view logged = {};  // in the place of a message that only the client may see
 };
 
 // Adds the answer to one item of a request to `response`, and returns it.

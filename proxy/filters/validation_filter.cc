@@ -20,6 +20,7 @@ struct Flaw {
   std::string message;
   std::int32_t record = -1;  // its index in the batch
   bool may_pass = false;     // the registry has given no definite answer
+  bool may_quote = false;    // the message may have parts of the record, such as the keys of a map
 };
 
 // The state of one request.
@@ -32,7 +33,10 @@ struct Validation {
 class ValidationFilter final : public Filter {
  public:
   ValidationFilter(const FilterSettings& settings, TopicLookup& topics)
-      : rules_(settings.validation), topics_(topics) {
+      : rules_(settings.validation),
+        encryption_(settings.encryption),
+        prefixes_(settings.prefixes()),
+        topics_(topics) {
     if (!settings.schema_registry.empty())
       schemas_.emplace(client::registry_transport(settings.schema_registry).value());
   }
@@ -60,19 +64,19 @@ class ValidationFilter final : public Filter {
   void on_request(Passage& passage, Message& request) override {
     Validation& state = passage.notes.get<Validation>();
     if (state.is_valid) return;
-    for_each_ruled(
-        passage, request, [&](const Name& name, const std::string& topic, const ValidationRule& rule) {
-          const Field partitions = name.item["partition_data"];
-          partitions.keep_if([&](const Field& partition) {
-            const auto flaw = check_batches(state, partition, topic, rule);
-            if (!flaw || refuse(passage, request, name, partition, refusal_of(*flaw, topic, rule), *flaw) ==
-                             Fate::kStays)
-              return true;
-            request.is_changed = true;
-            return false;
-          });
-          return partitions.size() == 0 ? Fate::kLeaves : Fate::kStays;
-        });
+    for_each_ruled(passage, request,
+                   [&](const Name& name, const std::string& topic, const ValidationRule& rule) {
+                     const Field partitions = name.item["partition_data"];
+                     partitions.keep_if([&](const Field& partition) {
+                       const auto flaw = check_batches(state, partition, topic, rule);
+                       if (!flaw || refuse(passage, request, name, partition,
+                                           refusal_of(passage, *flaw, topic, rule), *flaw) == Fate::kStays)
+                         return true;
+                       request.is_changed = true;
+                       return false;
+                     });
+                     return partitions.size() == 0 ? Fate::kLeaves : Fate::kStays;
+                   });
   }
 
  private:
@@ -91,7 +95,10 @@ class ValidationFilter final : public Filter {
     });
   }
 
-  static Refusal refusal_of(const Flaw& flaw, const std::string& topic, const ValidationRule& rule) {
+  Refusal refusal_of(const Passage& passage, const Flaw& flaw, const std::string& topic,
+                     const ValidationRule& rule) const {
+    const EncryptRule* encrypted = encryption_.rule_for(concat(passage.prefix(), topic), prefixes_);
+    const bool is_secret = flaw.may_quote && encrypted != nullptr && !encrypted->key.empty();
     // Producers repeat a batch after NOT_ENOUGH_REPLICAS, and know that it was not written.
     return {
         .code = flaw.may_pass ? protocol::ErrorCode::kNotEnoughReplicas : protocol::ErrorCode::kInvalidRecord,
@@ -99,13 +106,15 @@ class ValidationFilter final : public Filter {
         .rule = rule.text,
         .resource = "topic",
         .name = topic,
-        .reports_only = rule.reports_only};
+        .reports_only = rule.reports_only,
+        .logged = is_secret ? "A record is invalid. The reason is not logged for an encrypted topic." : ""};
   }
 
   static Fate refuse(Passage& passage, const Message& request, const Name& name, const Field& partition,
                      const Refusal& why, const Flaw& flaw) {
     constexpr std::int16_t kFirstWithRecordErrors = 8;
     const Fate fate = passage.refuse_partition(name, partition, why);
+    if (fate == Fate::kLeaves && flaw.may_pass) await_batch(passage, name, partition);
     if (fate == Fate::kLeaves && !flaw.may_pass && flaw.record >= 0 &&
         request.version >= kFirstWithRecordErrors) {
       const Field error = passage.last_refused["partition_responses"].item(0)["record_errors"].add();
@@ -129,7 +138,9 @@ class ValidationFilter final : public Filter {
       for (std::int32_t index = 0; const records::RecordView* record = walk.next(); ++index) {
         for (const bool is_key : {true, false}) {
           auto flaw = check_part(state, *record, is_key, topic, is_key ? rule.key : rule.value);
-          if (flaw) return Flaw{concat(is_key ? "Key: " : "Value: ", flaw->message), index, flaw->may_pass};
+          if (flaw)
+            return Flaw{concat(is_key ? "Key: " : "Value: ", flaw->message), index, flaw->may_pass,
+                        flaw->may_quote};
         }
       }
       if (walk.fault() != records::RecordFault::kNone)
@@ -144,7 +155,7 @@ class ValidationFilter final : public Filter {
     const std::optional<ByteView>& bytes = is_key ? record.key : record.value;
     if (!bytes || demand == Demand::kAny) return std::nullopt;
     const auto flaw_in = [](const auto& verdict) {
-      return verdict ? std::nullopt : std::optional(Flaw{verdict.error()});
+      return verdict ? std::nullopt : std::optional(Flaw{.message = verdict.error(), .may_quote = true});
     };
     if (demand == Demand::kJson)
       return flaw_in(
@@ -168,6 +179,8 @@ class ValidationFilter final : public Filter {
   }
 
   const std::vector<ValidationRule>& rules_;
+  const EncryptionSettings& encryption_;
+  const std::vector<std::string> prefixes_;
   TopicLookup& topics_;
   std::optional<SchemaLookup> schemas_;
 };

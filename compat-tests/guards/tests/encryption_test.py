@@ -1,5 +1,6 @@
 """The recipes and promises of docs/proxy-encryption.md, with keys from a file or from a mock of Vault."""
 import itertools
+import json
 import random
 import struct
 import time
@@ -24,11 +25,13 @@ from guards.stage import Guard, create, errors, succeed, writing
 from harness.broker import Broker, broker_kind, run, write_properties
 from harness.codec import frame, newest
 from harness.http_mock import HttpMock
+from harness.layouts import Service
 from harness.records import batch_of, crc32c
 from harness.rest import ask, call, cluster_url
 from harness.secured import PLAIN
 from harness.waiting import wait
 from harness.wire import Connection, User
+from registry.stage import Registry, framed
 
 pytestmark = [pytest.mark.quick, pytest.mark.xdist_group("encryption")]
 SETTINGS = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
@@ -254,6 +257,57 @@ def test_clients_may_retry_without_a_definite_answer(failure, transit, start, to
     assert cold.ask("Produce", writing(topic, BATCH, 0), 9) is None
     assert not produce(warm, topic)
     assert counts(warm, topic) == [(0, 2)]
+
+
+def test_no_batch_overtakes_one_that_had_no_key(transit, start, topic):
+    _, client = start()
+    producer = succeed(client, "InitProducerId", {"TransactionalId": None}, 1)["ProducerId"]
+    batches = [batch_of(len(SECRET), producer=producer, sequence=number) for number in range(5)]
+    transit.failure = 500, ""
+    assert produce(client, topic, batches[0]) == [NOT_ENOUGH_REPLICAS]
+    transit.failure = None
+    wait("the key", lambda: not produce(client, topic))
+    in_flight = [produce(client, topic, one) for one in batches[1:]]
+    assert [produce(client, topic, one) for one in batches] == [[]] * 5
+    assert in_flight == [[NOT_ENOUGH_REPLICAS]] * 4
+    assert counts(client, topic) == [(0, 6)]
+
+
+def test_no_batch_overtakes_one_that_had_no_schema(start, topic, stack):
+    registry = stack.enter_context(HttpMock(lambda _: (503, "")))
+    _, client = start(f"validate: value=subject\nschema_registry: {registry.url}")
+    batch = batch_of(5, producer=7, sequence=0)
+    assert produce(client, topic, batch.replace(b"xxxxx", framed(1, b""))) == [NOT_ENOUGH_REPLICAS]
+    later = [produce(client, topic, batch_of(5, producer=7, sequence=number)) for number in range(1, 6)]
+    assert later == [[NOT_ENOUGH_REPLICAS]] * 4 + [[INVALID_RECORD]]  # the last cannot have been in flight
+
+
+def test_validation_logs_no_part_of_a_value(broker, start, topic, tmp_path, stack):
+    service = Service("one", tmp_path, [broker.address])
+    registry = stack.enter_context(Registry(tmp_path / "registry", service))
+    schema = call("POST", f"{registry.url}/subjects/{topic}-value/versions", {
+        "schemaType": "JSON", "schema": json.dumps({"additionalProperties": {"type": "string"}})})["id"]
+    proxy, _ = start(f"validate: value=payload\nschema_registry: {registry.url}")
+    with pytest.raises(AssertionError, match="INVALID_RECORD"):
+        write(proxy.address, topic, [framed(schema, b'{"' + SECRET + b'": 1}')])
+    wait("the audit line", lambda: ("refused", topic) in proxy.audited("result", "name"))
+    assert SECRET.decode() not in proxy.log() + str(call("GET", f"{proxy.http}/barnabas/v1/proxy/refusals"))
+
+
+def test_compression_is_kept_where_it_saves_bytes(start, topic):
+    proxy, client = start()
+    producer = Producer({"bootstrap.servers": proxy.address, "compression.type": "gzip"})
+    producer.list_topics(topic, 30)
+    producer.produce(topic, SECRET, headers={"trace": bytes(500_000)})
+    assert producer.flush(30) == 0
+    assert len(fetch(client, topic)[0][1]) < 10_000
+    assert [one.value() for one in read(proxy.address, topic)] == [SECRET]
+
+
+def test_no_time_is_spent_on_compressing_ciphertext(direct, start, topic):
+    proxy, _ = start()
+    write(proxy.address, topic, [SECRET * 1000], "gzip")
+    assert fetch(direct, topic)[0][1][22] & 7 == 0  # the codec
 
 
 def test_a_share_group_drops_no_withheld_record(direct, transit, start, topic):
