@@ -5,6 +5,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -13,6 +14,7 @@ from brokers import Barnabas, Broker, Failure, Kafka
 from counted import Counted
 from http_lists import measure_lists
 from proxies import MOST_CONNECTIONS, SILENT_CONNECTIONS, Proxy
+from tiered_loads import many_segments, old_records
 
 KIB = 1024
 MB = 1_000_000
@@ -500,6 +502,12 @@ SCENARIOS = [
          applications(Application(100, 2000, warm_up=20, java=True)), "applications", True),
     once("app-cluster-rates", "three replicas, 100 partitions: the highest rate",
          highest_rate(Application(100, 2000, warm_up=2, seconds=4)), "app-highest", True),
+    Scenario("tiered-folder", "1 GB of old records from a folder store", partial(old_records, uses_s3=False),
+             fresh=True, rounds=1, family="tiered"),
+    Scenario("tiered-s3", "the same from MinIO", partial(old_records, uses_s3=True), fresh=True, rounds=1,
+             family="tiered", alone=True),
+    Scenario("tiered-segments", "the cost of a segment among 1,000 and 100,000 remote ones", many_segments,
+             fresh=True, rounds=0, family="tiered", alone=True),
     Scenario("proxy-produce-1mb", "through a proxy: 1 KiB records in 1 MB batches",
              produce(KIB, MB, 1_000_000), warm=True, family="proxy", proxied=True),
     Scenario("proxy-produce-16k", "through a proxy: 1 KiB records in 16 KiB batches",

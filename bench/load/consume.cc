@@ -20,6 +20,7 @@ void run_consume(const Arguments& arguments) {
   const auto queue = assign_from_beginning(consumer.get(), arguments.text("topic"));
   std::int64_t seen = 0;
   double bytes = 0;
+  double first_bytes = 0, first_time = 0;  // until then, the client mostly waits for its timers
   rd_kafka_message_t* messages[1000];
   while (seen < records) {
     const auto count = rd_kafka_consume_batch_queue(queue.get(), 1000, messages, 1000);
@@ -31,12 +32,18 @@ void run_consume(const Arguments& arguments) {
       }
       rd_kafka_message_destroy(messages[i]);
     }
+    if (first_bytes == 0) {
+      first_bytes = bytes;
+      first_time = now_seconds();
+    }
   }
   const double seconds = now_seconds() - before;
   Figures figures;
   figures.set("records", static_cast<double>(seen));
   figures.set("bytes", bytes);
   figures.set("seconds", seconds);
+  figures.set("later_bytes", bytes - first_bytes);
+  figures.set("later_seconds", before + seconds - first_time);
   figures.set("client_cpu_seconds", cpu_seconds() - cpu_before);
   figures.print();
 }
