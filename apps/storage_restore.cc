@@ -95,6 +95,12 @@ std::int64_t describe_stored(storage::ObjectStore& store, const StoredTopic& top
   const std::int64_t end = std::max(past.start, past.end);
   if (const std::size_t count = stored->second.before_start; count > 0)
     tools::print_line(name, ": ", count, " segments before the start of the log stay unused in the store");
+  // New records would get the offsets of the missing ones.
+  if (const auto& state = stored->second.state; state && state->copied_end > end)
+    throw restore_failure(
+        concat("The offsets ", end, " to ", state->copied_end - 1, " of ", name,
+               " were uploaded, but their objects are missing. Put them back. To give them up, delete ",
+               storage::PartitionObjects(store, remote.partition()).in_folder(storage::kStateName), '.'));
   const std::int64_t reached = stored->second.state ? stored->second.state->end : 0;
   tools::print_line(name, ": ",
                     past.start < end ? concat("offsets ", past.start, " to ", end - 1) : "no records",

@@ -162,7 +162,8 @@ storage::StoreResult<void> LeaderTasks::store_state() {
   configs["retention.ms"] = concat(std::max<std::int64_t>(effective->retention_ms, -1));
   configs["retention.bytes"] = concat(effective->retention_bytes);
   auto done = uploader_.store_state({topic->partition_count(), partition_->leadership().replica_count,
-                                     std::move(configs), log.log_start_offset(), log.high_watermark()});
+                                     std::move(configs), log.log_start_offset(), log.high_watermark(),
+                                     std::max(log.copied_end(), log.local_start_offset())});
   return parts_.shared.metadata.get()->topic(name_.topic_id) ? done : uploader_.objects().remove_state();
 }
 

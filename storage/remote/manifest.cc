@@ -133,9 +133,9 @@ std::string LogState::to_text() const {
   std::string settings;
   for (const auto& [key, value] : configs)
     settings += concat(settings.empty() ? "" : ",", json::print(key), ':', json::print(value));
-  const std::string members =
-      concat(R"({"version":1,"partitions":)", partitions, R"(,"replicas":)", replicas, R"(,"configs":{)",
-             settings, R"(},"logStartOffset":)", start, R"(,"highWatermark":)", end);
+  const std::string members = concat(R"({"version":1,"partitions":)", partitions, R"(,"replicas":)", replicas,
+                                     R"(,"configs":{)", settings, R"(},"logStartOffset":)", start,
+                                     R"(,"highWatermark":)", end, R"(,"copiedEnd":)", copied_end);
   return concat(members, R"(,"crc32c":)", crc32c(as_bytes(members)), '}');
 }
 
@@ -151,6 +151,7 @@ Result<LogState, std::string> LogState::parse(std::string_view text) {
   read.number(all, "replicas", state.replicas, 1);
   read.number(all, "logStartOffset", state.start);
   read.number(all, "highWatermark", state.end);
+  read.number(all, "copiedEnd", state.copied_end);
   for (const auto& entry : read.object(all, "configs").items()) {
     if (entry.value().is_string())
       state.configs[entry.key()] = entry.value().get<std::string>();

@@ -45,7 +45,8 @@ struct LogState {
   std::int32_t replicas = 1;
   std::map<std::string, std::string, std::less<>> configs = {};
   std::int64_t start = 0;
-  std::int64_t end = 0;  // the high watermark when the state was written
+  std::int64_t end = 0;         // the high watermark when the state was written
+  std::int64_t copied_end = 0;  // the same for the copies
 
   // The text has a checksum, because a wrong start would delete records.
   std::string to_text() const;

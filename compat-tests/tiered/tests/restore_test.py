@@ -112,6 +112,8 @@ def test_a_restore_leaves_out_an_unfinished_copy(start, bucket):
     log = start().create().write(32)
     replace_cluster(start, "one", log)
     bucket.remove(max(key for key in bucket.objects(log.name) if key.endswith("manifest")))
+    # The state would show that this copy was once complete.
+    bucket.remove(next(key for key in bucket.objects() if key.endswith("log-state.json")))
     restore(log)
     assert log.consume() == list(log.written.items())[:20]
 
