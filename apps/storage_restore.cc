@@ -95,12 +95,6 @@ std::int64_t describe_stored(storage::ObjectStore& store, const StoredTopic& top
   const std::int64_t end = std::max(past.start, past.end);
   if (const std::size_t count = stored->second.before_start; count > 0)
     tools::print_line(name, ": ", count, " segments before the start of the log stay unused in the store");
-  // New records would get the offsets of the missing ones.
-  if (const auto& state = stored->second.state; state && state->copied_end > end)
-    throw restore_failure(
-        concat("The offsets ", end, " to ", state->copied_end - 1, " of ", name,
-               " were uploaded, but their objects are missing. Put them back. To give them up, delete ",
-               storage::PartitionObjects(store, remote.partition()).in_folder(storage::kStateName), '.'));
   const std::int64_t reached = stored->second.state ? stored->second.state->end : 0;
   tools::print_line(name, ": ",
                     past.start < end ? concat("offsets ", past.start, " to ", end - 1) : "no records",
@@ -179,25 +173,44 @@ storage::StoreResult<void> check_served(tools::AdminClient& client, const std::s
     if (served_offset(client, topic, partition.partition, client::kLatest) < ends[i])
       return storage::unavailable(concat("The leader of ", partition,
                                          " does not serve the records. Read its log, and check that it uses "
-                                         "the same store. An empty log finds the records after a restart."));
+                                         "the same store."));
   }
   return {};
+}
+
+// A leader that already serves the log would only delete the segments that are no part of it. Returns their
+// number, and removes them from `stored`.
+std::size_t leave_out_unusable(tools::AdminClient& client, const client::Topic& topic,
+                               const storage::RemoteLog& known, storage::StoredPartition& stored) {
+  const TopicPartition& name = known.partition().name;
+  const std::int64_t start = served_offset(client, topic, name.partition, client::kEarliest);
+  if (start < 0) return 0;
+  const client::AskedPartition asked{
+      name, {topic.partitions[static_cast<std::size_t>(name.partition)].leader}, {}};
+  return stored.before_start + std::erase_if(stored.segments, [&](const storage::RemoteSegment& segment) {
+           return known.state_of(segment.id) == storage::SegmentState::kDeleted &&
+                  (segment.end <= start ||
+                   !tools::value_of(broker::leader_has(client.sender(), asked, segment)));
+         });
 }
 
 // The leaders wait while the topic has the setting kRestoredTopic, and then continue after the segments.
 void restore_topic(tools::AdminClient& client, broker::SegmentTopic& segments, const StoredTopic& topic) {
   const client::Topic current = current_topic(client, topic.name);
+  std::string unused;
   for (auto entry : topic.partitions) {
-    const TopicPartition name{topic.name, entry.first};
-    // A leader that already serves the log would delete the segments before its start.
-    const std::int64_t start = served_offset(client, current, name.partition, client::kEarliest);
-    if (std::erase_if(entry.second.segments, [start](const auto& segment) { return segment.end <= start; }) >
-        0)
-      tools::print_line(name, ": the log now begins at offset ", start, "; earlier segments stay unused");
-    repeat_step(client, [&] { return segments.add_missing({topic.id, name}, entry.second); });
+    const storage::RemotePartition name{topic.id, {topic.name, entry.first}};
+    repeat_step(client, [&] { return segments.catch_up(name); });
+    if (const std::size_t count = leave_out_unusable(client, current, *segments.log_of(name), entry.second))
+      unused += concat(count, " segments of ", name.name, " are outside the log that is now served. ");
+    repeat_step(client, [&] { return segments.add_missing(name, entry.second); });
   }
   client.call(client::alter_configs({client::ConfigType::kTopic, topic.name},
                                     {{std::string(controller::kRestoredTopic)}}));
+  if (!unused.empty())
+    throw restore_failure(unused +
+                          "Do not delete the topic, which would delete its objects. Restore a complete copy "
+                          "of the old store into a new cluster.");
 }
 
 int restore_topics(tools::Arguments arguments) {

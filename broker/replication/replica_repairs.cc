@@ -52,7 +52,8 @@ storage::StorageResult<RepairState> give_up_records(Partition& partition, std::i
   const auto lost = log.find_fillers(damage.from, damage.to);
   if (!lost) return std::unexpected(lost.error());
   if (!*lost) return RepairState::kRepaired;
-  damage = {(*lost)->from, (*lost)->to, damage.cause};
+  damage = {log.has_remote_part() ? std::max((*lost)->from, log.local_start_offset()) : (*lost)->from,
+            (*lost)->to, damage.cause};
   log.note_loss(damage);
   return RepairState::kLost;
 }

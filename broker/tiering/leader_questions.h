@@ -5,6 +5,7 @@
 
 #include "client/admin/requester.h"
 #include "client/consumer/requests.h"
+#include "storage/remote/remote_segment.h"
 
 namespace barnabas::broker {
 
@@ -28,6 +29,17 @@ inline Result<client::Position, client::Error> position_at(client::Sender& sende
   return only_answer<client::Position>(sender, [&](const client::Admin& admin, auto done) {
     client::find_positions(admin, {asked}, false, std::move(done));
   });
+}
+
+// Whether the leader's log has the records of the segment, by their last epoch.
+inline Result<bool, client::Error> leader_has(client::Sender& sender, client::AskedPartition asked,
+                                              const storage::RemoteSegment& segment) {
+  asked.position = {segment.end, segment.epochs.back().epoch};
+  const auto common = only_answer<client::Position>(sender, [&](const client::Admin& admin, auto done) {
+    client::validate_positions(admin, {asked}, std::move(done));
+  });
+  if (!common) return unexpected(common.error());
+  return common->offset == segment.end;
 }
 
 }  // namespace barnabas::broker

@@ -12,18 +12,15 @@ namespace {
 const Logger replica_starts_logger("kafka.log.remote.RemoteLogManager");
 
 // The segment of the leader's log that has the record before `first`.
-storage::StoreResult<storage::RemoteSegment> segment_before(TieringParts& parts, client::AskedPartition asked,
+storage::StoreResult<storage::RemoteSegment> segment_before(TieringParts& parts,
+                                                            const client::AskedPartition& asked,
                                                             const client::Position& first) {
   const storage::RemotePartition name{asked.leader.topic_id, asked.partition};
   if (auto done = parts.segments.catch_up(name); !done) return unexpected(done.error());
   for (storage::RemoteSegment& segment : parts.segments.log_of(name)->all_with(first.offset - 1)) {
-    asked.position = {segment.end, segment.epochs.back().epoch};
-    const auto common =
-        only_answer<client::Position>(parts.sender, [&](const client::Admin& admin, auto done) {
-          client::validate_positions(admin, {asked}, std::move(done));
-        });
-    if (!common) return storage::unavailable(common.error().to_string());
-    if (common->offset == segment.end) return std::move(segment);
+    const auto fits = leader_has(parts.sender, asked, segment);
+    if (!fits) return storage::unavailable(fits.error().to_string());
+    if (*fits) return std::move(segment);
   }
   return storage::unavailable(concat("__remote_log_metadata names no segment for offset ", first.offset - 1));
 }

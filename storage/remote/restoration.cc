@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/text.h"
 #include "records/batch_builder.h"
 
 namespace barnabas::storage {
@@ -11,9 +12,17 @@ StoreResult<std::optional<LogPast>> newest_past(ObjectStore& store, RemoteLog& r
   const PartitionObjects objects(store, remote.partition());
   const auto state = objects.state();
   if (!state && state.error().kind != StoreError::Kind::kCorrupt) return std::unexpected(state.error());
+  // New records would get the offsets of the missing ones.
+  const LogState known = state.value_or(std::nullopt).value_or(LogState());
+  if (const std::int64_t end = std::max(newest ? newest->end : 0, known.start); end < known.copied_end)
+    return corrupt(
+        concat("The offsets ", end, " to ", known.copied_end - 1, " of ", remote.partition().name,
+               " were uploaded, but their objects are missing. Put them back. To give them up, delete ",
+               objects.in_folder(kStateName),
+               ", but note the settings and the log start in it: a restore then lacks them."));
   if (!newest && !(state && *state)) return std::nullopt;
-  if (!newest) return LogPast{(*state)->start, (*state)->start, {}, ProducerState().to_snapshot()};
-  auto past = objects.past(*newest, state && *state ? (*state)->start : 0);
+  if (!newest) return LogPast{known.start, known.start, {}, ProducerState().to_snapshot()};
+  auto past = objects.past(*newest, known.start);
   if (!past) return std::unexpected(past.error());
   const auto epochs = past->epochs.entries();
   remote.align(past->start, past->end, {epochs.begin(), epochs.end()});

@@ -25,6 +25,14 @@ std::optional<RemotePartition> partition_of_object(const std::string& key) {
   return RemotePartition{*id, {parts[0].substr(0, parts[0].size() - kIdLetters - 1), number}};
 }
 
+StoreResult<Manifest> manifest_of_whole_segment(ObjectStore& store, const std::string& key) {
+  auto manifest = read_manifest(store, key);
+  if (!manifest || manifest->segment.bytes == 0) return manifest;
+  const auto last =
+      PartitionObjects(store, manifest->partition).records(manifest->segment, manifest->segment.bytes - 1, 1);
+  return last ? manifest : std::unexpected(last.error());
+}
+
 // Stops early if the store is unavailable.
 std::vector<StoreResult<Manifest>> read_manifests(ObjectStore& store, const std::vector<std::string>& keys) {
   std::vector<StoreResult<Manifest>> manifests(keys.size());
@@ -33,7 +41,7 @@ std::vector<StoreResult<Manifest>> read_manifests(ObjectStore& store, const std:
   for (std::thread& thread : threads)
     thread = std::thread([&] {
       for (std::size_t i = next++; i < keys.size(); i = next++) {
-        manifests[i] = read_manifest(store, keys[i]);
+        manifests[i] = manifest_of_whole_segment(store, keys[i]);
         if (!manifests[i] && manifests[i].error().kind == StoreError::Kind::kUnavailable) next = keys.size();
       }
     });
@@ -69,7 +77,7 @@ StoreResult<StoredPartition> scan_partition(ObjectStore& store, const RemoteLog&
   std::size_t usable = 0;  // a log can continue only after a segment with its indexes
   for (auto& manifest : read_manifests(store, manifests)) {
     if (!manifest && is_fatal(manifest.error())) return std::unexpected(manifest.error());
-    if (!manifest || !is_there(objects.key(manifest->segment))) continue;
+    if (!manifest) continue;
     if (stored.state && manifest->segment.end <= stored.state->start) {
       ++stored.before_start;
       continue;

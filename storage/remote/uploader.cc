@@ -62,8 +62,9 @@ StoreResult<void> Uploader::upload(Log& log, const CleaningView& view, std::size
   const auto newest_ms = local.verified_newest_ms();
   if (!newest_ms) return unavailable(newest_ms.error().to_string());
   LeaderEpochCache epochs = files->past.epochs;
-  epochs.truncate_from_start(local.base_offset());
-  if (!epochs.latest()) epochs.assign(0, local.base_offset());
+  const std::int64_t first = std::max(local.base_offset(), view.log_start_offset);
+  epochs.truncate_from_start(first);
+  if (!epochs.latest()) epochs.assign(0, first);
   RemoteSegment segment{.id = attempt_ ? attempt_->id : Uuid(),
                         .start = local.base_offset(),
                         .end = end,

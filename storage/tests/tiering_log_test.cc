@@ -258,10 +258,32 @@ TEST_F(Tiering, RepeatedRestoreDeletesNoSegmentThatWasMissingAtFirst) {
   EXPECT_EQ(split_all(restored.consumed()).size(), 40u);
 }
 
+TEST_F(Tiering, LogDoesNotContinueWhileItsNewestCopiesAreMissing) {
+  leader.write(50);
+  leader.tier();
+  ASSERT_TRUE(world.objects.write_state({.copied_end = 150}));
+  EXPECT_THAT(newest_past(world.store, *world.remote).error().message, testing::HasSubstr("144 to 149"));
+}
+
+TEST_F(Tiering, CopyOfFillersHidesNoRecordOfOtherCopies) {
+  leader.write(50);
+  leader.tier();
+  TieredReplica emptied(world);
+  emptied.open({.clean = true, .recovery_point = 150, .high_watermark = 150});
+  ASSERT_TRUE(emptied.free_disk());
+  ASSERT_TRUE(emptied.log->leave_damage_to_copies());
+  ASSERT_TRUE(emptied.log->give_up_damage());
+  emptied.tier();
+  ASSERT_EQ(world.remote->newest()->end, 150);
+  EXPECT_EQ(split_all(emptied.consumed()).size(), 49u);
+  ASSERT_TRUE(delete_segments(world.objects, {*world.remote->at_or_after(24)}, world.publish));
+  EXPECT_FALSE(emptied.log->read(24, 1, true, ReadBound::kHighWatermark));
+}
+
 TEST_F(Tiering, ScanNamesMissingObjectsAndFindsALogWithoutSegments) {
   leader.write(50);
   leader.tier();
-  world.store.objects.erase(world.objects.key(*world.remote->at_or_after(30)));
+  world.store.objects.at(world.objects.key(*world.remote->at_or_after(30))).pop_back();
   world.store.objects.erase(world.objects.key(*world.remote->newest(), kIndexesSuffix));
   const StoredPartition stored = scan_store(world.store, {}).value().at(0).partitions.at(0);
   EXPECT_EQ(stored.segments.size(), 4u);

@@ -180,3 +180,18 @@ def test_a_repeated_restore_keeps_objects_that_were_missing_at_first(start, buck
     restore(log, succeeds=None)
     time.sleep(1)
     assert log.remote() == [0, 10, 20]
+
+
+@pytest.mark.parametrize("index", [0, 2])
+def test_a_repeated_restore_fails_for_segments_outside_the_served_log(start, bucket, index):
+    log = start().create().write(34)
+    replace_cluster(start, "one", log)
+    key = [key for key in bucket.objects() if key.endswith("manifest")][index]
+    content = bucket.open(key).read()
+    bucket.remove(key)
+    bucket.remove(next(key for key in bucket.objects() if key.endswith("log-state.json")))
+    restore(log)
+    bucket.put(key, content)
+    assert "outside the log" in restore(log, succeeds=False)
+    time.sleep(1)
+    assert log.remote() == [0, 10, 20]
