@@ -200,7 +200,7 @@ class StoreSettingsReader {
     read_.bucket.region = region ? region.value : "us-east-1";
   }
 
-  // Whoever has set one of these variables does not expect requests to Amazon.
+  // With one of these variables, no request must go to Amazon.
   Setting or_environment(Setting endpoint) const {
     if (lower_case(around_.variable("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS")) == "true") return endpoint;
     for (const char* name : {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"})
