@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
+#include <type_traits>
 
+#include "apps/restore_guard.h"
 #include "broker/configs/live_configs.h"
 #include "broker/configs/tiering_checks.h"
 #include "broker/options/all_options.h"
@@ -13,9 +15,11 @@
 #include "client/admin/offsets.h"
 #include "client/admin/topics.h"
 #include "controller/managers/tiered_topics.h"
+#include "coordinators/internal_topics.h"
 #include "node/object_stores/open_store.h"
 #include "node/server_config.h"
 #include "storage/posix_file_system.h"
+#include "storage/remote/ownership.h"
 #include "storage/remote/restoration.h"
 #include "tools/admin/client.h"
 #include "tools/framework/print.h"
@@ -38,6 +42,7 @@ tools::Syntax restore_syntax() {
       {{"config", "file", "The settings of a broker, which name the object store."},
        {"override", "key=value", "A setting that takes precedence over the file."},
        {"topic", "name", "Restores only this topic. Can be given several times."},
+       {"force", {}, "Does not check that the old cluster is gone."},
        {"dry-run", {}, "Only prints what the store has. Needs no cluster."}});
 }
 
@@ -48,7 +53,7 @@ tools::Failure restore_failure(std::string message) {
 template <class T>
 T restored_value(storage::StoreResult<T> outcome) {
   if (!outcome) throw restore_failure(std::move(outcome.error().message));
-  return std::move(*outcome);
+  if constexpr (!std::is_void_v<T>) return std::move(*outcome);
 }
 
 // A new topic needs some time to get its leaders.
@@ -94,7 +99,9 @@ std::int64_t describe_stored(storage::ObjectStore& store, const StoredTopic& top
       restored_value(storage::newest_past(store, remote)).value_or(storage::LogPast());
   const std::int64_t end = std::max(past.start, past.end);
   if (const std::size_t count = stored->second.before_start; count > 0)
-    tools::print_line(name, ": ", count, " segments before the start of the log stay unused in the store");
+    tools::print_line(name, ": ", count, " segments lie before offset ", past.start,
+                      ", where the log starts by its ", storage::kStateName,
+                      "; they stay unused in the store");
   const std::int64_t reached = stored->second.state ? stored->second.state->end : 0;
   tools::print_line(name, ": ",
                     past.start < end ? concat("offsets ", past.start, " to ", end - 1) : "no records",
@@ -137,6 +144,20 @@ client::NewTopic topic_to_restore(const StoredTopic& topic) {
 
 client::Topic current_topic(tools::AdminClient& client, const std::string& name) {
   return client.call(client::find_topics(std::vector{name})).at(0);
+}
+
+// See storage/remote/ownership.h.
+Uuid cluster_of(tools::AdminClient& client) {
+  const client::Topic topic = current_topic(client, std::string(kRemoteLogMetadataTopic));
+  return topic.error == protocol::ErrorCode::kNone ? topic.id : Uuid();
+}
+
+storage::StoreResult<void> take_over(tools::AdminClient& client, storage::ObjectStore& store,
+                                     const Uuid& topic_id) {
+  const Uuid cluster = cluster_of(client);
+  if (cluster.is_zero())
+    return storage::unavailable("Cannot find __remote_log_metadata. The log of the brokers may say why.");
+  return storage::set_owner(store, topic_id, cluster);
 }
 
 void create_restored(tools::AdminClient& client, const StoredTopic& topic, client::NewTopic wanted) {
@@ -187,11 +208,10 @@ std::size_t leave_out_unusable(tools::AdminClient& client, const client::Topic& 
   if (start < 0) return 0;
   const client::AskedPartition asked{
       name, {topic.partitions[static_cast<std::size_t>(name.partition)].leader}, {}};
-  return stored.before_start + std::erase_if(stored.segments, [&](const storage::RemoteSegment& segment) {
-           return known.state_of(segment.id) == storage::SegmentState::kDeleted &&
-                  (segment.end <= start ||
-                   !tools::value_of(broker::leader_has(client.sender(), asked, segment)));
-         });
+  return std::erase_if(stored.segments, [&](const storage::RemoteSegment& segment) {
+    return known.state_of(segment.id) == storage::SegmentState::kDeleted &&
+           (segment.end <= start || !tools::value_of(broker::leader_has(client.sender(), asked, segment)));
+  });
 }
 
 // The leaders wait while the topic has the setting kRestoredTopic, and then continue after the segments.
@@ -218,6 +238,7 @@ int restore_topics(tools::Arguments arguments) {
   const auto files = storage::posix_file_system();
   const auto store = store_of(options, *files);
   SystemClock clock;
+  RestoreGuard guard(*store, clock);
   std::optional<tools::AdminClient> client;
   std::optional<broker::SegmentTopic> segments;
   if (!options.has("dry-run"))
@@ -236,7 +257,9 @@ int restore_topics(tools::Arguments arguments) {
       for (std::int32_t number = 0; std::int64_t& end : ends)
         end = describe_stored(*store, topic, number++, is_whole);
       if (!client) continue;
+      if (!options.has("force")) restored_value(guard.check(topic, cluster_of(*client)));
       create_restored(*client, topic, std::move(wanted));
+      repeat_step(*client, [&] { return take_over(*client, *store, topic.id); });
       restore_topic(*client, *segments, topic);
       repeat_step(*client, [&] { return check_served(*client, topic.name, ends); });
       tools::print_line("Restored topic ", topic.name,

@@ -29,7 +29,6 @@ StorageResult<std::shared_ptr<Log>> Log::open(LogEnvironment& environment, LogId
                                               const LogOpenOptions& options) {
   const Uuid topic_id = identity.topic_id;
   std::shared_ptr<Log> log(new Log(environment, std::move(identity), std::move(config)));
-  log->is_new_ = options.is_new;
   if (auto done = LogLoader(*log, options).load(); !done) return std::unexpected(done.error());
   if (!topic_id.is_zero())
     if (auto done = log->set_topic_id(topic_id); !done) return std::unexpected(done.error());

@@ -54,7 +54,6 @@ class Log {
   Log& operator=(const Log&) = delete;
 
   const TopicPartition& partition() const { return partition_; }
-  bool is_new() const { return is_new_; }  // see LogOpenOptions
   Uuid topic_id() const;
   std::string directory() const EXCLUDES(state_);
   std::shared_ptr<const LogConfig> config() const EXCLUDES(state_);
@@ -173,8 +172,12 @@ class Log {
   RemoteTier* remote_tier() const { return environment_.remote; }
   // The object store has all local records below this offset, so retention may delete them. -1 if unknown.
   std::int64_t copied_end() const { return copied_end_.load(); }
-  // Does nothing if the log was truncated since the view.
-  void set_copied_end(const CleaningView& view, std::int64_t offset);
+  // Does nothing if the log was truncated since the view. A damaged log may have lost its snapshots, and
+  // needs `producers`, the store's snapshot at the offset.
+  void set_copied_end(const CleaningView& view, std::int64_t offset, Buffer producers = {});
+  // An empty log with this mark replaces no lost one. The mark is a file; its loss costs a look at the store.
+  bool is_original() const;
+  void mark_original();
   // Lets the log begin with its local records if it is no longer tiered.
   void drop_unwanted_remote_part();
   // Deletes the damaged segments that have a copy, and all before them. The damage then ends, or begins
@@ -357,6 +360,10 @@ class Log {
 
   // log_tiering.cc
   StorageResult<LogPast> past_until(std::int64_t end) const;
+  // The store's snapshot, if it is for this offset.
+  Buffer copied_producers_at(std::int64_t offset) const EXCLUDES(state_);
+  // For a segment that a salvage has begun at the end of the copies.
+  StorageResult<void> store_first_snapshot();
   StorageResult<void> store_past(const LogPast& past) REQUIRES(swap_, writer_, flusher_);
   // The log start of a tiered log.
   std::optional<std::int64_t> remote_start() const REQUIRES(state_);
@@ -386,6 +393,7 @@ class Log {
   void advance_log_start(std::int64_t offset);
   void note_cut(std::int64_t offset);
   StorageResult<std::size_t> count_deletable(const LogConfig& config) const;
+  StorageResult<void> cut_all(std::int64_t offset) REQUIRES(swap_, writer_);
   StorageResult<void> restart_at(std::int64_t offset) REQUIRES(swap_, writer_, flusher_);
 
   // log_damage.cc
@@ -450,7 +458,6 @@ class Log {
 
   LogEnvironment& environment_;
   const TopicPartition partition_;
-  bool is_new_ = false;
   std::shared_ptr<const LogConfig> config_ GUARDED_BY(state_);
   std::shared_ptr<const std::string> directory_ GUARDED_BY(state_);
   Uuid topic_id_ GUARDED_BY(state_);
@@ -486,6 +493,7 @@ class Log {
   std::atomic<std::int64_t> log_start_offset_{0};
   std::atomic<std::int64_t> local_start_offset_{0};
   std::atomic<std::int64_t> copied_end_{-1};
+  Buffer copied_producers_ GUARDED_BY(state_);
   std::atomic<std::int64_t> log_end_offset_{0};
   std::atomic<std::int64_t> high_watermark_{0};
   std::atomic<std::int64_t> last_stable_offset_{0};

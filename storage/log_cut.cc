@@ -230,6 +230,10 @@ StorageResult<void> Log::truncate_segments(std::int64_t offset) {
 StorageResult<void> Log::truncate_fully_and_start_at(std::int64_t offset) {
   const MutexLock swap(swap_);
   const MutexLock writer(writer_);
+  return cut_all(offset);
+}
+
+StorageResult<void> Log::cut_all(std::int64_t offset) {
   if (auto done = check_open(); !done) return done;
   if (auto done = leave_journal(); !done) return done;
   const MutexLock flusher(flusher_);

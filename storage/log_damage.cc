@@ -283,9 +283,11 @@ StorageResult<bool> Log::give_up_damage(std::int64_t offset) {
     // Bytes that were inserted while the broker ran have pushed intact batches beyond the known size.
     const auto info = environment_.files.info(view.segments[i]->path(".log"));
     const std::int64_t bytes = std::max(view.segments[i]->size(), info ? info->size : 0);
-    const auto replaced = salvage_segment(
-        *this, environment_, view,
-        {view.segments[i], {0, bytes, view.segments[i]->base_offset(), end}, end, end, known_epochs});
+    SalvagePlan plan{
+        view.segments[i], {0, bytes, view.segments[i]->base_offset(), end}, end, end, known_epochs};
+    if (has_remote_part()) plan.split_offset = view.log_start_offset;
+    plan.copied_producers = copied_producers_at(plan.range.offset);
+    const auto replaced = salvage_segment(*this, environment_, view, plan);
     if (!replaced || !*replaced) return replaced;
     const CleaningView now = cleaning_view();
     if (now.cuts != view.cuts || now.segments.front()->base_offset() != view.segments.front()->base_offset())
@@ -294,6 +296,8 @@ StorageResult<bool> Log::give_up_damage(std::int64_t offset) {
   }
   const MutexLock swap(swap_);
   if (closed_ || damage() != known) return false;
+  if (has_remote_part())
+    if (auto done = store_first_snapshot(); !done) return std::unexpected(done.error());
   note_cut(known->from);  // compaction looks at these segments again
   std::optional<Damage> rest;
   if (offset > known->from) rest = Damage{known->from, std::min(offset, known->to), known->cause};

@@ -6,6 +6,11 @@
 #include "storage/segment.h"
 
 namespace barnabas::storage {
+namespace {
+
+constexpr std::string_view kOriginalName = "barnabas.original";
+
+}  // namespace
 
 bool Log::has_remote_part() const {
   const MutexLock state(state_);
@@ -17,9 +22,36 @@ std::optional<std::int64_t> Log::remote_start() const {
   return log_start_offset();
 }
 
-void Log::set_copied_end(const CleaningView& view, std::int64_t offset) {
+void Log::set_copied_end(const CleaningView& view, std::int64_t offset, Buffer producers) {
   const MutexLock state(state_);
-  if (view.cuts == cuts_ && config_->is_tiered) copied_end_ = offset;
+  if (view.cuts != cuts_ || !config_->is_tiered) return;
+  copied_end_ = offset;
+  copied_producers_ = std::move(producers);
+}
+
+Buffer Log::copied_producers_at(std::int64_t offset) const {
+  const MutexLock state(state_);
+  return offset == copied_end() ? copied_producers_ : Buffer();
+}
+
+StorageResult<void> Log::store_first_snapshot() {
+  const std::int64_t start = local_start_offset();
+  const auto past = past_until(start);
+  if (!past) return std::unexpected(past.error());
+  const Buffer copied = copied_producers_at(start);
+  const auto done =
+      replace_file(environment_.files, concat(directory(), '/', offset_name(start), ".snapshot"),
+                   copied.empty() ? past->producers : copied);
+  return done ? StorageResult<void>() : io_failure(done.error());
+}
+
+bool Log::is_original() const {
+  return environment_.files.info(join_path(directory(), kOriginalName)).has_value();
+}
+
+void Log::mark_original() {
+  if (remote_tier() != nullptr && log_end_offset() == 0)
+    (void)environment_.files.open(join_path(directory(), kOriginalName), OpenMode::kCreate);
 }
 
 void Log::drop_unwanted_remote_part() {
@@ -37,7 +69,9 @@ StorageResult<void> Log::leave_damage_to_copies() {
     std::int64_t start = -1;
     for (const SegmentPtr& segment : copy_segments())
       if (start < end && segment->base_offset() <= copied_end()) start = segment->base_offset();
-    if (copied_end() < end) start = copied_end();
+    // The copies may end inside a damaged segment, which the salvage then splits.
+    const bool has_rest = start < end;
+    if (has_rest) start = copied_end();
     if (start <= rest->from) return {};
     {
       const MutexLock state(state_);
@@ -45,7 +79,8 @@ StorageResult<void> Log::leave_damage_to_copies() {
     }
     rest->from = start;
     rest->last_from = std::max(rest->last_from, start);
-    set_damage(start < end ? std::move(rest) : std::nullopt);
+    rest->to = std::max(rest->to, start);
+    set_damage(has_rest ? std::move(rest) : std::nullopt);
     if (auto done = write_inventory(INT64_MAX, {}, true); !done) return done;
   }
   if (const auto deleted = enforce_retention(); !deleted) return std::unexpected(deleted.error());
@@ -132,12 +167,8 @@ StorageResult<void> Log::continue_after(const LogPast& past) {
     return done;
   const MutexLock swap(swap_);
   const MutexLock writer(writer_);
-  if (auto done = check_open(); !done) return done;
-  if (auto done = leave_journal(); !done) return done;
+  if (auto done = cut_all(past.start); !done || past.start >= past.end) return done;
   const MutexLock flusher(flusher_);
-  suspend_journal();
-  note_cut(past.start);
-  if (auto done = restart_at(past.start); !done || past.start >= past.end) return done;
   auto stored = store_past(past);
   {
     const MutexLock state(state_);

@@ -1,4 +1,4 @@
-// Descriptions of remote segments: a record of __remote_log_metadata, a manifest or the state of a log.
+// Descriptions of remote segments: a record of __remote_log_metadata, or a JSON object of the store.
 #include <cstdlib>
 
 #include "broker/tiering/segment_events.h"
@@ -12,6 +12,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (!storage::Manifest::parse(manifest->to_text())) std::abort();
   if (const auto state = storage::LogState::parse(as_text(input)))
     if (storage::LogState::parse(state->to_text()).value() != *state) std::abort();
+  if (const auto owner = storage::TopicOwner::parse(as_text(input)))
+    if (storage::TopicOwner::parse(owner->to_text()).value().cluster != owner->cluster) std::abort();
+  if (const auto heartbeat = storage::Heartbeat::parse(as_text(input)))
+    if (storage::Heartbeat::parse(heartbeat->to_text()).value() != *heartbeat) std::abort();
   const auto event = broker::decode_event(input).value_or(std::nullopt);
   if (!event || !event->segment) return 0;
   storage::RemoteSegment segment = *event->segment;

@@ -161,8 +161,6 @@ class Partition {
   // A new leader with an empty tiered log may have lost its disk, or its cluster. It serves nothing until
   // lead_after() has told it what the object store has, so that no offset is used twice.
   bool awaits_remote_part() const { return awaits_remote_part_.load(std::memory_order_acquire); }
-  // Whether the log was created although the partition had earlier leaders.
-  bool is_latecomer() const { return is_latecomer_; }
   storage::StorageResult<void> lead_after(std::int32_t leader_epoch,
                                           const std::optional<storage::LogPast>& past);
 
@@ -237,7 +235,6 @@ class Partition {
   std::atomic<std::int32_t> leader_epoch_{-1};
   std::atomic<bool> retired_{false};
   std::atomic<bool> awaits_remote_part_{false};
-  std::atomic<bool> is_latecomer_{false};
   std::atomic<bool> has_caught_up_{false};
   std::atomic<bool> is_observed_{false};
   mutable Mutex leadership_mutex_;

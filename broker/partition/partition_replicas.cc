@@ -154,6 +154,7 @@ storage::StorageResult<void> Partition::lead_after(std::int32_t leader_epoch,
     if (past)
       if (auto done = storage::lead_after(*log_, *past, leader_epoch); !done) return done;
     if (auto done = log_->assign_epoch(leader_epoch); !done) return done;
+    log_->mark_original();
     awaits_remote_part_ = false;
   }
   advance();

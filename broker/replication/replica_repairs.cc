@@ -49,11 +49,14 @@ storage::StorageResult<RepairState> give_up_records(Partition& partition, std::i
   if (!is_done) return std::unexpected(is_done.error());
   partition.wake_all();
   if (!*is_done || log.is_damaged()) return RepairState::kWaiting;
-  const auto lost = log.find_fillers(damage.from, damage.to);
+  const std::int64_t from =
+      log.has_remote_part() ? std::max(damage.from, log.local_start_offset()) : damage.from;
+  const auto lost = log.find_fillers(from, damage.to);
   if (!lost) return std::unexpected(lost.error());
   if (!*lost) return RepairState::kRepaired;
-  damage = {log.has_remote_part() ? std::max((*lost)->from, log.local_start_offset()) : (*lost)->from,
-            (*lost)->to, damage.cause};
+  // Markers may stand before the first filler.
+  damage = {log.has_remote_part() && from == log.local_start_offset() ? from : (*lost)->from, (*lost)->to,
+            damage.cause};
   log.note_loss(damage);
   return RepairState::kLost;
 }

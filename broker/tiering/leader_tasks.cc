@@ -78,7 +78,15 @@ void confirm_copies(TieringParts& parts, storage::Log& log) {
   if (const auto events =
           parts.partitions.find(topic->id, event_partition(remote->partition(), topic->partition_count())))
     if (!(*events)->log().flush_to((*events)->log().log_end_offset())) return;
-  log.set_copied_end(view, end);
+  storage::StoreResult<Buffer> producers;
+  if (const auto last = log.is_damaged() ? remote->at_or_after(end - 1) : std::nullopt;
+      last && last->end == end) {
+    producers = storage::PartitionObjects(parts.store, remote->partition())
+                    .index(*last, storage::IndexKind::kProducers);
+    parts.health.note(log.partition(), StoreWork::kStart, without_value(producers));
+    if (!producers && producers.error().kind == storage::StoreError::Kind::kUnavailable) return;
+  }
+  log.set_copied_end(view, end, producers.value_or(Buffer()));
 }
 
 LeaderTasks::LeaderTasks(TieringParts& parts, ReplicationQuota& quota, std::shared_ptr<Partition> partition)

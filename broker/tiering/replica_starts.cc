@@ -55,8 +55,9 @@ storage::StoreResult<void> start_leader(TieringParts& parts, Partition& partitio
                                         std::int32_t leader_epoch) {
   const storage::RemotePartition name = remote_name(partition.log());
   if (auto done = parts.segments.catch_up(name); !done) return done;
+  const bool is_latecomer = !partition.log().is_original();
   // The lost disk may have had the metadata, too.
-  if (partition.is_latecomer()) {
+  if (is_latecomer) {
     const auto stored = storage::scan_partition(parts.store, *parts.segments.log_of(name));
     if (!stored) return unexpected(stored.error());
     for (const std::string& problem : stored->problems) replica_starts_logger.error(problem);
@@ -65,7 +66,7 @@ storage::StoreResult<void> start_leader(TieringParts& parts, Partition& partitio
   const auto remote = parts.segments.log_of(name);
   const std::int64_t end = partition.log().log_end_offset();
   storage::StoreResult<std::optional<storage::LogPast>> past;
-  if (const auto newest = remote->newest(); newest ? newest->end > end : partition.is_latecomer())
+  if (const auto newest = remote->newest(); newest ? newest->end > end : is_latecomer)
     past = storage::newest_past(parts.store, *remote);
   if (!past) return unexpected(past.error());
   if (*past) (*past)->start = std::max((*past)->start, end);

@@ -153,7 +153,10 @@ SegmentTopic::Done SegmentTopic::add_missing(const storage::RemotePartition& par
                                              const storage::StoredPartition& stored) {
   constexpr std::size_t kEventsAtOnce = 500;  // even, so that both events of a segment are in one batch
   Done done = catch_up(partition);
-  const auto events = storage::missing_events(stored, *log_of(partition));
+  auto events = storage::missing_events(stored, *log_of(partition));
+  // Only a partition with events has its state updated and deleted. The leader drops this empty copy.
+  if (events.empty() && stored.state && !has_events(partition))
+    events.push_back({.id = partition.topic_id, .end = 1, .epochs = {{0, 0}}});
   for (std::size_t at = 0; done && at < events.size(); at += kEventsAtOnce)
     done = publish(partition, std::span(events).subspan(at, std::min(kEventsAtOnce, events.size() - at)));
   return done;

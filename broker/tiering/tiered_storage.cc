@@ -35,6 +35,7 @@ void TieredStorage::start(std::function<std::int64_t()> applied_offset) {
       [this](MetricsWriter& writer) { parts_.health.write(writer); });
   parts_.is_running = true;
   rounds_.within({});
+  heartbeat_.update_within({});
 }
 
 void TieredStorage::stop() {
@@ -42,6 +43,7 @@ void TieredStorage::stop() {
   metrics_ = {};
   parts_.store.cancel();
   rounds_.stop();
+  heartbeat_.stop();
   copiers_.stop();
   starters_.stop();
   reads_.stop();
@@ -49,7 +51,9 @@ void TieredStorage::stop() {
 }
 
 void TieredStorage::metadata_changed() {
-  if (parts_.is_running) rounds_.within(kRoundAfterChange);
+  if (!parts_.is_running) return;
+  heartbeat_.update_within(kRoundAfterChange / 2);
+  rounds_.within(kRoundAfterChange);
 }
 
 void TieredStorage::retry_after(int failures) {
@@ -71,8 +75,7 @@ void TieredStorage::round() {
     const storage::RemotePartition name = remote_name(partition->log());
     const bool is_tiered = partition->rules()->log->is_tiered;
     // A failure takes the directory offline.
-    if (partition->awaits_remote_part() &&
-        (!is_tiered || !(has_topic || partition->is_latecomer() || partition->rules()->is_being_restored)))
+    if (partition->awaits_remote_part() && (!is_tiered || (!has_topic && partition->log().is_original())))
       (void)partition->lead_after(partition->leader_epoch(), std::nullopt);
     if (!is_tiered) partition->log().drop_unwanted_remote_part();
     if (!is_tiered && !parts_.segments.has_events(name)) continue;
@@ -102,7 +105,7 @@ void TieredStorage::tend(const std::shared_ptr<Partition>& partition) {
       confirm_copies(parts_, partition->log());
       return TaskOutcome();
     };
-    return parts_.shares_store ? (void)confirm() : begin(copiers_, name, confirm);
+    return parts_.shares_store && !log.is_damaged() ? (void)confirm() : begin(copiers_, name, confirm);
   }
   if (partition->awaits_remote_part()) {
     if (partition->rules()->is_being_restored) return;

@@ -9,6 +9,7 @@
 
 #include "broker/tiering/leader_tasks.h"
 #include "broker/tiering/remote_reads.h"
+#include "broker/tiering/store_heartbeat.h"
 #include "broker/topic_creator.h"
 
 namespace barnabas::broker {
@@ -52,6 +53,7 @@ class TieredStorage {
   TieringParts parts_;
   TopicCreator& creator_;
   RemoteReads reads_{parts_};
+  StoreHeartbeat heartbeat_{parts_};
   ReplicationQuota copy_quota_;
   Leaders leaders_;  // these three belong to the rounds
   std::map<storage::RemotePartition, std::int64_t> deleted_since_ms_;

@@ -9,6 +9,8 @@
 #include "broker/shared_parts.h"
 #include "broker/tiering/segment_topic.h"
 #include "broker/tiering/store_health.h"
+#include "coordinators/internal_topics.h"
+#include "storage/remote/ownership.h"
 
 namespace barnabas::broker {
 
@@ -19,6 +21,11 @@ struct TieringParts {
 
   std::int64_t setting(std::string_view key) const { return shared.configs.layers()->integer(key); }
   std::size_t threads(std::string_view key) const { return static_cast<std::size_t>(setting(key)); }
+  // See storage/remote/ownership.h. Zero without the metadata topic.
+  Uuid cluster() const {
+    const auto topic = shared.metadata.get()->topic(kRemoteLogMetadataTopic);
+    return topic ? topic->id : Uuid();
+  }
   // Whether a former leader has had enough time since then to end its upload: 20 intervals of the tasks.
   bool have_uploads_ended(std::int64_t since_ms) const {
     return (clock.monotonic_ms() - since_ms) / 20 >= setting("remote.log.manager.task.interval.ms");
@@ -28,7 +35,7 @@ struct TieringParts {
   const PartitionManager& partitions;
   client::Sender& sender;
   const Clock& clock = shared.environment.clock;
-  storage::ObjectStore& store = *shared.environment.object_store;
+  storage::FencedStore store{*shared.environment.object_store, [this] { return cluster(); }};
   SegmentTopic segments{sender, clock, shared.identity.node_id};
   StoreHealth health{clock, partitions};
   std::atomic<bool> is_running = false;

@@ -91,6 +91,14 @@ class Salvager {
     return {};
   }
 
+  void find_forgotten(const OpenProducers& open) {
+    ProducerState copied;
+    if (!copied.load_snapshot(plan_.copied_producers, 0, INT64_MAX)) return;
+    for (const ProducerEntry& entry : copied.entries())
+      if (entry.transaction_first_offset >= 0 && !open.contains(entry.producer_id))
+        forgotten_[entry.producer_id] = entry;
+  }
+
   IoResult<void> find_holes() {
     for (const auto& segment : view_.segments) {
       if (!plan_.knows_aborts || segment->base_offset() < segment_.base_offset()) continue;
@@ -100,6 +108,7 @@ class Salvager {
     }
     OpenProducers open;
     if (auto done = find_open_at_start(open); !done) return done;
+    find_forgotten(open);
     after_ = producers_at(plan_.reached_offset);
     SoundBatches batches(file_, plan_.range);
     for (;;) {
@@ -152,9 +161,7 @@ class Salvager {
       const bool has_next = next != hole.next_commits.end();
       if (!plan_.knows_aborts) {
         if (has_next && !next->second) continue;
-        salvager_logger.error("Aborting the transaction of producer ", producer, " that was open at offset ",
-                              from, " of ", log_.partition(),
-                              ", because its end is unknown. It may have been committed");
+        report_abort(producer, from);
         unplaced.push_back({producer, false});
       } else if (has_next ? !next->second : has_ended(producer, from)) {
         unplaced.push_back({producer, true});
@@ -190,7 +197,13 @@ class Salvager {
         last_epoch_ = batches.corrected_epoch(plan_.epochs).value_or(last_epoch_);
       last_timestamp_ = (*batch)->max_timestamp();
       records::set_leader_epoch(bytes, last_epoch_);
-      if (auto done = add(std::move(bytes)); !done) return done;
+      const records::BatchView& sound = **batch;
+      // An earlier salvage, at the start of the broker, knew nothing of the object store.
+      const bool fills_again =
+          is_filler(sound) && (sound.base_offset() < plan_.split_offset || !forgotten_.empty());
+      if (auto done = fills_again ? fill(sound.base_offset(), sound.next_offset()) : add(std::move(bytes));
+          !done)
+        return done;
     }
     const auto modified = segment_.modified_ms();
     if (!modified) return std::unexpected(log_.report_io_error(modified.error()));
@@ -210,17 +223,25 @@ class Salvager {
     std::int64_t offset = range.offset;
     for (const auto& [at, marker] : lost_markers(hole)) {
       if (auto done = fill(offset, at); !done) return done;
-      records::BatchOptions options;
-      options.base_offset = at;
-      options.leader_epoch = epoch_at(at);
-      options.producer_id = marker.producer_id;
-      options.producer_epoch = hole.open.at(marker.producer_id);
-      if (auto done = add(records::end_transaction_batch(options, last_timestamp_, {marker.commits, 0}));
-          !done)
-        return done;
+      if (auto done = add_marker(at, marker, hole.open.at(marker.producer_id)); !done) return done;
       offset = at + 1;
     }
     return fill(offset, range.end_offset);
+  }
+
+  StorageResult<void> add_marker(std::int64_t offset, const LostMarker& marker, std::int16_t producer_epoch) {
+    records::BatchOptions options;
+    options.base_offset = offset;
+    options.leader_epoch = epoch_at(offset);
+    options.producer_id = marker.producer_id;
+    options.producer_epoch = producer_epoch;
+    return add(records::end_transaction_batch(options, last_timestamp_, {marker.commits, 0}));
+  }
+
+  void report_abort(std::int64_t producer, std::int64_t offset) const {
+    salvager_logger.error("Aborting the transaction of producer ", producer, " that was open at offset ",
+                          offset, " of ", log_.partition(),
+                          ", because its end is unknown. It may have been committed");
   }
 
   std::int32_t epoch_at(std::int64_t offset) const {
@@ -228,9 +249,15 @@ class Salvager {
   }
 
   StorageResult<void> fill(std::int64_t from, std::int64_t to) {
+    for (; from < to && !forgotten_.empty(); ++from) {
+      const ProducerEntry& entry = forgotten_.begin()->second;
+      report_abort(entry.producer_id, from);
+      if (auto done = add_marker(from, {entry.producer_id, false}, entry.epoch); !done) return done;
+    }
     while (from < to) {
+      const std::int64_t end = from < plan_.split_offset ? std::min(to, plan_.split_offset) : to;
       const std::int64_t next =
-          from + std::min<std::int64_t>(to - from, std::numeric_limits<std::int32_t>::max());
+          from + std::min<std::int64_t>(end - from, std::numeric_limits<std::int32_t>::max());
       if (auto done = add(filler_batch(from, next, epoch_at(from))); !done) return done;
       from = next;
     }
@@ -239,16 +266,28 @@ class Salvager {
 
   // An entry of the transaction index stays only with its marker. Without the marker, consumers would take
   // the producer's later records for aborted ones.
+  std::optional<AbortedEntry> take_abort(const records::BatchView& marker) {
+    if (const auto lost = forgotten_.extract(marker.producer_id()); lost && !is_commit(marker))
+      return AbortedEntry{lost.key(), lost.mapped().transaction_first_offset, marker.base_offset(), 0};
+    const auto found =
+        std::ranges::lower_bound(aborted_, marker.base_offset(), {}, &AbortedEntry::last_offset);
+    if (found == aborted_.end() || found->last_offset != marker.base_offset() ||
+        found->producer_id != marker.producer_id())
+      return std::nullopt;
+    return *found;
+  }
+
   StorageResult<void> add(Buffer bytes) {
     const records::BatchView batch(bytes);
-    const auto abort =
-        std::ranges::lower_bound(aborted_, batch.base_offset(), {}, &AbortedEntry::last_offset);
-    const bool aborts = batch.is_control() && abort != aborted_.end() &&
-                        abort->last_offset == batch.base_offset() &&
-                        abort->producer_id == batch.producer_id();
+    if (output_.segments().back()->base_offset() < plan_.split_offset &&
+        batch.base_offset() >= plan_.split_offset) {
+      if (auto done = output_.write(); !done) return done;
+      if (auto done = output_.begin(plan_.split_offset); !done) return done;
+    }
+    const auto abort = batch.is_control() ? take_abort(batch) : std::nullopt;
     unwritten_bytes_ += std::ssize(bytes);
     if (auto done = output_.add(std::move(bytes)); !done) return done;
-    if (aborts)
+    if (abort)
       if (auto done = output_.add_aborted(*abort); !done) return done;
     if (unwritten_bytes_ < kCopyBytes) return {};
     unwritten_bytes_ = 0;
@@ -264,6 +303,8 @@ class Salvager {
   std::vector<AbortedEntry> aborted_;   // of this segment and the later ones
   std::optional<ProducerState> after_;  // at the end of the segment, if a snapshot has it
   std::vector<Hole> holes_;             // the last one reaches to the end of the file, and may be empty
+  std::map<std::int64_t, ProducerEntry>
+      forgotten_;  // of plan_.copied_producers, until their marker is written
   CleanedOutput output_;
   std::int64_t unwritten_bytes_ = 0;
   std::int32_t last_epoch_ = -1;

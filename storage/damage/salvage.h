@@ -21,6 +21,12 @@ struct SalvagePlan {
   LeaderEpochCache epochs = {};
   // False if a transaction index is damaged, too. Transactions whose end is unknown are then aborted.
   bool knows_aborts = true;
+  // The object store has the records below this offset, so a new segment begins there. Otherwise a copy or a
+  // follower would get fillers in place of those records.
+  std::int64_t split_offset = -1;
+  // The store's snapshot at the start of the segment, if any. Its open transactions of which the log has lost
+  // all knowledge are aborted.
+  Buffer copied_producers = {};
 };
 
 // Empty batches take the place of the lost offsets, and the markers of transactions that ended there are

@@ -13,6 +13,12 @@ constexpr std::array<const char*, 5> kPartNames{"offset", "timestamp", "producer
                                                 "transaction"};
 constexpr std::int32_t kChunkBytes = 4 << 20;  // in which the plugin reads
 
+// An object with a version, these members and a checksum.
+std::string sealed(const auto&... members) {
+  const std::string text = concat(R"({"version":1,)", members...);
+  return concat(text, R"(,"crc32c":)", crc32c(as_bytes(text)), '}');
+}
+
 // Reads members, and remembers the first one that is missing or invalid.
 class Members {
  public:
@@ -39,6 +45,13 @@ class Members {
     const auto parsed = Uuid::parse(text(in, name));
     if (!parsed) refuse(name);
     return parsed.value_or(Uuid());
+  }
+  // For the texts of sealed().
+  void seal(const json::Value& all, std::string_view whole) {
+    std::uint32_t version = 0, crc = 0;
+    number(all, "version", version, 1, 1);
+    number(all, "crc32c", crc);
+    if (crc != crc32c(as_bytes(whole.substr(0, whole.rfind(','))))) refuse("crc32c");
   }
   void refuse(std::string_view name) {
     if (error.empty()) error = concat("it has no valid member ", name);
@@ -133,20 +146,15 @@ std::string LogState::to_text() const {
   std::string settings;
   for (const auto& [key, value] : configs)
     settings += concat(settings.empty() ? "" : ",", json::print(key), ':', json::print(value));
-  const std::string members = concat(R"({"version":1,"partitions":)", partitions, R"(,"replicas":)", replicas,
-                                     R"(,"configs":{)", settings, R"(},"logStartOffset":)", start,
-                                     R"(,"highWatermark":)", end, R"(,"copiedEnd":)", copied_end);
-  return concat(members, R"(,"crc32c":)", crc32c(as_bytes(members)), '}');
+  return sealed(R"("partitions":)", partitions, R"(,"replicas":)", replicas, R"(,"configs":{)", settings,
+                R"(},"logStartOffset":)", start, R"(,"highWatermark":)", end, R"(,"copiedEnd":)", copied_end);
 }
 
 Result<LogState, std::string> LogState::parse(std::string_view text) {
   const json::Value all = json::parse_or_null(text);
   Members read;
   LogState state;
-  std::uint32_t version = 0, crc = 0;
-  read.number(all, "version", version, 1, 1);
-  read.number(all, "crc32c", crc);
-  if (crc != crc32c(as_bytes(text.substr(0, text.rfind(','))))) read.refuse("crc32c");
+  read.seal(all, text);
   read.number(all, "partitions", state.partitions, 1, kMostStoredPartitions);
   read.number(all, "replicas", state.replicas, 1);
   read.number(all, "logStartOffset", state.start);
@@ -160,6 +168,43 @@ Result<LogState, std::string> LogState::parse(std::string_view text) {
   }
   if (!read.error.empty()) return unexpected(std::move(read.error));
   return state;
+}
+
+std::string TopicOwner::to_text() const {
+  return sealed(R"("cluster":")", cluster, '"');
+}
+
+Result<TopicOwner, std::string> TopicOwner::parse(std::string_view text) {
+  const json::Value all = json::parse_or_null(text);
+  Members read;
+  read.seal(all, text);
+  const TopicOwner owner{read.id(all, "cluster")};
+  if (!read.error.empty()) return unexpected(std::move(read.error));
+  return owner;
+}
+
+std::string Heartbeat::to_text() const {
+  std::string ids;
+  for (const Uuid& id : topics) ids += concat(ids.empty() ? "" : " ", id);
+  return sealed(R"("cluster":")", cluster, R"(","broker":)", broker, R"(,"writtenMs":)", written_ms,
+                R"(,"intervalMs":)", interval_ms, R"(,"topics":")", ids, '"');
+}
+
+Result<Heartbeat, std::string> Heartbeat::parse(std::string_view text) {
+  const json::Value all = json::parse_or_null(text);
+  Members read;
+  read.seal(all, text);
+  Heartbeat heartbeat{read.id(all, "cluster")};
+  read.number(all, "broker", heartbeat.broker);
+  read.number(all, "writtenMs", heartbeat.written_ms);
+  read.number(all, "intervalMs", heartbeat.interval_ms, 1, kLongestIntervalMs);
+  for (const std::string& word : split(read.text(all, "topics"), ' ')) {
+    const auto id = Uuid::parse(word);
+    if (!id) read.refuse("topics");
+    heartbeat.topics.insert(id.value_or(Uuid()));
+  }
+  if (!read.error.empty()) return unexpected(std::move(read.error));
+  return heartbeat;
 }
 
 }  // namespace barnabas::storage

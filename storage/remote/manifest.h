@@ -1,9 +1,10 @@
-// The JSON objects in the store: a segment's manifest, as Aiven's plugin has it, and the state of a log.
+// The JSON objects in the store: a segment's manifest, as Aiven's plugin has it, and Barnabas's own.
 #pragma once
 
 #include <array>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -52,6 +53,32 @@ struct LogState {
   std::string to_text() const;
   static Result<LogState, std::string> parse(std::string_view text);
   bool operator==(const LogState&) const = default;
+};
+
+// See ownership.h for these two.
+struct TopicOwner {
+  Uuid cluster;
+
+  std::string to_text() const;
+  static Result<TopicOwner, std::string> parse(std::string_view text);
+};
+
+struct Heartbeat {
+  static constexpr std::int64_t kLongestIntervalMs = 15'000;
+  static constexpr std::size_t kMostTopics = 10'000;  // a full list stands for all topics
+
+  Uuid cluster;
+  std::int32_t broker = 0;
+  std::int64_t written_ms = 0;
+  std::int64_t interval_ms = 0;
+  std::set<Uuid> topics = {};  // the tiered ones with a replica on the broker
+
+  bool may_have(const Uuid& topic_id) const {
+    return topics.size() >= kMostTopics || topics.contains(topic_id);
+  }
+  std::string to_text() const;
+  static Result<Heartbeat, std::string> parse(std::string_view text);
+  bool operator==(const Heartbeat&) const = default;
 };
 
 }  // namespace barnabas::storage

@@ -23,6 +23,13 @@ struct StoreError {
 template <class T>
 using StoreResult = Result<T, StoreError>;
 
+inline std::unexpected<StoreError> unavailable(std::string message) {
+  return std::unexpected(StoreError{StoreError::Kind::kUnavailable, std::move(message)});
+}
+inline std::unexpected<StoreError> corrupt(std::string message) {
+  return std::unexpected(StoreError{StoreError::Kind::kCorrupt, std::move(message)});
+}
+
 // Fills `into` with the bytes from `position` on. A store may ask for the same bytes several times.
 using ObjectSource = FunctionRef<StoreResult<void>(std::int64_t position, std::span<std::uint8_t> into)>;
 

@@ -5,58 +5,11 @@
 
 #include "common/crc32c.h"
 #include "common/text.h"
+#include "storage/remote/whole_objects.h"
 #include "storage/segment.h"
 
 namespace barnabas::storage {
 namespace {
-
-constexpr std::int64_t kVerifiedAtOnce = 2 << 20;
-
-StoreResult<void> get_exactly(ObjectStore& store, const std::string& key, std::int64_t position,
-                              std::span<std::uint8_t> into) {
-  if (into.empty()) return {};
-  const auto got = store.get(key, position, into);
-  if (!got) return std::unexpected(got.error());
-  if (*got < into.size()) return corrupt(concat(key, " is too short"));
-  return {};
-}
-
-template <class Document>
-StoreResult<Document> get_document(ObjectStore& store, const std::string& key) {
-  for (const std::size_t most : {std::size_t{8} << 10, std::size_t{1} << 20}) {
-    Buffer text(most);
-    const auto got = store.get(key, 0, text);
-    if (!got) return std::unexpected(got.error());
-    if (*got == most) continue;
-    auto parsed = Document::parse(as_text(text).substr(0, *got));
-    if (!parsed) return corrupt(concat("Cannot use ", key, ": ", parsed.error()));
-    return std::move(*parsed);
-  }
-  return corrupt(concat(key, " is larger than 1 MiB"));
-}
-
-StoreResult<void> put_verified(ObjectStore& store, const std::string& key, std::int64_t size,
-                               ObjectSource source) {
-  if (auto done = store.put(key, size, source); !done) return done;
-  Buffer buffer;
-  for (std::int64_t position = 0; position < size; position += kVerifiedAtOnce) {
-    buffer.resize(static_cast<std::size_t>(std::min(kVerifiedAtOnce, size - position)));
-    if (auto done = get_exactly(store, key, position, buffer); !done) return done;
-    const std::uint32_t stored = crc32c(buffer);
-    if (auto done = source(position, buffer); !done) return done;
-    if (stored != crc32c(buffer))
-      return corrupt(concat("The store returns other bytes for ", key, " than it was given"));
-  }
-  return {};
-}
-
-StoreResult<void> put_verified(ObjectStore& store, const std::string& key, ByteView content) {
-  return put_verified(
-      store, key, std::ssize(content), [content](std::int64_t position, std::span<std::uint8_t> into) {
-        std::ranges::copy(content.subspan(static_cast<std::size_t>(position), into.size()), into.begin());
-        return StoreResult<void>();
-      });
-}
 
 // The segment's id is a part of the sum, so that the index of another segment does not pass.
 std::uint32_t crc_of_part(const RemoteSegment& segment, ByteView part) {

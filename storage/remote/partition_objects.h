@@ -15,13 +15,6 @@ inline constexpr std::string_view kManifestSuffix = ".rsm-manifest";
 inline constexpr std::string_view kIndexesSuffix = ".indexes";
 inline constexpr std::string_view kStateName = "log-state.json";
 
-inline std::unexpected<StoreError> unavailable(std::string message) {
-  return std::unexpected(StoreError{StoreError::Kind::kUnavailable, std::move(message)});
-}
-inline std::unexpected<StoreError> corrupt(std::string message) {
-  return std::unexpected(StoreError{StoreError::Kind::kCorrupt, std::move(message)});
-}
-
 // Also checks that the manifest belongs under this key.
 StoreResult<Manifest> read_manifest(ObjectStore& store, const std::string& key);
 

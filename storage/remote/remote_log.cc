@@ -65,10 +65,9 @@ void RemoteLog::apply(const RemoteSegment& event) {
     return;
   }
   (event.state == kCopied ? copied_ : unfinished_).insert(&segment);
-  // The copy may fill a gap, or have records for which a longer one has fillers.
-  if (event.state == kCopied && !chain_.empty() &&
-      (segment.end < chain_.back().segment->end ||
-       (chain_.back().gaps > 0 && segment.start < chain_.back().from)))
+  // The copy may fill a gap.
+  if (event.state == kCopied && !chain_.empty() && chain_.back().gaps > 0 &&
+      segment.start < chain_.back().from)
     drop_links(chain_.size());
 }
 

@@ -1,10 +1,8 @@
 #include "storage/remote/remote_reader.h"
 
 #include <algorithm>
-#include <functional>
 
 #include "common/text.h"
-#include "storage/damage/salvage.h"
 #include "storage/index_file.h"
 
 namespace barnabas::storage {
@@ -57,10 +55,10 @@ StoreResult<Entry> last_entry(const StoreResult<Buffer>& index, IsBefore is_befo
   return last;
 }
 
-bool has_batch(ByteView batches, auto matches) {
+bool has_transactions(ByteView batches) {
   records::BatchSplitter splitter(batches);
   for (BatchView batch; splitter.next(batch) == SplitOutcome::kBatch;)
-    if (std::invoke(matches, batch)) return true;
+    if (batch.is_transactional()) return true;
   return false;
 }
 
@@ -93,10 +91,7 @@ StoreResult<Stretch> RemoteReader::read(std::int64_t offset, std::int64_t bytes,
   const auto segment = remote_.at_or_after(offset);
   if (!segment || segment->start > offset) return unavailable("The segment was deleted meanwhile");
   auto stretch = read_in(*segment, offset, bytes, known);
-  // Before its first epoch, a salvaged segment has fillers for records that other segments should have.
-  if (stretch && offset < segment->epochs.front().start_offset && has_batch(stretch->batches.view, is_filler))
-    return corrupt(concat("The segment with offset ", offset, " of ", log_.partition(), " is missing"));
-  if (!stretch || !has_batch(stretch->batches.view, &BatchView::is_transactional)) return stretch;
+  if (!stretch || !has_transactions(stretch->batches.view)) return stretch;
   auto aborted = aborts(offset, stretch->end.offset);
   if (!aborted) return std::unexpected(aborted.error());
   stretch->aborted = std::move(*aborted);

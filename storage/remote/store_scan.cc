@@ -16,15 +16,6 @@ std::optional<Uuid> id_at_end(std::string_view text) {
   return text.size() > kIdLetters ? Uuid::parse(text.substr(text.size() - kIdLetters)) : std::nullopt;
 }
 
-// Of "TOPIC-ID/PARTITION/NAME". Deeper keys have a longer prefix, and so belong to another cluster.
-std::optional<RemotePartition> partition_of_object(const std::string& key) {
-  const std::vector<std::string> parts = split(key, '/');
-  const auto id = parts.size() == 3 ? id_at_end(parts[0]) : std::nullopt;
-  const std::int32_t number = id ? parse_number<std::int32_t>(parts[1]).value_or(-1) : -1;
-  if (number < 0 || number >= kMostStoredPartitions) return std::nullopt;
-  return RemotePartition{*id, {parts[0].substr(0, parts[0].size() - kIdLetters - 1), number}};
-}
-
 StoreResult<Manifest> manifest_of_whole_segment(ObjectStore& store, const std::string& key) {
   auto manifest = read_manifest(store, key);
   if (!manifest || manifest->segment.bytes == 0) return manifest;
@@ -50,6 +41,14 @@ std::vector<StoreResult<Manifest>> read_manifests(ObjectStore& store, const std:
 }
 
 }  // namespace
+
+std::optional<RemotePartition> partition_of_object(const std::string& key) {
+  const std::vector<std::string> parts = split(key, '/');
+  const auto id = parts.size() == 3 ? id_at_end(parts[0]) : std::nullopt;
+  const std::int32_t number = id ? parse_number<std::int32_t>(parts[1]).value_or(-1) : -1;
+  if (number < 0 || number >= kMostStoredPartitions) return std::nullopt;
+  return RemotePartition{*id, {parts[0].substr(0, parts[0].size() - kIdLetters - 1), number}};
+}
 
 StoreResult<StoredPartition> scan_partition(ObjectStore& store, const RemoteLog& known) {
   const PartitionObjects objects(store, known.partition());

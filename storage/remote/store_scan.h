@@ -28,6 +28,9 @@ struct StoredTopic {
   std::map<std::int32_t, StoredPartition> partitions = {};
 };
 
+// Of "TOPIC-ID/PARTITION/NAME". Deeper keys have a longer prefix, and so belong to another cluster.
+std::optional<RemotePartition> partition_of_object(const std::string& key);
+
 // The topics with these names, or all. Sorted by name, and then the latest first.
 StoreResult<std::vector<StoredTopic>> scan_store(ObjectStore& store, const std::set<std::string>& names);
 // Leaves out the segments that are known.

@@ -27,7 +27,7 @@ StoreResult<void> delete_segments(const PartitionObjects& objects, std::vector<R
   for (; count < segments.size(); ++count) {
     removed = objects.remove(segments[count]);
     if (!removed) break;
-    uploader_logger.info("Deleted ", objects.key(segments[count]), " from the object store");
+    uploader_logger.info("Dropped the remote segment ", objects.key(segments[count]));
     segments[count].state = SegmentState::kDeleted;
   }
   if (count > 0)

@@ -278,6 +278,26 @@ TEST_F(Tiering, CopyOfFillersHidesNoRecordOfOtherCopies) {
   EXPECT_EQ(split_all(emptied.consumed()).size(), 49u);
   ASSERT_TRUE(delete_segments(world.objects, {*world.remote->at_or_after(24)}, world.publish));
   EXPECT_FALSE(emptied.log->read(24, 1, true, ReadBound::kHighWatermark));
+  EXPECT_FALSE(emptied.search(*emptied.log, 1030));
+  EXPECT_TRUE(emptied.log->read(48, 1, true, ReadBound::kHighWatermark));
+}
+
+TEST_F(Tiering, CopiesThatEndInsideADamagedSegmentRepairIt) {
+  leader.write(10);
+  leader.tier();
+  TieredReplica other(world, 2000);
+  other.write(30);
+  const Buffer written = other.consumed();
+  ASSERT_TRUE(other.free_disk());
+  ASSERT_TRUE(other.log->cleaning_view().segments[0]->file().value()->write_at(200, as_bytes("?")));
+  ASSERT_TRUE(other.log->check(0, 2000));
+  ASSERT_TRUE(other.log->leave_damage_to_copies());
+  ASSERT_TRUE(other.log->give_up_damage().value());
+  EXPECT_EQ(other.consumed(), written);
+  other.open();
+  other.tier();
+  EXPECT_EQ(other.consumed(), written);
+  EXPECT_EQ(world.remote->at_or_after(24)->start, 24);
 }
 
 TEST_F(Tiering, ScanNamesMissingObjectsAndFindsALogWithoutSegments) {

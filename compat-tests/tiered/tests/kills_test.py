@@ -64,7 +64,7 @@ def kill_at_every_step(first, relay, work, moment):
     work.begin(log)
     work.check(log)
     # Several nodes may send the same request. The reads of check() come last.
-    requests = list(dict.fromkeys(relay.requests[before:]))
+    requests = list(dict.fromkeys(line for line in relay.requests[before:] if log.name in line))
     steps = max(step for step, line in enumerate(requests, 1) if not line.startswith("GET"))
     assert steps >= 3
     for step in range(1, steps + 1):

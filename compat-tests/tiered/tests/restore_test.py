@@ -11,9 +11,10 @@ from faults.batches import encode
 from harness.broker import PROGRAM
 from harness.calls import partitions
 from harness.nodes import start_all
-from harness.waiting import wait
+from harness.waiting import eventually, wait
 from tiered.health import has_store_finding
 from tiered.log import END, Log, value_at
+from tiered.losses import lose_files
 from tiered.stores import Folder
 
 
@@ -183,7 +184,7 @@ def test_a_repeated_restore_keeps_objects_that_were_missing_at_first(start, buck
 
 
 @pytest.mark.parametrize("index", [0, 2])
-def test_a_repeated_restore_fails_for_segments_outside_the_served_log(start, bucket, index):
+def test_a_repeated_restore_names_segments_outside_the_served_log(start, bucket, index):
     log = start().create().write(34)
     replace_cluster(start, "one", log)
     key = [key for key in bucket.objects() if key.endswith("manifest")][index]
@@ -192,6 +193,100 @@ def test_a_repeated_restore_fails_for_segments_outside_the_served_log(start, buc
     bucket.remove(next(key for key in bucket.objects() if key.endswith("log-state.json")))
     restore(log)
     bucket.put(key, content)
-    assert "outside the log" in restore(log, succeeds=False)
+    assert re.search("outside the log|lie before offset 10", restore(log, succeeds=False if index else None))
     time.sleep(1)
     assert log.remote() == [0, 10, 20]
+
+
+def test_a_segment_whose_deletion_was_interrupted_is_no_failure(start, relay):
+    log = start().create().write(34).offloaded()
+    with relay.fault("403", "DELETE") as fault:
+        log.delete_before(12)
+        fault.wait()
+        replace_cluster(start, "one", log)
+    for _ in range(2):
+        assert "lie before offset 12" in restore(log)
+    log.check(12)
+
+
+def test_a_restored_topic_without_records_is_deleted_from_the_store(start):
+    log = start().create().write(14).offloaded()
+    log.delete_before(10)
+    log.wait_remote()
+    replace_cluster(start, "one", log)
+    restore(log)
+    assert log.offset(END) == 10
+    log.delete()
+    log.wait_gone()
+
+
+def test_the_copy_of_a_salvaged_segment_hides_no_gap(start, bucket):
+    log = start().create().write(34).offloaded()
+    lose_files(log, "*")
+    replace_cluster(start, "one", log.write(12))
+    for key in bucket.objects(log.name):
+        if "00010-" in key:
+            bucket.remove(key)
+    assert "lacks the offsets 10 to 19" in restore(log, succeeds=False)
+    assert log.list_offsets(log.time_at(14))["ErrorCode"] == 56
+    assert log.consume(20) == list(log.written.items())[20:]
+
+
+@pytest.mark.quick
+def test_a_restore_beside_a_running_cluster_is_refused(start):
+    log = start().create().write(22).offloaded()
+    second = start()
+    assert "still runs with it" in restore(second, succeeds=False)
+    assert not topics(second)
+    log.write(10).offloaded().check()
+
+
+def test_a_running_cluster_with_other_topics_is_no_obstacle(start):
+    neighbor = start().create().write(12).offloaded()
+    replace_cluster(start, "one", log := start().create().write(22))
+    restore(log, "--topic", log.name)
+    log.check()
+    neighbor.write(10).offloaded().check()
+
+
+def test_objects_without_a_heartbeat_need_force(start, bucket):
+    replace_cluster(start, "one", log := start().create().write(22))
+    for key in bucket.objects("barnabas-brokers/"):
+        bucket.remove(key)
+    assert "--force" in restore(log, succeeds=False)
+    restore(log, "--force")
+    log.check()
+
+
+def restore_while_stopped(start):
+    """Returns the log of the old cluster, which runs again, and that of the new one."""
+    old = start().create().write(22).offloaded()
+    (node := old.leader()).stop()
+    new = Log(start().service, old.store, old.name)
+    new.written = dict(list(old.written.items())[:20])
+    restore(new)
+    node.start()
+    old.check()
+    eventually("the doctor reports the restore", lambda: has_store_finding(old.service))
+    return old, new
+
+
+def test_a_cluster_that_returns_changes_no_object_of_its_successor(start, bucket):
+    old, new = restore_while_stopped(start)
+    new.write(12).offloaded()
+    before = bucket.objects(new.name)
+    old.write(20).check()
+    old.delete_before(20)
+    time.sleep(1)
+    old.delete()
+    time.sleep(1)
+    assert bucket.objects(new.name) == before
+    new.check()
+
+
+def test_a_cluster_that_returns_takes_its_objects_back(start):
+    old, new = restore_while_stopped(start)
+    restore(old, succeeds=False)
+    new.leader().stop()
+    restore(old)
+    old.write(20).offloaded().check()
