@@ -91,7 +91,6 @@ Buffer digest_of_credentials(const ClusterSettings& settings) {
   const auto clients = ListenerFile::read(settings.client_security);
   std::string texts = concat(clients && clients->has_sasl(), digest_of_settings(settings.upstream_security));
   for (const IdentityRule& rule : settings.upstream_identities) texts += digest_of_settings(rule.file);
-  texts += digest_of_settings(settings.filters.encryption.keys_file);
   return sha256(as_bytes(texts));
 }
 

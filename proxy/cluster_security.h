@@ -38,8 +38,8 @@ Result<std::shared_ptr<const security::ClientSecurity>, std::string> read_upstre
 // Adds the way to the brokers, and a PROXY header if they expect one.
 std::shared_ptr<const security::ClientSecurity> for_own_requests(security::ClientSecurity security,
                                                                  const ClusterSettings& settings);
-// Differs after a change of the files of upstream_security, upstream_identities and encryption_keys, and
-// after SASL has begun or ended in that of client_security.
+// Differs after a change of the files of upstream_security and upstream_identities, and after SASL has begun
+// or ended in that of client_security.
 Buffer digest_of_credentials(const ClusterSettings& settings);
 
 }  // namespace barnabas::proxy

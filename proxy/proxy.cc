@@ -5,6 +5,7 @@
 
 #include "common/logging.h"
 #include "common/text.h"
+#include "proxy/login/properties_file.h"
 #include "proxy/state_file.h"
 
 namespace barnabas::proxy {
@@ -108,6 +109,7 @@ Result<void, std::string> Proxy::start() {
   std::vector<ClusterPtr> clusters;
   for (const ClusterSettings& settings : settings_.clusters) {
     credentials_[settings.name] = digest_of_credentials(settings);
+    keys_[settings.name] = digest_of_settings(settings.filters.encryption.keys_file);
     auto cluster = open(settings);
     if (!cluster) return unexpected(std::move(cluster.error()));
     clusters.push_back(std::move(*cluster));
@@ -144,12 +146,15 @@ std::vector<std::string> Proxy::reload(const ProxySettings& settings) {
     const auto known = std::ranges::find(settings_.clusters, wanted.name, &ClusterSettings::name);
     const bool is_new = known == settings_.clusters.end();
     const Buffer credentials = digest_of_credentials(wanted);
-    if (!is_new && *known == wanted && credentials_[wanted.name] == credentials) continue;
+    const std::string keys = digest_of_settings(wanted.filters.encryption.keys_file);
+    if (!is_new && *known == wanted && credentials_[wanted.name] == credentials && keys_[wanted.name] == keys)
+      continue;
     const auto index = static_cast<std::size_t>(known - settings_.clusters.begin());
     const bool stays_open =
         !is_new && credentials_[wanted.name] == credentials && replace_rules(index, wanted);
     const std::string error = stays_open ? "" : replace(index, wanted);
     if (error.empty()) credentials_[wanted.name] = credentials;
+    if (error.empty()) keys_[wanted.name] = keys;
     report.push_back(concat("cluster ", wanted.name, ": ",
                             !error.empty() ? error
                             : is_new       ? "added"

@@ -67,6 +67,7 @@ class Proxy {
   Mutex changing_ ACQUIRED_BEFORE(mutex_);        // held by start(), reload() and stop()
   ProxySettings settings_ GUARDED_BY(changing_);  // `clusters` as in clusters_, but without derived values
   std::map<std::string, Buffer> credentials_ GUARDED_BY(changing_);  // their digests, by cluster
+  std::map<std::string, std::string> keys_ GUARDED_BY(changing_);    // the same for encryption_keys
   std::map<std::string, std::weak_ptr<NamedPort>> named_ports_ GUARDED_BY(changing_);  // by address
   const std::string state_file_;
   Mutex saving_ ACQUIRED_BEFORE(mutex_);
