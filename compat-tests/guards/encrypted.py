@@ -37,11 +37,12 @@ class Transit:
     """The answers of Vault's transit engine, for HttpMock."""
 
     def __init__(self) -> None:
+        self.token = TOKEN
         self.keys: dict[str, str] = {}
         self.failure: tuple[int, str] | None = None
 
     def __call__(self, asked: Asked) -> tuple[int, str]:
-        assert asked.headers["authorization"] == f"Bearer {TOKEN}"
+        assert asked.headers["authorization"] == f"Bearer {self.token}"
         if self.failure:
             return self.failure
         if "/decrypt/" in asked.target:

@@ -18,8 +18,6 @@ using records::RecordView;
 constexpr std::string_view kEnvelopeMark = "\x34kroxylicious.io/encryption\x02\x02";
 constexpr std::uint8_t kWithoutHeaders = 3;
 constexpr std::size_t kKeyIdBytesMax = 2048;
-constexpr records::RecordLimits kCryptLimits{.max_batch_bytes = kCryptBytesMax,
-                                             .max_record_bytes = kCryptBytesMax};
 
 auto damaged(std::string_view reason) {
   return crypt_error(CryptError::Kind::kDamaged, std::string(reason));
@@ -32,11 +30,10 @@ auto unreadable_batch(records::RecordFault fault) {
              : damaged(records::record_fault_name(fault));
 }
 
-// A walk that fails may have decompressed up to its limit for the last record.
-std::size_t cost_of(const records::BatchView& batch, const records::BatchRecords& walk) {
-  return batch.is_compressed() && walk.fault() != records::RecordFault::kNone
-             ? std::max(walk.bytes_read(), kCryptBytesMax / 4)
-             : walk.bytes_read();
+auto too_much_to_encrypt() {
+  return crypt_error(
+      CryptError::Kind::kTooLarge,
+      "a record exceeds 32 MiB without compression, or the request needs more than 64 MiB or 10 s");
 }
 
 std::uint64_t zigzag(std::int64_t number) {
@@ -84,6 +81,8 @@ void append_record(Buffer& out, const RecordView& record, std::string_view mark 
   std::size_t size = 1 + key.size() + value.size() + mark.size() + record.headers.bytes().size();
   for (const std::uint64_t number : {time, offset, key_size, value_size, headers})
     size += varint_bytes(number);
+  // Otherwise the bytes after a large value would make the buffer grow again, and copy that value.
+  if (out.size() + size > out.capacity()) out.reserve(2 * (out.size() + size));
   append_varint(out, 2 * size);
   out.push_back(static_cast<std::uint8_t>(record.attributes));
   for (const std::uint64_t number : {time, offset, key_size}) append_varint(out, number);
@@ -157,6 +156,7 @@ Result<Buffer, CryptError> Encryptor::encrypt(ByteView batches, const std::share
     if (outcome == records::SplitOutcome::kEnd) return out;
     if (outcome != records::SplitOutcome::kBatch || batch.is_control() || batch.count() < 1)
       return damaged("the batch is malformed");
+    if (!allowance_.may_go_on()) return too_much_to_encrypt();
     if (!batch.crc_is_valid()) return damaged("the batch has a wrong checksum");
     const std::size_t start = out.size();
     append_bytes(out, key ? batch.bytes().first(kBatchHeaderBytes) : batch.bytes());
@@ -169,12 +169,13 @@ Result<Buffer, CryptError> Encryptor::encrypt(ByteView batches, const std::share
 
 Result<std::size_t, CryptError> Encryptor::add_records(const records::BatchView& batch, Buffer& out) {
   const std::size_t start = out.size();
-  records::BatchRecords walk(batch, kCryptLimits);
-  const auto total = [&] { return spent_ + std::max(out.size() - start, cost_of(batch, walk)); };
+  records::BatchRecords walk(batch, allowance_.limits(kPlainRecordBytesMax));
   Buffer value = head_;
   std::size_t ciphertext = 0;
   const RecordView* record = nullptr;
-  while (total() <= kCryptBytesMax && (record = walk.next()) != nullptr) {
+  while (allowance_.has_room_for(std::max(out.size() - start, walk.bytes_read())) &&
+         (record = walk.next()) != nullptr) {
+    if (record->size_in_bytes > kPlainRecordBytesMax) break;
     if (!key_) {
       if (has_envelope(*record)) break;
     } else if (!record->value) {
@@ -183,6 +184,7 @@ Result<std::size_t, CryptError> Encryptor::add_records(const records::BatchView&
       value.resize(head_.size() + kNonceBytes);
       key_->write_nonce(&value[head_.size()]);
       append_varint(value, 2 * record->value->size());
+      value.reserve(value.size() + record->value->size() + 1 + kTagBytes);
       append_bytes(value, *record->value);
       value.push_back(kWithoutHeaders);
       value.resize(value.size() + kTagBytes);
@@ -193,9 +195,11 @@ Result<std::size_t, CryptError> Encryptor::add_records(const records::BatchView&
       append_record(out, sealed, kEnvelopeMark);
     }
   }
-  spent_ = total();
+  allowance_.count(batch, walk, out.size() - start);
+  if (walk.fault() == records::RecordFault::kTooLarge) return too_much_to_encrypt();
   if (walk.fault() != records::RecordFault::kNone) return unreadable_batch(walk.fault());
-  if (spent_ > kCryptBytesMax) return unreadable_batch(records::RecordFault::kTooLarge);
+  if (allowance_.is_spent() || (record != nullptr && record->size_in_bytes > kPlainRecordBytesMax))
+    return too_much_to_encrypt();
   if (record != nullptr) return damaged("a record is encrypted already");
   return ciphertext;
 }
@@ -228,18 +232,18 @@ Result<std::optional<ByteView>, CryptError> Decryptor::plain_value(ByteView valu
 
 void Decryptor::visit_keys(const records::BatchView& batch) {
   if (batch.is_control()) return;
-  records::BatchRecords walk(batch, kCryptLimits);
+  records::BatchRecords walk(batch, allowance_.limits());
   while (const RecordView* record = walk.next())
     if (has_envelope(*record) && !select_key(*record->value)) break;
-  spent_ += cost_of(batch, walk);
+  allowance_.count(batch, walk);
 }
 
 Result<void, CryptError> Decryptor::decrypt(const records::BatchView& batch, Buffer& out) {
   const std::size_t start = out.size();
-  records::BatchRecords walk(batch, kCryptLimits);
+  records::BatchRecords walk(batch, allowance_.limits());
   const auto fail = [&](CryptError error) {
     out.resize(start);
-    spent_ += cost_of(batch, walk);
+    allowance_.count(batch, walk);
     error.offset = walk.offset();
     return unexpected(std::move(error));
   };
@@ -265,7 +269,7 @@ Result<void, CryptError> Decryptor::decrypt(const records::BatchView& batch, Buf
     append_record(out, record);
   }
   if (walk.fault() != records::RecordFault::kNone) return fail(unreadable_batch(walk.fault()).error());
-  spent_ += walk.bytes_read();
+  allowance_.count(batch, walk);
   if (is_changed) {
     // Otherwise keys and headers that compress well would make the response larger than the client allows.
     const bool has_grown = out.size() - start > batch.bytes().size();

@@ -14,20 +14,24 @@
 
 #include "common/function_ref.h"
 #include "proxy/encryption/data_key.h"
+#include "proxy/filters/allowance.h"
 #include "records/batch.h"
 
 namespace barnabas::proxy {
 
-// The limit for an encrypted batch without compression, and for the work on one message.
-constexpr std::size_t kCryptBytesMax = std::size_t{64} << 20;
+// The limit for a new record, before its encryption. Stored ones may be larger.
+constexpr std::size_t kPlainRecordBytesMax = std::size_t{32} << 20;
 
 // Encrypts the batches of one request. Single-threaded.
 class Encryptor {
  public:
+  explicit Encryptor(Allowance allowance = Allowance::full()) : allowance_(allowance) {}
+
   // The batches keep their codecs if that can save a tenth. Fails unless all of `batches` is understood. With
   // a null key the values stay plain, and one that is encrypted already is an error, since its writer could
   // read it back decrypted.
   Result<Buffer, CryptError> encrypt(ByteView batches, const std::shared_ptr<DataKey>& key);
+  Allowance& allowance() { return allowance_; }
 
  private:
   // Returns the size of the values that it has encrypted.
@@ -36,7 +40,7 @@ class Encryptor {
   std::shared_ptr<DataKey> key_;
   std::optional<Cipher> cipher_;
   Buffer head_;  // of a value, up to its nonce
-  std::size_t spent_ = 0;
+  Allowance allowance_;
 };
 
 // Decrypts the batches of one response. Single-threaded.
@@ -45,15 +49,16 @@ class Decryptor {
   // Called when a record has another key than the one before. For a null key, the record stays encrypted.
   using KeyOf = FunctionRef<FoundKey(const KeyId&)>;
   // What `key_of` refers to outlives the object.
-  explicit Decryptor(KeyOf key_of) : key_of_(key_of) {}
+  explicit Decryptor(KeyOf key_of, Allowance allowance = Allowance::full())
+      : key_of_(key_of), allowance_(allowance) {}
 
   // Only calls `key_of`.
   void visit_keys(const records::BatchView& batch);
   // Appends the batch to `out`, without compression if it has changed and is no larger that way. Appends
   // nothing after an error.
   Result<void, CryptError> decrypt(const records::BatchView& batch, Buffer& out);
-  // Whether further batches should be left for the next response.
-  bool is_spent() const { return spent_ >= kCryptBytesMax; }
+  // Once it is spent, further batches should be left for the next response.
+  Allowance& allowance() { return allowance_; }
 
  private:
   // Sets key_ for an encrypted value, and returns its box.
@@ -66,7 +71,7 @@ class Decryptor {
   FoundKey key_;
   std::optional<Cipher> cipher_;
   Buffer text_;
-  std::size_t spent_ = 0;
+  Allowance allowance_;
 };
 
 }  // namespace barnabas::proxy

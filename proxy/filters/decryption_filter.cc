@@ -1,11 +1,15 @@
 // Decrypts the values in the responses to Fetch and ShareFetch. A batch that cannot be decrypted is withheld.
 #include <algorithm>
+#include <map>
+#include <utility>
+#include <vector>
 
 #include "common/logging.h"
 #include "common/text.h"
 #include "proxy/encryption/envelope.h"
 #include "proxy/encryption/key_ring.h"
 #include "proxy/filters/filters.h"
+#include "proxy/filters/record_work.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -18,7 +22,7 @@ const Logger decryption_logger("proxy.Encryption");
 // Java's consumers repeat a failed fetch at once.
 constexpr std::chrono::milliseconds kPauseAfterFailedFetch(100);
 
-// A note of a share consumer's connection. Each fetch without this key would use up a delivery attempt.
+// A lasting note of a share consumer. Each fetch without this key would use up a delivery attempt.
 struct AwaitedKey {
   std::optional<KeyId> id;
 };
@@ -50,6 +54,59 @@ void remove_acquired(const Field& ranges, std::int64_t first, std::int64_t last)
   });
 }
 
+// What becomes of the records of a partition.
+struct DecryptedPart {
+  Buffer batches;
+  std::vector<std::pair<std::int64_t, std::int64_t>> withheld;  // first and last offsets
+  std::optional<CryptError> error;                              // of the first bad batch
+  std::int64_t offset_after_error = 0;
+};
+
+// The state of one request and its response.
+struct Decryption {
+  std::map<RecordsAt, DecryptedPart> parts;
+  std::optional<KeyId> delayed_key;
+  bool has_awaited = false, has_read_ids = false, has_asked = false, has_decrypted = false;
+};
+
+void visit_keys_of_part(ByteView stored, Decryptor& decryptor) {
+  records::BatchSplitter splitter(stored);
+  for (records::BatchView batch;;) {
+    const records::SplitOutcome outcome = splitter.next(batch);
+    if (outcome == records::SplitOutcome::kLegacy) continue;
+    if (outcome != records::SplitOutcome::kBatch || !decryptor.allowance().may_go_on()) return;
+    decryptor.visit_keys(batch);
+  }
+}
+
+// A consumer gets the batches before a bad one, and a share consumer also those after it.
+DecryptedPart decrypt_part(ByteView stored, bool is_shared, Decryptor& decryptor) {
+  DecryptedPart part;
+  Buffer& out = part.batches;
+  out.reserve(stored.size());
+  records::BatchSplitter splitter(stored);
+  for (records::BatchView batch; is_shared || !part.error;) {
+    const std::size_t start = splitter.position();
+    const records::SplitOutcome outcome = splitter.next(batch);
+    if (outcome == records::SplitOutcome::kLegacy) {  // has no headers, so it is plain
+      out.insert(out.end(), stored.data() + start, stored.data() + splitter.position());
+    } else if (outcome != records::SplitOutcome::kBatch) {
+      // A cut first batch tells an old client to ask for more bytes.
+      if (start == 0) out.assign(stored.begin(), stored.end());
+      break;
+    } else if (!decryptor.allowance().may_go_on()) {
+      part.withheld.emplace_back(batch.base_offset(), INT64_MAX);
+      break;
+    } else if (const auto done = decryptor.decrypt(batch, out); !done) {
+      part.withheld.emplace_back(batch.base_offset(), batch.last_offset());
+      if (part.error) continue;
+      part.error = done.error();
+      part.offset_after_error = batch.next_offset();
+    }
+  }
+  return part;
+}
+
 class DecryptionFilter final : public Filter {
  public:
   DecryptionFilter(const FilterSettings& settings, TopicLookup& topics, std::shared_ptr<KeyRing> ring)
@@ -59,37 +116,35 @@ class DecryptionFilter final : public Filter {
         ring_(std::move(ring)) {}
 
   bool begin(Passage& passage) override {
-    return passage.api == ApiKey::kShareFetch && passage.client->notes.get<AwaitedKey>().id;
+    return passage.api == ApiKey::kShareFetch && passage.client->lasting_notes->get<AwaitedKey>().id;
   }
 
+  bool waits_in_steps() const override { return true; }
   bool waits(Passage& passage, Message& message, const Resume& resume) override {
+    Decryption& state = passage.notes.get<Decryption>();
     MessageKeys& keys = passage.notes.get<MessageKeys>();
     if (message.is_request) {
-      if (const auto& id = passage.client->notes.get<AwaitedKey>().id) ring_->want(keys, *id);
+      if (std::exchange(state.has_awaited, true)) return false;
+      if (const auto& id = passage.client->lasting_notes->get<AwaitedKey>().id) ring_->want(keys, *id);
       return ring_->find_missing(passage, resume);
     }
-    const auto want = [&](const KeyId& id) {
-      if (settings_.decrypts_for(passage.who.principal, id.master)) ring_->want(keys, id);
-      return FoundKey();
-    };
-    Decryptor decryptor(want);
-    // The names still have the tenant's prefix.
-    for_each_ruled(passage, message, "", [&](const Place& place) {
-      records::BatchSplitter splitter(place.partition["records"].records()->contiguous());
-      for (records::BatchView batch; !decryptor.is_spent();) {
-        const records::SplitOutcome outcome = splitter.next(batch);
-        if (outcome == records::SplitOutcome::kLegacy) continue;
-        if (outcome != records::SplitOutcome::kBatch) break;
-        decryptor.visit_keys(batch);
-      }
-    });
-    return ring_->find_missing(passage, resume);
+    if (!std::exchange(state.has_read_ids, true)) {
+      // The names still have the tenant's prefix.
+      for_each_ruled(passage, message, "",
+                     [&](const Place& place) { state.parts.try_emplace({passage, place.partition}); });
+      if (!state.parts.empty() && work_.run(passage, resume, reading_ids(passage, state, keys))) return true;
+    }
+    if (state.parts.empty()) return false;
+    if (!std::exchange(state.has_asked, true) && ring_->find_missing(passage, resume)) return true;
+    return !std::exchange(state.has_decrypted, true) &&
+           work_.run(passage, resume, decrypting(passage, state, keys));
   }
 
   void on_request(Passage& passage, Message& request) override {
-    auto& awaited = passage.client->notes.get<AwaitedKey>().id;
+    auto& awaited = passage.client->lasting_notes->get<AwaitedKey>().id;
     const bool closes_session = request["share_session_epoch"].number() < 0;
     if (!awaited || closes_session) return;
+    if (!settings_.decrypts_for(passage.who.principal, awaited->master)) return awaited.reset();
     const FoundKey key = passage.notes.get<MessageKeys>().get(*awaited);
     if (key || !key.error().is_temporary()) return awaited.reset();
     passage.refuse_all(
@@ -102,18 +157,17 @@ class DecryptionFilter final : public Filter {
   }
 
   void on_response(Passage& passage, Message& response) override {
-    const auto key_of = [&](const KeyId& id) {
-      if (!settings_.decrypts_for(passage.who.principal, id.master)) return FoundKey();
-      FoundKey key = passage.notes.get<MessageKeys>().get(id);
-      if (!key && key.error().is_temporary() && passage.api == ApiKey::kShareFetch)
-        passage.client->notes.get<AwaitedKey>().id = id;
-      return key;
-    };
-    Decryptor decryptor(key_of);
+    Decryption& state = passage.notes.get<Decryption>();
+    if (state.delayed_key && passage.api == ApiKey::kShareFetch)
+      passage.client->lasting_notes->get<AwaitedKey>().id = state.delayed_key;
     bool has_failed = false, has_records = false;
     for_each_ruled(passage, response, passage.prefix(), [&](const Place& place) {
       response.is_changed = true;
-      (decrypt(passage, place, decryptor) ? has_records : has_failed) = true;
+      const auto part = state.parts.find({passage, place.partition});
+      if (part == state.parts.end())
+        passage.closes = "a response has changed while its records were decrypted";
+      else
+        (deliver(passage, place, part->second) ? has_records : has_failed) = true;
     });
     if (has_failed && !has_records) passage.delay = std::max(passage.delay, kPauseAfterFailedFetch);
   }
@@ -144,35 +198,42 @@ class DecryptionFilter final : public Filter {
     });
   }
 
-  // A consumer gets the batches before a bad one, and a share consumer also those after it. If there are
-  // none, it gets the error, and the result is false.
-  bool decrypt(Passage& passage, const Place& place, Decryptor& decryptor) {
-    const bool is_shared = passage.api == ApiKey::kShareFetch;
+  RecordWork::Job reading_ids(const Passage& passage, const Decryption& state, MessageKeys& keys) const {
+    return [this, &passage, &state, &keys](ByteView frame, Allowance allowance) {
+      const auto want = [&](const KeyId& id) {
+        if (settings_.decrypts_for(passage.who.principal, id.master)) ring_->want(keys, id);
+        return FoundKey();
+      };
+      Decryptor decryptor(want, allowance);
+      for (const auto& [at, part] : state.parts) visit_keys_of_part(at.in(frame), decryptor);
+      return !decryptor.allowance().is_spent();
+    };
+  }
+
+  RecordWork::Job decrypting(const Passage& passage, Decryption& state, const MessageKeys& keys) const {
+    return [this, &passage, &state, &keys](ByteView frame, Allowance allowance) {
+      const auto key_of = [&](const KeyId& id) {
+        if (!settings_.decrypts_for(passage.who.principal, id.master)) return FoundKey();
+        FoundKey key = keys.get(id);
+        if (!key && key.error().is_temporary()) state.delayed_key = id;
+        return key;
+      };
+      Decryptor decryptor(key_of, allowance);
+      for (auto& [at, part] : state.parts)
+        part = decrypt_part(at.in(frame), passage.api == ApiKey::kShareFetch, decryptor);
+      return !decryptor.allowance().is_spent();
+    };
+  }
+
+  // False if the client gets an error, because there are only bad batches for it.
+  bool deliver(Passage& passage, const Place& place, DecryptedPart& part) {
     const Field acquired = place.partition["acquired_records"];
-    Payload& payload = *place.partition["records"].records();
-    const ByteView stored = payload.contiguous();
-    Buffer out;
-    out.reserve(stored.size());
-    std::optional<CryptError> error;
-    records::BatchSplitter splitter(stored);
-    for (records::BatchView batch; is_shared || !error;) {
-      const std::size_t start = splitter.position();
-      const records::SplitOutcome outcome = splitter.next(batch);
-      if (outcome == records::SplitOutcome::kLegacy) {  // has no headers, so it is plain
-        out.insert(out.end(), stored.data() + start, stored.data() + splitter.position());
-      } else if (outcome != records::SplitOutcome::kBatch) {
-        if (start == 0) return true;  // a cut first batch tells an old client to ask for more bytes
-        break;
-      } else if (decryptor.is_spent()) {
-        remove_acquired(acquired, batch.base_offset(), INT64_MAX);
-        break;
-      } else if (const auto done = decryptor.decrypt(batch, out); !done) {
-        remove_acquired(acquired, batch.base_offset(), batch.last_offset());
-        if (!error) error = report(passage, place, batch, done.error());
-      }
-    }
-    const bool fails = error && (is_shared ? acquired.size() == 0 : out.empty());
-    payload = fails ? Payload() : Payload::own(std::move(out));
+    for (const auto& [first, last] : part.withheld) remove_acquired(acquired, first, last);
+    auto& error = part.error;
+    if (error) error = report(passage, place, part.offset_after_error, *error);
+    const bool fails =
+        error && (passage.api == ApiKey::kShareFetch ? acquired.size() == 0 : part.batches.empty());
+    *place.partition["records"].records() = fails ? Payload() : Payload::own(std::move(part.batches));
     if (!fails) return true;
     place.partition["error_code"].set(protocol::wire(code_of(passage, *error)));
     place.partition["error_message"].set(error->reason);
@@ -180,11 +241,10 @@ class DecryptionFilter final : public Filter {
   }
 
   // Returns the error with the logged sentence as its reason.
-  CryptError report(const Passage& passage, const Place& place, const records::BatchView& batch,
-                    CryptError error) {
+  CryptError report(const Passage& passage, const Place& place, std::int64_t next_offset, CryptError error) {
     error.reason = concat("Cannot decrypt offset ", error.offset, " of ", place.topic, "-",
                           place.partition["partition_index"].number(), ": ", error.reason,
-                          ". The next batch begins at offset ", batch.next_offset());
+                          ". The next batch begins at offset ", next_offset);
     passage.audit({.event = "request",
                    .result = "refused",
                    .rule = place.rule.text,
@@ -208,6 +268,7 @@ class DecryptionFilter final : public Filter {
   TopicLookup& topics_;
   const std::shared_ptr<KeyRing> ring_;
   OnceASecond warning_;
+  RecordWork work_{8 << 20};  // twice of what a Fetch request asks for
 };
 
 }  // namespace

@@ -1,11 +1,27 @@
 // Encrypts the values in Produce requests. Records that cannot be encrypted leave the request.
+#include <map>
+#include <set>
+#include <utility>
+
 #include "common/text.h"
 #include "proxy/encryption/envelope.h"
 #include "proxy/encryption/key_ring.h"
 #include "proxy/filters/filters.h"
+#include "proxy/filters/record_work.h"
 
 namespace barnabas::proxy {
 namespace {
+
+// The state of one request.
+struct Encryption {
+  struct Part {
+    std::string_view key;  // empty: the values stay plain
+    Result<Buffer, CryptError> batches = {};
+  };
+  std::set<std::string> key_names;  // to which the parts refer
+  std::map<RecordsAt, Part> parts;
+  bool has_asked = false, has_encrypted = false;
+};
 
 class EncryptionFilter final : public Filter {
  public:
@@ -17,20 +33,38 @@ class EncryptionFilter final : public Filter {
 
   bool begin(Passage& passage) override { return passage.api == protocol::ApiKey::kProduce; }
 
+  bool waits_in_steps() const override { return true; }
   bool waits(Passage& passage, Message& request, const Resume& resume) override {
+    Encryption& state = passage.notes.get<Encryption>();
     MessageKeys& keys = passage.notes.get<MessageKeys>();
-    visit_names(request, [&](const Name& name) {
-      if (name.entity != protocol::Entity::kTopic) return Fate::kStays;
-      const std::string topic = name_in_cluster(passage, name);
-      const EncryptRule* rule = topic.empty() ? nullptr : settings_.rule_for(topic, prefixes_);
-      if (rule != nullptr && !rule->key.empty()) ring_->want(keys, {rule->key_for(topic)});
-      return Fate::kStays;
+    if (!std::exchange(state.has_asked, true)) {
+      visit_names(request, [&](const Name& name) {
+        if (name.entity != protocol::Entity::kTopic) return Fate::kStays;
+        const std::string topic = name_in_cluster(passage, name);
+        const EncryptRule* rule = topic.empty() ? nullptr : settings_.rule_for(topic, prefixes_);
+        if (rule == nullptr) return Fate::kStays;
+        const std::string key = rule->key_for(topic);
+        if (!key.empty()) ring_->want(keys, {key});
+        const auto shared = state.key_names.insert(key).first;
+        name.item["partition_data"].for_each(
+            [&](const Field& partition) { state.parts[{passage, partition}].key = *shared; });
+        return Fate::kStays;
+      });
+      if (ring_->find_missing(passage, resume)) return true;
+    }
+    if (state.parts.empty() || std::exchange(state.has_encrypted, true)) return false;
+    return work_.run(passage, resume, [&state, &keys](ByteView frame, Allowance allowance) {
+      Encryptor encryptor(allowance);
+      for (auto& [at, part] : state.parts) {
+        const FoundKey key = part.key.empty() ? FoundKey() : keys.get({std::string(part.key)});
+        if (key) part.batches = encryptor.encrypt(at.in(frame), *key);
+      }
+      return !encryptor.allowance().is_spent();
     });
-    return ring_->find_missing(passage, resume);
   }
 
   void on_request(Passage& passage, Message& request) override {
-    Encryptor encryptor;
+    auto parts = std::exchange(passage.notes.get<Encryption>().parts, {});
     visit_names(request, [&](const Name& name) {
       if (name.entity != protocol::Entity::kTopic) return Fate::kStays;
       const std::string topic = name_in_cluster(passage, name);
@@ -46,8 +80,14 @@ class EncryptionFilter final : public Filter {
       if (!key) return passage.refuse(name, refusal_of(key.error(), topic, *rule));
       partitions.keep_if([&](const Field& partition) {
         Payload* const payload = partition["records"].records();
-        if (payload == nullptr) return true;
-        auto batches = encryptor.encrypt(payload->contiguous(), *key);
+        if (payload == nullptr || payload->empty()) return true;
+        const auto part = parts.find({passage, partition});
+        if (part == parts.end()) {  // another request has found the topic's name meanwhile
+          await_batch(passage, name, partition);
+          passage.refuse_partition(name, partition, {protocol::ErrorCode::kUnknownTopicId});
+          return false;
+        }
+        auto& batches = part->second.batches;
         if (batches) *payload = Payload::own(std::move(*batches));
         if (!batches) passage.refuse_partition(name, partition, refusal_of(batches.error(), topic, *rule));
         return batches.has_value();
@@ -90,6 +130,7 @@ class EncryptionFilter final : public Filter {
   const std::vector<std::string> prefixes_;
   TopicLookup& topics_;
   const std::shared_ptr<KeyRing> ring_;
+  RecordWork work_{4 << 20};  // what a batch of 1 MB with small records grows to
 };
 
 }  // namespace

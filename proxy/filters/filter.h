@@ -23,6 +23,8 @@ class Filter {
   // begun a lookup: it then sets is_waiting, and at the end clears that and calls `resume`. The messages
   // behind this one wait, too.
   virtual bool waits(Passage&, Message&, const Resume&) { return false; }
+  // If so, waits() is called again after each wait of the message, and notes how far it has come.
+  virtual bool waits_in_steps() const { return false; }
   // May refuse the request or its items, or change it and set is_changed.
   virtual void on_request(Passage&, Message&) {}
   // Called when the size of the response is known.

@@ -72,7 +72,7 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, di
   if (guards_fetches || validates) filters_.push_back(make_topic_id_filter(*topics_));
   if (has_rules) filters_.push_back(make_access_filter(settings_.access, *topics_));
   if (has_policies) filters_.push_back(make_policy_filter(settings_.policies));
-  if (validates || encrypts) filters_.push_back(make_order_filter());
+  filters_.push_back(make_order_filter());
   if (validates) filters_.push_back(make_validation_filter(settings_, *topics_));
   if (encrypts) {
     const auto ring = std::make_shared<KeyRing>(settings_.encryption.keys_file, clock);
@@ -106,7 +106,7 @@ std::shared_ptr<Passage> FilterChain::begin(const std::shared_ptr<Client>& clien
 bool FilterChain::waits(Passage& passage, Message& message, std::uint32_t wanting, const Resume& resume) {
   for (std::size_t index = 0; index < filters_.size(); ++index) {
     if (!has_bit(wanting & ~passage.have_waited_, index)) continue;
-    passage.have_waited_ |= 1U << index;
+    if (!filters_[index]->waits_in_steps()) passage.have_waited_ |= 1U << index;
     if (filters_[index]->waits(passage, message, resume)) return true;
   }
   passage.have_waited_ = 0;
@@ -138,6 +138,7 @@ Filtered FilterChain::pass_request(Passage& passage, ByteView frame, const Resum
     return unreadable(passage, is_guarded, "Request", reader.error());
   passage.who.client_id = header.client_id.value_or("");
 
+  passage.frame = frame;
   if (waits(passage, *request, passage.want_request_, resume)) return {Filtered::Kind::kWaits};
   for (std::size_t index = 0; index < filters_.size() && !passage.of_all_; ++index)
     if (has_bit(passage.want_request_, index)) filters_[index]->on_request(passage, *request);
@@ -204,6 +205,7 @@ Filtered FilterChain::pass_response(Passage& passage, ByteView frame, const Resu
   if (!response || !has_header || !response->decode(reader))
     return unreadable(passage, is_guarded, "Response", reader.error());
 
+  passage.frame = frame;
   if (waits(passage, *response, wanting, resume)) return {Filtered::Kind::kWaits};
   // In version 0, a request without topics asks for all.
   if (passage.has_no_items_ && passage.api == ApiKey::kMetadata) (*response)["topics"].reset();

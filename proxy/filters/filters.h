@@ -50,6 +50,8 @@ std::optional<Refusal> access_refusal(const AccessRules& rules, const Passage& p
                                       std::string_view name);
 // Tells the order filter that the batch of this partition in Produce is refused, and will be repeated.
 void await_batch(Passage& passage, const Name& topic, const Field& partition);
+// Whether a connection needs the order filter, even if no rule is left.
+bool awaits_batch(Notes& lasting_notes);
 // Requests of group members: a member with fewer topics than it has asked for would be another member.
 bool is_heartbeat_with_topics(protocol::ApiKey api);
 

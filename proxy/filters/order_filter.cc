@@ -17,7 +17,7 @@ struct AwaitedBatch {
   int followers = 4;
 };
 
-// A note of a connection, by BatchPlace::stream.
+// A lasting note of a connection, by BatchPlace::stream.
 using AwaitedBatches = std::map<std::size_t, AwaitedBatch>;
 
 struct BatchPlace {
@@ -39,11 +39,11 @@ std::optional<BatchPlace> place_of_batch(const Name& topic, const Field& partiti
 class OrderFilter final : public Filter {
  public:
   bool begin(Passage& passage) override {
-    return passage.api == protocol::ApiKey::kProduce && !passage.client->notes.get<AwaitedBatches>().empty();
+    return passage.api == protocol::ApiKey::kProduce && awaits_batch(*passage.client->lasting_notes);
   }
 
   void on_request(Passage& passage, Message& request) override {
-    auto& awaited = passage.client->notes.get<AwaitedBatches>();
+    auto& awaited = passage.client->lasting_notes->get<AwaitedBatches>();
     visit_names(request, [&](const Name& name) {
       if (name.entity != protocol::Entity::kTopic) return Fate::kStays;
       const Field partitions = name.item["partition_data"];
@@ -72,11 +72,16 @@ class OrderFilter final : public Filter {
 
 void await_batch(Passage& passage, const Name& topic, const Field& partition) {
   constexpr std::size_t kAwaitedMax = 10'000;
-  auto& awaited = passage.client->notes.get<AwaitedBatches>();
+  auto& awaited = passage.client->lasting_notes->get<AwaitedBatches>();
   const auto place = place_of_batch(topic, partition);
   if (!place) return;
   if (awaited.size() == kAwaitedMax) awaited.erase(awaited.begin());
   awaited[place->stream] = {place->sequence};
+}
+
+bool awaits_batch(Notes& lasting_notes) {
+  const auto* awaited = lasting_notes.find<AwaitedBatches>();
+  return awaited != nullptr && !awaited->empty();
 }
 
 FilterPtr make_order_filter() {

@@ -52,6 +52,8 @@ struct Client {
   Notes notes = {};
   std::string login = {};  // as in Requester
   bool is_new = true;      // otherwise it has sent requests before the rules were replaced
+  // Unlike `notes`, these stay when the rules are replaced, so they hold no right and refer to no rule.
+  std::shared_ptr<Notes> lasting_notes = std::make_shared<Notes>();
 };
 
 // A topic of the upstream, by its name there.
@@ -91,6 +93,7 @@ class Passage : public std::enable_shared_from_this<Passage> {
   const std::int16_t version;  // of the client; a message has the one for the upstream
   const std::size_t request_bytes;
   std::size_t response_bytes = 0;
+  ByteView frame;           // of the message, while a filter is called with it
   bool asks_by_id = false;  // Metadata
   Field last_refused;       // the answer to the item, until the next refusal
   Notes notes;

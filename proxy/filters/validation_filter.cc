@@ -1,19 +1,24 @@
 // Refuses batches with a record that is no JSON, or does not have a schema of its topic, or does not fit it.
 #include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
 
 #include <nlohmann/json.hpp>
 #include "client/registry/record_frame.h"
 
 #include "common/json.h"
 #include "proxy/filters/filters.h"
+#include "proxy/filters/record_work.h"
 #include "proxy/filters/rule_text.h"
 #include "proxy/filters/schema_lookup.h"
 
 namespace barnabas::proxy {
 namespace {
 
-constexpr std::size_t kValidatedBytesMax = std::size_t{64} << 20;  // of a batch, decompressed
-constexpr std::size_t kLookedUpSchemasMax = 100;                   // for one request
+constexpr std::size_t kValidatedBytesMax = std::size_t{128} << 20;  // of a request, decompressed
+constexpr std::size_t kJsonValuesMax = 2'000'000;                   // in one key or value
+constexpr std::size_t kLookedUpSchemasMax = 100;                    // for one request
 
 // What is wrong with the records of a partition.
 struct Flaw {
@@ -25,10 +30,30 @@ struct Flaw {
 
 // The state of one request.
 struct Validation {
-  bool is_valid = false;  // known before any lookup
+  struct Part {
+    const std::string* topic = nullptr;
+    const ValidationRule* rule = nullptr;
+    std::optional<Flaw> flaw = {};
+  };
+  std::set<std::string> topics = {};  // to which the parts refer
+  std::map<RecordsAt, Part> parts = {};
+  bool has_checked = false, has_checked_again = false;
   std::set<SchemaName> missing = {};
   std::shared_ptr<FoundSchemas> found = nullptr;  // null before the lookup
 };
+
+// A parsed value takes up to fifty times the memory of its text. An empty array or object counts twice.
+bool has_too_many_values(std::string_view json) {
+  if (json.size() <= kJsonValuesMax) return false;
+  std::size_t count = 0;
+  bool is_quoted = false;
+  for (std::size_t at = 0; at < json.size() && count <= kJsonValuesMax; ++at) {
+    if (json[at] == '"') is_quoted = !is_quoted;
+    if (!is_quoted && (json[at] == ',' || json[at] == '[' || json[at] == '{')) ++count;
+    if (json[at] == '\\') ++at;
+  }
+  return count > kJsonValuesMax;
+}
 
 class ValidationFilter final : public Filter {
  public:
@@ -43,32 +68,47 @@ class ValidationFilter final : public Filter {
 
   bool begin(Passage& passage) override { return passage.api == protocol::ApiKey::kProduce; }
 
-  // Valid records with known schemas are read only here.
+  // Records are read a second time only after a lookup of schemas.
+  bool waits_in_steps() const override { return true; }
   bool waits(Passage& passage, Message& request, const Resume& resume) override {
     Validation& state = passage.notes.get<Validation>();
-    state.is_valid = true;
-    for_each_ruled(passage, request,
-                   [&](const Name& name, const std::string& topic, const ValidationRule& rule) {
-                     name.item["partition_data"].for_each([&](const Field& partition) {
-                       if (check_batches(state, partition, topic, rule)) state.is_valid = false;
-                     });
-                     return Fate::kStays;
-                   });
-    state.found = std::make_shared<FoundSchemas>();
-    if (state.missing.empty()) return false;
-    state.is_valid = false;
-    schemas_->find(passage, std::move(state.missing), state.found, resume);
-    return true;
+    const auto check = [this, &state](ByteView frame, Allowance allowance) {
+      for (auto& [at, part] : state.parts)
+        part.flaw = check_batches(state, at.in(frame), *part.topic, *part.rule, allowance);
+      return !allowance.is_spent();
+    };
+    if (!std::exchange(state.has_checked, true)) {
+      const auto add = [&](const Name& name, const std::string& topic, const ValidationRule& rule) {
+        const Validation::Part part{&*state.topics.insert(topic).first, &rule};
+        name.item["partition_data"].for_each(
+            [&](const Field& partition) { state.parts[{passage, partition}] = part; });
+        return Fate::kStays;
+      };
+      for_each_ruled(passage, request, add);
+      if (!state.parts.empty() && work_.run(passage, resume, check)) return true;
+    }
+    if (!state.missing.empty()) {
+      state.found = std::make_shared<FoundSchemas>();
+      schemas_->find(passage, std::exchange(state.missing, {}), state.found, resume);
+      return true;
+    }
+    return state.found && !std::exchange(state.has_checked_again, true) && work_.run(passage, resume, check);
   }
 
   void on_request(Passage& passage, Message& request) override {
-    Validation& state = passage.notes.get<Validation>();
-    if (state.is_valid) return;
+    const auto parts = std::exchange(passage.notes.get<Validation>().parts, {});
+    const auto flaw_of = [&](const Field& partition) -> std::optional<Flaw> {
+      // Another request may have found the name for the topic's id meanwhile.
+      const auto part = parts.find({passage, partition});
+      if (part == parts.end()) return Flaw{"The topic has not been looked up yet.", -1, true};
+      return part->second.flaw;
+    };
     for_each_ruled(passage, request,
                    [&](const Name& name, const std::string& topic, const ValidationRule& rule) {
                      const Field partitions = name.item["partition_data"];
+                     if (partitions.size() == 0) return Fate::kStays;
                      partitions.keep_if([&](const Field& partition) {
-                       const auto flaw = check_batches(state, partition, topic, rule);
+                       const auto flaw = flaw_of(partition);
                        if (!flaw || refuse(passage, request, name, partition,
                                            refusal_of(passage, *flaw, topic, rule), *flaw) == Fate::kStays)
                          return true;
@@ -87,11 +127,11 @@ class ValidationFilter final : public Filter {
     visit_names(request, [&](const Name& name) {
       if (name.entity != protocol::Entity::kTopic) return Fate::kStays;
       const auto topic = topics_.name_of(passage, name);
-      // The filter for ids refuses such a topic, unless another request finds its name meanwhile.
-      if (!topic) passage.notes.get<Validation>().is_valid = false;
       const auto rule = std::ranges::find_if(
           rules_, [&](const ValidationRule& one) { return topic && matches(one.topic, *topic); });
-      return rule != rules_.end() ? visit(name, *topic, *rule) : Fate::kStays;
+      if (rule == rules_.end() || (rule->key == Demand::kAny && rule->value == Demand::kAny))
+        return Fate::kStays;
+      return visit(name, *topic, *rule);
     });
   }
 
@@ -124,25 +164,30 @@ class ValidationFilter final : public Filter {
     return fate;
   }
 
-  std::optional<Flaw> check_batches(Validation& state, const Field& partition, const std::string& topic,
-                                    const ValidationRule& rule) const {
-    if (rule.key == Demand::kAny && rule.value == Demand::kAny) return std::nullopt;
-    const Payload* payload = partition["records"].records();
-    records::BatchSplitter batches(payload == nullptr ? ByteView() : payload->contiguous());
+  std::optional<Flaw> check_batches(Validation& state, ByteView bytes, const std::string& topic,
+                                    const ValidationRule& rule, Allowance& allowance) const {
+    constexpr const char* kTooMuch =
+        "The records of the request exceed 128 MiB without compression, or need more than 10 s.";
+    records::BatchSplitter batches(bytes);
     for (records::BatchView batch;;) {
       const records::SplitOutcome outcome = batches.next(batch);
       if (outcome == records::SplitOutcome::kEnd) return std::nullopt;
       if (outcome != records::SplitOutcome::kBatch) return Flaw{"The proxy cannot read the batch."};
-      records::BatchRecords walk(
-          batch, {.max_batch_bytes = kValidatedBytesMax, .max_record_bytes = kValidatedBytesMax});
-      for (std::int32_t index = 0; const records::RecordView* record = walk.next(); ++index) {
+      if (!allowance.may_go_on()) return Flaw{kTooMuch};
+      records::BatchRecords walk(batch, allowance.limits());
+      std::optional<Flaw> flaw;
+      for (std::int32_t index = 0; const records::RecordView* record = flaw ? nullptr : walk.next();
+           ++index) {
+        if (!allowance.may_go_on(walk.bytes_read())) flaw = Flaw{kTooMuch};
         for (const bool is_key : {true, false}) {
-          auto flaw = check_part(state, *record, is_key, topic, is_key ? rule.key : rule.value);
-          if (flaw)
-            return Flaw{concat(is_key ? "Key: " : "Value: ", flaw->message), index, flaw->may_pass,
-                        flaw->may_quote};
+          if (flaw) break;
+          if (const auto found = check_part(state, *record, is_key, topic, is_key ? rule.key : rule.value))
+            flaw = Flaw{concat(is_key ? "Key: " : "Value: ", found->message), index, found->may_pass,
+                        found->may_quote};
         }
       }
+      allowance.count(batch, walk);
+      if (flaw) return flaw;
       if (walk.fault() != records::RecordFault::kNone)
         return Flaw{
             concat("The proxy cannot read the batch: ", records::record_fault_name(walk.fault()), ".")};
@@ -157,6 +202,8 @@ class ValidationFilter final : public Filter {
     const auto flaw_in = [](const auto& verdict) {
       return verdict ? std::nullopt : std::optional(Flaw{.message = verdict.error(), .may_quote = true});
     };
+    constexpr const char* kTooMany = "The JSON text has more than 2 million values.";
+    if (demand == Demand::kJson && has_too_many_values(as_text(*bytes))) return Flaw{kTooMany};
     if (demand == Demand::kJson)
       return flaw_in(
           json::parse(as_text(*bytes), {.depth_max = serde::kMostDepth, .refuses_duplicates = false}));
@@ -175,7 +222,10 @@ class ValidationFilter final : public Filter {
         return Flaw{found->second.error().message, -1, !found->second.error().is_about_schema()};
       schema = *found->second;
     }
-    return demand == Demand::kPayload ? flaw_in(schema->validate(frame->payload.view)) : std::nullopt;
+    if (demand != Demand::kPayload) return std::nullopt;
+    if (schema->format() == serde::Format::kJson && has_too_many_values(as_text(frame->payload.view)))
+      return Flaw{kTooMany};
+    return flaw_in(schema->validate(frame->payload.view));
   }
 
   const std::vector<ValidationRule>& rules_;
@@ -183,6 +233,7 @@ class ValidationFilter final : public Filter {
   const std::vector<std::string> prefixes_;
   TopicLookup& topics_;
   std::optional<SchemaLookup> schemas_;
+  RecordWork work_{2 << 20, kValidatedBytesMax};
 };
 
 }  // namespace

@@ -14,6 +14,7 @@
 #include "protocol/messages/response_header.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
+#include "proxy/filters/filters.h"
 #include "proxy/frame_layout.h"
 #include "proxy/rewrite/versions.h"
 
@@ -81,6 +82,7 @@ FrameAction RequestRelay::on_head(ByteView head, std::size_t size) {
     // rules.
     is_new_ = !filters_ || (client_ && !client_->has_logged_in);
     passage_.reset();
+    waiting_.reset();
     client_.reset();
     filters_ = context_.filters.get();
   }
@@ -107,7 +109,8 @@ FrameAction RequestRelay::on_head(ByteView head, std::size_t size) {
     return {FrameAction::Kind::kFail, 0, std::string(kUnreachable)};
   if (context_.comparison)
     context_.comparison->attend(exchange_.tap, *exchange_.live, exchange_.pending.empty());
-  if (filters_->is_active() && !passage_) begin_passage(head, size);
+  if (!passage_ && (filters_->is_active() || (lasting_notes_ && awaits_batch(*lasting_notes_))))
+    begin_passage(head, size);
   if (passage_ && !passage_->closes.empty()) return {FrameAction::Kind::kFail, 0, passage_->closes};
   if (passage_ && passage_->drops) {
     drops_ = true;
@@ -161,10 +164,12 @@ void RequestRelay::begin_passage(ByteView head, std::size_t size) {
   // The filters may have answered requests before the login, which the broker has never seen.
   if (login != nullptr && client_ && client_->principal != exchange_.principal()) client_.reset();
   if (!client_) {
+    if (!lasting_notes_) lasting_notes_ = std::make_shared<Notes>();
     client_ = std::make_shared<Client>(Client{.address = exchange_.client_address,
                                               .has_logged_in = false,
                                               .live = exchange_.live,
-                                              .is_new = is_new_});
+                                              .is_new = is_new_,
+                                              .lasting_notes = lasting_notes_});
   }
   if (!client_->has_logged_in) {
     client_->principal = exchange_.principal();
@@ -196,7 +201,9 @@ FrameAction RequestRelay::throttle(ByteView head, std::size_t size) {
 FrameAction RequestRelay::collect(ByteView head, std::size_t size) {
   if (head.size() < size) return {FrameAction::Kind::kWhole};
   Prepared prepared;
-  if (needs_conversion(key_of(head), version_of(head))) {
+  if (const auto waited = std::exchange(waiting_, nullptr)) {
+    prepared = std::move(*waited);
+  } else if (needs_conversion(key_of(head), version_of(head))) {
     auto converted = convert_request(head);
     if (!converted) return {FrameAction::Kind::kFail, 0, std::move(converted.error())};
     prepared.converted = std::move(*converted);
@@ -207,7 +214,10 @@ FrameAction RequestRelay::collect(ByteView head, std::size_t size) {
         filters_->pass_request(*passage_, converted.empty() ? head : converted, exchange_.resume);
     exchange_.take_delay(*passage_);
     exchange_.request_waits = prepared.filtered.kind == Filtered::Kind::kWaits;
-    if (exchange_.request_waits) return {FrameAction::Kind::kPause};
+    if (exchange_.request_waits) {
+      waiting_ = std::make_unique<Prepared>(std::move(prepared));
+      return {FrameAction::Kind::kPause};
+    }
     if (prepared.filtered.kind == Filtered::Kind::kFails)
       return {FrameAction::Kind::kFail, 0, passage_->closes};
   }

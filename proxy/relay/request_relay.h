@@ -49,8 +49,10 @@ class RequestRelay final : public FrameVisitor {
   Exchange& exchange_;
   std::shared_ptr<FilterChain> filters_;  // of the current request
   std::shared_ptr<Client> client_;        // for the filters, from their first request on
+  std::shared_ptr<Notes> lasting_notes_;  // of each client_
   std::shared_ptr<Passage> passage_;      // of the current request, while there are filters
   std::unique_ptr<Prepared> prepared_;    // from on_head() to on_whole()
+  std::unique_ptr<Prepared> waiting_;     // keeps the conversion while the filters wait
   bool is_new_ = true;                    // as in Client
   bool drops_ = false;                    // a fault ignores all requests from now on
   bool takes_tokens_ = false;             // after SaslHandshake 0, frames without a header follow

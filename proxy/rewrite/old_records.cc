@@ -35,6 +35,11 @@ std::int16_t error_code_of(RecordError error) {
 }  // namespace
 
 void OldProduce::ask(protocol::ProduceRequest& request) {
+  std::size_t all_bytes = 0, count = 0;
+  for (const auto& topic : request.topic_data) {
+    count += topic.partition_data.size();
+    for (const auto& one : topic.partition_data) all_bytes += one.records ? one.records->size() : 0;
+  }
   for (auto& topic : request.topic_data) {
     std::erase_if(topic.partition_data, [&](auto& partition) {
       const ByteView messages = partition.records ? partition.records->contiguous() : ByteView();
@@ -42,7 +47,10 @@ void OldProduce::ask(protocol::ProduceRequest& request) {
         answered_.push_back({topic.name, partition.index, 0});
         return true;
       }
-      auto converted = records::up_convert(messages, {});
+      // The partitions share the limit, evenly or by their sizes.
+      const std::size_t most = records::UpConversion().max_expanded_bytes;
+      auto converted = records::up_convert(
+          messages, {.max_expanded_bytes = std::max(most / count, most * messages.size() / all_bytes)});
       if (!converted) {
         answered_.push_back({topic.name, partition.index, error_code_of(converted.error().error)});
         return true;

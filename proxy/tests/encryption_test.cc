@@ -130,9 +130,10 @@ TEST_F(RecordEncryption, TheLimitCountsAllBatchesOfARequest) {
   records::BatchOptions options;
   options.codec = records::Codec::kLz4;
   records::BatchBuilder builder(options);
-  builder.add(1, Buffer(kCryptBytesMax / 2), as_bytes("a"));
+  builder.add(1, Buffer(kUnpackedBytesMax / 3), as_bytes("a"));
   const Buffer batch = builder.build();
   Encryptor encryptor;
+  EXPECT_TRUE(encryptor.encrypt(batch, key().value()));
   EXPECT_TRUE(encryptor.encrypt(batch, key().value()));
   EXPECT_EQ(failure(encryptor.encrypt(batch, key().value())), Kind::kTooLarge);
 }

@@ -95,6 +95,11 @@ def produce(client, topic, batch=BATCH):
     return errors(client.call("Produce", writing(topic, batch), 9))
 
 
+def reload_with(proxy, keys, more="access: deny topic=other"):
+    proxy.configure(shown("Choose the topics", keys.parent) + more)
+    return call("POST", f"{proxy.http}/barnabas/v1/proxy/reload")["changes"]
+
+
 def counts(client, *topics, **more):
     """The error and the number of plain values for each topic."""
     return [(error, records.count(SECRET)) for error, records in fetch(client, *topics, **more)]
@@ -259,13 +264,31 @@ def test_clients_may_retry_without_a_definite_answer(failure, transit, start, to
     assert counts(warm, topic) == [(0, 2)]
 
 
-def test_no_batch_overtakes_one_that_had_no_key(transit, start, topic):
-    _, client = start()
+def test_a_new_token_closes_no_connection(transit, keys, start, topic):
+    token, url = keys.parent / "vault-token", keys.read_text().splitlines()[0]
+    lines = shown("Use Vault", keys.parent).splitlines()[1:]
+    keys.write_text("\n".join([url, *(line for line in lines if not line.startswith("ssl."))]))
+    token.write_text(transit.token)
+    proxy, client = start()
+    assert not produce(client, topic)
+    for transit.token in ("with-new-rules", "alone"):
+        token.write_text(transit.token)
+        assert "cluster default: changed" in reload_with(proxy, keys)
+        assert not produce(client, topic)
+    assert reload_with(proxy, keys) == ["nothing has changed"]
+    assert counts(client, topic) == [(0, 3)]
+
+
+@pytest.mark.parametrize("reloads", [False, True])
+def test_no_batch_overtakes_one_that_had_no_key(reloads, transit, keys, start, topic):
+    proxy, client = start()
     producer = succeed(client, "InitProducerId", {"TransactionalId": None}, 1)["ProducerId"]
     batches = [batch_of(len(SECRET), producer=producer, sequence=number) for number in range(5)]
     transit.failure = 500, ""
     assert produce(client, topic, batches[0]) == [NOT_ENOUGH_REPLICAS]
     transit.failure = None
+    if reloads:
+        reload_with(proxy, keys)
     wait("the key", lambda: not produce(client, topic))
     in_flight = [produce(client, topic, one) for one in batches[1:]]
     assert [produce(client, topic, one) for one in batches] == [[]] * 5
@@ -310,7 +333,7 @@ def test_no_time_is_spent_on_compressing_ciphertext(direct, start, topic):
     assert fetch(direct, topic)[0][1][22] & 7 == 0  # the codec
 
 
-def test_a_share_group_drops_no_withheld_record(direct, transit, start, topic):
+def test_a_share_group_drops_no_withheld_record(direct, transit, keys, start, topic):
     _, client = start()
     succeed(direct, "UpdateFeatures", {"FeatureUpdates": [
         {"Feature": "share.version", "MaxVersionLevel": 2, "UpgradeType": 1}]})
@@ -343,10 +366,12 @@ def test_a_share_group_drops_no_withheld_record(direct, transit, start, topic):
     wait("the dead letter", lambda: counts(client, "dlq.orders") == [(0, 1)])
 
     transit.failure = 503, ""
-    _, cold = start()
+    proxy, cold = start()
     for error in (STORAGE_ERROR, NO_SESSION):
         assert not produce(client, topic)
         assert share(cold, "b") == ([error], 0, [])
+    reload_with(proxy, keys)
+    assert share(cold, "b") == ([NO_SESSION], 0, [])
     transit.failure = None
     wait("the record from the outage", lambda: 4 in [last for _, last in share(cold, "b")[2]])
 

@@ -9,13 +9,14 @@ from guards.encrypted import read
 from guards.stage import Guard, create, errors, writing
 from harness.broker import Broker
 from harness.codec import frame, parse
+from harness.http_mock import HttpMock
 from harness.records import batch_of
 from harness.rest import ask, call
 from harness.waiting import wait
 from harness.wire import Connection
 from proxy.manual import examples
 
-DENIED, NO_SESSION, INVALID_RECORD = 29, 70, 87
+NOT_ENOUGH_REPLICAS, DENIED, NO_SESSION, INVALID_RECORD = 19, 29, 70, 87
 WRITE = writing("orders", batch_of(5))
 FETCH = {"MinBytes": 1, "Topics": [{"Topic": "orders", "Partitions": [{"PartitionMaxBytes": 1000}]}]}
 
@@ -78,6 +79,19 @@ def test_neither_a_session_nor_half_a_request_keeps_a_right(proxy):
         assert response(client, "Fetch", 12)["Responses"]
         assert errors(response(client, "Produce", 9)) == [DENIED]
         assert errors(client.call("Fetch", {**session, "SessionEpoch": 2}, 12)) == [NO_SESSION]
+
+
+@pytest.mark.quick
+@pytest.mark.parametrize("settings", ["", "access: deny topic=other"])
+def test_no_batch_overtakes_one_that_a_removed_rule_has_refused(settings, proxy):
+    batches = [batch_of(5, producer=7, sequence=number) for number in range(3)]
+    with_schema = batches[0].replace(b"xxxxx", (1).to_bytes(5))
+    with HttpMock(lambda _: (503, "")) as registry, Connection(proxy.address) as client:
+        reload(proxy, f"validate: value=subject\nschema_registry: {registry.url}")
+        assert errors(client.call("Produce", writing("orders", with_schema), 9)) == [NOT_ENOUGH_REPLICAS]
+        reload(proxy, settings)
+        results = [errors(client.call("Produce", writing("orders", one), 9)) for one in batches[1:] + batches]
+    assert results == [[NOT_ENOUGH_REPLICAS]] * 2 + [[]] * 3
 
 
 def test_a_long_wait_keeps_no_right(proxy):

@@ -1,0 +1,62 @@
+#include "proxy/filters/record_work.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "common/large_work.h"
+#include "common/machine_limits.h"
+
+namespace barnabas::proxy {
+namespace {
+
+// A note of a connection. One read can bring a thousand messages that are each just quick enough.
+struct TimeOfTurn {
+  std::chrono::nanoseconds used{0};
+};
+constexpr std::chrono::milliseconds kTimeOfTurnMax(20);
+
+// A note of a passage.
+struct HasLongWork {};
+
+}  // namespace
+
+RecordsAt::RecordsAt(const Passage& passage, const Field& partition) {
+  const Payload* payload = partition["records"].records();
+  if (payload == nullptr || payload->empty()) return;
+  start = static_cast<std::size_t>(payload->contiguous().data() - passage.frame.data());
+  size = payload->size();
+}
+
+RecordWork::RecordWork(std::size_t quick_bytes, std::size_t full_bytes)
+    : quick_bytes_(quick_bytes),
+      full_bytes_(full_bytes),
+      threads_(
+          std::clamp<std::size_t>(usable_processors() / 2, 1, LargeWork::limits_of_machine().large_turns),
+          "records") {}
+
+bool RecordWork::run(Passage& passage, const Resume& resume, Job job) {
+  const auto began = std::chrono::steady_clock::now();
+  if (passage.frame.size() <= quick_bytes_ && passage.notes.find<HasLongWork>() == nullptr &&
+      job(passage.frame, Allowance::quick(quick_bytes_))) {
+    auto& used = passage.client->notes.get<TimeOfTurn>().used;
+    used += std::chrono::steady_clock::now() - began;
+    if (used < kTimeOfTurnMax) return false;
+    used = {};
+    resume();  // after the other connections of this thread
+    return true;
+  }
+  passage.notes.get<HasLongWork>();
+  passage.is_waiting = true;
+  threads_.run([this, weak = passage.weak_from_this(), resume, job = std::move(job),
+                frame = Buffer(passage.frame.begin(), passage.frame.end())]() mutable {
+    const auto waiting = weak.lock();
+    if (!waiting || is_stopping_) return;
+    job(std::exchange(frame, {}), Allowance::full(full_bytes_));
+    waiting->is_waiting = false;
+    resume();
+  });
+  return true;
+}
+
+}  // namespace barnabas::proxy
