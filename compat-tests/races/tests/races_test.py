@@ -11,8 +11,8 @@ RUNS = {
     **{layout: f"behavior --layout {layout}" for layout in ("three", "separate", "proxy", "secured")},
     "failover": "failover --layout combined --load --rounds 2",
     "moves": "moves",
-    "tiered": "tiered --quick",
-    "guards": "guards --quick",
+    "tiered": "tiered --quick-part",
+    "guards": "guards --quick-part",
 }
 
 
