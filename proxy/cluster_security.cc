@@ -89,8 +89,11 @@ std::shared_ptr<const security::ClientSecurity> for_own_requests(security::Clien
 
 Buffer digest_of_credentials(const ClusterSettings& settings) {
   const auto clients = ListenerFile::read(settings.client_security);
-  std::string texts = concat(clients && clients->has_sasl(), digest_of_settings(settings.upstream_security));
-  for (const IdentityRule& rule : settings.upstream_identities) texts += digest_of_settings(rule.file);
+  std::string texts = concat(clients && clients->has_sasl());
+  for (const SwitchTarget& target : all_targets(settings)) {
+    texts += digest_of_settings(target.security);
+    for (const IdentityRule& rule : target.identities) texts += digest_of_settings(rule.file);
+  }
   texts += digest_of_settings(settings.filters.encryption.keys_file);
   return sha256(as_bytes(texts));
 }

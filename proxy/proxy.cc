@@ -56,6 +56,8 @@ void Proxy::adopt_endpoint_rules(const ProxySettings& settings) {
 }
 
 Result<Proxy::ClusterPtr, std::string> Proxy::open(const ClusterSettings& settings) {
+  auto running = on_course(settings);
+  if (!running) return unexpected(std::move(running.error()));
   std::shared_ptr<NamedPort> named_port;
   if (!settings.server_name.empty()) {
     auto& known = named_ports_[settings.listen.to_string()];
@@ -66,8 +68,8 @@ Result<Proxy::ClusterPtr, std::string> Proxy::open(const ClusterSettings& settin
       known = named_port = std::move(*bound);
     }
   }
-  auto opened =
-      VirtualCluster::open(settings, resources_, options_, [this] { save_state(); }, std::move(named_port));
+  auto opened = VirtualCluster::open(
+      std::move(*running), resources_, options_, [this] { save_state(); }, std::move(named_port));
   if (!opened) return unexpected(std::move(opened.error()));
   return ClusterPtr(std::move(*opened));
 }
@@ -87,9 +89,7 @@ std::string Proxy::try_open(ClusterSettings settings) {
 std::vector<std::string> Proxy::check() {
   const MutexLock changing(changing_);
   std::vector<std::string> errors;
-  if (!state_file_.empty()) {
-    if (const auto state = read_state(state_file_); !state) errors.push_back(state.error());
-  }
+  if (const auto state = load_state(); !state) errors.push_back(state.error());
   for (const ClusterSettings& settings : settings_.clusters) {
     if (const std::string error = try_open(settings); !error.empty())
       errors.push_back(concat("cluster ", settings.name, ": ", error));
@@ -99,12 +99,8 @@ std::vector<std::string> Proxy::check() {
 
 Result<void, std::string> Proxy::start() {
   const MutexLock changing(changing_);
-  BrokersByCluster state;
-  if (!state_file_.empty()) {
-    auto read = read_state(state_file_);
-    if (!read) return unexpected(std::move(read.error()));
-    state = std::move(*read);
-  }
+  auto state = load_state();
+  if (!state) return unexpected(std::move(state.error()));
   std::vector<ClusterPtr> clusters;
   for (const ClusterSettings& settings : settings_.clusters) {
     credentials_[settings.name] = digest_of_credentials(settings);
@@ -112,10 +108,12 @@ Result<void, std::string> Proxy::start() {
     if (!cluster) return unexpected(std::move(cluster.error()));
     clusters.push_back(std::move(*cluster));
   }
-  for (const ClusterPtr& cluster : clusters) cluster->brokers().restore(state[cluster->settings().name]);
+  for (const ClusterPtr& cluster : clusters) cluster->brokers().restore((*state)[cluster->settings().name]);
   {
     const MutexLock lock(mutex_);
     clusters_ = clusters;
+    for (const ClusterPtr& one : clusters)
+      courses_[one->settings().name].servers = one->settings().bootstrap_servers;
   }
   adopt_endpoint_rules(settings_);
   keeps_state_ = !state_file_.empty();
@@ -146,6 +144,7 @@ std::vector<std::string> Proxy::reload(const ProxySettings& settings) {
     const Buffer credentials = digest_of_credentials(wanted);
     if (!is_new && *known == wanted && credentials_[wanted.name] == credentials) continue;
     const auto index = static_cast<std::size_t>(known - settings_.clusters.begin());
+    const ClusterPtr earlier = is_new ? nullptr : clusters()[index];
     const bool stays_open =
         !is_new && credentials_[wanted.name] == credentials && replace_rules(index, wanted);
     const std::string error = stays_open ? "" : replace(index, wanted);
@@ -154,6 +153,13 @@ std::vector<std::string> Proxy::reload(const ProxySettings& settings) {
                             !error.empty() ? error
                             : is_new       ? "added"
                                            : "changed"));
+    if (earlier && !stays_open && error.empty() &&
+        !share_a_server(earlier->settings().bootstrap_servers,
+                        clusters().back()->settings().bootstrap_servers))
+      report.push_back(concat(
+          "cluster ", wanted.name,
+          ": all bootstrap_servers are new. If they are another cluster, restart "
+          "its clients, which may skip records or read none. A switch to one of `targets` avoids that."));
   }
   const ProxySettings before = settings_;
   adopt_endpoint_rules(settings);
@@ -201,6 +207,7 @@ std::string Proxy::replace(std::size_t index, const ClusterSettings& settings) {
   {
     const MutexLock lock(mutex_);
     clusters_.push_back(*cluster);
+    courses_[settings.name].servers = (*cluster)->settings().bootstrap_servers;
     endpoint_rules_.restricts_strangers |= (*cluster)->restricts_strangers();
   }
   (*cluster)->start();
@@ -212,14 +219,16 @@ std::string Proxy::replace(std::size_t index, const ClusterSettings& settings) {
 void Proxy::retire(std::size_t index) {
   const auto position = static_cast<std::ptrdiff_t>(index);
   ClusterPtr cluster;
+  WriteGate::Ticket uncounted;  // the cluster that follows may have targets
   {
     const MutexLock lock(mutex_);
     cluster = std::move(clusters_[index]);
+    if (!cluster->settings().course.gate) uncounted = courses_[cluster->settings().name].gate->count();
     clusters_.erase(clusters_.begin() + position);
   }
   settings_.clusters.erase(settings_.clusters.begin() + position);
   cluster->drain();
-  threads_.run_blocking([cluster = std::move(cluster)] { cluster->stop(kRetirement); });
+  threads_.run_blocking([cluster = std::move(cluster), uncounted] { cluster->stop(kRetirement); });
 }
 
 void Proxy::stop(std::chrono::milliseconds grace) {
@@ -238,16 +247,31 @@ void Proxy::stop(std::chrono::milliseconds grace) {
   clusters_.clear();
 }
 
+// Adopts the courses of the state file, and returns its brokers.
+Result<BrokersByCluster, std::string> Proxy::load_state() {
+  auto state = state_file_.empty() ? ProxyState() : read_state(state_file_);
+  if (!state) return unexpected(std::move(state.error()));
+  const MutexLock lock(mutex_);
+  courses_ = std::move(state->courses);
+  return std::move(state->brokers);
+}
+
+ProxyState Proxy::current_state() const {
+  ProxyState state;
+  for (const ClusterPtr& cluster : clusters())
+    state.brokers[cluster->settings().name] = cluster->brokers().remember();
+  const MutexLock lock(mutex_);
+  state.courses = courses_;
+  return state;
+}
+
 // Any thread. Changes that come together are written once.
 void Proxy::save_state() {
   if (!keeps_state_ || saves_.exchange(true)) return;
   threads_.run_blocking([this] {
     const MutexLock saving(saving_);
     saves_ = false;
-    BrokersByCluster state;
-    for (const ClusterPtr& cluster : clusters())
-      state[cluster->settings().name] = cluster->brokers().remember();
-    if (const std::string error = write_state(state_file_, state); !error.empty())
+    if (const std::string error = write_state(state_file_, current_state()); !error.empty())
       proxy_logger.error("The ports of the brokers will change with the next start: ", error);
   });
 }

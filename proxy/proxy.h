@@ -14,6 +14,8 @@
 #include "network/io_threads.h"
 #include "network/listener.h"
 #include "proxy/settings.h"
+#include "proxy/state_file.h"
+#include "proxy/switch/survey.h"
 #include "proxy/virtual_cluster.h"
 
 namespace barnabas::proxy {
@@ -30,6 +32,8 @@ struct EndpointRules {
 // Any thread may call, except the I/O threads. start() and stop() are called once.
 class Proxy {
  public:
+  using ClusterPtr = std::shared_ptr<VirtualCluster>;
+
   explicit Proxy(ProxySettings settings);
   ~Proxy();  // stop() without grace
   Proxy(const Proxy&) = delete;
@@ -47,20 +51,33 @@ class Proxy {
   // Lets outstanding requests finish for up to `grace`.
   void stop(std::chrono::milliseconds grace);
 
+  // These three block, and need a cluster whose course has a gate. Holds and switches must not overlap.
+  // Waits up to 2 s for the writes in flight.
+  Result<void, std::string> hold_writes(const ClusterPtr& cluster, bool on);
+  static Survey survey(const VirtualCluster& cluster, const SwitchTarget& target,
+                       CommitCopy copy = CommitCopy::kNever);
+  // Replaces the cluster. A forced switch holds the writes itself, and leaves them held if it fails.
+  Result<Survey, std::string> switch_cluster(const ClusterPtr& cluster, const SwitchTarget& target,
+                                             bool is_forced);
+
   std::vector<std::shared_ptr<VirtualCluster>> clusters() const;
   EndpointRules endpoint_rules() const;
   const Clock& clock() const { return clock_; }
   Scheduler& scheduler() { return threads_; }
 
  private:
-  using ClusterPtr = std::shared_ptr<VirtualCluster>;
-
   Result<ClusterPtr, std::string> open(const ClusterSettings& settings) REQUIRES(changing_);
   std::string try_open(ClusterSettings settings) REQUIRES(changing_);
   std::string replace(std::size_t index, const ClusterSettings& settings) REQUIRES(changing_);
   bool replace_rules(std::size_t index, const ClusterSettings& settings) REQUIRES(changing_);
   void retire(std::size_t index) REQUIRES(changing_);
   void adopt_endpoint_rules(const ProxySettings& settings) REQUIRES(changing_);
+  Result<ClusterSettings, std::string> on_course(const ClusterSettings& settings);
+  std::string record_course(const std::string& cluster, const Course& course, bool is_held)
+      REQUIRES(changing_);
+  Result<std::size_t, std::string> index_of(const ClusterPtr& cluster) const REQUIRES(changing_);
+  Result<BrokersByCluster, std::string> load_state();
+  ProxyState current_state() const;
   void save_state();
 
   SystemClock clock_;
@@ -75,6 +92,7 @@ class Proxy {
   network::ListenerOptions options_;
   mutable Mutex mutex_;
   std::vector<ClusterPtr> clusters_ GUARDED_BY(mutex_);
+  std::map<std::string, Course> courses_ GUARDED_BY(mutex_);  // also of removed clusters, which may return
   EndpointRules endpoint_rules_ GUARDED_BY(mutex_);
   std::atomic<bool> saves_ = false;        // a save is queued
   std::atomic<bool> keeps_state_ = false;  // false until the old state is restored

@@ -13,6 +13,8 @@
 #include "proxy/login/identity_rule.h"
 #include "proxy/relay/proxy_header.h"
 #include "proxy/rewrite/versions.h"
+#include "proxy/switch/course.h"
+#include "proxy/switch/targets.h"
 
 namespace barnabas::proxy {
 
@@ -53,6 +55,9 @@ struct ClusterSettings {
       {};  // bootstrap servers of a second cluster that gets the same requests
   std::int64_t connection_max_age_ms = -1;  // -1: none
   std::string server_name = {};  // in lower case; with it, other clusters may have the same `listen`
+  std::vector<SwitchTarget> targets = {};           // those of a running cluster include the origin
+  std::vector<std::string> unmirrored_topics = {};  // patterns; a switch ignores these topics
+  Course course = {};  // only of a running cluster, whose upstream above is that of its current target
   bool operator==(const ClusterSettings&) const = default;
 };
 

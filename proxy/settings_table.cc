@@ -12,6 +12,7 @@
 #include "common/settings_reader.h"
 #include "common/text.h"
 #include "proxy/connection_settings.h"
+#include "proxy/filters/rule_text.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -44,6 +45,18 @@ std::string set_rules(std::vector<Rule>& rules, std::string_view text,
 
 std::string set_upstream_identities(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
   return set_rules(cluster->upstream_identities, text, parse_identity_rule);
+}
+
+std::string set_targets(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
+  return set_rules(cluster->targets, text, parse_target);
+}
+
+std::string set_unmirrored_topics(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
+  cluster->unmirrored_topics = split(text, ',');
+  for (const std::string& pattern : cluster->unmirrored_topics)
+    if (!std::ranges::all_of(pattern, [](char letter) { return letter == '*' || is_topic_letter(letter); }))
+      return concat("'", pattern, "' is not the name of a topic, in which * stands for any text");
+  return {};
 }
 
 std::string set_faults(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
@@ -272,6 +285,12 @@ constexpr std::array kSettings{
     Setting{"compare_with", "--compare-with", "HOST:PORT,...",
             "A second cluster that gets the same requests, to compare its responses. Default: none.", true,
             true, set_compare_with},
+    Setting{"targets", "--targets", "TARGET,...",
+            "Clusters to switch to over HTTP, such as 'new kafka-1:9092 kafka-2:9092'. Default: none.", true,
+            true, set_targets},
+    Setting{"unmirrored_topics", "--unmirrored-topics", "PATTERN,...",
+            "Topics that a switch leaves behind, such as tmp.*. Default: none.", true, true,
+            set_unmirrored_topics},
     Setting{"admin_listeners", "--admin-listeners", "http://HOST:PORT,...", "HTTP endpoint. Default: none.",
             true, false, set_admin_listeners},
     Setting{"admin_token", "--admin-token", "TEXT",
@@ -289,7 +308,8 @@ constexpr std::array kSettings{
             "Settings of TLS (ssl.*) for https addresses of the HTTP endpoint. Default: none.", false, false,
             set_admin_security},
     Setting{"state_file", "--state-file", "FILE",
-            "Remembers the brokers' ports across restarts. Default: none.", false, false, set_state_file},
+            "Remembers the brokers' ports, holds and switches across restarts. Default: none.", false, false,
+            set_state_file},
     Setting{"threads", "--threads", "N", "I/O threads. Default: one for each processor.", false, false,
             set_threads},
     Setting{"idle_timeout_ms", "--idle-timeout-ms", "MS",
@@ -358,6 +378,7 @@ std::string variable_of(const Setting& setting) {
 
 std::string check(const ClusterSettings& cluster) {
   if (std::string error = check_connections(cluster); !error.empty()) return error;
+  if (std::string error = check_targets(cluster); !error.empty()) return error;
   const FilterSettings& filters = cluster.filters;
   if (cluster.newer_requests == NewerRequests::kTransparent && filters.reads_requests())
     return "newer_requests: transparent would pass on requests that name_prefix, access and policies cannot "
@@ -384,8 +405,10 @@ std::string check(const ClusterSettings& cluster) {
 }
 
 std::string check_tenants(const ClusterSettings& left, const ClusterSettings& right) {
-  const auto common = std::ranges::find_first_of(left.bootstrap_servers, right.bootstrap_servers);
-  if (common == left.bootstrap_servers.end()) return {};
+  const auto is_common = [&right](const SwitchTarget& one) {
+    return target_at(right, one.servers).has_value();
+  };
+  if (std::ranges::none_of(all_targets(left), is_common)) return {};
   return check_apart(left.filters.prefixes(), right.filters.prefixes());
 }
 

@@ -1,5 +1,9 @@
 #include "proxy/state_file.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -16,6 +20,8 @@ namespace {
 
 using Json = json::Value;
 
+constexpr std::size_t kStateBytesMax = 64 << 20;
+
 Address address_in(const Json& json) {
   return {json.at("host").get<std::string>(), json.at("port").get<std::uint16_t>()};
 }
@@ -26,24 +32,83 @@ KnownBroker parse_broker(const Json& json) {
           .port = json.at("proxy_port").get<std::uint16_t>()};
 }
 
+// Nullopt if a value is impossible.
+std::optional<Course> parse_course(const Json& json) {
+  Course course{std::make_shared<WriteGate>()};
+  course.gate->set_closed(json.at("held").get<bool>());
+  for (const Json& server : json.at("servers")) course.servers.push_back(address_in(server));
+  const auto generation = json.at("generation").get<std::int64_t>();
+  if (course.servers.empty() || generation < 0 || generation > Translation::kGenerationsMax)
+    return std::nullopt;
+  if (generation == 0) return course;
+  Translation translation{static_cast<std::int32_t>(generation)};
+  for (const Json& topic : json.at("topics")) {
+    const auto id = Uuid::parse(topic.at("id").get<std::string>());
+    const auto shown_id = Uuid::parse(topic.at("shown_id").get<std::string>());
+    if (!id || !shown_id) return std::nullopt;
+    MovedTopic moved{topic.at("name").get<std::string>(), *id, *shown_id};
+    for (const Json& one : topic.at("partitions")) {
+      const PartitionShift place{one.at("shift").get<std::int64_t>(), one.at("first").get<std::int64_t>(),
+                                 one.at("end").get<std::int64_t>()};
+      if (place.first < 0 || place.shift < -place.first) return std::nullopt;
+      moved.partitions.push_back(place);
+    }
+    translation.topics.push_back(std::move(moved));
+  }
+  std::ranges::sort(translation.topics, {}, &MovedTopic::name);
+  course.translation = std::make_shared<Translation>(std::move(translation));
+  return course;
+}
+
+Json print_course(const Course& course) {
+  Json json{
+      {"held", course.gate->is_closed()}, {"generation", course.generation()}, {"topics", Json::array()}};
+  for (const Address& server : course.servers)
+    json["servers"].push_back({{"host", server.host}, {"port", server.port}});
+  if (!course.translation) return json;
+  for (const MovedTopic& topic : course.translation->topics) {
+    Json partitions = Json::array();
+    for (const PartitionShift& one : topic.partitions)
+      partitions.push_back({{"shift", one.shift}, {"first", one.first}, {"end", one.end}});
+    json["topics"].push_back({{"name", topic.name},
+                              {"id", topic.id.to_string()},
+                              {"shown_id", topic.shown_id.to_string()},
+                              {"partitions", std::move(partitions)}});
+  }
+  return json;
+}
+
+bool reaches_disk(const std::filesystem::path& path) {
+  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (file < 0) return false;
+  const bool is_synced = ::fsync(file) == 0;
+  ::close(file);
+  return is_synced;
+}
+
 }  // namespace
 
-Result<BrokersByCluster, std::string> read_state(const std::string& path) {
-  constexpr std::size_t kMostBytes = 64 << 20;
-  if (!path_exists(path)) return BrokersByCluster();
-  const auto text = read_file_bytes(path, FileKind::kRegular, kMostBytes);
+Result<ProxyState, std::string> read_state(const std::string& path) {
+  if (!path_exists(path)) return ProxyState();
+  const auto text = read_file_bytes(path, FileKind::kRegular, kStateBytesMax);
   if (!text) return unexpected(text.error());
   const auto parsed = json::parse(*text, {.what = "It", .refuses_duplicates = false});
   if (!parsed) return unexpected(concat(path, " is not a state file of the proxy: ", parsed.error()));
   const Json& document = *parsed;
   try {
-    BrokersByCluster state;
+    ProxyState state;
     for (const auto& [name, brokers] : document.at("clusters").items()) {
-      for (const Json& broker : brokers) state[name].brokers.push_back(parse_broker(broker));
+      for (const Json& broker : brokers) state.brokers[name].brokers.push_back(parse_broker(broker));
     }
     const Json all_servers = document.value("bootstrap_servers", Json::object());  // earlier files have none
     for (const auto& [name, servers] : all_servers.items()) {
-      for (const Json& server : servers) state[name].bootstrap_servers.push_back(address_in(server));
+      for (const Json& server : servers) state.brokers[name].bootstrap_servers.push_back(address_in(server));
+    }
+    const Json switches = document.value("switches", Json::object());
+    for (const auto& [name, written] : switches.items()) {
+      auto course = parse_course(written);
+      if (!course) return unexpected(concat(path, " has an invalid switch of the cluster ", name));
+      state.courses[name] = std::move(*course);
     }
     return state;
   } catch (const Json::exception& error) {
@@ -51,9 +116,9 @@ Result<BrokersByCluster, std::string> read_state(const std::string& path) {
   }
 }
 
-std::string write_state(const std::string& path, const BrokersByCluster& state) {
+std::string write_state(const std::string& path, const ProxyState& state) {
   Json clusters = Json::object(), servers = Json::object();
-  for (const auto& [name, remembered] : state) {
+  for (const auto& [name, remembered] : state.brokers) {
     for (const Address& server : remembered.bootstrap_servers)
       servers[name].push_back({{"host", server.host}, {"port", server.port}});
     Json& list = clusters[name] = Json::array();
@@ -64,13 +129,18 @@ std::string write_state(const std::string& path, const BrokersByCluster& state) 
                       {"proxy_port", broker.port}});
     }
   }
+  Json document{{"clusters", std::move(clusters)}, {"bootstrap_servers", std::move(servers)}};
+  for (const auto& [name, course] : state.courses)
+    if (course.is_lasting()) document["switches"][name] = print_course(course);
+  const std::string text = json::print_indented(document, 2);
+  if (text.size() >= kStateBytesMax) return concat(path, " would have more than ", kStateBytesMax, " bytes");
   const std::string draft = path + ".new";
   std::ofstream file(draft, std::ios::binary);
-  const Json document{{"clusters", std::move(clusters)}, {"bootstrap_servers", std::move(servers)}};
-  file << json::print_indented(document, 2) << '\n';
+  file << text << '\n';
   file.close();
-  if (!file || std::rename(draft.c_str(), path.c_str()) != 0)
+  if (!file || !reaches_disk(draft) || std::rename(draft.c_str(), path.c_str()) != 0)
     return concat("cannot write ", path, ": ", std::string_view(std::strerror(errno)));
+  reaches_disk(std::filesystem::path(path).parent_path() / ".");  // the new file counts even if this fails
   return {};
 }
 

@@ -1,5 +1,5 @@
 // Remembers the ports of the brokers across restarts, because clients keep the addresses that they were
-// given.
+// given. Also remembers holds and switches.
 #pragma once
 
 #include <map>
@@ -8,15 +8,21 @@
 
 #include "common/result.h"
 #include "proxy/broker_directory.h"
+#include "proxy/switch/course.h"
 
 namespace barnabas::proxy {
 
 // By name of the virtual cluster.
 using BrokersByCluster = std::map<std::string, RememberedBrokers, std::less<>>;
 
+struct ProxyState {
+  BrokersByCluster brokers = {};
+  std::map<std::string, Course> courses = {};  // each has a gate; only lasting ones are written
+};
+
 // Reads a JSON file written by write_state(). A missing file is an empty state. The error names the file.
-Result<BrokersByCluster, std::string> read_state(const std::string& path);
-// Replaces the file as a whole. Returns an error or an empty string. Blocks.
-std::string write_state(const std::string& path, const BrokersByCluster& state);
+Result<ProxyState, std::string> read_state(const std::string& path);
+// Replaces the file as a whole, and waits for the disk. Returns an error or an empty string. Blocks.
+std::string write_state(const std::string& path, const ProxyState& state);
 
 }  // namespace barnabas::proxy

@@ -23,12 +23,13 @@ VirtualCluster::VirtualCluster(ClusterSettings settings, ClusterSecurity securit
       resources_(resources),
       options_(options),
       traces_(settings_.trace),
-      filters_(std::make_shared<FilterChain>(settings_.name, std::exchange(settings_.filters, {}), faults_,
-                                             traces_, *resources.clock,
-                                             [this] {
-                                               const MutexLock lock(mutex_);
-                                               return started_ ? upstream_.get() : nullptr;
-                                             })),
+      filters_(std::make_shared<FilterChain>(
+          settings_.name, std::exchange(settings_.filters, {}), faults_, traces_, *resources.clock,
+          [this] {
+            const MutexLock lock(mutex_);
+            return started_ ? upstream_.get() : nullptr;
+          },
+          nullptr, settings_.course)),
       brokers_(
           settings_, *resources.clock, [this](std::uint16_t port) { return open_broker(port); },
           std::move(changed)),
@@ -98,7 +99,7 @@ bool VirtualCluster::can_take(const FilterSettings& wanted) const {
 void VirtualCluster::take(FilterSettings wanted) {
   const Clock& clock = *resources_.clock;
   auto chain = std::make_shared<FilterChain>(settings_.name, std::move(wanted), faults_, traces_, clock,
-                                             OwnClient(), filters().get());
+                                             OwnClient(), filters().get(), settings_.course);
   resources_.threads->run_blocking([unused = filters_.replace(std::move(chain), clock.monotonic_ns())] {});
 }
 

@@ -40,7 +40,7 @@ PARTS = {
                   "librdkafka's own test suite", jobs=4, whole=BOTH_PROTOCOLS, quick=BOTH_PROTOCOLS),
     "proxy": Part("librdkafka/tests/proxy*_test.py proxy/tests", "barnabas kafka librdkafka proxy-peers",
                   "librdkafka's test suite and a rolling restart through the proxy; the recipes of "
-                  "proxy-operations.md", jobs=4),
+                  "proxy-operations.md and proxy-switch.md", jobs=4),
     "logins": Part("librdkafka/tests/logins*_test.py", "barnabas kafka librdkafka",
                    "librdkafka's own tests of TLS and SASL", jobs=2),
     "kafka-suite": Part("kafka_suite/tests", "barnabas kafka-suite cluster",

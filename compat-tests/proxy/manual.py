@@ -11,9 +11,9 @@ from harness.waiting import wait
 PEERS_PYTHON = ROOT / "build/proxy-peers/bin/python"  # has kafka-python and AWS's signers
 
 
-def examples(heading: str, replaced: Mapping[str, object]) -> list[str]:
+def examples(heading: str, replaced: Mapping[str, object], file: str = "proxy-operations.md") -> list[str]:
     """The indented blocks of a section, with the addresses and paths of the test."""
-    page = (ROOT / "docs/proxy-operations.md").read_text()
+    page = (ROOT / "docs" / file).read_text()
     section = page.split(f"# {heading}\n")[1].split("\n#")[0]
     for shown, used in replaced.items():
         assert shown in section, f"'{heading}' does not show {shown}"

@@ -1,5 +1,6 @@
 #include "proxy/filters/filter_chain.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "client/versions.h"
@@ -53,13 +54,14 @@ bool needs_broker(Message& response) {
 
 FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, dispatch::Faults& faults,
                          const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client,
-                         const FilterChain* earlier)
+                         const FilterChain* earlier, Course course)
     : settings_(std::move(settings)),
+      course_(std::move(course)),
       faults_(faults),
       traces_(traces),
       audit_(earlier != nullptr ? earlier->audit_ : std::make_shared<Audit>(cluster, settings_.audit, clock)),
       topics_(earlier != nullptr ? earlier->topics_ : std::make_shared<TopicLookup>(std::move(own_client))),
-      is_configured_(settings_.reads_requests() || !settings_.limits.empty()) {
+      is_configured_(settings_.reads_requests() || !settings_.limits.empty() || course_.gate) {
   const bool has_rules = !settings_.access.empty();
   const bool has_policies = settings_.policies.is_active();
   filters_.push_back(make_trace_filter(cluster, traces, clock));
@@ -82,9 +84,20 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, di
   if (has_rules || has_policies)
     filters_.push_back(make_creation_filter(settings_.access, settings_.policies, *topics_));
   if (guards_fetches) filters_.push_back(make_session_filter());
-  if (guards_fetches) filters_.push_back(make_fetch_size_filter(encrypts));
+  if (guards_fetches || course_.translation)
+    filters_.push_back(make_fetch_size_filter(encrypts || course_.translation));
   if (settings_.audit == AuditLevel::kAll) filters_.push_back(make_change_filter(settings_.access, *topics_));
   if (settings_.has_tenants()) filters_.push_back(make_prefix_filter(*topics_));
+  if (course_.translation) filters_.push_back(make_translation_filter(*course_.translation, *topics_, clock));
+}
+
+bool FilterChain::admits(Passage& passage) const {
+  constexpr ApiKey kHeld[] = {ApiKey::kProduce, ApiKey::kCreateTopics, ApiKey::kDeleteTopics,
+                              ApiKey::kCreatePartitions, ApiKey::kDeleteRecords};
+  if (!course_.gate || std::ranges::count(kHeld, passage.api) == 0) return true;
+  auto& ticket = passage.notes.get<WriteGate::Ticket>();
+  if (!ticket) ticket = course_.gate->enter();
+  return ticket != nullptr;
 }
 
 std::shared_ptr<Passage> FilterChain::begin(const std::shared_ptr<Client>& client, std::int16_t key,
@@ -204,10 +217,12 @@ Filtered FilterChain::pass_response(Passage& passage, ByteView frame, const Resu
   if (!response || !has_header || !response->decode(reader))
     return unreadable(passage, is_guarded, "Response", reader.error());
 
+  const std::size_t translator = filters_.size() - (course_.translation ? 1 : 0);
+  show_response(passage, *response, translator, filters_.size());
   if (waits(passage, *response, wanting, resume)) return {Filtered::Kind::kWaits};
   // In version 0, a request without topics asks for all.
   if (passage.has_no_items_ && passage.api == ApiKey::kMetadata) (*response)["topics"].reset();
-  show_response(passage, *response, observers_, filters_.size());
+  show_response(passage, *response, observers_, translator);
   if (passage.refused_) merge_refused_items(*passage.refused_, *response);
   show_response(passage, *response, 0, observers_);
   if (!passage.closes.empty()) return {Filtered::Kind::kFails};
@@ -216,6 +231,7 @@ Filtered FilterChain::pass_response(Passage& passage, ByteView frame, const Resu
 
 void FilterChain::end(Passage& passage) {
   for (const auto& filter : filters_) filter->end(passage);
+  if (auto* ticket = course_.gate ? passage.notes.find<WriteGate::Ticket>() : nullptr) ticket->reset();
 }
 
 }  // namespace barnabas::proxy

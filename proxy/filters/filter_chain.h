@@ -15,6 +15,7 @@
 #include "proxy/filters/filter.h"
 #include "proxy/filters/filter_settings.h"
 #include "proxy/filters/topic_lookup.h"
+#include "proxy/switch/course.h"
 
 namespace barnabas::proxy {
 
@@ -38,7 +39,7 @@ class FilterChain {
   // topics of `earlier`, which has the same audit level.
   FilterChain(const std::string& cluster, FilterSettings settings, dispatch::Faults& faults,
               const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client = {},
-              const FilterChain* earlier = nullptr);
+              const FilterChain* earlier = nullptr, Course course = {});
 
   const FilterSettings& settings() const { return settings_; }
 
@@ -54,6 +55,8 @@ class FilterChain {
 
   std::shared_ptr<Passage> begin(const std::shared_ptr<Client>& client, std::int16_t key,
                                  std::int16_t version, std::size_t bytes);
+  // False for a write while writes are held. Call it before any of the request is passed on.
+  bool admits(Passage& passage) const;
   static bool wants_request(const Passage& passage) { return passage.want_request_ != 0; }
   // `frame` may have a newer version than the one that the client has sent.
   Filtered pass_request(Passage& passage, ByteView frame, const Resume& resume);
@@ -69,6 +72,7 @@ class FilterChain {
 
   const FilterSettings settings_;
   const std::string rule_for_logins_ = settings_.rule_for_logins();
+  const Course course_;
   dispatch::Faults& faults_;
   const std::atomic<bool>& traces_;
   const std::shared_ptr<Audit> audit_;

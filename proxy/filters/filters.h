@@ -19,6 +19,7 @@
 namespace barnabas::proxy {
 
 class KeyRing;
+struct Translation;
 
 using FilterPtr = std::unique_ptr<Filter>;
 using AccessRules = std::vector<AccessRule>;
@@ -43,6 +44,8 @@ FilterPtr make_session_filter();
 FilterPtr make_fetch_size_filter(bool reads_all_responses);
 FilterPtr make_change_filter(const AccessRules& rules, TopicLookup& topics);
 FilterPtr make_prefix_filter(TopicLookup& topics);
+// After a switch. It changes a response before the lookups of the other filters.
+FilterPtr make_translation_filter(const Translation& translation, TopicLookup& topics, const Clock& clock);
 
 // What the rules have against an operation of the passage's client.
 std::optional<Refusal> access_refusal(const AccessRules& rules, const Passage& passage,

@@ -24,6 +24,7 @@ class TopicLookup : public std::enable_shared_from_this<TopicLookup> {
  public:
   explicit TopicLookup(OwnClient own_client) : own_client_(std::move(own_client)) {}
 
+  client::Sender* own_client() const { return own_client_ ? own_client_() : nullptr; }
   void learn(const Uuid& id, std::string name);
   // The name of a topic for the passage's client; nullopt if its id is unknown or not the tenant's.
   std::optional<std::string> name_of(const Passage& passage, const Name& topic) const;

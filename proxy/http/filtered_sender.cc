@@ -125,6 +125,10 @@ bool FilteredSender::Errand::write(protocol::Writer& writer, std::int16_t chosen
                     [self = shared_from_this()](const Result<void, client::Error>&) { self->attempt(); });
       return false;
     }
+    if (!sender->filters_->admits(*passage)) {
+      error = {client::Error::Kind::kCannotConnect, "the proxy holds writes; try again later"};
+      return false;
+    }
     Filtered outcome = sender->filters_->pass_request(*passage, request, then(&Errand::attempt));
     if (outcome.kind == Filtered::Kind::kWaits) return false;
     filtered = std::move(outcome);

@@ -8,7 +8,9 @@
 #include "common/text.h"
 #include "protocol/api_list.h"
 #include "proxy/compare/left_out.h"
+#include "proxy/http/own_routes.h"
 #include "proxy/http/resources.h"
+#include "proxy/http/switch_routes.h"
 #include "services/admin/openapi.h"
 #include "services/admin/own_list.h"
 #include "services/admin/time_text.h"
@@ -42,7 +44,8 @@ Json cluster_json(const VirtualCluster& cluster) {
   for (const KnownBroker& broker : cluster.brokers().brokers()) brokers.push_back(broker_json(broker));
   return {{"name", cluster.settings().name},         {"listen", cluster.settings().listen.to_string()},
           {"bootstrap_servers", std::move(servers)}, {"connections", cluster.counters().connections},
-          {"faults", cluster.faults().rules()},      {"brokers", std::move(brokers)}};
+          {"faults", cluster.faults().rules()},      {"brokers", std::move(brokers)},
+          {"switch", course_json(cluster)}};
 }
 
 Json latencies_json(const LiveConnection& connection) {
@@ -112,16 +115,6 @@ Items list_of_refusals(const Proxy& proxy) {
   return items;
 }
 
-// The proxy's own state is about all its clients, and no access rule covers it.
-void add_own(http::Router& router, http::Route route) {
-  route.handler = [own = std::move(route.handler)](RequestPtr request, Responder responder) {
-    if (!request->user.empty())
-      return responder.send(http::error_response(403, 40301, "This request needs the token of admin_token."));
-    own(std::move(request), std::move(responder));
-  };
-  router.add(std::move(route));
-}
-
 void add_list(http::Router& router, std::string_view path, std::string_view operation,
               std::string_view summary, const Json& head, std::function<Items()> items) {
   add_own(router, admin::own_list({.method = "GET",
@@ -131,25 +124,6 @@ void add_list(http::Router& router, std::string_view path, std::string_view oper
                                    .handler = {},
                                    .ignores_unknown_query = true},
                                   head, std::move(items)));
-}
-
-void audit_change(VirtualCluster& cluster, const http::Request& request) {
-  const std::string query = request.query_without({"cluster"});
-  cluster.filters()->audit().write({{}, request.address, std::string(kHttpPrincipal)},
-                                   {.event = "change",
-                                    .result = "passed",
-                                    .resource = "proxy",
-                                    .name = request.path,
-                                    .detail = std::string_view(query).substr(query.empty() ? 0 : 1)});
-}
-
-// The cluster that the query names; null if there is none.
-std::shared_ptr<VirtualCluster> find_cluster(const Proxy& proxy, const RequestPtr& request) {
-  const std::string name = request->query_value("cluster").value_or("default");
-  for (const auto& cluster : proxy.clusters()) {
-    if (cluster->settings().name == name) return cluster;
-  }
-  return nullptr;
 }
 
 // Replaces the fault rules of a cluster.
@@ -237,7 +211,7 @@ void add_lists(http::Router& router, const Proxy& proxy) {
 
 }  // namespace
 
-http::Router make_proxy_api(const Proxy& proxy, Reload reload) {
+http::Router make_proxy_api(Proxy& proxy, Reload reload) {
   http::Router router;
   router.add({.method = "GET",
               .path = "/",
@@ -256,6 +230,7 @@ http::Router make_proxy_api(const Proxy& proxy, Reload reload) {
        .audience = http::Audience::kEverybody,
        .ignores_unknown_query = true});
   add_lists(router, proxy);
+  add_switch_routes(router, proxy);
   add_own(router,
           {.method = "PUT",
            .path = "/barnabas/v1/proxy/faults",

@@ -17,7 +17,7 @@ using Reload = std::function<Result<std::vector<std::string>, std::string>()>;
 // /livez, /readyz, /metrics, /openapi.json, the clusters and connections under /barnabas/v1/proxy, and the
 // resources of the clusters under /v3.
 // `proxy` has started and outlives the router.
-http::Router make_proxy_api(const Proxy& proxy, Reload reload);
+http::Router make_proxy_api(Proxy& proxy, Reload reload);
 
 // All metrics in Prometheus' text format.
 std::string proxy_metrics(const Proxy& proxy);

@@ -114,6 +114,8 @@ FrameAction RequestRelay::on_head(ByteView head, std::size_t size) {
     passage_.reset();
     return {FrameAction::Kind::kSkip};
   }
+  if (passage_ && passage_->throttle.count() == 0 && !filters_->admits(*passage_))
+    passage_->throttle = kShortestTimeout;
   if (passage_ && passage_->throttle.count() > 0) return throttle(head, size);
   if (key == static_cast<std::int16_t>(ApiKey::kApiVersions) && version >= kFirstApiVersionsWithSoftware) {
     if (size > kLongestApiVersions) return {FrameAction::Kind::kFail, 0, "ApiVersions request is too long"};

@@ -140,7 +140,7 @@ TEST_F(UpstreamsTest, OtherBootstrapServersTakeOverTheRememberedPorts) {
   ProxySettings settings{.clusters = {cluster_}, .state_file = folder_ + "/state.json", .threads = 1};
   run(settings);
   ASSERT_TRUE(client::wait_until(
-      [&] { return read_state(settings.state_file).value()["default"].brokers.size() == 2; }));
+      [&] { return read_state(settings.state_file).value().brokers["default"].brokers.size() == 2; }));
   const std::uint16_t second = brokers().brokers().at(1).port;
   settings.clusters[0].bootstrap_servers = {{"127.0.0.1", client::closed_port()}};
   run(settings);
@@ -156,7 +156,7 @@ TEST_F(UpstreamsTest, RememberedBrokersServeWhileTheBootstrapServerIsAway) {
   const ProxySettings settings{.clusters = {cluster_}, .state_file = folder_ + "/state.json", .threads = 1};
   run(settings);
   ASSERT_TRUE(client::wait_until(
-      [&] { return read_state(settings.state_file).value()["default"].brokers.size() == 2; }));
+      [&] { return read_state(settings.state_file).value().brokers["default"].brokers.size() == 2; }));
   old_.servers[0].reset();
   run(settings);
   EXPECT_EQ(served_on(port()), "old2");
@@ -169,8 +169,9 @@ TEST_F(UpstreamsTest, ReadsAStateFileWithoutBootstrapServers) {
   run({.clusters = {cluster_}, .state_file = file, .threads = 1});
   wait_for_brokers(old_);
   EXPECT_EQ(served_on(port()), "old2");
-  ASSERT_TRUE(client::wait_until([&] { return read_state(file).value()["default"].brokers.size() == 2; }));
-  EXPECT_EQ(read_state(file)->at("default").bootstrap_servers, cluster_.bootstrap_servers);
+  ASSERT_TRUE(
+      client::wait_until([&] { return read_state(file).value().brokers["default"].brokers.size() == 2; }));
+  EXPECT_EQ(read_state(file)->brokers.at("default").bootstrap_servers, cluster_.bootstrap_servers);
 }
 
 TEST_F(UpstreamsTest, ASidecarMayHaveTheBrokersPortAtAnotherAddress) {

@@ -23,7 +23,8 @@ type Change =
   | "quotas"
   | "users"
   | "transactions"
-  | "faults";
+  | "faults"
+  | "switch";
 
 interface PartitionName {
   topic_name: string;
@@ -288,12 +289,24 @@ interface Quota {
   values: Record<string, Int>;
 }
 
+interface SwitchCheck {
+  ready: boolean;
+  obstacles: string[];
+  obstacle_count: number;
+  partitions: number | null;
+  partitions_ready: number | null;
+  groups: number | null;
+  groups_ready: number | null;
+  ignored_topics: string[];
+}
+
 interface ProxyCluster {
   name: string;
   listen: string;
   bootstrap_servers: string[];
   connections: number;
   faults: string[];
+  switch: { writes: "open" | "draining" | "held"; target: string; targets: string[] } | null;
   brokers: { broker_id: number; upstream: string; port: number }[];
 }
 

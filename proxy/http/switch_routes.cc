@@ -1,0 +1,144 @@
+#include "proxy/http/switch_routes.h"
+
+#include <algorithm>
+#include <atomic>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "common/digest.h"
+#include "common/text.h"
+#include "network/blocking_pool.h"
+#include "proxy/http/own_routes.h"
+
+namespace barnabas::proxy {
+namespace {
+
+// Instances with the same digest show the same offsets and ids.
+std::string digest_of(const Translation& translation) {
+  std::string text = concat(translation.generation);
+  for (const MovedTopic& topic : translation.topics) {
+    text += concat(" ", topic.name, " ", topic.shown_id);
+    for (const PartitionShift& partition : topic.partitions) text += concat(" ", partition.shift);
+  }
+  return concat(load_be<std::uint32_t>(sha256(as_bytes(text)).data()));
+}
+
+json::Value survey_json(const Survey& survey) {
+  const auto known = [&survey](std::size_t count) {
+    return survey.is_complete ? json::Value(count) : json::Value();
+  };
+  return {{"ready", survey.obstacle_count == 0},
+          {"obstacles", survey.obstacles},
+          {"obstacle_count", survey.obstacle_count},
+          {"partitions", known(survey.partitions)},
+          {"partitions_ready", known(survey.partitions_ready)},
+          {"groups", known(survey.groups)},
+          {"groups_ready", known(survey.groups_ready)},
+          {"ignored_topics", survey.ignored_topics}};
+}
+
+http::Response serve_hold(Proxy& proxy, const Proxy::ClusterPtr& cluster, const http::RequestPtr& request) {
+  const auto on = http::parse_flag(request->query_value("on").value_or(""));
+  if (!on) return http::error_response(400, "on is neither true nor false");
+  if (const auto done = proxy.hold_writes(cluster, *on); !done)
+    return http::error_response(409, done.error());
+  audit_change(*cluster, *request);
+  return {.status = 200, .body = json::print(course_json(*cluster))};
+}
+
+http::Response serve_switch(Proxy& proxy, const Proxy::ClusterPtr& cluster, const http::RequestPtr& request) {
+  const auto force = http::parse_flag(request->query_value("force").value_or("false"));
+  if (!force) return http::error_response(400, "force is neither true nor false");
+  const ClusterSettings& running = cluster->settings();
+  const auto target =
+      std::ranges::find(running.targets, request->query_value("to").value_or(""), &SwitchTarget::name);
+  if (target == running.targets.end())
+    return http::error_response(404, "The setting targets has no such name");
+  const bool is_current = target->servers == running.bootstrap_servers;
+  if (request->method != "PUT") {
+    if (is_current) return http::error_response(409, "The cluster leads to this target already");
+    return {.status = 200, .body = json::print(survey_json(Proxy::survey(*cluster, *target)))};
+  }
+  const auto done = is_current ? Survey() : proxy.switch_cluster(cluster, *target, *force);
+  if (!done) return http::error_response(409, done.error());
+  const auto switched = find_cluster(proxy, request);
+  VirtualCluster& latest = switched ? *switched : *cluster;
+  audit_change(latest, *request);
+  json::Value body = course_json(latest);
+  body["obstacles"] = done->obstacles;
+  return {.status = 200, .body = json::print(body)};
+}
+
+// Requests that block take turns on its thread, which starts with the first one.
+struct SwitchQueue {
+  static constexpr int kWaitingMax = 8;
+  std::atomic<int> waiting = 0;
+  network::BlockingPool thread{1, "proxy-switch"};
+};
+
+auto queued(const std::shared_ptr<SwitchQueue>& queue, Proxy& proxy, decltype(&serve_hold) serve) {
+  return [queue, &proxy, serve](const http::RequestPtr& request, http::Responder responder) {
+    if (queue->waiting >= SwitchQueue::kWaitingMax)
+      return responder.send(http::error_response(429, "Too many requests wait for the clusters"));
+    ++queue->waiting;
+    queue->thread.run(
+        [&waiting = queue->waiting, &proxy, serve, request, own = std::move(responder)]() mutable {
+          const auto cluster = find_cluster(proxy, request);
+          if (!cluster) {
+            own.send(http::error_response(404, "No such cluster"));
+          } else if (!cluster->settings().course.gate) {
+            own.send(http::error_response(409, "The settings of this cluster have no targets"));
+          } else {
+            own.send(serve(proxy, cluster, request));
+          }
+          --waiting;
+        });
+  };
+}
+
+}  // namespace
+
+json::Value course_json(const VirtualCluster& cluster) {
+  const ClusterSettings& running = cluster.settings();
+  const Course& course = running.course;
+  if (!course.gate) return nullptr;
+  const std::string_view closed = course.gate->is_held() ? "held" : "draining";
+  json::Value body{{"writes", course.gate->is_closed() ? closed : "open"},
+                   {"switches", course.generation()},
+                   {"translation", course.translation ? digest_of(*course.translation) : ""}};
+  for (const SwitchTarget& target : running.targets) {
+    body["targets"].push_back(target.name);
+    if (target.servers == course.servers) body["target"] = target.name;
+  }
+  return body;
+}
+
+void add_switch_routes(http::Router& router, Proxy& proxy) {
+  const auto changes = std::make_shared<SwitchQueue>(), checks = std::make_shared<SwitchQueue>();
+  constexpr std::string_view kCluster = "Name of the cluster; default: default.";
+  constexpr std::string_view kTo = "A name in the setting targets, or origin.";
+  add_own(router,
+          {.method = "PUT",
+           .path = "/barnabas/v1/proxy/hold",
+           .operation_id = "setProxyHold",
+           .summary = "Holds or releases the writes to a cluster that has targets.",
+           .handler = queued(changes, proxy, serve_hold),
+           .query = {{"cluster", "string", kCluster}, {"on", "boolean", "Whether writes wait.", true}}});
+  add_own(router, {.method = "GET",
+                   .path = "/barnabas/v1/proxy/switch",
+                   .operation_id = "checkProxySwitch",
+                   .summary = "Compares a cluster with a target, and lists the obstacles to a switch.",
+                   .handler = queued(checks, proxy, serve_switch),
+                   .query = {{"cluster", "string", kCluster}, {"to", "string", kTo, true}}});
+  add_own(router, {.method = "PUT",
+                   .path = "/barnabas/v1/proxy/switch",
+                   .operation_id = "switchProxyCluster",
+                   .summary = "Moves the clients and commits of a cluster to a target. A hold stays.",
+                   .handler = queued(changes, proxy, serve_switch),
+                   .query = {{"cluster", "string", kCluster},
+                             {"to", "string", kTo, true},
+                             {"force", "boolean", "Switches despite obstacles, which may lose records."}}});
+}
+
+}  // namespace barnabas::proxy

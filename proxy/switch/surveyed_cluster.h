@@ -1,0 +1,63 @@
+// Reads what a switch must know about one of its two clusters.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "client/admin/group_offsets.h"
+#include "client/admin/groups.h"
+#include "client/admin/requester.h"
+#include "client/admin/topics.h"
+#include "client/cluster.h"
+#include "client/leaders.h"
+#include "common/function_ref.h"
+#include "proxy/switch/tail.h"
+
+namespace barnabas::proxy {
+
+// Has its own connections, and one time limit for all calls. They block. For one thread.
+class SurveyedCluster {
+ public:
+  template <class T>
+  using Outcome = Result<T, client::Error>;
+  struct Log {
+    client::Leader leader;
+    std::int64_t first = 0;
+    std::int64_t stable = 0;    // where the first open transaction begins
+    std::int64_t end = 0;       // the high watermark
+    std::int64_t appended = 0;  // the leader's end
+  };
+
+  SurveyedCluster(network::IoThreads& threads, client::ClusterOptions options);
+
+  // Fills `topics`, `logs` and `unreadable`.
+  Outcome<void> read_logs(FunctionRef<bool(const std::string& topic)> wanted);
+  // The committed records from `first` to before `end`. `enough` of them end the reading.
+  Outcome<RecordMarks> read_marks(const TopicPartition& partition, std::int64_t first, std::int64_t end,
+                                  std::size_t enough = SIZE_MAX);
+  // The last `count` committed records, or all.
+  Outcome<RecordMarks> read_tail(const TopicPartition& partition, std::int64_t count);
+  // The offset of the first copy of a record; -1 if there is none.
+  Outcome<std::int64_t> find_copy(const TopicPartition& partition, const RecordMark& original);
+
+  Outcome<std::vector<client::GroupListing>> groups();
+  // Of a share group, these are the start offsets.
+  Outcome<client::CommittedOffsets> commits_of(const client::GroupListing& group);
+  Outcome<void> commit(const client::GroupListing& group, const client::CommittedOffsets& offsets);
+
+  std::vector<client::Topic> topics;
+  std::map<TopicPartition, Log> logs;
+  std::map<TopicPartition, client::Error> unreadable;
+
+ private:
+  // Repeats the call while coordinators load.
+  template <class T>
+  Outcome<T> call_patiently(client::AdminCall<T> call);
+
+  client::Cluster cluster_;
+  client::Requester requester_;
+};
+
+}  // namespace barnabas::proxy

@@ -1,0 +1,265 @@
+// Shows the upstream of a switched cluster as the continuation of the earlier ones; see README.md.
+#include <algorithm>
+#include <atomic>
+#include <map>
+#include <span>
+#include <unordered_map>
+#include <utility>
+
+#include "client/admin/topics.h"
+#include "common/text.h"
+#include "proxy/filters/filters.h"
+#include "proxy/switch/course.h"
+#include "records/batch.h"
+
+namespace barnabas::proxy {
+namespace {
+
+using protocol::ApiKey;
+
+constexpr ApiKey kTranslatedApis[] = {ApiKey::kProduce,
+                                      ApiKey::kFetch,
+                                      ApiKey::kListOffsets,
+                                      ApiKey::kMetadata,
+                                      ApiKey::kOffsetCommit,
+                                      ApiKey::kOffsetFetch,
+                                      ApiKey::kDeleteTopics,
+                                      ApiKey::kDeleteRecords,
+                                      ApiKey::kInitProducerId,
+                                      ApiKey::kOffsetForLeaderEpoch,
+                                      ApiKey::kTxnOffsetCommit,
+                                      ApiKey::kDescribeProducers,
+                                      ApiKey::kConsumerGroupHeartbeat,
+                                      ApiKey::kConsumerGroupDescribe,
+                                      ApiKey::kDescribeTopicPartitions,
+                                      ApiKey::kShareGroupHeartbeat,
+                                      ApiKey::kShareGroupDescribe,
+                                      ApiKey::kShareFetch,
+                                      ApiKey::kShareAcknowledge,
+                                      ApiKey::kStreamsGroupHeartbeat,
+                                      ApiKey::kDescribeShareGroupOffsets,
+                                      ApiKey::kAlterShareGroupOffsets,
+                                      ApiKey::kDeleteShareGroupOffsets};
+// Within a partition of these APIs.
+constexpr std::string_view kOffsetFields[] = {
+    "base_offset",   "log_start_offset", "fetch_offset", "high_watermark",          "last_stable_offset",
+    "first_offset",  "last_offset",      "offset",       "old_style_offsets",       "committed_offset",
+    "low_watermark", "end_offset",       "start_offset", "current_txn_start_offset"};
+constexpr std::string_view kEpochFields[] = {"leader_epoch", "current_leader_epoch", "last_fetched_epoch",
+                                             "committed_leader_epoch", "epoch"};
+
+// Brokers count producer ids from 0. Above them are 11 bits for the generation that has given out the id, and
+// 11 for the one in which an older id is used.
+constexpr int kIssuedAtBit = 40, kUsedAtBit = 51;
+constexpr std::int64_t kGenerationBits = 0x7ff;
+
+// INT64_MAX stands for "none" in Fetch, and stays.
+std::int64_t moved_by(std::int64_t offset, std::int64_t shift) {
+  std::int64_t sum = 0;
+  return offset == INT64_MAX || __builtin_add_overflow(offset, shift, &sum) ? offset : sum;
+}
+
+class TranslationFilter final : public Filter {
+ public:
+  TranslationFilter(const Translation& translation, TopicLookup& lookup, const Clock& clock)
+      : generation_(translation.generation), lookup_(lookup), clock_(clock) {
+    for (const MovedTopic& moved : translation.topics) {
+      Topic& topic = (*by_name_)[moved.name];
+      topic.moved = moved;
+      if (moved.id.is_zero()) continue;
+      by_id_[moved.id] = by_shown_id_[moved.shown_id] = &topic;
+      lookup.learn(moved.shown_id, moved.name);  // the upstream could not tell
+    }
+  }
+
+  bool begin(Passage& passage) override {
+    constexpr std::int16_t kFirstWithClusterId = 5;
+    return wants_response(passage) ||
+           (passage.api == ApiKey::kApiVersions && passage.version >= kFirstWithClusterId);
+  }
+
+  // A new topic with the name of a moved one has no shift. Requests without ids do not show which one it is.
+  bool waits(Passage& passage, Message& message, const Resume& resume) override {
+    constexpr std::int64_t kTrustedMs = 5000;
+    if (!message.is_request) return false;
+    const std::int64_t now_ms = clock_.monotonic_ms();
+    std::vector<std::string> names;
+    visit_names(message, [&](const Name& name) {
+      if (name.entity != protocol::Entity::kTopic || name.id != nullptr) return Fate::kStays;
+      const auto found = by_name_->find(concat(passage.prefix(), *name.text));
+      if (found != by_name_->end() && found->second.seen_ms < now_ms - kTrustedMs)
+        names.push_back(found->first);
+      return Fate::kStays;
+    });
+    client::Sender* const upstream = names.empty() ? nullptr : lookup_.own_client();
+    if (upstream == nullptr) return false;
+    passage.is_waiting = true;
+    client::Callback<std::vector<client::Topic>> done =
+        [topics = by_name_, names, now_ms, resume, waiting = passage.shared_from_this()](
+            const Result<std::vector<client::Topic>, client::Error>& found) {
+          if (found)
+            for (const client::Topic& one : *found) note_id(*topics, one.name, one.id);
+          for (const std::string& name : names) topics->at(name).seen_ms = now_ms;
+          waiting->is_waiting = false;
+          resume();
+        };
+    client::Admin(*upstream, {.total = std::chrono::seconds(2)})
+        .run(client::find_topics(names), std::move(done));
+    return true;
+  }
+
+  void on_request(Passage& passage, Message& request) override {
+    if (request.api == ApiKey::kApiVersions) {
+      request["cluster_id"].set_null();
+      request["node_id"].set(-1);
+    }
+    Asked& asked = passage.notes.get<Asked>();
+    asked.wants_plain_id = request.api == ApiKey::kInitProducerId && request["transactional_id"].is_null();
+    asked.is_of_member =
+        request["member_epoch"].number() > 0 || request["generation_id_or_member_epoch"].number() > 0;
+    translate(request, asked);
+  }
+
+  bool wants_response(Passage& passage) override {
+    return std::ranges::count(kTranslatedApis, passage.api) > 0;
+  }
+
+  void on_response(Passage& passage, Message& response) override {
+    Asked& asked = passage.notes.get<Asked>();
+    if (const Field id = response["producer_id"]; asked.wants_plain_id && id.number() >= 0)
+      id.set(id.number() ^ (generation_ << kIssuedAtBit));
+    // The first error ends a consumer; after the second, it joins again.
+    if (asked.is_of_member) {
+      dispatch::for_each_error(response.root(), [](const Field& code) {
+        if (code.number() == protocol::wire(protocol::ErrorCode::kGroupIdNotFound))
+          code.set(protocol::wire(protocol::ErrorCode::kUnknownMemberId));
+      });
+    }
+    translate(response, asked);
+  }
+
+ private:
+  struct Topic {
+    MovedTopic moved;
+    std::atomic<bool> is_replaced = false;  // its name belongs to a newer topic
+    std::atomic<std::int64_t> seen_ms = INT64_MIN;
+  };
+  using Topics = std::unordered_map<std::string, Topic>;
+  struct Asked {
+    bool wants_plain_id = false;
+    bool is_of_member = false;
+    std::map<std::pair<std::string, std::int64_t>, std::int64_t> earlier_epochs;  // by partition
+  };
+
+  static void note_id(Topics& topics, const std::string& name, const Uuid& id) {
+    const auto found = topics.find(name);
+    if (found != topics.end() && !id.is_zero() && !found->second.moved.id.is_zero())
+      found->second.is_replaced = id != found->second.moved.id;
+  }
+
+  // Translates the id. Null for a topic that was not moved.
+  const MovedTopic* translate_topic(const Name& name, const Message& message) {
+    if (name.id == nullptr) {
+      const auto found = by_name_->find(*name.text);
+      return found == by_name_->end() || found->second.is_replaced ? nullptr : &found->second.moved;
+    }
+    if (!message.is_request && message.api == ApiKey::kMetadata && name.text != nullptr)
+      note_id(*by_name_, *name.text, *name.id);
+    const auto& known = message.is_request ? by_shown_id_ : by_id_;
+    const auto found = known.find(*name.id);
+    if (found == known.end()) return nullptr;
+    const MovedTopic& moved = found->second->moved;
+    *name.id = message.is_request ? moved.id : moved.shown_id;
+    return &moved;
+  }
+
+  void translate(Message& message, Asked& asked) {
+    message.is_changed = true;
+    visit_names(message, [&](const Name& name) {
+      if (name.entity != protocol::Entity::kTopic) return Fate::kStays;
+      const MovedTopic* const topic = translate_topic(name, message);
+      for (const char* list : {"partitions", "partition_data", "partition_responses"}) {
+        name.item[list].for_each([&](const Field& partition) {
+          // A message has one of these fields.
+          const std::int64_t index = partition["partition_index"].number() + partition["partition"].number() +
+                                     partition["index"].number();
+          const bool is_moved = topic != nullptr && index >= 0 && index < std::ssize(topic->partitions);
+          const PartitionShift shift =
+              is_moved ? topic->partitions[static_cast<std::size_t>(index)] : PartitionShift();
+          const std::int64_t epoch = partition["leader_epoch"].number();
+          translate_fields(partition, shift, message.is_request);
+          if (message.api != ApiKey::kOffsetForLeaderEpoch) return;
+          // The epochs of earlier upstreams end at the switch. The broker still checks rights and leadership.
+          const std::pair key(*name.text, index);
+          if (message.is_request) {
+            if (epoch >= 0 && epoch < first_epoch_) asked.earlier_epochs[key] = epoch;
+          } else if (asked.earlier_epochs.contains(key) && partition["error_code"].number() == 0) {
+            partition["leader_epoch"].set(asked.earlier_epochs[key]);
+            partition["end_offset"].set(moved_by(shift.end, shift.shift));
+          }
+        });
+      }
+      return Fate::kStays;
+    });
+  }
+
+  void translate_fields(const Field& field, const PartitionShift& shift, bool is_request) const {
+    if (Payload* const batches = field.records())
+      return is_request ? separate_producers(*batches) : shift_batches(*batches, shift.shift);
+    if (!field.is(Shape::Kind::kNumber))
+      return field.for_each([&](const Field& inner) { translate_fields(inner, shift, is_request); });
+    const std::int64_t number = field.number();
+    if (number < 0) return;
+    if (std::ranges::count(kEpochFields, field.name()) > 0) {
+      field.set(is_request ? std::max<std::int64_t>(number - first_epoch_, -1) : number + first_epoch_);
+    } else if (std::ranges::count(kOffsetFields, field.name()) > 0) {
+      // The copy has no gaps, so an early position may lie before its start, which would reset the consumer.
+      field.set(is_request ? std::max(moved_by(number, -shift.shift), shift.first)
+                           : std::max<std::int64_t>(moved_by(number, shift.shift), 0));
+    }
+  }
+
+  // The last batch may be incomplete. The formats before Kafka 0.11 have no epoch.
+  void shift_batches(Payload& batches, std::int64_t shift) const {
+    namespace at = records::position;
+    Buffer bytes = batches.to_buffer();
+    for (std::size_t next = 0; next + at::kMagic < bytes.size();) {
+      std::uint8_t* const batch = bytes.data() + next;
+      store_be(batch, moved_by(load_be<std::int64_t>(batch), shift));
+      const auto epoch = load_be<std::int32_t>(batch + at::kLeaderEpoch);
+      if (batch[at::kMagic] == 2 && epoch >= 0)
+        store_be(batch + at::kLeaderEpoch, static_cast<std::int32_t>(epoch + first_epoch_));
+      next += records::kLogOverheadBytes + load_be<std::uint32_t>(batch + at::kLength);
+    }
+    batches = Payload::own(std::move(bytes));
+  }
+
+  // A partition of Produce has one batch. The coordinator checks the ids of transactional producers.
+  void separate_producers(Payload& batches) const {
+    records::BatchView batch;
+    if (records::BatchSplitter(batches.contiguous()).next(batch) != records::SplitOutcome::kBatch ||
+        !batch.has_producer_id() || batch.is_transactional() ||
+        (batch.producer_id() >> kIssuedAtBit & kGenerationBits) == generation_ || !batch.crc_is_valid())
+      return;
+    Buffer bytes = batches.to_buffer();
+    store_be(bytes.data() + records::position::kProducerId,
+             batch.producer_id() ^ (generation_ << kUsedAtBit));
+    records::seal_batch(std::span(bytes).first(batch.size_in_bytes()));
+    batches = Payload::own(std::move(bytes));
+  }
+
+  const std::int64_t generation_;
+  const std::int64_t first_epoch_ = generation_ * Translation::kEpochsOfGeneration;
+  TopicLookup& lookup_;
+  const Clock& clock_;
+  const std::shared_ptr<Topics> by_name_ = std::make_shared<Topics>();  // lookups may outlive the filter
+  std::unordered_map<Uuid, const Topic*> by_id_, by_shown_id_;
+};
+
+}  // namespace
+
+FilterPtr make_translation_filter(const Translation& translation, TopicLookup& topics, const Clock& clock) {
+  return std::make_unique<TranslationFilter>(translation, topics, clock);
+}
+
+}  // namespace barnabas::proxy
