@@ -3,7 +3,7 @@
     passengers.py ADDRESS
 
 Each line of input is written in a transaction, and the end of the input ends the program. It prints
-`written|read ROLE VALUE`, `failed ROLE WHY`, and `renewed ROLE WHY` when it needs a new transactional producer.
+`written|read ROLE VALUE`, `failed ROLE WHY`, and `renewed ROLE WHY` for a new transactional producer.
 """
 import itertools
 import os

@@ -35,6 +35,7 @@ json::Value survey_json(const Survey& survey) {
           {"partitions_ready", known(survey.partitions_ready)},
           {"groups", known(survey.groups)},
           {"groups_ready", known(survey.groups_ready)},
+          {"warnings", survey.warnings},
           {"ignored_topics", survey.ignored_topics}};
 }
 
@@ -66,6 +67,7 @@ http::Response serve_switch(Proxy& proxy, const Proxy::ClusterPtr& cluster, cons
   VirtualCluster& latest = switched ? *switched : *cluster;
   audit_change(latest, *request);
   json::Value body = course_json(latest);
+  body["warnings"] = done->warnings;
   body["obstacles"] = done->obstacles;
   return {.status = 200, .body = json::print(body)};
 }

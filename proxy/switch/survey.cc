@@ -171,6 +171,24 @@ class Surveyor {
     return *copy;
   }
 
+  // A member that joins again may begin a partition without a commit at its end, behind the released writes.
+  // Only in an empty partition is its position known.
+  void cover_uncommitted(const client::GroupListing& group, client::CommittedOffsets& moved) {
+    const auto assigned = source_.assigned_to(group);
+    if (!check(assigned, concat("group ", group.id))) return;
+    bool has_warned = survey_.warnings.size() == Survey::kListedMax;
+    for (const TopicPartition& partition : *assigned) {
+      const auto match = matches_.find(partition);
+      if (match == matches_.end() || moved.contains(partition)) continue;
+      if (match->second.is_ready && match->second.places.empty()) {
+        moved[partition].offset = target_.logs.at(partition).end;
+      } else if (!std::exchange(has_warned, true)) {
+        survey_.warnings.push_back(concat("Group ", group.id, " has no commit in ", partition,
+                                          ". Release the writes only when it is stable in the target."));
+      }
+    }
+  }
+
   // `twin` is the group in the target, if it has members: only they can commit there.
   void compare_group(const client::GroupListing& group, const client::GroupListing* twin) {
     const std::size_t obstacles_before = survey_.obstacle_count;
@@ -190,6 +208,7 @@ class Surveyor {
       moved[partition] = {offset, -1, committed.metadata};
       is_behind |= !present->contains(partition) || present->at(partition).offset < offset;
     }
+    if (has_members(group)) cover_uncommitted(group, moved);
     if (twin != nullptr && is_behind)
       survey_.object(
           concat("Group ", group.id, " has members in the target, so its commits cannot be copied."));

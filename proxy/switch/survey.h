@@ -22,7 +22,8 @@ struct Survey {
 
   std::vector<std::string> obstacles;  // the first reasons against a switch
   std::size_t obstacle_count = 0;
-  bool is_complete = false;  // otherwise the counts are unknown
+  std::vector<std::string> warnings;  // the first reasons to keep the hold for a while after it
+  bool is_complete = false;           // otherwise the counts are unknown
   std::size_t partitions = 0, partitions_ready = 0;
   std::size_t groups = 0, groups_ready = 0;
   std::vector<std::string> ignored_topics;

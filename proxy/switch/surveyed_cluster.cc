@@ -137,6 +137,23 @@ auto SurveyedCluster::groups() -> Outcome<std::vector<client::GroupListing>> {
   return call_patiently(client::list_groups(brokers->nodes));
 }
 
+auto SurveyedCluster::assigned_to(const client::GroupListing& group) -> Outcome<std::vector<TopicPartition>> {
+  std::vector<TopicPartition> partitions;
+  const std::string type = lower_case(group.type);
+  if (type == "streams") return partitions;
+  auto* describe = type == "consumer" ? client::describe_consumer_groups : client::describe_classic_groups;
+  if (is_share_group(group)) describe = client::describe_share_groups;
+  const auto described =
+      call_patiently(describe(client::Coordinator::at(group.coordinator, group.id), {group.id}));
+  if (!described) return unexpected(described.error());
+  for (const auto& one : *described) {
+    if (!one) return unexpected(one.error());
+    for (const client::MemberDescription& member : one->members)
+      partitions.insert(partitions.end(), member.assignment.begin(), member.assignment.end());
+  }
+  return partitions;
+}
+
 auto SurveyedCluster::commits_of(const client::GroupListing& group) -> Outcome<client::CommittedOffsets> {
   const auto coordinator = client::Coordinator::at(group.coordinator, group.id);
   if (!is_share_group(group)) return call_patiently(client::fetch_offsets(coordinator));

@@ -43,6 +43,8 @@ class SurveyedCluster {
   Outcome<std::int64_t> find_copy(const TopicPartition& partition, const RecordMark& original);
 
   Outcome<std::vector<client::GroupListing>> groups();
+  // None for a streams group.
+  Outcome<std::vector<TopicPartition>> assigned_to(const client::GroupListing& group);
   // Of a share group, these are the start offsets.
   Outcome<client::CommittedOffsets> commits_of(const client::GroupListing& group);
   Outcome<void> commit(const client::GroupListing& group, const client::CommittedOffsets& offsets);

@@ -138,6 +138,29 @@ class FilterChainTest : public ::testing::Test {
   std::shared_ptr<Passage> passage;
 };
 
+TEST_F(FilterChainTest, AfterASwitchEveryRequestHasTheUpstreamsTopicIds) {
+  const Uuid own = Uuid::reserved(7), shown = Uuid::reserved(8);
+  const auto translation = std::make_shared<Translation>(Translation{1, {{"orders", own, shown}}});
+  chain.emplace("test", FilterSettings(), faults, traces, clock, OwnClient(), nullptr,
+                Course{std::make_shared<WriteGate>(), translation});
+  int translated = 0;
+  for_each_request([&](Message& request) {
+    visit_names(request, [&](const Name& name) {
+      if (name.id != nullptr) *name.id = shown;
+      return Fate::kStays;
+    });
+    Filtered sent = send(request);
+    ASSERT_EQ(sent.kind, Filtered::Kind::kPasses) << passage->closes;
+    visit_names(*decode(Message::make_request(request.api, request.version), std::move(sent.frame)),
+                [&](const Name& name) {
+                  EXPECT_TRUE(name.id == nullptr || *name.id == own);
+                  translated += name.id != nullptr ? 1 : 0;
+                  return Fate::kStays;
+                });
+  });
+  EXPECT_GT(translated, 10);
+}
+
 TEST_F(FilterChainTest, IsNotActiveWithoutSettings) {
   start({});
   EXPECT_FALSE(chain->is_active());

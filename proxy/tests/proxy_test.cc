@@ -441,8 +441,10 @@ TEST_F(ProxyTest, ReloadTouchesOnlyWhatHasChanged) {
 
   now.clusters = {settings("same", first, 0), settings("moves", second, port), settings("new", first, 0)};
   now.threads = 3;
-  EXPECT_EQ(proxy->reload(now), (std::vector<std::string>{"cluster moves: changed", "cluster new: added",
-                                                          "settings outside of `clusters` need a restart"}));
+  const std::vector<std::string> changes = proxy->reload(now);
+  EXPECT_TRUE(changes.at(1).starts_with("cluster moves: all bootstrap_servers are new."));
+  EXPECT_EQ(changes, (std::vector<std::string>{"cluster moves: changed", changes.at(1), "cluster new: added",
+                                               "settings outside of `clusters` need a restart"}));
   EXPECT_TRUE(touched.closed_within(kLong));
   TestClient again(port);
   EXPECT_EQ(ask(again), 1);

@@ -146,7 +146,7 @@ TEST_F(UpstreamsTest, OtherBootstrapServersTakeOverTheRememberedPorts) {
   run(settings);
   for (const std::uint16_t to : {port(), second}) EXPECT_EQ(served_on(to), "closed");
   settings.clusters[0].bootstrap_servers = {fresh.address(0)};
-  EXPECT_EQ(proxy_->reload(settings), std::vector<std::string>{"cluster default: changed"});
+  EXPECT_EQ(proxy_->reload(settings).at(0), "cluster default: changed");
   wait_for_brokers(fresh);
   EXPECT_EQ(served_on(port()), "new1");
   EXPECT_EQ(served_on(second), "new2");
@@ -172,6 +172,32 @@ TEST_F(UpstreamsTest, ReadsAStateFileWithoutBootstrapServers) {
   ASSERT_TRUE(
       client::wait_until([&] { return read_state(file).value().brokers["default"].brokers.size() == 2; }));
   EXPECT_EQ(read_state(file)->brokers.at("default").bootstrap_servers, cluster_.bootstrap_servers);
+}
+
+TEST_F(UpstreamsTest, AStateFileOfTheFirstFormatStaysWholeWhenASwitchIsAdded) {
+  const std::string file = write("state.json", R"({"clusters": {
+    "a": [{"host": "x", "id": 1, "port": 2, "proxy_port": 3},
+          {"host": "y", "id": 4, "port": 5, "proxy_port": 6}],
+    "b": [{"host": "z", "id": 7, "port": 8, "proxy_port": 9}]}})");
+  ProxyState state = read_state(file).value();
+  EXPECT_TRUE(state.courses.empty());
+  const Translation translation{
+      2, {{"orders", {}, Uuid::reserved(8), {{-5'000'000'000, 6'000'000'000, 7'000'000'000}}}}};
+  state.courses["a"] = {
+      std::make_shared<WriteGate>(), std::make_shared<Translation>(translation), {{"new", 1}}};
+  ASSERT_EQ(write_state(file, state), "");
+  state = read_state(file).value();
+  EXPECT_EQ(state.brokers["a"].brokers, (std::vector<KnownBroker>{{1, {"x", 2}, 3}, {4, {"y", 5}, 6}}));
+  EXPECT_EQ(state.brokers["b"].brokers, (std::vector<KnownBroker>{{7, {"z", 8}, 9}}));
+  ASSERT_EQ(state.courses["a"].generation(), 2);
+  EXPECT_EQ(state.courses["a"].translation->topics.at(0).partitions.at(0).shift, -5'000'000'000);
+}
+
+TEST_F(UpstreamsTest, ADamagedSwitchInTheStateFileIsAnError) {
+  for (const char* course : {"7", "{}", R"({"held":true,"servers":[],"generation":0})",
+                             R"({"held":true,"servers":[{"host":"a","port":1}],"generation":1})"})
+    EXPECT_FALSE(read_state(write("state.json", concat(R"({"clusters":{},"switches":{"a":)", course, "}}"))))
+        << course;
 }
 
 TEST_F(UpstreamsTest, ASidecarMayHaveTheBrokersPortAtAnotherAddress) {

@@ -292,6 +292,7 @@ interface Quota {
 interface SwitchCheck {
   ready: boolean;
   obstacles: string[];
+  warnings: string[];
   obstacle_count: number;
   partitions: number | null;
   partitions_ready: number | null;

@@ -2,6 +2,7 @@
 import collections
 import sys
 import threading
+import time
 
 import pytest
 from confluent_kafka import Producer
@@ -67,10 +68,13 @@ class Passengers:
               {key[1:]: len(self.seen[key]) - len(set(self.seen[key])) for key in self.readers})
 
     def wait_for_commits(self, proxy):
-        for _, library, role in self.readers:
-            if role in ("classic", "consumer"):
-                group = f"{library}-{role}"
-                wait(f"{group} commits", lambda g=group: (calls.committed(proxy.address, g, "orders") or 0) > 900)
+        def is_past_the_seed(group):
+            asked = {"GroupId": group, "Topics": [{"Name": "orders", "PartitionIndexes": [0, 1, 2]}]}
+            partitions = calls.ask(proxy.address, "OffsetFetch", asked, 7)["Topics"][0]["Partitions"]
+            return all(one["CommittedOffset"] > 900 for one in partitions)
+
+        groups = [f"{library}-{role}" for library in self.programs for role in ("classic", "consumer")]
+        wait("the groups commit", lambda: all(map(is_past_the_seed, groups)))
 
 
 def seed(source):
@@ -135,10 +139,16 @@ def test_mirror_maker_from_kafka_to_barnabas_and_back(tmp_path, stack):
     clients.check("before")
     clients.wait_for_commits(proxy)
     with mirror_maker(tmp_path / "there", kafka, nodes[0]):
+        proxy.call("PUT", "hold?on=true")
+        wait("writes are held", lambda: proxy.course()["writes"] == "held")
+        proxy.crash()
+        time.sleep(35)  # requests of Java and franz-go time out
+        proxy.edit("targets:", "unmirrored_topics: tmp.*\n    targets:")
+        proxy.call("POST", "reload")
         proxy.follow_recipe()
     kafka.tool("topics --delete --topic orders")
     clients.check("there")
-    print(clients.events("renewed"))
+    assert {library for _, library, _ in clients.events("renewed")} == set(PROGRAMS)
     proxy.crash()
     clients.check("restarted")
     check_stored(clients, nodes[0])

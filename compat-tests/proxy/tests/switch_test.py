@@ -7,7 +7,7 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from confluent_kafka import KafkaException, Producer
+from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 from harness import calls, rest
 from harness.broker import Broker, write_properties
@@ -180,6 +180,46 @@ def test_duplicates_of_the_mirror_skip_nothing(proxy, old, new):
     sizes = {one.offset(): len(one.value()) for one in read_all(at(proxy))}
     assert [sizes[calls.committed(proxy.address, f"at-{one}", "orders")] for one in (20, 150)] == [20, 150]
     assert {size for offset, size in sizes.items() if offset >= 150} >= set(range(150, 200))
+
+
+def test_a_position_before_many_markers_is_not_reset(proxy, old, new, stack):
+    producer = Producer(at(old) | {"transactional.id": "markers"})
+    producer.init_transactions(30)
+    producer.list_topics("orders")
+    for finish in (producer.commit_transaction, producer.abort_transaction) * 2:
+        producer.begin_transaction()
+        producer.produce("orders", "marked")
+        producer.flush()
+        finish()
+    move(proxy, old, new)
+    consumer = Consumer(at(proxy) | {"group.id": "slow", "auto.offset.reset": "error"})
+    stack.callback(consumer.close)
+    consumer.assign([TopicPartition("orders", 0, 6, leader_epoch=0)])
+    assert [one.value() for one in consumer.consume(7, 20)] == [one.value() for one in read_all(at(old))]
+
+
+def test_a_group_without_commits(proxy, old, new, stack):
+    for broker in (old, new):
+        create(broker, "empty")
+    consumer = Consumer(at(proxy) | {"group.id": "idle", "group.protocol": "consumer"})
+    stack.callback(consumer.close)
+    consumer.subscribe(["orders", "empty"])
+    wait("it has both topics", lambda: consumer.poll(0) is None and len(consumer.assignment()) == 2)
+    with pytest.raises(AssertionError, match="Group idle has no commit in orders-0"):
+        move(proxy, old, new)
+    assert (proxy.course()["target"], proxy.course()["writes"]) == ("new", "held")
+    assert calls.committed(new.address, "idle", "empty") == 0
+
+
+def test_it_stops_during_a_check(proxy, new):
+    new.pause()
+    with ThreadPoolExecutor() as pool:
+        pool.submit(proxy.ask, "GET", "switch?to=new")
+        time.sleep(0.3)
+        proxy.process.terminate()
+        time.sleep(0.5)
+        new.resume()
+        assert proxy.process.wait(30) == 0
 
 
 def test_producers_of_both_clusters_with_the_same_id(proxy, old, new):

@@ -5,7 +5,7 @@ import { h } from "../lib/dom.js";
 import { integer, UNKNOWN, words } from "../lib/format.js";
 import { table } from "../lib/table.js";
 import { action, badge, emptyState, heading, section, time } from "../lib/widgets.js";
-import { switches } from "./proxy_switch.js";
+import { switches } from "../proxy/switch.js";
 
 /** @param {string[]} texts */
 function lines(texts) {
@@ -76,7 +76,10 @@ export function view(page) {
     heading("Proxy"),
     section(
       "Clusters",
-      page.part(() => page.get("barnabas/v1/proxy/clusters"), (list) => [clusters(list), switches(page, list.data)]),
+      page.part(
+        () => page.get("barnabas/v1/proxy/clusters"),
+        (list) => [clusters(list), switches(page, list.data)],
+      ),
     ),
     section(
       "Refusals",

@@ -11,6 +11,7 @@ function findings(check) {
   return [
     check.ready ? h("p", "", badge("Ready", "good")) : shown.map((text) => notice("warn", text)),
     check.obstacle_count > shown.length && h("p", "", `There are ${check.obstacle_count} obstacles in all.`),
+    check.warnings.map((text) => notice("warn", text)),
     check.partitions !== null && [
       h("p", "", `Partitions whose last records are in the target: ${check.partitions_ready} of ${check.partitions}`),
       h("p", "", `Groups whose commits can move: ${check.groups_ready} of ${check.groups}`),

@@ -1,0 +1,81 @@
+#include <gtest/gtest.h>
+
+#include "common/text.h"
+#include "proxy/settings_file.h"
+#include "proxy/switch/tail.h"
+#include "proxy/switch/write_gate.h"
+
+namespace barnabas::proxy {
+namespace {
+
+// A letter is a record, and a dot is a gap. Capitals have the same key.
+RecordMarks marks_of(std::string_view log) {
+  RecordMarks marks;
+  for (std::size_t at = 0; at < log.size(); ++at)
+    if (log[at] != '.')
+      marks.push_back(
+          {static_cast<std::int64_t>(at), 1, log[at] < 'a' ? 1U : 0U, static_cast<std::size_t>(log[at])});
+  return marks;
+}
+
+std::string places_of(std::string_view originals, std::string_view copies) {
+  const auto places = match_tail(marks_of(originals), marks_of(copies));
+  if (!places) return "lags";
+  std::string text;
+  for (const auto& [original, copy] : *places) text += concat(original, ">", copy, " ");
+  return text;
+}
+
+TEST(SwitchTail, FindsCopiesDespiteGapsAndDuplicates) {
+  EXPECT_EQ(places_of("", "x"), "");
+  EXPECT_EQ(places_of("..a.b.", "ab"), "2>0 4>1 ");
+  EXPECT_EQ(places_of("abc", "abbcx"), "0>0 1>2 2>3 ");
+}
+
+TEST(SwitchTail, EachRecordNeedsItsOwnCopyInOrder) {
+  for (const char* copies : {"", "ab", "bb", "bba", "a.b"})
+    EXPECT_EQ(places_of("abb", copies), "lags") << copies;
+}
+
+TEST(SwitchTail, OnlyAGapShowsCompaction) {
+  EXPECT_EQ(places_of("xAB", "x.B"), "0>0 2>2 ");
+  EXPECT_EQ(places_of("xAA", "xA"), "lags");
+  EXPECT_EQ(places_of("xAB", "x.A"), "lags");
+}
+
+TEST(SwitchGate, IsHeldWhenTheLastTicketIsGone) {
+  const auto gate = std::make_shared<WriteGate>();
+  WriteGate::Ticket ticket = gate->enter();
+  gate->set_closed(true);
+  EXPECT_EQ(gate->enter(), nullptr);
+  EXPECT_FALSE(gate->is_held());
+  ticket.reset();
+  EXPECT_TRUE(gate->is_held());
+}
+
+TEST(SwitchTargets, HaveServersAndFiles) {
+  EXPECT_EQ(parse_target("new a:1 [::1]:2 upstream_security=own *=all").value(),
+            (SwitchTarget{"new", {{"a", 1}, {"::1", 2}}, "own", {{"*", "all"}}}));
+}
+
+TEST(SwitchTargets, MistakesAreNamed) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"targets: new", "is not a name and its servers"},
+      {"targets: 'new b:1,c:1'", "is not a name and its servers"},
+      {"targets: 'new b:1 security=x'", "is not upstream_security=FILE"},
+      {"targets: 'origin b:1'", "is taken"},
+      {"targets: 'new a:1'", "a server in common"},
+      {"targets: 'new b:1', upstream_security: x", "its own upstream_security"},
+      {"targets: 'new b:1', upstream_identities: '*=x'", "its own PRINCIPAL=FILE"},
+      {"targets: 'new b:1', unmirrored_topics: 'a|b'", "is not the name of a topic"},
+      {"unmirrored_topics: a", "no effect without targets"}};
+  for (const auto& [keys, error] : cases) {
+    const auto parsed =
+        parse_settings(concat("clusters: [{bootstrap_servers: 'a:1', listen: 'l:2', ", keys, "}]"), "file");
+    ASSERT_FALSE(parsed) << keys;
+    EXPECT_TRUE(parsed.error().front().contains(error)) << parsed.error().front();
+  }
+}
+
+}  // namespace
+}  // namespace barnabas::proxy
