@@ -94,7 +94,6 @@ Buffer digest_of_credentials(const ClusterSettings& settings) {
     texts += digest_of_settings(target.security);
     for (const IdentityRule& rule : target.identities) texts += digest_of_settings(rule.file);
   }
-  texts += digest_of_settings(settings.filters.encryption.keys_file);
   return sha256(as_bytes(texts));
 }
 

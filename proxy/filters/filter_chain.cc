@@ -74,7 +74,7 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, di
   if (guards_fetches || validates) filters_.push_back(make_topic_id_filter(*topics_));
   if (has_rules) filters_.push_back(make_access_filter(settings_.access, *topics_));
   if (has_policies) filters_.push_back(make_policy_filter(settings_.policies));
-  if (validates || encrypts) filters_.push_back(make_order_filter());
+  filters_.push_back(make_order_filter());
   if (validates) filters_.push_back(make_validation_filter(settings_, *topics_));
   if (encrypts) {
     const auto ring = std::make_shared<KeyRing>(settings_.encryption.keys_file, clock);
@@ -119,7 +119,7 @@ std::shared_ptr<Passage> FilterChain::begin(const std::shared_ptr<Client>& clien
 bool FilterChain::waits(Passage& passage, Message& message, std::uint32_t wanting, const Resume& resume) {
   for (std::size_t index = 0; index < filters_.size(); ++index) {
     if (!has_bit(wanting & ~passage.have_waited_, index)) continue;
-    passage.have_waited_ |= 1U << index;
+    if (!filters_[index]->waits_in_steps()) passage.have_waited_ |= 1U << index;
     if (filters_[index]->waits(passage, message, resume)) return true;
   }
   passage.have_waited_ = 0;
@@ -151,6 +151,7 @@ Filtered FilterChain::pass_request(Passage& passage, ByteView frame, const Resum
     return unreadable(passage, is_guarded, "Request", reader.error());
   passage.who.client_id = header.client_id.value_or("");
 
+  passage.frame = frame;
   if (waits(passage, *request, passage.want_request_, resume)) return {Filtered::Kind::kWaits};
   for (std::size_t index = 0; index < filters_.size() && !passage.of_all_; ++index)
     if (has_bit(passage.want_request_, index)) filters_[index]->on_request(passage, *request);
@@ -209,7 +210,7 @@ Filtered FilterChain::pass_response(Passage& passage, ByteView frame, const Resu
   if (api == nullptr) return unreadable(passage, is_guarded, "Response", "the proxy does not know it");
   const std::int16_t version =
       client::response_version(*api, passage.sent_version_, frame.subspan(kResponseBodyAt));
-  const auto response = Message::make_response(passage.api, version);
+  auto response = Message::make_response(passage.api, version);
   protocol::Reader reader(frame.subspan(kFrameLengthBytes));
   const bool has_header =
       protocol::ResponseHeader().decode(reader, protocol::response_header_version(*api, version));
@@ -218,7 +219,19 @@ Filtered FilterChain::pass_response(Passage& passage, ByteView frame, const Resu
     return unreadable(passage, is_guarded, "Response", reader.error());
 
   const std::size_t translator = filters_.size() - (course_.translation ? 1 : 0);
-  show_response(passage, *response, translator, filters_.size());
+  Filtered translated;
+  if (has_bit(wanting, translator)) {
+    filters_[translator]->on_response(passage, *response);
+    translated = with_body(Filtered::Kind::kPasses, head, *response, passage);
+    if (translated.kind == Filtered::Kind::kFails || (wanting == 1U << translator && !passage.refused_))
+      return translated;
+    // The other filters need the records within the frame.
+    frame = translated.frame;
+    protocol::Reader body(frame.subspan(head.size()));
+    response = Message::make_response(passage.api, version);
+    if (!response->decode(body)) return unreadable(passage, true, "Response", body.error());
+  }
+  passage.frame = frame;
   if (waits(passage, *response, wanting, resume)) return {Filtered::Kind::kWaits};
   // In version 0, a request without topics asks for all.
   if (passage.has_no_items_ && passage.api == ApiKey::kMetadata) (*response)["topics"].reset();
@@ -226,7 +239,8 @@ Filtered FilterChain::pass_response(Passage& passage, ByteView frame, const Resu
   if (passage.refused_) merge_refused_items(*passage.refused_, *response);
   show_response(passage, *response, 0, observers_);
   if (!passage.closes.empty()) return {Filtered::Kind::kFails};
-  return response->is_changed ? with_body(Filtered::Kind::kPasses, head, *response, passage) : Filtered();
+  if (!response->is_changed) return translated;
+  return with_body(Filtered::Kind::kPasses, head, *response, passage);
 }
 
 void FilterChain::end(Passage& passage) {
