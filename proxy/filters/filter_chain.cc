@@ -1,5 +1,6 @@
 #include "proxy/filters/filter_chain.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "client/versions.h"
@@ -53,13 +54,14 @@ bool needs_broker(Message& response) {
 
 FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, dispatch::Faults& faults,
                          const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client,
-                         const FilterChain* earlier)
+                         const FilterChain* earlier, Course course)
     : settings_(std::move(settings)),
+      course_(std::move(course)),
       faults_(faults),
       traces_(traces),
       audit_(earlier != nullptr ? earlier->audit_ : std::make_shared<Audit>(cluster, settings_.audit, clock)),
       topics_(earlier != nullptr ? earlier->topics_ : std::make_shared<TopicLookup>(std::move(own_client))),
-      is_configured_(settings_.reads_requests() || !settings_.limits.empty()) {
+      is_configured_(settings_.reads_requests() || !settings_.limits.empty() || course_.gate) {
   const bool has_rules = !settings_.access.empty();
   const bool has_policies = settings_.policies.is_active();
   filters_.push_back(make_trace_filter(cluster, traces, clock));
@@ -82,9 +84,20 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, di
   if (has_rules || has_policies)
     filters_.push_back(make_creation_filter(settings_.access, settings_.policies, *topics_));
   if (guards_fetches) filters_.push_back(make_session_filter());
-  if (guards_fetches) filters_.push_back(make_fetch_size_filter(encrypts));
+  if (guards_fetches || course_.translation)
+    filters_.push_back(make_fetch_size_filter(encrypts || course_.translation));
   if (settings_.audit == AuditLevel::kAll) filters_.push_back(make_change_filter(settings_.access, *topics_));
   if (settings_.has_tenants()) filters_.push_back(make_prefix_filter(*topics_));
+  if (course_.translation) filters_.push_back(make_translation_filter(*course_.translation, *topics_, clock));
+}
+
+bool FilterChain::admits(Passage& passage) const {
+  constexpr ApiKey kHeld[] = {ApiKey::kProduce, ApiKey::kCreateTopics, ApiKey::kDeleteTopics,
+                              ApiKey::kCreatePartitions, ApiKey::kDeleteRecords};
+  if (!course_.gate || std::ranges::count(kHeld, passage.api) == 0) return true;
+  auto& ticket = passage.notes.get<WriteGate::Ticket>();
+  if (!ticket) ticket = course_.gate->enter();
+  return ticket != nullptr;
 }
 
 std::shared_ptr<Passage> FilterChain::begin(const std::shared_ptr<Client>& client, std::int16_t key,
@@ -197,7 +210,7 @@ Filtered FilterChain::pass_response(Passage& passage, ByteView frame, const Resu
   if (api == nullptr) return unreadable(passage, is_guarded, "Response", "the proxy does not know it");
   const std::int16_t version =
       client::response_version(*api, passage.sent_version_, frame.subspan(kResponseBodyAt));
-  const auto response = Message::make_response(passage.api, version);
+  auto response = Message::make_response(passage.api, version);
   protocol::Reader reader(frame.subspan(kFrameLengthBytes));
   const bool has_header =
       protocol::ResponseHeader().decode(reader, protocol::response_header_version(*api, version));
@@ -205,19 +218,34 @@ Filtered FilterChain::pass_response(Passage& passage, ByteView frame, const Resu
   if (!response || !has_header || !response->decode(reader))
     return unreadable(passage, is_guarded, "Response", reader.error());
 
+  const std::size_t translator = filters_.size() - (course_.translation ? 1 : 0);
+  Filtered translated;
+  if (has_bit(wanting, translator)) {
+    filters_[translator]->on_response(passage, *response);
+    translated = with_body(Filtered::Kind::kPasses, head, *response, passage);
+    if (translated.kind == Filtered::Kind::kFails || (wanting == 1U << translator && !passage.refused_))
+      return translated;
+    // The other filters need the records within the frame.
+    frame = translated.frame;
+    protocol::Reader body(frame.subspan(head.size()));
+    response = Message::make_response(passage.api, version);
+    if (!response->decode(body)) return unreadable(passage, true, "Response", body.error());
+  }
   passage.frame = frame;
   if (waits(passage, *response, wanting, resume)) return {Filtered::Kind::kWaits};
   // In version 0, a request without topics asks for all.
   if (passage.has_no_items_ && passage.api == ApiKey::kMetadata) (*response)["topics"].reset();
-  show_response(passage, *response, observers_, filters_.size());
+  show_response(passage, *response, observers_, translator);
   if (passage.refused_) merge_refused_items(*passage.refused_, *response);
   show_response(passage, *response, 0, observers_);
   if (!passage.closes.empty()) return {Filtered::Kind::kFails};
-  return response->is_changed ? with_body(Filtered::Kind::kPasses, head, *response, passage) : Filtered();
+  if (!response->is_changed) return translated;
+  return with_body(Filtered::Kind::kPasses, head, *response, passage);
 }
 
 void FilterChain::end(Passage& passage) {
   for (const auto& filter : filters_) filter->end(passage);
+  if (auto* ticket = course_.gate ? passage.notes.find<WriteGate::Ticket>() : nullptr) ticket->reset();
 }
 
 }  // namespace barnabas::proxy
