@@ -1,7 +1,8 @@
-// Finds out whether another cluster still uses a topic that is to be restored.
+// Finds out from their heartbeats which clusters use the store of a restore.
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "common/clock.h"
@@ -14,21 +15,26 @@ class RestoreGuard {
  public:
   RestoreGuard(storage::ObjectStore& store, const Clock& clock) : store_(store), clock_(clock) {}
 
+  // Reads the heartbeats. A damaged one is an error, but the others are still read.
+  storage::StoreResult<void> look();
   // Fails unless the topic may go to `cluster`, which is zero before its first tiered topic. Watches the
   // heartbeats of other clusters; the wait counts for all topics.
   storage::StoreResult<void> check(const storage::StoredTopic& topic, const Uuid& cluster);
+  // Fails until the cluster has written a heartbeat since the first look. All other checks
+  // are worthless if the cluster uses another store than this command.
+  storage::StoreResult<void> check_user(const Uuid& cluster);
 
  private:
   struct Watched {
     storage::Heartbeat heartbeat;
     std::int64_t silent_at_ms = 0;  // unless it has changed by then
-    bool has_changed = false;
+    bool has_changed = false;       // or appeared
   };
-  storage::StoreResult<void> look();
 
   storage::ObjectStore& store_;
   const Clock& clock_;
   std::map<std::string, Watched> watched_;
+  std::set<std::string> listed_;  // also the keys that could not be read
   std::int64_t looked_ms_ = -1;
 };
 

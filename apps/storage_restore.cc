@@ -1,5 +1,7 @@
 #include "apps/storage_restore.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
@@ -119,6 +121,7 @@ std::int64_t describe_stored(storage::ObjectStore& store, const StoredTopic& top
 }
 
 client::NewTopic topic_to_restore(const StoredTopic& topic) {
+  if (topic.partitions.empty()) return {topic.name, 0};  // see add_emptied()
   client::NewTopic wanted{topic.name, topic.partitions.rbegin()->first + 1};
   // Without the settings, a default retention could delete the records at once.
   controller::ConfigMap configs{
@@ -150,14 +153,6 @@ client::Topic current_topic(tools::AdminClient& client, const std::string& name)
 Uuid cluster_of(tools::AdminClient& client) {
   const client::Topic topic = current_topic(client, std::string(kRemoteLogMetadataTopic));
   return topic.error == protocol::ErrorCode::kNone ? topic.id : Uuid();
-}
-
-storage::StoreResult<void> take_over(tools::AdminClient& client, storage::ObjectStore& store,
-                                     const Uuid& topic_id) {
-  const Uuid cluster = cluster_of(client);
-  if (cluster.is_zero())
-    return storage::unavailable("Cannot find __remote_log_metadata. The log of the brokers may say why.");
-  return storage::set_owner(store, topic_id, cluster);
 }
 
 void create_restored(tools::AdminClient& client, const StoredTopic& topic, client::NewTopic wanted) {
@@ -214,6 +209,64 @@ std::size_t leave_out_unusable(tools::AdminClient& client, const client::Topic& 
   });
 }
 
+// Lets the cluster forget the copies that another owner has deleted, so that it keeps their local segments.
+void drop_deleted(storage::ObjectStore& store, broker::SegmentTopic& segments,
+                  const storage::RemotePartition& name, const storage::StoredPartition& stored) {
+  constexpr std::size_t kDroppedAtOnce = 500;
+  std::set<Uuid> present;
+  for (const storage::RemoteSegment& segment : stored.segments) present.insert(segment.id);
+  for (;;) {
+    const auto known = segments.log_of(name);
+    known->align(0, INT64_MAX, {});
+    std::vector<storage::RemoteSegment> gone;
+    for (auto one = known->at_or_after(0); one && gone.size() < kDroppedAtOnce;
+         one = known->at_or_after(one->end)) {
+      if (present.contains(one->id)) continue;
+      auto manifest = storage::PartitionObjects(store, name).manifest(*one);
+      if (!manifest && manifest.error().kind == storage::StoreError::Kind::kMissing)
+        gone.emplace_back(*one).state = storage::SegmentState::kDeleting;
+      else
+        present.insert(restored_value(std::move(manifest)).segment.id);
+    }
+    if (gone.empty()) return;
+    tools::print_line(name.name, ": the other cluster has deleted the copies of the offsets ",
+                      gone.front().start, " to ", gone.back().end - 1);
+    restored_value(segments.publish(name, gone));
+  }
+}
+
+// For a topic that the cluster had before another one restored it.
+void prepare_return(tools::AdminClient& client, storage::ObjectStore& store, broker::SegmentTopic& segments,
+                    StoredTopic topic) {
+  const client::Topic current = current_topic(client, topic.name);
+  for (const client::Partition& one : current.partitions) {
+    const storage::RemotePartition name{topic.id, {topic.name, one.index}};
+    repeat_step(client, [&] { return segments.catch_up(name); });
+    const auto known = segments.log_of(name);
+    const auto newest = known->newest();
+    for (const storage::RemoteSegment& segment : topic.partitions[one.index].segments)
+      if (known->state_of(segment.id) == storage::SegmentState::kDeleted &&
+          (segment.epochs.back().epoch > one.leader_epoch || (newest && segment.end > newest->end)))
+        throw restore_failure(concat(
+            "The other cluster has uploaded records of its own, from ",
+            storage::PartitionObjects(store, name).key(segment),
+            " on. To keep them, restore into a new cluster. To give them up, remove these objects and the ",
+            storage::kStateName, " beside them."));
+  }
+  for (const client::Partition& one : current.partitions)
+    drop_deleted(store, segments, {topic.id, {topic.name, one.index}}, topic.partitions[one.index]);
+}
+
+// Makes the cluster the owner of the topic's objects.
+void take_over(tools::AdminClient& client, storage::ObjectStore& store, broker::SegmentTopic& segments,
+               RestoreGuard& guard, const StoredTopic& topic) {
+  Uuid cluster;
+  repeat_step(client, [&] { return guard.check_user(cluster = cluster_of(client)); });
+  const auto owner = storage::owner_of(store, topic.id);
+  if (!owner || owner->value_or(cluster) != cluster) prepare_return(client, store, segments, topic);
+  repeat_step(client, [&] { return storage::set_owner(store, topic.id, cluster); });
+}
+
 // The leaders wait while the topic has the setting kRestoredTopic, and then continue after the segments.
 void restore_topic(tools::AdminClient& client, broker::SegmentTopic& segments, const StoredTopic& topic) {
   const client::Topic current = current_topic(client, topic.name);
@@ -233,6 +286,17 @@ void restore_topic(tools::AdminClient& client, broker::SegmentTopic& segments, c
                           "of the old store into a new cluster.");
 }
 
+// Adds the named topics of the cluster whose objects were all deleted after a restore.
+void add_emptied(tools::AdminClient& client, storage::ObjectStore& store, const std::set<std::string>& names,
+                 std::vector<StoredTopic>& topics) {
+  for (const std::string& name : names) {
+    if (std::ranges::count(topics, name, &StoredTopic::name) > 0) continue;
+    const client::Topic current = current_topic(client, name);
+    if (current.error == protocol::ErrorCode::kNone && restored_value(storage::owner_of(store, current.id)))
+      topics.push_back({name, current.id});
+  }
+}
+
 int restore_topics(tools::Arguments arguments) {
   const tools::Options options = tools::options_or_help(restore_syntax(), arguments);
   const auto files = storage::posix_file_system();
@@ -246,7 +310,9 @@ int restore_topics(tools::Arguments arguments) {
   const auto& asked = options.values("topic");
   std::set<std::string> missing(asked.begin(), asked.end()), seen;
   std::vector<std::string> problems;
-  const auto topics = restored_value(storage::scan_store(*store, missing));
+  (void)guard.look();  // the later looks report a failure
+  auto topics = restored_value(storage::scan_store(*store, missing));
+  if (client) add_emptied(*client, *store, missing, topics);
   bool is_whole = true;
   for (const StoredTopic& topic : topics) try {
       missing.erase(topic.name);
@@ -259,7 +325,7 @@ int restore_topics(tools::Arguments arguments) {
       if (!client) continue;
       if (!options.has("force")) restored_value(guard.check(topic, cluster_of(*client)));
       create_restored(*client, topic, std::move(wanted));
-      repeat_step(*client, [&] { return take_over(*client, *store, topic.id); });
+      take_over(*client, *store, *segments, guard, topic);
       restore_topic(*client, *segments, topic);
       repeat_step(*client, [&] { return check_served(*client, topic.name, ends); });
       tools::print_line("Restored topic ", topic.name,
@@ -280,6 +346,7 @@ int restore_topics(tools::Arguments arguments) {
 
 int run_storage_restore(std::span<const std::string> words, const broker::ConfigTexts& overrides) {
   std::signal(SIGPIPE, SIG_IGN);  // the store may close a TLS connection
+  ::umask(S_IWGRP | S_IWOTH);     // brokers of another user must be able to read the owner in a folder
   const tools::Tool tool{"storage restore", {}, {}, restore_topics};
   std::vector<std::string> arguments;
   for (const auto& [key, value] : overrides) arguments.push_back(concat("--override=", key, '=', value));

@@ -362,6 +362,7 @@ class Log {
   StorageResult<LogPast> past_until(std::int64_t end) const;
   // The store's snapshot, if it is for this offset.
   Buffer copied_producers_at(std::int64_t offset) const EXCLUDES(state_);
+  std::vector<ProducerEntry> open_in_copies(std::int64_t offset) const;  // its open transactions
   // For a segment that a salvage has begun at the end of the copies.
   StorageResult<void> store_first_snapshot();
   StorageResult<void> store_past(const LogPast& past) REQUIRES(swap_, writer_, flusher_);
@@ -494,6 +495,7 @@ class Log {
   std::atomic<std::int64_t> local_start_offset_{0};
   std::atomic<std::int64_t> copied_end_{-1};
   Buffer copied_producers_ GUARDED_BY(state_);
+  std::atomic<bool> lost_no_abort_{false};  // with the damage that was found at the start
   std::atomic<std::int64_t> log_end_offset_{0};
   std::atomic<std::int64_t> high_watermark_{0};
   std::atomic<std::int64_t> last_stable_offset_{0};

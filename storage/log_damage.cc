@@ -1,6 +1,7 @@
 // A log's inventory, the search for damage, and its two remedies: cut it off, or give up the lost records.
 #include <algorithm>
 #include <array>
+#include <map>
 #include <utility>
 
 #include "common/logging.h"
@@ -140,6 +141,7 @@ std::optional<Damage> Log::damage() const {
 }
 
 void Log::set_damage(std::optional<Damage> damage) {
+  if (!damage) lost_no_abort_ = false;
   const MutexLock state(state_);
   if (damage == damage_) return;
   is_damaged_ = damage && !damage->is_cut;
@@ -258,6 +260,9 @@ StorageResult<void> Log::cut_damage() {
   {
     // After a power loss, the damaged records must not return to a log that counts as cut.
     const MutexLock flusher(flusher_);
+    // The replica then starts from the object store, which knows the open transactions.
+    if (first == 0 && has_remote_part() && last_snapshot_offset_ < offset)
+      if (auto done = restart_at(log_start_offset()); !done) return done;
     names_unsynced_.store(true);
     if (auto done = flush_locked(Extent::kActiveIndexes); !done) return done;
   }
@@ -277,6 +282,7 @@ StorageResult<bool> Log::give_up_damage(std::int64_t offset) {
   CleaningView view = cleaning_view();
   LeaderEpochCache known_epochs;
   for (const EpochEntry& entry : epochs()) known_epochs.assign(entry.epoch, entry.start_offset);
+  std::map<std::int64_t, ProducerEntry> unended;
   for (std::size_t i = segment_index_of(view, known->from); i + 1 < view.segments.size(); ++i) {
     if (view.segments[i]->base_offset() >= std::max(known->to, known->from + 1)) break;
     const std::int64_t end = end_of_segment(view, i);
@@ -286,7 +292,9 @@ StorageResult<bool> Log::give_up_damage(std::int64_t offset) {
     SalvagePlan plan{
         view.segments[i], {0, bytes, view.segments[i]->base_offset(), end}, end, end, known_epochs};
     if (has_remote_part()) plan.split_offset = view.log_start_offset;
-    plan.copied_producers = copied_producers_at(plan.range.offset);
+    for (const ProducerEntry& entry : open_in_copies(plan.range.offset)) unended[entry.producer_id] = entry;
+    plan.unended = &unended;
+    plan.lost_no_abort = lost_no_abort_;
     const auto replaced = salvage_segment(*this, environment_, view, plan);
     if (!replaced || !*replaced) return replaced;
     const CleaningView now = cleaning_view();

@@ -84,6 +84,7 @@ StorageResult<void> LogLoader::load() {
       if (auto done = recover(first); !done) return done;
     if (auto done = settle_offsets(); !done) return done;
   }
+  if (auto done = check_rebuilt_aborts(); !done) return done;
   return settle_inventory();
 }
 
@@ -315,7 +316,9 @@ StorageResult<void> LogLoader::recover(std::size_t first) {
   }
   // The producer state up to the first recovered segment comes from a snapshot. Later snapshots may include
   // records that recovery removes.
-  if (auto done = load_snapshot(start); !done) return std::unexpected(done.error());
+  const auto loaded = load_snapshot(start);
+  if (!loaded) return std::unexpected(loaded.error());
+  lacked_snapshot_ = !*loaded;
   if (auto done = replay(end_of_producers(), start); !done) return done;
   const auto kept = Recovery(*this, first).run();
   if (!kept) return std::unexpected(kept.error());

@@ -61,6 +61,7 @@ class LogLoader {
   StorageResult<void> restore_missing_segments();
   StorageResult<void> restore_topic_id(Uuid& found);
   bool has_sound_aborts(const Segment& segment) const;
+  StorageResult<void> check_rebuilt_aborts();
   // Checks the segments that differ from the inventory. Salvages those from `first_recovered` on.
   StorageResult<void> find_damage(std::size_t first_recovered);
   StorageResult<void> store_damage();
@@ -77,6 +78,7 @@ class LogLoader {
   bool may_have_cut_ = false;        // a salvaged segment had unsynced records
   bool epochs_lost_ = false;
   bool recovered_ = false;
+  bool lacked_snapshot_ = false;  // at the start of the recovery
   ProducerChanges changes_;
 };
 

@@ -73,6 +73,11 @@ StorageResult<void> LogLoader::find_damage(std::size_t first_recovered) {
   view.is_loading = true;
   const bool knows_aborts = std::ranges::all_of(
       view.segments, [this](const SegmentPtr& segment) { return has_sound_aborts(*segment); });
+  const bool had_no_aborts =
+      options_.clean && inventory_ && !log_.is_damaged() &&
+      std::ranges::all_of(inventory_->segments, [this](const Inventory::Listed& listed) {
+        return listed.aborted_crc == inventory_->crc_of(std::vector<AbortedEntry>());
+      });
   for (std::size_t i = 0; i < view.segments.size(); ++i) {
     const SegmentPtr segment = view.segments[i];
     StoredSegment stored{
@@ -95,6 +100,7 @@ StorageResult<void> LogLoader::find_damage(std::size_t first_recovered) {
     if (!is_after_end && found->to >= options_.log_start_offset) {
       if (options_.refuses_damage) return fail(StorageErrorCode::kDamaged, found->cause);
       log_.note_damage(*found);
+      log_.lost_no_abort_ = had_no_aborts;
       if (auto done = store_damage(); !done) return done;
     }
     if (i < first_recovered) continue;
@@ -104,6 +110,22 @@ StorageResult<void> LogLoader::find_damage(std::size_t first_recovered) {
     view.segments = log_.copy_segments();
   }
   return {};
+}
+
+// A recovery without a snapshot does not know the transactions that began in the remote records.
+StorageResult<void> LogLoader::check_rebuilt_aborts() {
+  const auto is_unchanged = [this](const SegmentPtr& segment) {
+    const auto aborted = segment->aborted();
+    const Inventory::Listed* listed = inventory_ ? inventory_->find(segment->base_offset()) : nullptr;
+    return aborted && listed != nullptr && listed->aborted_crc == inventory_->crc_of(*aborted);
+  };
+  if (!lacked_snapshot_ || !log_.has_remote_part() || log_.local_start_offset() == end_offset_ ||
+      (options_.clean && std::ranges::all_of(log_.copy_segments(), is_unchanged)))
+    return {};
+  const Damage found{log_.local_start_offset(), end_offset_,
+                     "the producer snapshot of the first segment is lost"};
+  log_.note_damage(found);
+  return store_damage();
 }
 
 // The files will look sound once they are salvaged, so the damage must be on disk first.

@@ -34,6 +34,14 @@ Buffer Log::copied_producers_at(std::int64_t offset) const {
   return offset == copied_end() ? copied_producers_ : Buffer();
 }
 
+std::vector<ProducerEntry> Log::open_in_copies(std::int64_t offset) const {
+  std::vector<ProducerEntry> open;
+  if (ProducerState copied; copied.load_snapshot(copied_producers_at(offset), 0, INT64_MAX))
+    for (const ProducerEntry& entry : copied.entries())
+      if (entry.transaction_first_offset >= 0) open.push_back(entry);
+  return open;
+}
+
 StorageResult<void> Log::store_first_snapshot() {
   const std::int64_t start = local_start_offset();
   const auto past = past_until(start);

@@ -125,7 +125,7 @@ void Partition::apply(const controller::PartitionImage& image) {
                      static_cast<std::int32_t>(image.isr.size())};
     }
     is_new_epoch = image.leader_epoch != leader_epoch_ || !leading_;
-    if (leader_epoch_ < 0 && image.leader_epoch == 0) log_->mark_original();
+    if (leader_epoch_ < 0 && (image.leader_epoch == 0 || !rules()->log->is_tiered)) log_->mark_original();
     if (is_new_epoch || !leads)
       awaits_remote_part_ = leads && image.leader_epoch > 0 && rules()->log->is_tiered &&
                             log_->remote_tier() != nullptr && log_->latest_epoch() < 0 &&

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/tiering/leader_questions.h"
+#include "broker/tiering/replica_starts.h"
 #include "client/admin/cluster.h"
 #include "common/text.h"
 #include "coordinators/internal_topics.h"
@@ -70,8 +71,17 @@ TaskOutcome delete_with_topic(TieringParts& parts, const storage::RemotePartitio
 void confirm_copies(TieringParts& parts, storage::Log& log) {
   const storage::CleaningView view = log.cleaning_view();
   const auto remote = parts.segments.log_of(remote_name(log));
+  // The metadata may have been lost together with the records.
+  if (log.is_damaged() && !parts.segments.has_events(remote->partition()) &&
+      parts.health.note(log.partition(), StoreWork::kStart, adopt_stored(parts, remote->partition())) > 0)
+    return;
   storage::align(*remote, log);
-  const std::int64_t end = remote->covered_until(view.log_start_offset);
+  std::int64_t end = remote->covered_until(view.log_start_offset);
+  if (end > view.log_start_offset && !log.is_damaged()) {
+    const auto owns = parts.owns(log.topic_id());
+    if (!owns) return;
+    if (!*owns) end = view.log_start_offset;  // the owner may delete the copies
+  }
   const auto topic = parts.shared.metadata.get()->topic(kRemoteLogMetadataTopic);
   if (!topic || end == log.copied_end() || !finds_copies(parts, *remote, view.log_start_offset, end)) return;
   // A power loss must not keep the deletion of a segment and lose the record of its copy.

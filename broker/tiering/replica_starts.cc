@@ -51,18 +51,21 @@ storage::StoreResult<void> start_follower(TieringParts& parts, Partition& partit
   return {};
 }
 
+storage::StoreResult<void> adopt_stored(TieringParts& parts, const storage::RemotePartition& name) {
+  const auto stored = storage::scan_partition(parts.store, *parts.segments.log_of(name));
+  if (!stored) return unexpected(stored.error());
+  for (const std::string& problem : stored->problems) replica_starts_logger.error(problem);
+  return parts.segments.add_missing(name, *stored);
+}
+
 storage::StoreResult<void> start_leader(TieringParts& parts, Partition& partition,
                                         std::int32_t leader_epoch) {
   const storage::RemotePartition name = remote_name(partition.log());
   if (auto done = parts.segments.catch_up(name); !done) return done;
   const bool is_latecomer = !partition.log().is_original();
   // The lost disk may have had the metadata, too.
-  if (is_latecomer) {
-    const auto stored = storage::scan_partition(parts.store, *parts.segments.log_of(name));
-    if (!stored) return unexpected(stored.error());
-    for (const std::string& problem : stored->problems) replica_starts_logger.error(problem);
-    if (auto done = parts.segments.add_missing(name, *stored); !done) return done;
-  }
+  if (is_latecomer)
+    if (auto done = adopt_stored(parts, name); !done) return done;
   const auto remote = parts.segments.log_of(name);
   const std::int64_t end = partition.log().log_end_offset();
   storage::StoreResult<std::optional<storage::LogPast>> past;

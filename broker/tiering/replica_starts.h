@@ -12,4 +12,7 @@ storage::StoreResult<void> start_follower(TieringParts& parts, Partition& partit
 // For a leader that awaits its remote part.
 storage::StoreResult<void> start_leader(TieringParts& parts, Partition& partition, std::int32_t leader_epoch);
 
+// Publishes the segments that the store has and the metadata lacks.
+storage::StoreResult<void> adopt_stored(TieringParts& parts, const storage::RemotePartition& name);
+
 }  // namespace barnabas::broker

@@ -1,6 +1,7 @@
 #include "broker/tiering/store_heartbeat.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/logging.h"
 
@@ -13,6 +14,13 @@ constexpr std::int64_t kShortestHeartbeatMs = 500;
 
 }  // namespace
 
+storage::StoreResult<void> StoreHeartbeat::read_ownership(const storage::Heartbeat& now) {
+  const auto owns = storage::ownership_of(parts_.store, now.topics, now.cluster);
+  const MutexLock lock(parts_.mutex);
+  if (owns && std::exchange(parts_.ownership, *owns) != *owns) changed_();
+  return without_value(owns);
+}
+
 void StoreHeartbeat::beat() {
   storage::Heartbeat now{parts_.cluster(), parts_.shared.identity.node_id, parts_.clock.wall_ms(),
                          std::clamp(parts_.setting("remote.log.manager.task.interval.ms"),
@@ -20,15 +28,15 @@ void StoreHeartbeat::beat() {
   // The records stay in use while a deleted metadata topic is created again.
   if (now.cluster.is_zero()) now.cluster = written_.cluster;
   for (const auto& partition : parts_.partitions.all())
-    if (partition->rules()->log->is_tiered && now.topics.size() < storage::Heartbeat::kMostTopics)
-      now.topics.insert(partition->topic_id());
+    if (partition->rules()->log->is_tiered) now.topics.insert(partition->topic_id());
   if (now.cluster.is_zero() || (now.topics.empty() && written_.topics.empty())) return;
   if (now.topics != written_.topics || parts_.clock.monotonic_ms() >= due_ms_) {
     due_ms_ = parts_.clock.monotonic_ms() + now.interval_ms;
-    const auto done = storage::write_heartbeat(parts_.store, now);
+    auto done = storage::write_heartbeat(parts_.store, now);
+    if (auto read = read_ownership(now); !read) done = std::move(read);
     if (!done && !has_failed_ && parts_.is_running)
       store_heartbeat_logger.warn(
-          "Cannot write this broker's heartbeat to the object store, and will try again. ",
+          "This broker's heartbeat in the object store fails, and will be tried again. ",
           done.error().message);
     has_failed_ = !done;
     if (done) written_ = std::move(now);

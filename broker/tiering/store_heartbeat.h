@@ -1,4 +1,4 @@
-// Shows in the object store that this broker runs, so that no restore takes its topics away.
+// Shows in the object store that this broker runs, and notices if a restore has taken its topics away.
 #pragma once
 
 #include "broker/tiering/repeated_task.h"
@@ -9,7 +9,9 @@ namespace barnabas::broker {
 // Has a thread of its own, because copies and rounds can take long. Thread-safe.
 class StoreHeartbeat {
  public:
-  explicit StoreHeartbeat(TieringParts& parts) : parts_(parts) {}
+  // Calls `changed` after a change of `parts.ownership`.
+  StoreHeartbeat(TieringParts& parts, std::function<void()> changed)
+      : parts_(parts), changed_(std::move(changed)) {}
 
   // Call it at the start, and when the broker's topics may have changed.
   void update_within(std::chrono::milliseconds time) { task_.within(time); }
@@ -17,8 +19,10 @@ class StoreHeartbeat {
 
  private:
   void beat();
+  storage::StoreResult<void> read_ownership(const storage::Heartbeat& now);
 
   TieringParts& parts_;
+  const std::function<void()> changed_;
   storage::Heartbeat written_;
   std::int64_t due_ms_ = 0;
   bool has_failed_ = false;

@@ -53,7 +53,7 @@ class TieredStorage {
   TieringParts parts_;
   TopicCreator& creator_;
   RemoteReads reads_{parts_};
-  StoreHeartbeat heartbeat_{parts_};
+  StoreHeartbeat heartbeat_{parts_, [this] { rounds_.within({}); }};
   ReplicationQuota copy_quota_;
   Leaders leaders_;  // these three belong to the rounds
   std::map<storage::RemotePartition, std::int64_t> deleted_since_ms_;

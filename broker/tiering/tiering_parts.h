@@ -3,12 +3,15 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
+#include <optional>
 
 #include "broker/partition/partition_manager.h"
 #include "broker/shared_parts.h"
 #include "broker/tiering/segment_topic.h"
 #include "broker/tiering/store_health.h"
+#include "common/mutex.h"
 #include "coordinators/internal_topics.h"
 #include "storage/remote/ownership.h"
 
@@ -26,6 +29,12 @@ struct TieringParts {
     const auto topic = shared.metadata.get()->topic(kRemoteLogMetadataTopic);
     return topic ? topic->id : Uuid();
   }
+  // By the last look at the store. Nullopt before the first one.
+  std::optional<bool> owns(const Uuid& topic_id) const {
+    const MutexLock lock(mutex);
+    const auto found = ownership.find(topic_id);
+    return found == ownership.end() ? std::nullopt : std::optional(found->second);
+  }
   // Whether a former leader has had enough time since then to end its upload: 20 intervals of the tasks.
   bool have_uploads_ended(std::int64_t since_ms) const {
     return (clock.monotonic_ms() - since_ms) / 20 >= setting("remote.log.manager.task.interval.ms");
@@ -40,6 +49,8 @@ struct TieringParts {
   StoreHealth health{clock, partitions};
   std::atomic<bool> is_running = false;
   std::atomic<bool> shares_store = false;  // this broker has found a segment of another one in its store
+  mutable Mutex mutex;
+  std::map<Uuid, bool> ownership GUARDED_BY(mutex);
   // The last offset of the controller's log that this broker has applied. Set before `is_running`.
   std::function<std::int64_t()> applied_offset;
 };

@@ -1,15 +1,58 @@
-"""A sole replica loses files."""
+"""Files and whole clusters are lost, and restored."""
+import shutil
+import subprocess
+import time
+from collections.abc import Callable
+
+from harness.broker import PROGRAM, Broker
+from harness.calls import partitions
 from harness.waiting import eventually
 from tiered.log import Log
 
 
-def lose_files(log: Log, pattern: str) -> None:
+def remove_files(log: Log, node: Broker, patterns: str) -> None:
+    for pattern in patterns.split():
+        for file in log.directory(node).glob(pattern):
+            file.unlink()
+
+
+def lose_files(log: Log, pattern: str, with_metadata: bool = False) -> None:
     """Restarts the broker without these files of the partition. They include all local segments."""
     node = log.leader()
     first = log.local(node)[0]
     node.stop()
-    for file in log.directory(node).glob(pattern):
-        file.unlink()
+    remove_files(log, node, pattern)
+    for folder in node.data.glob("__remote_log_metadata-*") if with_metadata else []:
+        shutil.rmtree(folder)
     node.start()
     log.written = {offset: value for offset, value in log.written.items() if offset < first}
     eventually("the broker gives the records up", (log.directory(node) / "barnabas.lost").exists)
+
+
+def replace_cluster(start: Callable[..., Log], layout: str, *logs: Log) -> None:
+    """The logs move to a new cluster, and forget what was not uploaded."""
+    for log in logs:
+        end = log.offloaded().local(log.leader())[0]
+        log.written = {offset: value for offset, value in log.written.items() if offset < end}
+    time.sleep(0.5)  # for log-state.json
+    lost = logs[0].service.brokers
+    for node in lost:
+        node.kill()
+        shutil.rmtree(node.data)
+    lost.clear()
+    service = start(layout, store=logs[0].store).service
+    for log in logs:
+        log.service = service
+
+
+def restore(log: Log, *options: str, succeeds: bool | None = True) -> str:
+    done = subprocess.run([PROGRAM, "storage", "restore", "--config", log.service.brokers[0].config,
+                           "--bootstrap-server", log.address, *options],
+                          capture_output=True, text=True, timeout=120, check=False)
+    print(done.stdout + done.stderr)
+    assert succeeds is None or (done.returncode == 0) == succeeds
+    return done.stdout + done.stderr
+
+
+def topics(log: Log) -> set[str]:
+    return {name for name, _ in partitions(log.address) if not name.startswith("__")}

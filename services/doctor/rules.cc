@@ -151,7 +151,8 @@ std::optional<Finding> missing_replicas(const Topic& topic, std::int32_t min_in_
     if (partition.leader < 0) offline.push_back(&partition);
     if (in_sync < std::min<std::int64_t>(min_in_sync, replicas)) refusing.push_back(&partition);
     // A small cluster gives its internal topics fewer replicas on purpose.
-    if (replicas < min_in_sync && !topic.internal) too_few.push_back(&partition);
+    if (replicas < min_in_sync && !topic.internal && topic.name != "__remote_log_metadata")
+      too_few.push_back(&partition);
     if (in_sync < replicas && partition.adding_replicas.empty()) behind.push_back(&partition);
   }
   const auto finding = [&](const auto& partitions, bool is_error, std::string_view summary,

@@ -91,14 +91,6 @@ class Salvager {
     return {};
   }
 
-  void find_forgotten(const OpenProducers& open) {
-    ProducerState copied;
-    if (!copied.load_snapshot(plan_.copied_producers, 0, INT64_MAX)) return;
-    for (const ProducerEntry& entry : copied.entries())
-      if (entry.transaction_first_offset >= 0 && !open.contains(entry.producer_id))
-        forgotten_[entry.producer_id] = entry;
-  }
-
   IoResult<void> find_holes() {
     for (const auto& segment : view_.segments) {
       if (!plan_.knows_aborts || segment->base_offset() < segment_.base_offset()) continue;
@@ -108,7 +100,9 @@ class Salvager {
     }
     OpenProducers open;
     if (auto done = find_open_at_start(open); !done) return done;
-    find_forgotten(open);
+    if (plan_.unended != nullptr)
+      for (const auto& [producer, entry] : *plan_.unended)
+        if (!open.contains(producer)) forgotten_[producer] = entry.epoch;
     after_ = producers_at(plan_.reached_offset);
     SoundBatches batches(file_, plan_.range);
     for (;;) {
@@ -250,9 +244,9 @@ class Salvager {
 
   StorageResult<void> fill(std::int64_t from, std::int64_t to) {
     for (; from < to && !forgotten_.empty(); ++from) {
-      const ProducerEntry& entry = forgotten_.begin()->second;
-      report_abort(entry.producer_id, from);
-      if (auto done = add_marker(from, {entry.producer_id, false}, entry.epoch); !done) return done;
+      const auto [producer, epoch] = *forgotten_.begin();
+      if (!plan_.lost_no_abort) report_abort(producer, from);
+      if (auto done = add_marker(from, {producer, plan_.lost_no_abort}, epoch); !done) return done;
     }
     while (from < to) {
       const std::int64_t end = from < plan_.split_offset ? std::min(to, plan_.split_offset) : to;
@@ -267,8 +261,10 @@ class Salvager {
   // An entry of the transaction index stays only with its marker. Without the marker, consumers would take
   // the producer's later records for aborted ones.
   std::optional<AbortedEntry> take_abort(const records::BatchView& marker) {
-    if (const auto lost = forgotten_.extract(marker.producer_id()); lost && !is_commit(marker))
-      return AbortedEntry{lost.key(), lost.mapped().transaction_first_offset, marker.base_offset(), 0};
+    forgotten_.erase(marker.producer_id());
+    if (plan_.unended != nullptr)
+      if (const auto lost = plan_.unended->extract(marker.producer_id()); lost && !is_commit(marker))
+        return AbortedEntry{lost.key(), lost.mapped().transaction_first_offset, marker.base_offset(), 0};
     const auto found =
         std::ranges::lower_bound(aborted_, marker.base_offset(), {}, &AbortedEntry::last_offset);
     if (found == aborted_.end() || found->last_offset != marker.base_offset() ||
@@ -303,8 +299,7 @@ class Salvager {
   std::vector<AbortedEntry> aborted_;   // of this segment and the later ones
   std::optional<ProducerState> after_;  // at the end of the segment, if a snapshot has it
   std::vector<Hole> holes_;             // the last one reaches to the end of the file, and may be empty
-  std::map<std::int64_t, ProducerEntry>
-      forgotten_;  // of plan_.copied_producers, until their marker is written
+  OpenProducers forgotten_;             // of plan_.unended
   CleanedOutput output_;
   std::int64_t unwritten_bytes_ = 0;
   std::int32_t last_epoch_ = -1;

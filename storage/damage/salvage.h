@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -24,9 +25,10 @@ struct SalvagePlan {
   // The object store has the records below this offset, so a new segment begins there. Otherwise a copy or a
   // follower would get fillers in place of those records.
   std::int64_t split_offset = -1;
-  // The store's snapshot at the start of the segment, if any. Its open transactions of which the log has lost
-  // all knowledge are aborted.
-  Buffer copied_producers = {};
+  // The transactions that began in the object store, by producer; each is removed at its marker. If the log
+  // has forgotten one, it ends at the first lost offset: with an abort, unless no abort was lost.
+  std::map<std::int64_t, ProducerEntry>* unended = nullptr;
+  bool lost_no_abort = false;
 };
 
 // Empty batches take the place of the lost offsets, and the markers of transactions that ended there are

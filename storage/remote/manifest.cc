@@ -185,7 +185,8 @@ Result<TopicOwner, std::string> TopicOwner::parse(std::string_view text) {
 
 std::string Heartbeat::to_text() const {
   std::string ids;
-  for (const Uuid& id : topics) ids += concat(ids.empty() ? "" : " ", id);
+  for (std::size_t count = 0; const Uuid& id : topics)
+    if (count++ < kMostTopics) ids += concat(ids.empty() ? "" : " ", id);
   return sealed(R"("cluster":")", cluster, R"(","broker":)", broker, R"(,"writtenMs":)", written_ms,
                 R"(,"intervalMs":)", interval_ms, R"(,"topics":")", ids, '"');
 }

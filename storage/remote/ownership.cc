@@ -13,10 +13,10 @@ namespace {
 
 const Logger ownership_logger("kafka.log.remote.RemoteLogManager");
 
-constexpr std::string_view kHeartbeats = "barnabas-brokers/";
+constexpr std::string_view kHeartbeats = "barnabas-brokers/", kOwners = "barnabas-owners/";
 
 std::string owner_key(const Uuid& topic_id) {
-  return concat("barnabas-owners/", topic_id, ".json");
+  return concat(kOwners, topic_id, ".json");
 }
 
 }  // namespace
@@ -32,23 +32,36 @@ StoreResult<void> set_owner(ObjectStore& store, const Uuid& topic_id, const Uuid
   return put_verified(store, owner_key(topic_id), as_bytes(TopicOwner{cluster}.to_text()));
 }
 
+StoreResult<std::map<Uuid, bool>> ownership_of(ObjectStore& store, const std::set<Uuid>& topics,
+                                               const Uuid& cluster) {
+  std::set<std::string> keys;
+  const auto listed = store.list(std::string(kOwners), [&keys](const std::string& key) { keys.insert(key); });
+  if (!listed) return std::unexpected(listed.error());
+  std::map<Uuid, bool> owns;
+  for (const Uuid& id : topics) {
+    const auto owner = keys.contains(owner_key(id)) ? owner_of(store, id) : std::nullopt;
+    if (!owner && owner.error().kind == StoreError::Kind::kUnavailable) return std::unexpected(owner.error());
+    owns[id] = owner && owner->value_or(cluster) == cluster;
+  }
+  return owns;
+}
+
 StoreResult<void> write_heartbeat(ObjectStore& store, const Heartbeat& heartbeat) {
   const std::string key = concat(kHeartbeats, heartbeat.cluster, '-', heartbeat.broker, ".json");
   return heartbeat.topics.empty() ? store.remove(key)
                                   : put_verified(store, key, as_bytes(heartbeat.to_text()));
 }
 
-StoreResult<std::map<std::string, Heartbeat>> read_heartbeats(ObjectStore& store) {
+StoreResult<std::map<std::string, StoreResult<Heartbeat>>> read_heartbeats(ObjectStore& store) {
   std::vector<std::string> keys;
   const auto listed = store.list(std::string(kHeartbeats), [&keys](const std::string& key) {
     if (key.ends_with(".json") && std::ranges::count(key, '/') == 1) keys.push_back(key);
   });
   if (!listed) return std::unexpected(listed.error());
-  std::map<std::string, Heartbeat> heartbeats;
+  std::map<std::string, StoreResult<Heartbeat>> heartbeats;
   for (const std::string& key : keys) {
     auto found = get_document<Heartbeat>(store, key);
-    if (!found && found.error().kind != StoreError::Kind::kMissing) return std::unexpected(found.error());
-    if (found) heartbeats[key] = std::move(*found);
+    if (found || found.error().kind != StoreError::Kind::kMissing) heartbeats[key] = std::move(found);
   }
   return heartbeats;
 }
@@ -67,7 +80,7 @@ StoreResult<void> FencedStore::put(const std::string& key, std::int64_t size, Ob
   if (!*foreign) return store_.put(key, size, source);
   return unavailable(
       "A restore has given the topic's objects to another cluster, or to an earlier __remote_log_metadata. "
-      "When that is gone, `barnabas storage restore` takes them back");
+      "When that is gone, `barnabas storage restore --topic NAME` takes them back");
 }
 
 StoreResult<void> FencedStore::remove(const std::string& key) {

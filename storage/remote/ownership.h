@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "storage/remote/manifest.h"
@@ -15,11 +16,14 @@ namespace barnabas::storage {
 // The cluster of the topic's last restore. Without a restore, only one cluster knows the topic.
 StoreResult<std::optional<Uuid>> owner_of(ObjectStore& store, const Uuid& topic_id);
 StoreResult<void> set_owner(ObjectStore& store, const Uuid& topic_id, const Uuid& cluster);
+// For each of the topics, whether the cluster owns it. Needs one request unless they were restored.
+StoreResult<std::map<Uuid, bool>> ownership_of(ObjectStore& store, const std::set<Uuid>& topics,
+                                               const Uuid& cluster);
 
 // Removes the broker's heartbeat if it has no topics.
 StoreResult<void> write_heartbeat(ObjectStore& store, const Heartbeat& heartbeat);
 // By their keys.
-StoreResult<std::map<std::string, Heartbeat>> read_heartbeats(ObjectStore& store);
+StoreResult<std::map<std::string, StoreResult<Heartbeat>>> read_heartbeats(ObjectStore& store);
 
 // Asks for the owner before each change. For a topic of another cluster, put() fails, and remove() succeeds
 // and keeps the object.

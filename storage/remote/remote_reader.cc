@@ -148,9 +148,11 @@ StoreResult<Stretch> RemoteReader::read_on(const RemoteSegment& segment, std::in
 
 // A marker may be in any later segment. The local ones come first, because retention may delete them.
 StoreResult<std::vector<AbortedEntry>> RemoteReader::aborts(std::int64_t from, std::int64_t until) const {
+  const bool was_damaged = log_.is_damaged();
   auto found = log_.local_aborts(from, until);
   if (!found) return unavailable(found.error().message);
-  std::int64_t needed_end = log_.local_start_offset();
+  const std::int64_t local_start = log_.local_start_offset();
+  std::int64_t needed_end = local_start;
   std::erase_if(*found, [needed_end](const AbortedEntry& entry) { return entry.last_offset < needed_end; });
   for (std::int64_t offset = from; offset < needed_end;) {
     const auto segment = remote_.next_with_aborts(offset);
@@ -170,6 +172,8 @@ StoreResult<std::vector<AbortedEntry>> RemoteReader::aborts(std::int64_t from, s
     }
     offset = segment->end;
   }
+  if (was_damaged && needed_end == local_start)
+    return unavailable("The damaged local records may have the end of a transaction");
   if (auto done = check_covered(from, needed_end); !done) return std::unexpected(done.error());
   std::ranges::sort(*found, {}, &AbortedEntry::last_offset);
   return std::move(*found);

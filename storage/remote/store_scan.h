@@ -19,6 +19,7 @@ struct StoredPartition {
   // Segments before the start in the state are left out, because a leader would delete them.
   std::size_t before_start = 0;
   std::int64_t written_ms = 0;        // of its latest segment
+  bool is_from_kafka = false;         // the same
   std::vector<std::string> problems;  // objects that are missing or cannot be used
 };
 struct StoredTopic {

@@ -1,50 +1,17 @@
 """`barnabas storage restore` brings topics back after the loss of the whole cluster."""
 import re
-import shutil
-import subprocess
 import time
 
 import pytest
 from confluent_kafka import Producer
 
 from faults.batches import encode
-from harness.broker import PROGRAM
-from harness.calls import partitions
 from harness.nodes import start_all
-from harness.waiting import eventually, wait
+from harness.waiting import wait
 from tiered.health import has_store_finding
 from tiered.log import END, Log, value_at
-from tiered.losses import lose_files
+from tiered.losses import lose_files, replace_cluster, restore, topics
 from tiered.stores import Folder
-
-
-def replace_cluster(start, layout, *logs):
-    """The logs move to a new cluster, and forget what was not uploaded."""
-    for log in logs:
-        end = log.offloaded().local(log.leader())[0]
-        log.written = {offset: value for offset, value in log.written.items() if offset < end}
-    time.sleep(0.5)  # for log-state.json
-    lost = logs[0].service.brokers
-    for node in lost:
-        node.kill()
-        shutil.rmtree(node.data)
-    lost.clear()
-    service = start(layout, store=logs[0].store).service
-    for log in logs:
-        log.service = service
-
-
-def restore(log, *options, succeeds=True):
-    done = subprocess.run([PROGRAM, "storage", "restore", "--config", log.service.brokers[0].config,
-                           "--bootstrap-server", log.address, *options],
-                          capture_output=True, text=True, timeout=120, check=False)
-    print(done.stdout + done.stderr)
-    assert succeeds is None or (done.returncode == 0) == succeeds
-    return done.stdout + done.stderr
-
-
-def topics(log):
-    return {name for name, _ in partitions(log.address) if not name.startswith("__")}
 
 
 @pytest.mark.parametrize("kind", ["bucket", "folder"])
@@ -230,63 +197,3 @@ def test_the_copy_of_a_salvaged_segment_hides_no_gap(start, bucket):
     assert "lacks the offsets 10 to 19" in restore(log, succeeds=False)
     assert log.list_offsets(log.time_at(14))["ErrorCode"] == 56
     assert log.consume(20) == list(log.written.items())[20:]
-
-
-@pytest.mark.quick
-def test_a_restore_beside_a_running_cluster_is_refused(start):
-    log = start().create().write(22).offloaded()
-    second = start()
-    assert "still runs with it" in restore(second, succeeds=False)
-    assert not topics(second)
-    log.write(10).offloaded().check()
-
-
-def test_a_running_cluster_with_other_topics_is_no_obstacle(start):
-    neighbor = start().create().write(12).offloaded()
-    replace_cluster(start, "one", log := start().create().write(22))
-    restore(log, "--topic", log.name)
-    log.check()
-    neighbor.write(10).offloaded().check()
-
-
-def test_objects_without_a_heartbeat_need_force(start, bucket):
-    replace_cluster(start, "one", log := start().create().write(22))
-    for key in bucket.objects("barnabas-brokers/"):
-        bucket.remove(key)
-    assert "--force" in restore(log, succeeds=False)
-    restore(log, "--force")
-    log.check()
-
-
-def restore_while_stopped(start):
-    """Returns the log of the old cluster, which runs again, and that of the new one."""
-    old = start().create().write(22).offloaded()
-    (node := old.leader()).stop()
-    new = Log(start().service, old.store, old.name)
-    new.written = dict(list(old.written.items())[:20])
-    restore(new)
-    node.start()
-    old.check()
-    eventually("the doctor reports the restore", lambda: has_store_finding(old.service))
-    return old, new
-
-
-def test_a_cluster_that_returns_changes_no_object_of_its_successor(start, bucket):
-    old, new = restore_while_stopped(start)
-    new.write(12).offloaded()
-    before = bucket.objects(new.name)
-    old.write(20).check()
-    old.delete_before(20)
-    time.sleep(1)
-    old.delete()
-    time.sleep(1)
-    assert bucket.objects(new.name) == before
-    new.check()
-
-
-def test_a_cluster_that_returns_takes_its_objects_back(start):
-    old, new = restore_while_stopped(start)
-    restore(old, succeeds=False)
-    new.leader().stop()
-    restore(old)
-    old.write(20).offloaded().check()
