@@ -17,7 +17,6 @@
 #include "client/admin/offsets.h"
 #include "client/admin/topics.h"
 #include "controller/managers/tiered_topics.h"
-#include "coordinators/internal_topics.h"
 #include "node/object_stores/open_store.h"
 #include "node/server_config.h"
 #include "storage/posix_file_system.h"
@@ -151,7 +150,7 @@ client::Topic current_topic(tools::AdminClient& client, const std::string& name)
 
 // See storage/remote/ownership.h.
 Uuid cluster_of(tools::AdminClient& client) {
-  const client::Topic topic = current_topic(client, std::string(kRemoteLogMetadataTopic));
+  const client::Topic topic = current_topic(client, broker::SegmentTopic::topic_name());
   return topic.error == protocol::ErrorCode::kNone ? topic.id : Uuid();
 }
 
@@ -222,11 +221,13 @@ void drop_deleted(storage::ObjectStore& store, broker::SegmentTopic& segments,
     for (auto one = known->at_or_after(0); one && gone.size() < kDroppedAtOnce;
          one = known->at_or_after(one->end)) {
       if (present.contains(one->id)) continue;
-      auto manifest = storage::PartitionObjects(store, name).manifest(*one);
-      if (!manifest && manifest.error().kind == storage::StoreError::Kind::kMissing)
+      const auto records = storage::PartitionObjects(store, name).records(*one, 0, 1);
+      if (!records && records.error().kind == storage::StoreError::Kind::kMissing) {
         gone.emplace_back(*one).state = storage::SegmentState::kDeleting;
-      else
-        present.insert(restored_value(std::move(manifest)).segment.id);
+      } else {
+        restored_value(records);
+        present.insert(one->id);
+      }
     }
     if (gone.empty()) return;
     tools::print_line(name.name, ": the other cluster has deleted the copies of the offsets ",

@@ -5,6 +5,7 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -365,6 +366,8 @@ class Log {
   std::vector<ProducerEntry> open_in_copies(std::int64_t offset) const;  // its open transactions
   // For a segment that a salvage has begun at the end of the copies.
   StorageResult<void> store_first_snapshot();
+  // Corrects a snapshot that a recovery has made without these open transactions.
+  StorageResult<void> add_to_snapshot(std::int64_t offset, const std::map<std::int64_t, ProducerEntry>& open);
   StorageResult<void> store_past(const LogPast& past) REQUIRES(swap_, writer_, flusher_);
   // The log start of a tiered log.
   std::optional<std::int64_t> remote_start() const REQUIRES(state_);

@@ -294,9 +294,12 @@ StorageResult<bool> Log::give_up_damage(std::int64_t offset) {
     if (has_remote_part()) plan.split_offset = view.log_start_offset;
     for (const ProducerEntry& entry : open_in_copies(plan.range.offset)) unended[entry.producer_id] = entry;
     plan.unended = &unended;
+    const auto unended_before = unended;
     plan.lost_no_abort = lost_no_abort_;
     const auto replaced = salvage_segment(*this, environment_, view, plan);
     if (!replaced || !*replaced) return replaced;
+    if (auto done = add_to_snapshot(plan.range.offset, unended_before); !done)
+      return std::unexpected(done.error());
     const CleaningView now = cleaning_view();
     if (now.cuts != view.cuts || now.segments.front()->base_offset() != view.segments.front()->base_offset())
       return false;

@@ -53,6 +53,21 @@ StorageResult<void> Log::store_first_snapshot() {
   return done ? StorageResult<void>() : io_failure(done.error());
 }
 
+StorageResult<void> Log::add_to_snapshot(std::int64_t offset,
+                                         const std::map<std::int64_t, ProducerEntry>& open) {
+  if (open.empty()) return {};
+  const std::string path = concat(directory(), '/', offset_name(offset), ".snapshot");
+  const auto stored = read_file(environment_.files, path);
+  ProducerState producers;
+  if (!stored || !producers.load_snapshot(*stored, 0, INT64_MAX)) return {};  // no recovery uses it
+  for (const auto& [id, entry] : open)
+    if (const ProducerEntry* known = producers.find(id);
+        known == nullptr || known->transaction_first_offset != entry.transaction_first_offset)
+      producers.add_open_transaction(id, entry.transaction_first_offset);
+  const auto done = replace_file(environment_.files, path, producers.to_snapshot());
+  return done ? StorageResult<void>() : io_failure(done.error());
+}
+
 bool Log::is_original() const {
   return environment_.files.info(join_path(directory(), kOriginalName)).has_value();
 }

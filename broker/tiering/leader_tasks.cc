@@ -77,7 +77,7 @@ void confirm_copies(TieringParts& parts, storage::Log& log) {
     return;
   storage::align(*remote, log);
   std::int64_t end = remote->covered_until(view.log_start_offset);
-  if (end > view.log_start_offset && !log.is_damaged()) {
+  if (end > view.log_start_offset) {
     const auto owns = parts.owns(log.topic_id());
     if (!owns) return;
     if (!*owns) end = view.log_start_offset;  // the owner may delete the copies

@@ -22,8 +22,12 @@ std::unexpected<storage::StoreError> cannot_use(const client::AskedPartition& so
 
 }  // namespace
 
+std::string SegmentTopic::topic_name() {
+  return std::string(kRemoteLogMetadataTopic);
+}
+
 storage::StoreResult<client::AskedPartitions> SegmentTopic::find_leaders() {
-  const std::string name(kRemoteLogMetadataTopic);
+  const std::string name = topic_name();
   const client::Requester requester(sender_, kQuestionTime);
   const auto ask = [&](auto done) {
     client::find_leaders(requester.admin(), {name}, false, std::move(done));

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "broker/tiering/segment_events.h"
@@ -25,6 +26,7 @@ class SegmentTopic {
   // The references outlive the object.
   SegmentTopic(client::Sender& sender, const Clock& clock, std::int32_t broker_id)
       : sender_(sender), clock_(clock), broker_id_(broker_id) {}
+  static std::string topic_name();
 
   // Reads all events of this partition that were committed before the call.
   Done catch_up(const storage::RemotePartition& partition);

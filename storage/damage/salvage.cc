@@ -270,7 +270,10 @@ class Salvager {
     if (found == aborted_.end() || found->last_offset != marker.base_offset() ||
         found->producer_id != marker.producer_id())
       return std::nullopt;
-    return *found;
+    AbortedEntry entry = *found;
+    // A recovery may not have known that older transactions were still open.
+    if (plan_.unended != nullptr && !plan_.unended->empty()) entry.last_stable_offset = 0;
+    return entry;
   }
 
   StorageResult<void> add(Buffer bytes) {

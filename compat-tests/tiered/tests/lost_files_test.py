@@ -6,20 +6,25 @@ import pytest
 from confluent_kafka import Producer
 
 from harness.nodes import start_all
-from tiered.log import END
+from tiered.log import END, LOCAL_START
 from tiered.losses import lose_files, remove_files
+
+
+def begin_transaction(log, name):
+    producer = Producer(log.service.of_librdkafka(transactional_id=name))
+    producer.init_transactions(30)
+    producer.begin_transaction()
+    producer.produce(log.name, "inside")
+    assert producer.flush(30) == 0
+    return producer
 
 
 def with_transaction(log, commits=False):
     """Its record is in the store, and its marker on the disk."""
     log.create().write(4)
-    producer = Producer(log.service.of_librdkafka(transactional_id=log.name))
-    producer.init_transactions(30)
-    producer.begin_transaction()
-    producer.produce(log.name, "inside")
+    producer = begin_transaction(log, log.name)
     if commits:
         log.written[4] = b"inside"
-    assert producer.flush(30) == 0
     log.write(20)
     producer.commit_transaction(30) if commits else producer.abort_transaction(30)
     log.wait_offset(END, 26)
@@ -100,3 +105,29 @@ def test_an_empty_log_from_before_tiered_storage_does_not_wait_for_the_store(sta
 def test_the_store_supplies_records_that_were_lost_with_their_metadata(start):
     lose_files(log := start().create().write(34).offloaded(), "*", with_metadata=True)
     log.write(12).offloaded().check()
+
+
+@pytest.mark.parametrize("between", ["another abort", "a segment"])
+def test_lost_snapshots_are_repaired_for_all_records_up_to_the_marker(start, between):
+    log = start().create({"remote.copy.lag.ms": -1, "remote.copy.lag.bytes": 6000,
+                          "local.retention.bytes": 6000}).write(4)
+    first = begin_transaction(log, "first")
+    log.write(22)
+    if between == "another abort":
+        begin_transaction(log, "second").abort_transaction(30)
+        log.wait_offset(END, 29)
+    log.write(8)
+    first.produce(log.name, "inside")
+    assert first.flush(30) == 0
+    end = log.offset(END)
+    first.abort_transaction(30)
+    log.wait_offset(END, end + 1)
+    log.wait_offset(LOCAL_START, 21)
+    (node := log.leader()).kill()
+    remove_files(log, node, "*.snapshot")
+    node.start()
+    log.check()
+    log.write(2)
+    node.kill()
+    node.start()
+    log.check()

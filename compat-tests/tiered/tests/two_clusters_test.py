@@ -107,3 +107,23 @@ def test_a_restore_from_a_copy_refuses_a_cluster_that_uses_the_original(start, t
     new.delete()
     time.sleep(1)
     old.check()
+
+
+def test_taking_objects_back_deletes_no_records_whose_manifest_is_missing(start, bucket):
+    old, new = restore_while_stopped(start)
+    new.leader().stop()
+    bucket.remove(bucket.objects(old.name)[2])
+    assert "lacks the offsets 0 to 9" in restore(old, succeeds=False)
+    time.sleep(1)
+    old.check()
+
+
+def test_a_damaged_log_does_not_rely_on_the_copies_of_another_owner(start):
+    old, new = restore_while_stopped(start, {"local.retention.bytes": -2})
+    new.delete()
+    new.wait_gone()
+    (node := old.leader()).stop()
+    (old.directory(node) / f"{10:020}.log").unlink()
+    node.start()
+    eventually("the broker gives the records up", (old.directory(node) / "barnabas.lost").exists)
+    assert [offset for offset, _ in old.consume()] == [*range(10), 20, 21]
