@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/file_reader.h"
 #include "common/logging.h"
 #include "common/text.h"
 #include "proxy/login/properties_file.h"
@@ -12,6 +13,18 @@ namespace barnabas::proxy {
 namespace {
 
 const Logger proxy_logger("proxy.Proxy");
+
+bool has_cluster(const ProxySettings& settings, const std::string& name) {
+  return std::ranges::count(settings.clusters, name, &ClusterSettings::name) > 0;
+}
+
+// Under another name, such a cluster would lead to its origin again.
+std::string unclaimed_error(const std::string& cluster, const std::string& state_file) {
+  return concat("the cluster ", cluster,
+                " is switched or held, but the settings have no cluster of this name. ",
+                "To remove it, delete its entry from `switches` in ", state_file,
+                ". To rename it, stop the proxy and rename it in that file, too.");
+}
 
 }  // namespace
 
@@ -126,11 +139,12 @@ Result<void, std::string> Proxy::start() {
 std::vector<std::string> Proxy::reload(const ProxySettings& settings) {
   const MutexLock changing(changing_);
   if (stopped_) return {"the proxy is stopping"};
+  if (const std::string error = drop_unclaimed_courses(settings); !error.empty())
+    return {concat("nothing has changed: ", error)};
   std::vector<std::string> report;
   for (std::size_t i = settings_.clusters.size(); i-- > 0;) {
     const std::string name = settings_.clusters[i].name;
-    if (std::ranges::find(settings.clusters, name, &ClusterSettings::name) != settings.clusters.end())
-      continue;
+    if (has_cluster(settings, name)) continue;
     retire(i);
     report.push_back(concat("cluster ", name, ": removed"));
   }
@@ -145,12 +159,11 @@ std::vector<std::string> Proxy::reload(const ProxySettings& settings) {
     const bool is_new = known == settings_.clusters.end();
     const Buffer credentials = digest_of_credentials(wanted);
     const std::string keys = digest_of_settings(wanted.filters.encryption.keys_file);
-    if (!is_new && *known == wanted && credentials_[wanted.name] == credentials && keys_[wanted.name] == keys)
-      continue;
     const auto index = static_cast<std::size_t>(known - settings_.clusters.begin());
     const ClusterPtr earlier = is_new ? nullptr : clusters()[index];
-    const bool stays_open =
-        !is_new && credentials_[wanted.name] == credentials && replace_rules(index, wanted);
+    const bool may_stay = earlier && !earlier->is_stopped() && credentials_[wanted.name] == credentials;
+    if (may_stay && *known == wanted && keys_[wanted.name] == keys) continue;
+    const bool stays_open = may_stay && replace_rules(index, wanted);
     const std::string error = stays_open ? "" : replace(index, wanted);
     if (error.empty()) credentials_[wanted.name] = credentials;
     if (error.empty()) keys_[wanted.name] = keys;
@@ -160,12 +173,13 @@ std::vector<std::string> Proxy::reload(const ProxySettings& settings) {
                                            : "changed"));
     if (earlier && !stays_open && error.empty() &&
         !share_a_server(earlier->settings().bootstrap_servers,
-                        clusters().back()->settings().bootstrap_servers))
+                        clusters()[index]->settings().bootstrap_servers))
       report.push_back(concat(
           "cluster ", wanted.name,
           ": all bootstrap_servers are new. If they are another cluster, restart "
           "its clients, which may skip records or read none. A switch to one of `targets` avoids that."));
   }
+  order_like(settings);
   const ProxySettings before = settings_;
   adopt_endpoint_rules(settings);
   if (before != settings_) report.emplace_back("the access rules of the HTTP endpoint: changed");
@@ -173,6 +187,45 @@ std::vector<std::string> Proxy::reload(const ProxySettings& settings) {
   rest.clusters = settings_.clusters;
   if (rest != settings_) report.push_back("settings outside of `clusters` need a restart");
   return report;
+}
+
+// Forgets a hold or switch only if the operator has deleted it from the state file. Returns an error or an
+// empty string.
+std::string Proxy::drop_unclaimed_courses(const ProxySettings& settings) {
+  const MutexLock saving(saving_);
+  const auto known = current_state().courses;
+  const auto is_unclaimed = [&settings](const auto& one) {
+    return one.second.is_lasting() && !has_cluster(settings, one.first);
+  };
+  const auto unclaimed = std::ranges::find_if(known, is_unclaimed);
+  if (unclaimed == known.end()) return {};
+  const auto written = read_state(state_file_);
+  if (!written) return written.error();
+  if (const auto kept = std::ranges::find_if(written->courses, is_unclaimed); kept != written->courses.end())
+    return unclaimed_error(kept->first, state_file_);
+  const auto is_renamed = [&known](const auto& one) {
+    return !known.contains(one.first) || known.at(one.first).servers != one.second.servers ||
+           !known.at(one.first).is_lasting();
+  };
+  if (!path_exists(state_file_) || std::ranges::any_of(written->courses, is_renamed))
+    return unclaimed_error(unclaimed->first, state_file_);
+  const MutexLock lock(mutex_);
+  std::erase_if(courses_, is_unclaimed);
+  return {};
+}
+
+// Sorts the clusters and drops the removed ones in one step, because HTTP serves the first one by default.
+void Proxy::order_like(const ProxySettings& settings) {
+  const std::vector<ClusterPtr> before = clusters();
+  const std::vector<ClusterSettings> declared = std::exchange(settings_.clusters, {});
+  const MutexLock lock(mutex_);
+  clusters_.clear();
+  for (const ClusterSettings& wanted : settings.clusters) {
+    const auto found = std::ranges::find(declared, wanted.name, &ClusterSettings::name);
+    if (found == declared.end()) continue;
+    settings_.clusters.push_back(*found);
+    clusters_.push_back(before[static_cast<std::size_t>(found - declared.begin())]);
+  }
 }
 
 // False, without any effect, unless the settings are valid and differ only in rules.
@@ -208,10 +261,13 @@ std::string Proxy::replace(std::size_t index, const ClusterSettings& settings) {
   if (!cluster && before) cluster = open(*before);
   if (!cluster) return error;
   (*cluster)->brokers().restore(brokers);
-  settings_.clusters.push_back(error.empty() ? settings : *before);
+  if (!before) settings_.clusters.emplace_back();
+  if (error.empty()) settings_.clusters[index] = settings;
+  ClusterPtr retired;  // is not destroyed under the lock
   {
     const MutexLock lock(mutex_);
-    clusters_.push_back(*cluster);
+    if (!before) clusters_.emplace_back();
+    retired = std::exchange(clusters_[index], *cluster);
     courses_[settings.name].servers = (*cluster)->settings().bootstrap_servers;
     endpoint_rules_.restricts_strangers |= (*cluster)->restricts_strangers();
   }
@@ -222,16 +278,13 @@ std::string Proxy::replace(std::size_t index, const ClusterSettings& settings) {
 
 // Frees the ports of a cluster and lets its connections finish in the background.
 void Proxy::retire(std::size_t index) {
-  const auto position = static_cast<std::ptrdiff_t>(index);
   ClusterPtr cluster;
   WriteGate::Ticket uncounted;  // the cluster that follows may have targets
   {
     const MutexLock lock(mutex_);
-    cluster = std::move(clusters_[index]);
+    cluster = clusters_[index];
     if (!cluster->settings().course.gate) uncounted = courses_[cluster->settings().name].gate->count();
-    clusters_.erase(clusters_.begin() + position);
   }
-  settings_.clusters.erase(settings_.clusters.begin() + position);
   cluster->drain();
   threads_.run_blocking([cluster = std::move(cluster), uncounted] { cluster->stop(kRetirement); });
 }
@@ -256,6 +309,9 @@ void Proxy::stop(std::chrono::milliseconds grace) {
 Result<BrokersByCluster, std::string> Proxy::load_state() {
   auto state = state_file_.empty() ? ProxyState() : read_state(state_file_);
   if (!state) return unexpected(std::move(state.error()));
+  for (const auto& [name, course] : state->courses)
+    if (course.is_lasting() && !has_cluster(settings_, name))
+      return unexpected(unclaimed_error(name, state_file_));
   const MutexLock lock(mutex_);
   courses_ = std::move(state->courses);
   return std::move(state->brokers);

@@ -60,6 +60,7 @@ class Proxy {
   Result<Survey, std::string> switch_cluster(const ClusterPtr& cluster, const SwitchTarget& target,
                                              bool is_forced);
 
+  // In the order of the settings. A cluster that is being replaced is stopped, and keeps its place.
   std::vector<std::shared_ptr<VirtualCluster>> clusters() const;
   EndpointRules endpoint_rules() const;
   const Clock& clock() const { return clock_; }
@@ -71,12 +72,14 @@ class Proxy {
   std::string replace(std::size_t index, const ClusterSettings& settings) REQUIRES(changing_);
   bool replace_rules(std::size_t index, const ClusterSettings& settings) REQUIRES(changing_);
   void retire(std::size_t index) REQUIRES(changing_);
+  void order_like(const ProxySettings& settings) REQUIRES(changing_);
+  std::string drop_unclaimed_courses(const ProxySettings& settings) REQUIRES(changing_);
   void adopt_endpoint_rules(const ProxySettings& settings) REQUIRES(changing_);
   Result<ClusterSettings, std::string> on_course(const ClusterSettings& settings);
   std::string record_course(const std::string& cluster, const Course& course, bool is_held)
       REQUIRES(changing_);
   Result<std::size_t, std::string> index_of(const ClusterPtr& cluster) const REQUIRES(changing_);
-  Result<BrokersByCluster, std::string> load_state();
+  Result<BrokersByCluster, std::string> load_state() REQUIRES(changing_);
   ProxyState current_state() const;
   void save_state();
 
@@ -93,7 +96,7 @@ class Proxy {
   network::ListenerOptions options_;
   mutable Mutex mutex_;
   std::vector<ClusterPtr> clusters_ GUARDED_BY(mutex_);
-  std::map<std::string, Course> courses_ GUARDED_BY(mutex_);  // also of removed clusters, which may return
+  std::map<std::string, Course> courses_ GUARDED_BY(mutex_);  // by cluster
   EndpointRules endpoint_rules_ GUARDED_BY(mutex_);
   std::atomic<bool> saves_ = false;        // a save is queued
   std::atomic<bool> keeps_state_ = false;  // false until the old state is restored

@@ -49,8 +49,10 @@ std::optional<Course> parse_course(const Json& json) {
     MovedTopic moved{topic.at("name").get<std::string>(), *id, *shown_id};
     for (const Json& one : topic.at("partitions")) {
       const PartitionShift place{one.at("shift").get<std::int64_t>(), one.at("first").get<std::int64_t>(),
-                                 one.at("end").get<std::int64_t>()};
-      if (place.first < 0 || place.shift < -place.first) return std::nullopt;
+                                 one.at("end").get<std::int64_t>(),
+                                 one.value("source_first", std::int64_t{0})};
+      if (place.first < 0 || place.shift < -place.first || place.shift > INT64_MAX - place.first)
+        return std::nullopt;
       moved.partitions.push_back(place);
     }
     translation.topics.push_back(std::move(moved));
@@ -69,7 +71,8 @@ Json print_course(const Course& course) {
   for (const MovedTopic& topic : course.translation->topics) {
     Json partitions = Json::array();
     for (const PartitionShift& one : topic.partitions)
-      partitions.push_back({{"shift", one.shift}, {"first", one.first}, {"end", one.end}});
+      partitions.push_back(
+          {{"shift", one.shift}, {"first", one.first}, {"end", one.end}, {"source_first", one.source_first}});
     json["topics"].push_back({{"name", topic.name},
                               {"id", topic.id.to_string()},
                               {"shown_id", topic.shown_id.to_string()},

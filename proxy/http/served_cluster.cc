@@ -45,6 +45,9 @@ void ServedCluster::stop() {
 }
 
 void ServedCluster::handle(const admin::Serve& serve, http::RequestPtr request, http::Responder responder) {
+  if (cluster_->is_stopped())
+    return responder.send(http::error_response(
+        503, 50003, concat("The cluster ", name(), " is being replaced or has stopped.")));
   const std::shared_ptr<admin::Service> service = service_for(*request);
   if (!service)
     return responder.send(http::error_response(

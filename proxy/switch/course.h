@@ -1,6 +1,7 @@
 // Where a virtual cluster leads after its switches, and how that upstream is shown to clients.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -17,6 +18,12 @@ struct PartitionShift {
   // The upstream's own offsets at the time of the switch.
   std::int64_t first = 0;
   std::int64_t end = 0;
+  std::int64_t source_first = 0;  // the start of the earlier log, as clients saw it
+
+  // Clients below it have missed records, if the upstream's log starts at `start`.
+  std::int64_t lowest_position(std::int64_t start) const {
+    return start > first ? start + shift : std::min(source_first, first + shift);
+  }
 };
 
 struct MovedTopic {

@@ -109,7 +109,8 @@ class Surveyor {
     TopicPartition partition{topic.name, -1};
     for (PartitionShift& place : moved.partitions) {
       ++partition.partition;
-      const std::int64_t earlier_shift = std::exchange(place, {}).shift;
+      const PartitionShift earlier = std::exchange(place, {});
+      const std::int64_t earlier_shift = earlier.shift;
       const auto log = target_.logs.find(partition);
       if (log == target_.logs.end())
         survey_.object(concat(partition, " is missing or cannot be read in the target."));
@@ -118,6 +119,7 @@ class Surveyor {
       match.shift =
           std::max(match.shift, -log->second.first - earlier_shift);  // no record gets a negative offset
       place = {earlier_shift + match.shift, log->second.first, log->second.end};
+      place.source_first = earlier.lowest_position(source_.logs.at(partition).first);
       if (match.is_ready) ++survey_.partitions_ready;
     }
   }

@@ -16,6 +16,7 @@ namespace barnabas::proxy {
 namespace {
 
 using protocol::ApiKey;
+using protocol::ErrorCode;
 
 constexpr ApiKey kTranslatedApis[] = {ApiKey::kProduce,
                                       ApiKey::kFetch,
@@ -23,9 +24,10 @@ constexpr ApiKey kTranslatedApis[] = {ApiKey::kProduce,
                                       ApiKey::kMetadata,
                                       ApiKey::kOffsetCommit,
                                       ApiKey::kOffsetFetch,
+                                      ApiKey::kCreateTopics,
                                       ApiKey::kDeleteTopics,
                                       ApiKey::kDeleteRecords,
-                                      ApiKey::kInitProducerId,
+
                                       ApiKey::kOffsetForLeaderEpoch,
                                       ApiKey::kTxnOffsetCommit,
                                       ApiKey::kDescribeProducers,
@@ -48,6 +50,12 @@ constexpr std::string_view kOffsetFields[] = {
 constexpr std::string_view kEpochFields[] = {"leader_epoch", "current_leader_epoch", "last_fetched_epoch",
                                              "committed_leader_epoch", "epoch"};
 
+// The ids in Fetch only have to agree with its batches, and stay.
+constexpr ApiKey kApisWithProducerIds[] = {ApiKey::kInitProducerId,    ApiKey::kAddPartitionsToTxn,
+                                           ApiKey::kAddOffsetsToTxn,   ApiKey::kEndTxn,
+                                           ApiKey::kWriteTxnMarkers,   ApiKey::kTxnOffsetCommit,
+                                           ApiKey::kDescribeProducers, ApiKey::kDescribeTransactions,
+                                           ApiKey::kListTransactions};
 // Brokers count producer ids from 0. Above them are 11 bits for the generation that has given out the id, and
 // 11 for the one in which an older id is used.
 constexpr int kIssuedAtBit = 40, kUsedAtBit = 51;
@@ -57,6 +65,12 @@ constexpr std::int64_t kGenerationBits = 0x7ff;
 std::int64_t moved_by(std::int64_t offset, std::int64_t shift) {
   std::int64_t sum = 0;
   return offset == INT64_MAX || __builtin_add_overflow(offset, shift, &sum) ? offset : sum;
+}
+
+void replace_error(Message& response, ErrorCode from, ErrorCode to) {
+  dispatch::for_each_error(response.root(), [from, to](const Field& code) {
+    if (code.number() == protocol::wire(from)) code.set(protocol::wire(to));
+  });
 }
 
 class TranslationFilter final : public Filter {
@@ -81,13 +95,17 @@ class TranslationFilter final : public Filter {
   // A new topic with the name of a moved one has no shift. Requests without ids do not show which one it is.
   bool waits(Passage& passage, Message& message, const Resume& resume) override {
     constexpr std::int64_t kTrustedMs = 5000;
-    if (!message.is_request) return false;
+    if (!message.is_request || std::ranges::count(kTranslatedApis, message.api) == 0) return false;
+    // These are rare, and a wrong offset in them would have a lasting effect.
+    const bool must_be_sure = message.api == ApiKey::kListOffsets || message.api == ApiKey::kOffsetFetch ||
+                              message.api == ApiKey::kDeleteRecords;
     const std::int64_t now_ms = clock_.monotonic_ms();
     std::vector<std::string> names;
     visit_names(message, [&](const Name& name) {
       if (name.entity != protocol::Entity::kTopic || name.id != nullptr) return Fate::kStays;
       const auto found = by_name_->find(concat(passage.prefix(), *name.text));
-      if (found != by_name_->end() && found->second.seen_ms < now_ms - kTrustedMs)
+      if (found != by_name_->end() && !found->second.is_deleted &&
+          (must_be_sure || found->second.seen_ms < now_ms - kTrustedMs))
         names.push_back(found->first);
       return Fate::kStays;
     });
@@ -114,27 +132,34 @@ class TranslationFilter final : public Filter {
       request["node_id"].set(-1);
     }
     Asked& asked = passage.notes.get<Asked>();
-    asked.wants_plain_id = request.api == ApiKey::kInitProducerId && request["transactional_id"].is_null();
+    // The target cannot know whether this producer was fenced before the switch.
+    if (request.api == ApiKey::kInitProducerId && !request["transactional_id"].is_null() &&
+        is_older(request["producer_id"].number())) {
+      constexpr std::int16_t kFirstWithFenced = 4;
+      return passage.refuse_all({passage.version >= kFirstWithFenced ? ErrorCode::kProducerFenced
+                                                                     : ErrorCode::kInvalidProducerEpoch});
+    }
+    asked.changes_topics = request.api == ApiKey::kDeleteTopics ||
+                           (request.api == ApiKey::kCreateTopics && request["validate_only"].number() == 0);
     asked.is_of_member =
         request["member_epoch"].number() > 0 || request["generation_id_or_member_epoch"].number() > 0;
     translate(request, asked);
+    // Not all brokers ask the coordinator before they write, but all refuse a transaction without this id.
+    if (asked.has_older_transaction) request["transactional_id"].set_null();
   }
 
   bool wants_response(Passage& passage) override {
-    return std::ranges::count(kTranslatedApis, passage.api) > 0;
+    return std::ranges::count(kTranslatedApis, passage.api) > 0 ||
+           std::ranges::count(kApisWithProducerIds, passage.api) > 0;
   }
 
   void on_response(Passage& passage, Message& response) override {
     Asked& asked = passage.notes.get<Asked>();
-    if (const Field id = response["producer_id"]; asked.wants_plain_id && id.number() >= 0)
-      id.set(id.number() ^ (generation_ << kIssuedAtBit));
+    if (asked.has_older_transaction)
+      replace_error(response, ErrorCode::kTransactionalIdAuthorizationFailed,
+                    ErrorCode::kInvalidProducerIdMapping);
     // The first error ends a consumer; after the second, it joins again.
-    if (asked.is_of_member) {
-      dispatch::for_each_error(response.root(), [](const Field& code) {
-        if (code.number() == protocol::wire(protocol::ErrorCode::kGroupIdNotFound))
-          code.set(protocol::wire(protocol::ErrorCode::kUnknownMemberId));
-      });
-    }
+    if (asked.is_of_member) replace_error(response, ErrorCode::kGroupIdNotFound, ErrorCode::kUnknownMemberId);
     translate(response, asked);
   }
 
@@ -142,11 +167,13 @@ class TranslationFilter final : public Filter {
   struct Topic {
     MovedTopic moved;
     std::atomic<bool> is_replaced = false;  // its name belongs to a newer topic
+    std::atomic<bool> is_deleted = false;   // stale metadata does not undo this
     std::atomic<std::int64_t> seen_ms = INT64_MIN;
   };
   using Topics = std::unordered_map<std::string, Topic>;
   struct Asked {
-    bool wants_plain_id = false;
+    bool changes_topics = false;
+    bool has_older_transaction = false;
     bool is_of_member = false;
     std::map<std::pair<std::string, std::int64_t>, std::int64_t> earlier_epochs;  // by partition
   };
@@ -161,7 +188,9 @@ class TranslationFilter final : public Filter {
   const MovedTopic* translate_topic(const Name& name, const Message& message) {
     if (name.id == nullptr) {
       const auto found = by_name_->find(*name.text);
-      return found == by_name_->end() || found->second.is_replaced ? nullptr : &found->second.moved;
+      return found == by_name_->end() || found->second.is_replaced || found->second.is_deleted
+                 ? nullptr
+                 : &found->second.moved;
     }
     if (!message.is_request && message.api == ApiKey::kMetadata && name.text != nullptr)
       note_id(*by_name_, *name.text, *name.id);
@@ -175,9 +204,14 @@ class TranslationFilter final : public Filter {
 
   void translate(Message& message, Asked& asked) {
     message.is_changed = true;
+    if (std::ranges::count(kApisWithProducerIds, message.api) > 0)
+      translate_producers(message.root(), message.is_request);
     visit_names(message, [&](const Name& name) {
       if (name.entity != protocol::Entity::kTopic) return Fate::kStays;
       const MovedTopic* const topic = translate_topic(name, message);
+      if (asked.changes_topics && !message.is_request && name.text != nullptr &&
+          name.item["error_code"].number() == 0 && by_name_->contains(*name.text))
+        by_name_->at(*name.text).is_deleted = true;
       for (const char* list : {"partitions", "partition_data", "partition_responses"}) {
         name.item[list].for_each([&](const Field& partition) {
           // A message has one of these fields.
@@ -187,6 +221,9 @@ class TranslationFilter final : public Filter {
           const PartitionShift shift =
               is_moved ? topic->partitions[static_cast<std::size_t>(index)] : PartitionShift();
           const std::int64_t epoch = partition["leader_epoch"].number();
+          if (Payload* const batches = partition["records"].records();
+              batches != nullptr && message.is_request)
+            separate_producers(*batches, asked);
           translate_fields(partition, shift, message.is_request);
           if (message.api != ApiKey::kOffsetForLeaderEpoch) return;
           // The epochs of earlier upstreams end at the switch. The broker still checks rights and leadership.
@@ -204,8 +241,8 @@ class TranslationFilter final : public Filter {
   }
 
   void translate_fields(const Field& field, const PartitionShift& shift, bool is_request) const {
-    if (Payload* const batches = field.records())
-      return is_request ? separate_producers(*batches) : shift_batches(*batches, shift.shift);
+    if (Payload* const batches = field.records(); batches != nullptr && !is_request)
+      return shift_batches(*batches, shift.shift);
     if (!field.is(Shape::Kind::kNumber))
       return field.for_each([&](const Field& inner) { translate_fields(inner, shift, is_request); });
     const std::int64_t number = field.number();
@@ -214,7 +251,10 @@ class TranslationFilter final : public Filter {
       field.set(is_request ? std::max<std::int64_t>(number - first_epoch_, -1) : number + first_epoch_);
     } else if (std::ranges::count(kOffsetFields, field.name()) > 0) {
       // The copy has no gaps, so an early position may lie before its start, which would reset the consumer.
-      field.set(is_request ? std::max(moved_by(number, -shift.shift), shift.first)
+      // One that was out of range before the switch must still do that.
+      const bool is_expired = number < shift.lowest_position(shift.first) &&
+                              (field.name() == "fetch_offset" || field.name() == "committed_offset");
+      field.set(is_request ? std::max(moved_by(number, -shift.shift), is_expired ? -1 : shift.first)
                            : std::max<std::int64_t>(moved_by(number, shift.shift), 0));
     }
   }
@@ -234,16 +274,32 @@ class TranslationFilter final : public Filter {
     batches = Payload::own(std::move(bytes));
   }
 
-  // A partition of Produce has one batch. The coordinator checks the ids of transactional producers.
-  void separate_producers(Payload& batches) const {
+  bool is_older(std::int64_t producer) const {
+    return producer >= 0 && (producer >> kIssuedAtBit & kGenerationBits) != generation_;
+  }
+
+  // An older id becomes one that no coordinator has given out. Logs have idempotent ids with their
+  // generation.
+  void translate_producers(const Field& field, bool is_request) const {
+    if (!field.is(Shape::Kind::kNumber))
+      return field.for_each([&](const Field& inner) { translate_producers(inner, is_request); });
+    const std::int64_t id = field.number();
+    if (field.name().contains("producer_id") && id >= 0 && (is_request || id >> kIssuedAtBit == 0))
+      field.set(id ^ (generation_ << kIssuedAtBit));
+  }
+
+  // A partition of Produce has one batch. In a transaction, it needs the id that the coordinator knows.
+  void separate_producers(Payload& batches, Asked& asked) const {
     records::BatchView batch;
     if (records::BatchSplitter(batches.contiguous()).next(batch) != records::SplitOutcome::kBatch ||
-        !batch.has_producer_id() || batch.is_transactional() ||
-        (batch.producer_id() >> kIssuedAtBit & kGenerationBits) == generation_ || !batch.crc_is_valid())
+        !batch.has_producer_id())
       return;
+    const bool is_old = is_older(batch.producer_id());
+    if ((!is_old && !batch.is_transactional()) || !batch.crc_is_valid()) return;
+    asked.has_older_transaction |= is_old && batch.is_transactional();
     Buffer bytes = batches.to_buffer();
     store_be(bytes.data() + records::position::kProducerId,
-             batch.producer_id() ^ (generation_ << kUsedAtBit));
+             batch.producer_id() ^ (generation_ << (is_old ? kUsedAtBit : kIssuedAtBit)));
     records::seal_batch(std::span(bytes).first(batch.size_in_bytes()));
     batches = Payload::own(std::move(bytes));
   }
