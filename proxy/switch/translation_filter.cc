@@ -204,7 +204,10 @@ class TranslationFilter final : public Filter {
 
   void translate(Message& message, Asked& asked) {
     message.is_changed = true;
-    if (std::ranges::count(kApisWithProducerIds, message.api) > 0)
+    constexpr std::int16_t kFirstWithList = 4;  // in which the field of earlier versions must stay 0
+    if (message.api == ApiKey::kAddPartitionsToTxn && message.version >= kFirstWithList)
+      translate_producers(message["transactions"], message.is_request);
+    else if (std::ranges::count(kApisWithProducerIds, message.api) > 0)
       translate_producers(message.root(), message.is_request);
     visit_names(message, [&](const Name& name) {
       if (name.entity != protocol::Entity::kTopic) return Fate::kStays;

@@ -149,6 +149,7 @@ TEST_F(FilterChainTest, AfterASwitchEveryRequestHasTheUpstreamsTopicIds) {
       if (name.id != nullptr) *name.id = shown;
       return Fate::kStays;
     });
+    if (request.api == ApiKey::kInitProducerId) request["producer_id"].set(-1);  // an older one is fenced
     Filtered sent = send(request);
     ASSERT_EQ(sent.kind, Filtered::Kind::kPasses) << passage->closes;
     visit_names(*decode(Message::make_request(request.api, request.version), std::move(sent.frame)),
