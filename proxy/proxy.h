@@ -54,8 +54,8 @@ class Proxy {
   // These three block, and need a cluster whose course has a gate. Holds and switches must not overlap.
   // Waits up to 2 s for the writes in flight.
   Result<void, std::string> hold_writes(const ClusterPtr& cluster, bool on);
-  static Survey survey(const VirtualCluster& cluster, const SwitchTarget& target,
-                       CommitCopy copy = CommitCopy::kNever);
+  Survey survey(const VirtualCluster& cluster, const SwitchTarget& target,
+                CommitCopy copy = CommitCopy::kNever);
   // Replaces the cluster. A forced switch holds the writes itself, and leaves them held if it fails.
   Result<Survey, std::string> switch_cluster(const ClusterPtr& cluster, const SwitchTarget& target,
                                              bool is_forced);
@@ -94,6 +94,7 @@ class Proxy {
   mutable Mutex mutex_;
   std::vector<ClusterPtr> clusters_ GUARDED_BY(mutex_);
   std::map<std::string, Course> courses_ GUARDED_BY(mutex_);  // also of removed clusters, which may return
+  std::map<std::string, std::shared_ptr<Comparison>> comparisons_ GUARDED_BY(mutex_);  // by cluster
   EndpointRules endpoint_rules_ GUARDED_BY(mutex_);
   std::atomic<bool> saves_ = false;        // a save is queued
   std::atomic<bool> keeps_state_ = false;  // false until the old state is restored

@@ -53,13 +53,18 @@ class Switch(ProxyWithFile):
     def course(self) -> Any:
         return self.call("GET", "clusters")["data"][0]["switch"]
 
-    def follow_recipe(self, target: str = "new") -> None:
+    def recipe(self, target: str = "new") -> list[str]:
+        """The commands before the hold, and the others."""
         shown = {"http://127.0.0.1:9081": self.http, "$TOKEN": TOKEN, "to=new": f"to={target}"}
+        return examples("Switch", shown, PAGE)
+
+    def follow_recipe(self, target: str = "new") -> str:
         try:
-            run("bash", "-ec", examples("Switch", shown, PAGE)[0], seconds=90)
+            output = run("bash", "-ec", "".join(self.recipe(target)), seconds=90)
         except subprocess.TimeoutExpired:
             raise AssertionError(self.call("GET", f"switch?to={target}")) from None
-        assert self.course()["target"] == target
+        assert self.course()["target"] == target, output
+        return output
 
 
 def read_all(settings: Mapping[str, object], topic: str = "orders", partition: int = 0) -> list[Any]:

@@ -29,6 +29,9 @@ json::Value survey_json(const Survey& survey) {
     return survey.is_complete ? json::Value(count) : json::Value();
   };
   return {{"ready", survey.obstacle_count == 0},
+          {"nearly_ready", survey.is_nearly_ready()},
+          {"offsets", known(survey.offsets)},
+          {"offsets_left", known(survey.offsets_left)},
           {"obstacles", survey.obstacles},
           {"obstacle_count", survey.obstacle_count},
           {"partitions", known(survey.partitions)},
@@ -59,7 +62,7 @@ http::Response serve_switch(Proxy& proxy, const Proxy::ClusterPtr& cluster, cons
   const bool is_current = target->servers == running.bootstrap_servers;
   if (request->method != "PUT") {
     if (is_current) return http::error_response(409, "The cluster leads to this target already");
-    return {.status = 200, .body = json::print(survey_json(Proxy::survey(*cluster, *target)))};
+    return {.status = 200, .body = json::print(survey_json(proxy.survey(*cluster, *target)))};
   }
   const auto done = is_current ? Survey() : proxy.switch_cluster(cluster, *target, *force);
   if (!done) return http::error_response(409, done.error());
@@ -68,6 +71,7 @@ http::Response serve_switch(Proxy& proxy, const Proxy::ClusterPtr& cluster, cons
   audit_change(latest, *request);
   json::Value body = course_json(latest);
   body["warnings"] = done->warnings;
+  body["keep_hold"] = done->keeps_hold;
   body["obstacles"] = done->obstacles;
   return {.status = 200, .body = json::print(body)};
 }

@@ -6,19 +6,30 @@
 #include "common/text.h"
 #include "proxy/cluster_security.h"
 #include "proxy/filters/rule_text.h"
+#include "proxy/switch/comparison.h"
 #include "proxy/switch/surveyed_cluster.h"
 
 namespace barnabas::proxy {
 namespace {
 
-// The copy may also have duplicates, and the records of aborted transactions.
-constexpr std::int64_t kComparedRecords = 100, kSearchedRecords = 500;
+constexpr std::chrono::seconds kComparisonTime(5);
 // MirrorMaker does not copy these under their own names.
 constexpr std::string_view kNeverMirrored[] = {"__*", "mm2-*.internal", "*.checkpoints.internal",
                                                "heartbeats"};
 
 bool has_members(const client::GroupListing& group) {
   return group.state != "Empty" && group.state != "Dead";
+}
+
+const client::GroupListing* find_group(const std::vector<client::GroupListing>& groups,
+                                       const std::string& id) {
+  const auto found = std::ranges::lower_bound(groups, id, {}, &client::GroupListing::id);
+  return found != groups.end() && found->id == id ? &*found : nullptr;
+}
+
+bool is_among(const auto& patterns, const std::string& topic) {
+  return std::ranges::any_of(patterns,
+                             [&topic](std::string_view pattern) { return matches(pattern, topic); });
 }
 
 // Whether a client of the virtual cluster can use this topic or group of the upstream.
@@ -32,27 +43,62 @@ bool is_within_tenants(const FilterSettings& filters, std::string_view name) {
 
 class Surveyor {
  public:
-  Surveyor(const ClusterSettings& running, SurveyedCluster& source, SurveyedCluster& target, Survey& survey)
-      : running_(running), source_(source), target_(target), survey_(survey) {}
+  Surveyor(const ClusterSettings& running, SurveyedCluster& source, SurveyedCluster& target,
+           Comparison& comparison, Survey& survey)
+      : running_(running), source_(source), target_(target), comparison_(comparison), survey_(survey) {}
+
+  bool read_topics() {
+    const auto wanted = [this](const std::string& name) {
+      if (!is_wanted(name) && is_within_tenants(running_.filters, name))
+        survey_.ignored_topics.push_back(name);
+      if (name == "heartbeats" && is_within_tenants(running_.filters, name) &&
+          !is_among(running_.unmirrored_topics, name))
+        survey_.warn("The topic heartbeats is not compared, because MirrorMaker uses this name for itself.");
+      return is_wanted(name);
+    };
+    return check(source_.read_topics(wanted), "the current cluster") &&
+           check(target_.read_topics([this](const std::string& name) { return is_in_source(name); }),
+                 "the target");
+  }
+
+  // `view` is the source with a login from upstream_identities.
+  void find_hidden(SurveyedCluster& view, const std::string& principal) {
+    const auto object = [&](std::string_view kind, const std::string& name) {
+      survey_.object(
+          concat("The proxy's own login does not see the ", kind, name, ", which ", principal, " sees."));
+    };
+    const auto is_hidden = [this](const std::string& name) { return is_wanted(name) && !is_in_source(name); };
+    if (!check(view.read_topics(is_hidden), concat("the topics of ", principal))) return;
+    for (const client::Topic& topic : view.topics) object("topic ", topic.name);
+    renew_time();
+    const auto groups = view.groups(), known = source_.groups();
+    if (!check(groups, concat("the groups of ", principal)) || !check(known, "the groups")) return;
+    for (const client::GroupListing& group : *groups)
+      if (is_within_tenants(running_.filters, group.id) && find_group(*known, group.id) == nullptr)
+        object("group ", group.id);
+  }
 
   void run(CommitCopy copy) {
-    if (!check(source_.read_logs([this](const std::string& name) { return is_wanted(name); }),
-               "the current cluster"))
+    // In this order, each copy has its original before the source's end.
+    if (!check(target_.read_logs(), "the target") || !check(source_.read_logs(), "the current cluster"))
       return;
-    const auto in_source = [this](const std::string& name) {
-      return std::ranges::binary_search(source_.topics, name, {}, &client::Topic::name);
-    };
-    if (!check(target_.read_logs(in_source), "the target")) return;
+    if (source_.topics.empty()) survey_.object("The proxy's own login sees no topic to compare.");
     for (const auto& [partition, error] : source_.unreadable)
       survey_.object(concat("Cannot read ", partition, ": ", error, "."));
+    comparison_.advance(source_, target_, kComparisonTime);
     for (const client::Topic& topic : source_.topics) compare_topic(topic);
+    renew_time();
     const auto groups = source_.groups(), of_target = target_.groups();
     if (!check(groups, "the groups") || !check(of_target, "the target's groups")) return;
-    for (const client::GroupListing& group : *groups) {
-      const auto twin = std::ranges::lower_bound(*of_target, group.id, {}, &client::GroupListing::id);
-      const bool is_there = twin != of_target->end() && twin->id == group.id && has_members(*twin);
-      if (is_within_tenants(running_.filters, group.id)) compare_group(group, is_there ? &*twin : nullptr);
+    for (const client::GroupListing& group : *groups)
+      if (is_within_tenants(running_.filters, group.id))
+        compare_group(group, find_group(*of_target, group.id));
+    for (const client::GroupListing& twin : *of_target) {
+      if (!is_within_tenants(running_.filters, twin.id) || find_group(*groups, twin.id) != nullptr) continue;
+      const auto present = target_.commits_of(twin);
+      if (check(present, concat("group ", twin.id, " in the target"))) find_stale(twin, *present, {});
     }
+    renew_time();
     survey_.is_complete = true;
     if (copy == CommitCopy::kNever || (copy == CommitCopy::kWithoutObstacles && survey_.obstacle_count > 0))
       return;
@@ -67,8 +113,14 @@ class Surveyor {
   struct Match {
     std::int64_t shift = 0;  // from the target's offsets to the source's own
     bool is_ready = false;
-    std::map<std::int64_t, std::int64_t> places = {};  // of match_tail()
+    bool is_empty = false;         // it is ready, and the source has no records
+    std::int64_t expired_end = 0;  // of LogMatcher
   };
+
+  void renew_time() {
+    source_.renew_time();
+    target_.renew_time();
+  }
 
   template <class T>
   bool check(const Result<T, client::Error>& outcome, std::string_view what) {
@@ -76,14 +128,13 @@ class Surveyor {
     return outcome.has_value();
   }
 
-  bool is_wanted(const std::string& topic) {
-    if (!is_within_tenants(running_.filters, topic)) return false;
-    const auto covers = [&topic](std::string_view pattern) { return matches(pattern, topic); };
-    if (std::ranges::none_of(kNeverMirrored, covers) &&
-        std::ranges::none_of(running_.unmirrored_topics, covers))
-      return true;
-    survey_.ignored_topics.push_back(topic);
-    return false;
+  bool is_wanted(const std::string& topic) const {
+    return is_within_tenants(running_.filters, topic) && !is_among(kNeverMirrored, topic) &&
+           !is_among(running_.unmirrored_topics, topic);
+  }
+
+  bool is_in_source(const std::string& topic) const {
+    return std::ranges::binary_search(source_.topics, topic, {}, &client::Topic::name);
   }
 
   // How clients see this topic of the source.
@@ -102,6 +153,9 @@ class Surveyor {
     const auto copy = std::ranges::lower_bound(target_.topics, topic.name, {}, &client::Topic::name);
     if (copy == target_.topics.end() || copy->name != topic.name)
       return survey_.object(concat("The target has no topic ", topic.name, "."));
+    if (copy->partitions.size() > topic.partitions.size())
+      survey_.object(
+          concat("The topic ", topic.name, " has more partitions in the target, so keys would move."));
     MovedTopic& moved = survey_.translation.topics.emplace_back(shown(topic));
     moved.id = copy->id;
     if (moved.shown_id.is_zero()) moved.shown_id = moved.id;
@@ -122,53 +176,82 @@ class Surveyor {
     }
   }
 
-  Match compare_partition(const TopicPartition& partition) {
+  // Names at most one obstacle.
+  void judge(const TopicPartition& partition, const ComparedPartition& compared) {
     const SurveyedCluster::Log &from = source_.logs.at(partition), &to = target_.logs.at(partition);
-    Match match{from.end - to.end};
-    const auto refuse = [&](std::string_view why) {
-      survey_.object(concat(partition, why));
-      return match;
-    };
-    if (from.stable < from.end) return refuse(" has an open transaction.");
-    if (from.appended > from.end) return refuse(" has records that are new or not replicated yet.");
-    if (to.stable < to.end) return refuse(" has an open transaction in the target.");
-    const auto originals = source_.read_tail(partition, kComparedRecords);
-    if (!check(originals, partition.to_string())) return match;
-    for (const std::int64_t count : {std::ssize(*originals), kSearchedRecords}) {
-      const auto copies = target_.read_tail(partition, count);
-      if (!check(copies, concat(partition, " in the target"))) return match;
-      auto places = match_tail(*originals, *copies);
-      if (!places) continue;
-      for (const auto& [original, copy] : *places) match.shift = std::max(match.shift, original - copy);
-      return {match.shift, true, std::move(*places)};
-    }
-    return refuse(" lags: its last records are not at the end of the target.");
+    const LogMatcher& matcher = compared.matcher;
+    const auto refuse = [&](const auto&... why) { survey_.object(concat(partition, why...)); };
+    const auto defer = [&](const auto&... why) { survey_.object_for_now(concat(partition, why...)); };
+    const std::int64_t next = compared.source.next;
+    if (!compared.error.empty()) return refuse(" cannot be compared: ", compared.error, ".");
+    if (!compared.is_finished) return refuse(" is compared up to offset ", next, " of ", from.end, ".");
+    if (compared.target.next < to.readable_end())
+      return refuse(" differs: offset ", compared.target.next,
+                    " of the target is no copy of the next committed record, at offset ", next, ".");
+    if (const auto replay = matcher.open_replay())
+      return refuse(" differs from offset ", *replay,
+                    " of the target on, unless the mirror is still repeating records.");
+    if (next < from.readable_end() && !matcher.has_match() && to.first < to.end)
+      return refuse(" differs: the target has no copy of its first record.");
+    if (from.stable < from.end) return defer(" has an open transaction.");
+    if (from.appended > from.end) return defer(" has records that are new or not replicated yet.");
+    if (to.stable < to.end) return defer(" has an open transaction in the target.");
+    if (next < from.end) return defer(" lags: the target lacks the records from offset ", next, " on.");
+    if (to.appended > to.end) return defer(" has records in the target that are new or not replicated yet.");
+    if (const auto offset = matcher.missing_original())
+      return refuse(" differs: the target lacks offset ", *offset, ".");
+    if (const auto offset = matcher.surplus_copy())
+      return refuse(" differs: offset ", *offset, " of the target has no original.");
   }
 
-  // The offset in the target of the first record that the group has not committed.
-  std::int64_t place_of(const client::GroupListing& group, const TopicPartition& partition,
-                        std::int64_t offset) {
-    const Match& match = matches_.at(partition);
-    const SurveyedCluster::Log& log = target_.logs.at(partition);
-    const std::int64_t estimate =
-        std::max(log.first, std::min(offset, source_.logs.at(partition).end) - match.shift);
-    if (!match.is_ready) return estimate;
-    if (match.places.empty()) return log.end;
-    const auto next = match.places.lower_bound(offset);
-    if (next == match.places.end()) return match.places.rbegin()->second + 1;
-    if (offset >= match.places.begin()->first) return next->second;
-    const auto unread = source_.read_marks(partition, offset, INT64_MAX, 1);
-    if (!check(unread, partition.to_string()) || unread->empty()) return estimate;
-    const auto copy = target_.find_copy(partition, unread->front());
-    if (!check(copy, concat(partition, " in the target"))) return estimate;
-    if (*copy < 0) {
-      survey_.object(concat("The target lacks the next record of group ", group.id, " in ", partition, "."));
-      return estimate;
+  Match compare_partition(const TopicPartition& partition) {
+    const SurveyedCluster::Log &from = source_.logs.at(partition), &to = target_.logs.at(partition);
+    const ComparedPartition& compared = comparison_.partitions.at(partition);
+    const LogMatcher& matcher = compared.matcher;
+    const std::size_t obstacles_before = survey_.obstacle_count;
+    survey_.offsets += static_cast<std::size_t>(from.end - from.first);
+    survey_.offsets_left += static_cast<std::size_t>(from.end - std::min(from.end, compared.source.next));
+    judge(partition, compared);
+    Match match{.expired_end = matcher.expired_end(to.first)};
+    // Two clusters never apply their retention at the same moment.
+    if (const std::int64_t lost = match.expired_end - from.first; lost > 0) {
+      const std::string text = concat("The target has already deleted the first ", lost, " of ",
+                                      from.end - from.first, " offsets of ", partition, ".");
+      lost > from.end - match.expired_end ? survey_.object(text) : survey_.warn(text);
     }
-    if (*copy < estimate && has_members(group))
-      survey_.object(concat("Group ", group.id, " must catch up in ", partition,
-                            ", where the target has extra records."));
-    return *copy;
+    match.is_ready = survey_.obstacle_count == obstacles_before;
+    match.is_empty = match.is_ready && matcher.least_shift(from.first) == INT64_MIN;
+    if (const std::int64_t older = matcher.older_end(from.first) - to.first;
+        older > 0 && (match.is_ready || matcher.has_match()))
+      survey_.warn(concat(partition, " begins with ", older,
+                          " older offsets in the target. Clients can read these deleted records."));
+    if (matcher.has_dropped_keys())
+      survey_.warn(concat(partition, " has too many compacted keys to check that each has a later record."));
+    const std::int64_t end = match.is_ready ? to.end : std::max(to.first, matcher.place_of(from.end));
+    match.shift = std::max(from.end - end, matcher.least_shift(from.first));
+    return match;
+  }
+
+  // The offset in the target from which a reader skips no record from `offset` on.
+  std::int64_t place_of(const TopicPartition& partition, std::int64_t offset) const {
+    const SurveyedCluster::Log& log = target_.logs.at(partition);
+    if (matches_.at(partition).is_empty) return log.end;
+    const LogMatcher& matcher = comparison_.partitions.at(partition).matcher;
+    return std::max(log.first, matcher.place_of(std::max(offset, source_.logs.at(partition).first)));
+  }
+
+  // Looks for a commit in the target that the switch does not replace.
+  void find_stale(const client::GroupListing& twin, const client::CommittedOffsets& present,
+                  const client::CommittedOffsets& moved) {
+    for (const auto& [partition, committed] : present) {
+      if (moved.contains(partition) || !matches_.contains(partition) ||
+          committed.offset <= place_of(partition, 0))
+        continue;
+      const std::string text =
+          concat("Group ", twin.id, " has a commit in ", partition, " only in the target.");
+      // Members may have come through another instance, which has switched already.
+      return has_members(twin) ? survey_.warn(text) : survey_.object(text);
+    }
   }
 
   // A member that joins again may begin a partition without a commit at its end, behind the released writes.
@@ -176,20 +259,21 @@ class Surveyor {
   void cover_uncommitted(const client::GroupListing& group, client::CommittedOffsets& moved) {
     const auto assigned = source_.assigned_to(group);
     if (!check(assigned, concat("group ", group.id))) return;
-    bool has_warned = survey_.warnings.size() == Survey::kListedMax;
+    bool has_warned = false;
     for (const TopicPartition& partition : *assigned) {
       const auto match = matches_.find(partition);
       if (match == matches_.end() || moved.contains(partition)) continue;
-      if (match->second.is_ready && match->second.places.empty()) {
+      if (match->second.is_empty) {
         moved[partition].offset = target_.logs.at(partition).end;
       } else if (!std::exchange(has_warned, true)) {
-        survey_.warnings.push_back(concat("Group ", group.id, " has no commit in ", partition,
-                                          ". Release the writes only when it is stable in the target."));
+        survey_.keeps_hold = true;
+        survey_.warn(concat("Group ", group.id, " has no commit in ", partition,
+                            ". Release the writes only when it is stable in the target."));
       }
     }
   }
 
-  // `twin` is the group in the target, if it has members: only they can commit there.
+  // `twin` is the group in the target, or null. If it has members, only they can commit there.
   void compare_group(const client::GroupListing& group, const client::GroupListing* twin) {
     const std::size_t obstacles_before = survey_.obstacle_count;
     const auto commits = source_.commits_of(group);
@@ -204,20 +288,27 @@ class Surveyor {
       if (committed.offset < 0 || !source_.logs.contains(partition)) continue;
       is_ready &= matches_.contains(partition) && matches_.at(partition).is_ready;
       if (!matches_.contains(partition)) continue;
-      const std::int64_t offset = place_of(group, partition, committed.offset);
+      if (committed.offset >= source_.logs.at(partition).first &&
+          committed.offset < matches_.at(partition).expired_end)
+        survey_.object(
+            concat("The target lacks the next record of group ", group.id, " in ", partition, "."));
+      const std::int64_t offset = place_of(partition, committed.offset);
       moved[partition] = {offset, -1, committed.metadata};
       is_behind |= !present->contains(partition) || present->at(partition).offset < offset;
     }
     if (has_members(group)) cover_uncommitted(group, moved);
-    if (twin != nullptr && is_behind)
+    if (twin != nullptr) find_stale(*twin, *present, moved);
+    const bool is_taken = twin != nullptr && has_members(*twin);
+    if (is_taken && is_behind)
       survey_.object(
           concat("Group ", group.id, " has members in the target, so its commits cannot be copied."));
-    if (twin == nullptr && !moved.empty()) commits_.emplace_back(group, std::move(moved));
+    if (!is_taken && !moved.empty()) commits_.emplace_back(group, std::move(moved));
     if (is_ready && survey_.obstacle_count == obstacles_before) ++survey_.groups_ready;
   }
 
   const ClusterSettings& running_;
   SurveyedCluster &source_, &target_;
+  Comparison& comparison_;
   Survey& survey_;
   std::map<TopicPartition, Match> matches_;
   std::vector<std::pair<client::GroupListing, client::CommittedOffsets>> commits_;
@@ -226,11 +317,14 @@ class Surveyor {
 }  // namespace
 
 Survey survey_target(network::IoThreads& threads, const ClusterSettings& running, const SwitchTarget& target,
-                     CommitCopy copy) {
+                     Comparison& comparison, CommitCopy copy) {
+  const MutexLock lock(comparison.mutex);
+  const std::string subject = concat(running.bootstrap_servers.front(), " ", target.servers.front());
+  if (std::exchange(comparison.subject, subject) != subject) comparison.partitions.clear();
   Survey survey;
   survey.translation.generation = running.course.generation() + 1;
   if (const WriteGate& gate = *running.course.gate; !gate.is_held())
-    survey.object(gate.is_closed() ? "Some writes have no answer yet." : "Writes are not held.");
+    survey.object_for_now(gate.is_closed() ? "Some writes have no answer yet." : "Writes are not held.");
   const auto here = read_upstream_security(running),
              there = read_upstream_security(leading_to(running, target));
   if (!here || !there) {
@@ -241,7 +335,21 @@ Survey survey_target(network::IoThreads& threads, const ClusterSettings& running
   SurveyedCluster from(threads,
                        {.bootstrap_servers = running.bootstrap_servers, .client_id = id, .security = *here});
   SurveyedCluster to(threads, {.bootstrap_servers = target.servers, .client_id = id, .security = *there});
-  Surveyor(running, from, to, survey).run(copy);
+  Surveyor surveyor(running, from, to, comparison, survey);
+  if (!surveyor.read_topics()) return survey;
+  ClusterSettings as_user = running;
+  for (const IdentityRule& rule : running.upstream_identities) {
+    as_user.upstream_security = rule.file;
+    const auto login = read_upstream_security(as_user);
+    if (!login) {
+      survey.object(login.error());
+      continue;
+    }
+    SurveyedCluster view(
+        threads, {.bootstrap_servers = running.bootstrap_servers, .client_id = id, .security = *login});
+    surveyor.find_hidden(view, rule.principal);
+  }
+  surveyor.run(copy);
   return survey;
 }
 

@@ -13,18 +13,35 @@
 
 namespace barnabas::proxy {
 
-struct Survey {
-  static constexpr std::size_t kListedMax = 100;
+struct Comparison;
 
+struct Survey {
+  static constexpr std::size_t kListedMax = 100, kFewOffsets = 100'000;
+
+  // These are listed before those of object_for_now().
   void object(std::string sentence) {
+    const std::size_t place = obstacle_count++ - passing_count;
+    if (place >= kListedMax) return;
+    obstacles.insert(obstacles.begin() + static_cast<std::ptrdiff_t>(place), std::move(sentence));
+    if (obstacles.size() > kListedMax) obstacles.pop_back();
+  }
+  // For an obstacle that a hold ends.
+  void object_for_now(std::string sentence) {
+    ++passing_count;
     if (++obstacle_count <= kListedMax) obstacles.push_back(std::move(sentence));
   }
+  void warn(std::string sentence) {
+    if (warnings.size() < kListedMax) warnings.push_back(std::move(sentence));
+  }
+  bool is_nearly_ready() const { return obstacle_count == passing_count && offsets_left <= kFewOffsets; }
 
   std::vector<std::string> obstacles;  // the first reasons against a switch
-  std::size_t obstacle_count = 0;
-  std::vector<std::string> warnings;  // the first reasons to keep the hold for a while after it
-  bool is_complete = false;           // otherwise the counts are unknown
+  std::size_t obstacle_count = 0, passing_count = 0;
+  std::vector<std::string> warnings;
+  bool keeps_hold = false;   // a group must be stable in the target before writes are released
+  bool is_complete = false;  // otherwise the counts are unknown
   std::size_t partitions = 0, partitions_ready = 0;
+  std::size_t offsets = 0, offsets_left = 0;  // of the source, and those not compared yet
   std::size_t groups = 0, groups_ready = 0;
   std::vector<std::string> ignored_topics;
   Translation translation;
@@ -33,8 +50,8 @@ struct Survey {
 enum class CommitCopy : std::uint8_t { kNever, kWithoutObstacles, kAlways };
 
 // `running` are the settings of the VirtualCluster, which has a gate. `copy` says when the groups' commits
-// are written to the target. Blocks for up to 25 s.
+// are written to the target. Advances `comparison` for 5 s; slow clusters make it block for longer.
 Survey survey_target(network::IoThreads& threads, const ClusterSettings& running, const SwitchTarget& target,
-                     CommitCopy copy);
+                     Comparison& comparison, CommitCopy copy);
 
 }  // namespace barnabas::proxy

@@ -1,8 +1,10 @@
 // Reads what a switch must know about one of its two clusters.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,7 +15,6 @@
 #include "client/cluster.h"
 #include "client/leaders.h"
 #include "common/function_ref.h"
-#include "proxy/switch/tail.h"
 
 namespace barnabas::proxy {
 
@@ -28,19 +29,20 @@ class SurveyedCluster {
     std::int64_t stable = 0;    // where the first open transaction begins
     std::int64_t end = 0;       // the high watermark
     std::int64_t appended = 0;  // the leader's end
+
+    std::int64_t readable_end() const { return std::min(stable, end); }
   };
 
   SurveyedCluster(network::IoThreads& threads, client::ClusterOptions options);
 
-  // Fills `topics`, `logs` and `unreadable`.
-  Outcome<void> read_logs(FunctionRef<bool(const std::string& topic)> wanted);
-  // The committed records from `first` to before `end`. `enough` of them end the reading.
-  Outcome<RecordMarks> read_marks(const TopicPartition& partition, std::int64_t first, std::int64_t end,
-                                  std::size_t enough = SIZE_MAX);
-  // The last `count` committed records, or all.
-  Outcome<RecordMarks> read_tail(const TopicPartition& partition, std::int64_t count);
-  // The offset of the first copy of a record; -1 if there is none.
-  Outcome<std::int64_t> find_copy(const TopicPartition& partition, const RecordMark& original);
+  // Starts the time limit again.
+  void renew_time();
+  const client::Requester& requester() const { return *requester_; }
+
+  // Fills `topics`.
+  Outcome<void> read_topics(FunctionRef<bool(const std::string& topic)> wanted);
+  // Fills `logs` and `unreadable` for them.
+  Outcome<void> read_logs();
 
   Outcome<std::vector<client::GroupListing>> groups();
   // None for a streams group.
@@ -59,7 +61,7 @@ class SurveyedCluster {
   Outcome<T> call_patiently(client::AdminCall<T> call);
 
   client::Cluster cluster_;
-  client::Requester requester_;
+  std::optional<client::Requester> requester_;
 };
 
 }  // namespace barnabas::proxy

@@ -6,6 +6,7 @@
 #include "common/logging.h"
 #include "common/text.h"
 #include "proxy/proxy.h"
+#include "proxy/switch/comparison.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -84,7 +85,12 @@ Survey Proxy::survey(const VirtualCluster& cluster, const SwitchTarget& target, 
   running.filters = cluster.filters()->settings();
   // The threads of the relay must not wait for it, and may stop before it ends.
   network::IoThreads threads({.threads = 1, .blocking_threads = 2, .name = "proxy-switch"});
-  return survey_target(threads, running, target, copy);
+  std::shared_ptr<Comparison> comparison;
+  {
+    const MutexLock lock(mutex_);
+    comparison = comparisons_.try_emplace(running.name, std::make_shared<Comparison>()).first->second;
+  }
+  return survey_target(threads, running, target, *comparison, copy);
 }
 
 Result<Survey, std::string> Proxy::switch_cluster(const ClusterPtr& cluster, const SwitchTarget& target,
@@ -119,6 +125,9 @@ Result<Survey, std::string> Proxy::switch_cluster(const ClusterPtr& cluster, con
   switching_logger.info("Switched ", running.name, " to ", target.name);
   for (const std::string& obstacle : found.obstacles)
     switching_logger.warn("The switch was forced: ", obstacle);
+  for (const std::string& warning : found.warnings) switching_logger.warn(warning);
+  const MutexLock lock(mutex_);
+  comparisons_.erase(running.name);
   return found;
 }
 

@@ -2,46 +2,10 @@
 
 #include "common/text.h"
 #include "proxy/settings_file.h"
-#include "proxy/switch/tail.h"
 #include "proxy/switch/write_gate.h"
 
 namespace barnabas::proxy {
 namespace {
-
-// A letter is a record, and a dot is a gap. Capitals have the same key.
-RecordMarks marks_of(std::string_view log) {
-  RecordMarks marks;
-  for (std::size_t at = 0; at < log.size(); ++at)
-    if (log[at] != '.')
-      marks.push_back(
-          {static_cast<std::int64_t>(at), 1, log[at] < 'a' ? 1U : 0U, static_cast<std::size_t>(log[at])});
-  return marks;
-}
-
-std::string places_of(std::string_view originals, std::string_view copies) {
-  const auto places = match_tail(marks_of(originals), marks_of(copies));
-  if (!places) return "lags";
-  std::string text;
-  for (const auto& [original, copy] : *places) text += concat(original, ">", copy, " ");
-  return text;
-}
-
-TEST(SwitchTail, FindsCopiesDespiteGapsAndDuplicates) {
-  EXPECT_EQ(places_of("", "x"), "");
-  EXPECT_EQ(places_of("..a.b.", "ab"), "2>0 4>1 ");
-  EXPECT_EQ(places_of("abc", "abbcx"), "0>0 1>2 2>3 ");
-}
-
-TEST(SwitchTail, EachRecordNeedsItsOwnCopyInOrder) {
-  for (const char* copies : {"", "ab", "bb", "bba", "a.b"})
-    EXPECT_EQ(places_of("abb", copies), "lags") << copies;
-}
-
-TEST(SwitchTail, OnlyAGapShowsCompaction) {
-  EXPECT_EQ(places_of("xAB", "x.B"), "0>0 2>2 ");
-  EXPECT_EQ(places_of("xAA", "xA"), "lags");
-  EXPECT_EQ(places_of("xAB", "x.A"), "lags");
-}
 
 TEST(SwitchGate, IsHeldWhenTheLastTicketIsGone) {
   const auto gate = std::make_shared<WriteGate>();

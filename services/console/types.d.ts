@@ -294,6 +294,9 @@ interface SwitchCheck {
   obstacles: string[];
   warnings: string[];
   obstacle_count: number;
+  nearly_ready: boolean;
+  offsets: number | null;
+  offsets_left: number | null;
   partitions: number | null;
   partitions_ready: number | null;
   groups: number | null;

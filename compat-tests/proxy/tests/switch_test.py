@@ -60,7 +60,7 @@ def commit(server, group, offset):
 
 def move(proxy, old, new):
     append(at(new), read_all(at(old)))
-    proxy.follow_recipe()
+    return proxy.follow_recipe()
 
 
 def refusal(proxy):
@@ -205,8 +205,7 @@ def test_a_group_without_commits(proxy, old, new, stack):
     stack.callback(consumer.close)
     consumer.subscribe(["orders", "empty"])
     wait("it has both topics", lambda: consumer.poll(0) is None and len(consumer.assignment()) == 2)
-    with pytest.raises(AssertionError, match="Group idle has no commit in orders-0"):
-        move(proxy, old, new)
+    assert "Group idle has no commit in orders-0" in move(proxy, old, new)
     assert (proxy.course()["target"], proxy.course()["writes"]) == ("new", "held")
     assert calls.committed(new.address, "idle", "empty") == 0
 

@@ -9,11 +9,13 @@ import { action, badge, notice, section } from "../lib/widgets.js";
 function findings(check) {
   const shown = check.obstacles.slice(0, 8);
   return [
+    !check.ready && check.nearly_ready && h("p", "", badge("Little is left", "good")),
     check.ready ? h("p", "", badge("Ready", "good")) : shown.map((text) => notice("warn", text)),
     check.obstacle_count > shown.length && h("p", "", `There are ${check.obstacle_count} obstacles in all.`),
     check.warnings.map((text) => notice("warn", text)),
     check.partitions !== null && [
-      h("p", "", `Partitions whose last records are in the target: ${check.partitions_ready} of ${check.partitions}`),
+      h("p", "", `Offsets left to compare: ${check.offsets_left} of ${check.offsets}`),
+      h("p", "", `Partitions with a complete copy: ${check.partitions_ready} of ${check.partitions}`),
       h("p", "", `Groups whose commits can move: ${check.groups_ready} of ${check.groups}`),
     ],
     check.ignored_topics.length > 0 && h("p", "muted", `Not checked: ${check.ignored_topics.join(", ")}`),
@@ -41,6 +43,7 @@ function switchDialog(cluster, to) {
     title: `Switch ${cluster} to ${to}?`,
     body: [
       status,
+      h("p", "", "The comparison advances while this dialog is open. Hold the writes only when little is left."),
       h("p", "", "All clients reconnect. Held writes wait until you release them."),
       h("label", "check", force, "Switch despite obstacles, which may lose records"),
     ],

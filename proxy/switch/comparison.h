@@ -1,0 +1,44 @@
+// Reads the logs of two clusters side by side, and continues with each check.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "client/consumer/fetched_records.h"
+#include "common/mutex.h"
+#include "proxy/switch/log_matcher.h"
+#include "proxy/switch/surveyed_cluster.h"
+
+namespace barnabas::proxy {
+
+struct LogCursor {
+  client::Leader leader;
+  std::int64_t next = 0;           // between checks, the first offset that the matcher has not taken
+  client::Position furthest = {};  // of all that was read
+  MarkQueue queue = {};            // empty between checks
+};
+
+struct ComparedPartition {
+  LogCursor source, target;
+  LogMatcher matcher;
+  int attempt = 0;  // to find the first common record
+  // Of the latest check:
+  bool is_finished = false;  // more time would not have helped
+  std::string error = {};
+};
+
+// Of one virtual cluster.
+struct Comparison {
+  // Afterwards, `partitions` has those whose logs both clusters have.
+  void advance(SurveyedCluster& source, SurveyedCluster& target, std::chrono::milliseconds time);
+
+  Mutex mutex;          // held during a whole check
+  std::string subject;  // identifies the two clusters
+  std::map<TopicPartition, ComparedPartition> partitions;
+};
+
+}  // namespace barnabas::proxy
