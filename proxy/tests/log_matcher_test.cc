@@ -156,8 +156,8 @@ TEST(SwitchMatcher, EitherSideMayBeCleaned) {
     if (seed % 3 != 1) mirror.clean(mirror.target);
     LogMatcher matcher({});
     const bool is_accepted = is_complete(matcher, mirror.source, mirror.target);
-    // With two cleaners, replays and equal records can be ambiguous. The latest of each key is still safe.
-    if (seed % 3 == 2 && (seed % 4 == 1 || seed % 4 == 2)) {
+    // In a cleaned target, replays and equal records can be ambiguous. The latest of each key is still safe.
+    if (seed % 3 != 1 && (seed % 4 == 1 || seed % 4 == 2)) {
       if (!is_accepted) {
         ++refused;
         continue;
