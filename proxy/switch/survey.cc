@@ -163,7 +163,8 @@ class Surveyor {
     TopicPartition partition{topic.name, -1};
     for (PartitionShift& place : moved.partitions) {
       ++partition.partition;
-      const std::int64_t earlier_shift = std::exchange(place, {}).shift;
+      const PartitionShift earlier = std::exchange(place, {});
+      const std::int64_t earlier_shift = earlier.shift;
       const auto log = target_.logs.find(partition);
       if (log == target_.logs.end())
         survey_.object(concat(partition, " is missing or cannot be read in the target."));
@@ -172,6 +173,7 @@ class Surveyor {
       match.shift =
           std::max(match.shift, -log->second.first - earlier_shift);  // no record gets a negative offset
       place = {earlier_shift + match.shift, log->second.first, log->second.end};
+      place.source_first = earlier.lowest_position(source_.logs.at(partition).first);
       if (match.is_ready) ++survey_.partitions_ready;
     }
   }
@@ -283,7 +285,7 @@ class Surveyor {
         !check(present, concat("group ", group.id, " in the target")))
       return;
     client::CommittedOffsets moved;
-    bool is_ready = true, is_behind = false;
+    bool is_ready = true, is_behind = false, has_expired = false;
     for (const auto& [partition, committed] : *commits) {
       if (committed.offset < 0 || !source_.logs.contains(partition)) continue;
       is_ready &= matches_.contains(partition) && matches_.at(partition).is_ready;
@@ -292,6 +294,9 @@ class Surveyor {
           committed.offset < matches_.at(partition).expired_end)
         survey_.object(
             concat("The target lacks the next record of group ", group.id, " in ", partition, "."));
+      if (committed.offset < source_.logs.at(partition).first && !std::exchange(has_expired, true))
+        survey_.warn(concat("Group ", group.id, " has missed deleted records of ", partition,
+                            ". Its commit moves to the first record, so auto.offset.reset does not apply."));
       const std::int64_t offset = place_of(partition, committed.offset);
       moved[partition] = {offset, -1, committed.metadata};
       is_behind |= !present->contains(partition) || present->at(partition).offset < offset;

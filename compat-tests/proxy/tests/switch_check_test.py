@@ -209,6 +209,7 @@ def test_retention_is_earlier_in_the_target(proxy, old, new):
     assert "first 1500 of 2000" in found(proxy)
     cut(old, 1500)
     assert found(proxy) == ""
+    assert "Group g has missed deleted records" in found(proxy, "warnings")
 
 
 def test_topics_that_only_the_clients_see(tmp_path, stack, new):

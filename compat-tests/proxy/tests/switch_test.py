@@ -1,6 +1,7 @@
 """The promises of docs/proxy-switch.md about holds, obstacles, offsets and settings."""
 import base64
 import json
+import os
 import subprocess
 import time
 import urllib.request
@@ -75,6 +76,7 @@ def test_a_hold_waits_for_answers_and_is_released(proxy, old):
 
     with ThreadPoolExecutor() as pool:
         old.pause()
+        os.waitid(os.P_PID, old.process.pid, os.WSTOPPED)  # until then, its threads can still answer
         try:
             first = pool.submit(calls.produce, proxy.address, "orders")
             wait("the write is in flight", is_forwarded)
@@ -112,6 +114,7 @@ def test_obstacles(proxy, old, new):
     proxy.call("POST", "reload")
     check = proxy.call("GET", "switch?to=new")
     assert (check["ready"], check["partitions_ready"], check["ignored_topics"]) == (True, 1, ["tmp.1"])
+    wait("the reload has saved the state", lambda: not (proxy.folder / "state.json.new").exists())
     (proxy.folder / "state.json.new").mkdir()
     assert "cannot write" in refusal(proxy)
     (proxy.folder / "state.json.new").rmdir()
