@@ -1,6 +1,7 @@
 """The promises of docs/proxy-switch.md about holds, obstacles, offsets and settings."""
 import base64
 import json
+import os
 import subprocess
 import time
 import urllib.request
@@ -60,7 +61,7 @@ def commit(server, group, offset):
 
 def move(proxy, old, new):
     append(at(new), read_all(at(old)))
-    proxy.follow_recipe()
+    return proxy.follow_recipe()
 
 
 def refusal(proxy):
@@ -75,6 +76,7 @@ def test_a_hold_waits_for_answers_and_is_released(proxy, old):
 
     with ThreadPoolExecutor() as pool:
         old.pause()
+        os.waitid(os.P_PID, old.process.pid, os.WSTOPPED)  # until then, its threads can still answer
         try:
             first = pool.submit(calls.produce, proxy.address, "orders")
             wait("the write is in flight", is_forwarded)
@@ -112,6 +114,7 @@ def test_obstacles(proxy, old, new):
     proxy.call("POST", "reload")
     check = proxy.call("GET", "switch?to=new")
     assert (check["ready"], check["partitions_ready"], check["ignored_topics"]) == (True, 1, ["tmp.1"])
+    wait("the reload has saved the state", lambda: not (proxy.folder / "state.json.new").exists())
     (proxy.folder / "state.json.new").mkdir()
     assert "cannot write" in refusal(proxy)
     (proxy.folder / "state.json.new").rmdir()
@@ -205,8 +208,7 @@ def test_a_group_without_commits(proxy, old, new, stack):
     stack.callback(consumer.close)
     consumer.subscribe(["orders", "empty"])
     wait("it has both topics", lambda: consumer.poll(0) is None and len(consumer.assignment()) == 2)
-    with pytest.raises(AssertionError, match="Group idle has no commit in orders-0"):
-        move(proxy, old, new)
+    assert "Group idle has no commit in orders-0" in move(proxy, old, new)
     assert (proxy.course()["target"], proxy.course()["writes"]) == ("new", "held")
     assert calls.committed(new.address, "idle", "empty") == 0
 
