@@ -190,6 +190,8 @@ class Broker:
 
     def pause(self) -> None:
         self.process.send_signal(signal.SIGSTOP)
+        if self.process.returncode is None:  # its threads can answer until all have stopped
+            os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def resume(self) -> None:
         self.process.send_signal(signal.SIGCONT)

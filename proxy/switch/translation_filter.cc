@@ -27,7 +27,6 @@ constexpr ApiKey kTranslatedApis[] = {ApiKey::kProduce,
                                       ApiKey::kCreateTopics,
                                       ApiKey::kDeleteTopics,
                                       ApiKey::kDeleteRecords,
-
                                       ApiKey::kOffsetForLeaderEpoch,
                                       ApiKey::kTxnOffsetCommit,
                                       ApiKey::kDescribeProducers,

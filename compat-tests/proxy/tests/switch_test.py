@@ -1,7 +1,6 @@
 """The promises of docs/proxy-switch.md about holds, obstacles, offsets and settings."""
 import base64
 import json
-import os
 import subprocess
 import time
 import urllib.request
@@ -76,7 +75,6 @@ def test_a_hold_waits_for_answers_and_is_released(proxy, old):
 
     with ThreadPoolExecutor() as pool:
         old.pause()
-        os.waitid(os.P_PID, old.process.pid, os.WSTOPPED)  # until then, its threads can still answer
         try:
             first = pool.submit(calls.produce, proxy.address, "orders")
             wait("the write is in flight", is_forwarded)

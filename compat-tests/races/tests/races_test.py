@@ -13,6 +13,7 @@ RUNS = {
     "moves": "moves",
     "tiered": "tiered --quick-part",
     "guards": "guards --quick-part",
+    "switch": "proxy --quick-part",
 }
 
 
