@@ -11,6 +11,7 @@ namespace barnabas::proxy {
 namespace {
 
 using Partitions = std::map<TopicPartition, ComparedPartition>;
+using Log = SurveyedCluster::Log;
 using Side = LogCursor ComparedPartition::*;
 using ByLeader = std::map<std::int32_t, client::AskedPartitions>;
 
@@ -42,7 +43,8 @@ void drop_changed(Partitions& partitions, Side side, const SurveyedCluster& clus
     const LogCursor& cursor = entry.second.*side;
     const auto log = cluster.logs.find(entry.first);
     if (log == cluster.logs.end()) return !cluster.unreadable.contains(entry.first);
-    return log->second.leader.topic_id != cursor.leader.topic_id || log->second.first > cursor.next ||
+    return log->second.leader.topic_id != cursor.leader.topic_id ||
+           (side == &ComparedPartition::target && log->second.first > cursor.next) ||
            log->second.appended < cursor.furthest.offset;
   });
   ByLeader doubted;
@@ -139,37 +141,75 @@ void empty_queues(ComparedPartition& compared) {
   }
 }
 
+// Compares from the start of the source. In the target, it leaves out the offsets before `skip_to`.
+void start(ComparedPartition& compared, const Log& from, const Log& to, std::size_t memory,
+           std::int64_t skip_to = 0) {
+  const std::int64_t next = std::max({to.first, compared.older_end, skip_to});
+  compared = {
+      .source = {from.leader,
+                 from.first,
+                 compared.source.furthest,
+                 {.is_at_end = from.first >= from.readable_end()}},
+      .target = {to.leader, next, compared.target.furthest, {.is_at_end = next >= to.readable_end()}},
+      .matcher = LogMatcher({from.first, to.first, memory, static_cast<LogMatcher::Longer>(compared.attempt),
+                             next > to.first ? next : 0}),
+      .attempt = compared.attempt,
+      .older_end = compared.older_end,
+      .has_skipped = skip_to > compared.older_end};
+}
+
+// A cleaned tombstone takes the earlier records of its key along, which may have been matched already.
+bool may_miss_tombstones(const ComparedPartition& compared, std::int64_t tombstone_ms) {
+  constexpr std::int64_t kFirstPassMs = 3'600'000;  // so that it ends even if tombstones are short-lived
+  const auto age = std::chrono::steady_clock::now() - compared.began;
+  return age / std::chrono::milliseconds(1) >=
+         std::max(tombstone_ms, compared.was_finished ? 0 : kFirstPassMs);
+}
+
+// Prepares the next check of a partition, and starts again where the earlier ones are of no use.
+void resume(ComparedPartition& compared, const Log& from, const Log& to, std::size_t memory,
+            bool is_compacted) {
+  const bool has_match = compared.matcher.has_match();
+  if (from.first > compared.source.next) {  // all compared originals are deleted
+    if (has_match) compared.older_end = compared.matcher.place_of(from.first);
+    compared.attempt = 0;
+    return start(compared, from, to, memory, has_match || compared.is_finished ? 0 : compared.target.next);
+  }
+  // Timestamps can mislead about which log begins earlier, so both answers get their turn.
+  if (compared.is_finished && !has_match && (to.first > 0 || compared.has_skipped) && from.first < from.end) {
+    compared.attempt = (compared.attempt + 1) % 3;
+    return start(compared, from, to, memory);
+  }
+  // The cleaner may have changed what was compared.
+  if (compared.differs && is_compacted) return start(compared, from, to, memory);
+  compared.was_finished |= std::exchange(compared.is_finished, false);
+  compared.differs = false;
+  compared.error.clear();
+  compared.source.queue.is_at_end = compared.source.next >= from.readable_end();
+  compared.target.queue.is_at_end = compared.target.next >= to.readable_end();
+}
+
 }  // namespace
 
 void Comparison::advance(SurveyedCluster& source, SurveyedCluster& target, std::chrono::milliseconds time) {
   const auto deadline = std::chrono::steady_clock::now() + time;
   drop_changed(partitions, &ComparedPartition::source, source);
   drop_changed(partitions, &ComparedPartition::target, target);
+  const auto memory = std::max<std::size_t>(kEntries / std::max<std::size_t>(source.logs.size(), 8), 64);
   std::vector<Partitions::iterator> waiting, active;
   for (const auto& [partition, from] : source.logs) {
     if (!target.logs.contains(partition)) continue;
-    const SurveyedCluster::Log& to = target.logs.at(partition);
-    auto one = partitions.find(partition);
-    const bool is_new = one == partitions.end();
-    // Timestamps can mislead about which log begins earlier, so both answers get their turn.
-    if (is_new || (one->second.is_finished && !one->second.matcher.has_match() && to.first > 0 &&
-                   from.first < from.end)) {
-      const int attempt = is_new ? 0 : (one->second.attempt + 1) % 3;
-      const LogMatcher matcher(
-          {from.first, to.first,
-           std::max<std::size_t>(kEntries / std::max<std::size_t>(source.logs.size(), 8), 64),
-           static_cast<LogMatcher::Longer>(attempt)});
-      one = partitions
-                .insert_or_assign(
-                    partition,
-                    ComparedPartition{{from.leader, from.first}, {to.leader, to.first}, matcher, attempt})
-                .first;
-    }
+    const Log& to = target.logs.at(partition);
+    const SurveyedCluster::Retention& kept = source.retention.at(partition.topic);
+    const auto [one, is_new] = partitions.try_emplace(partition, ComparedPartition{{}, {}, LogMatcher({})});
     ComparedPartition& compared = one->second;
-    compared.is_finished = false;
-    compared.error.clear();
-    compared.source.queue.is_at_end = compared.source.next >= from.readable_end();
-    compared.target.queue.is_at_end = compared.target.next >= to.readable_end();
+    if (is_new)
+      start(compared, from, to, memory);
+    else
+      resume(compared, from, to, memory, kept.compacts || target.retention.at(partition.topic).compacts);
+    if (from.first == from.end) compared.older_end = compared.target.next;
+    compared.cleaned_max =
+        may_miss_tombstones(compared, kept.tombstone_ms) ? compared.source.queue.cleaned : INT64_MAX;
     waiting.push_back(one);
   }
   for (auto next = waiting.begin();
@@ -177,8 +217,10 @@ void Comparison::advance(SurveyedCluster& source, SurveyedCluster& target, std::
     while (next != waiting.end() && active.size() < kPartitionsAtOnce) active.push_back(*next++);
     bool has_moved = fetch(partitions, active, &ComparedPartition::source, source);
     has_moved |= fetch(partitions, active, &ComparedPartition::target, target);
-    const auto ended = std::erase_if(active, [](Partitions::iterator one) {
+    const auto ended = std::erase_if(active, [&](Partitions::iterator one) {
       ComparedPartition& compared = one->second;
+      if (compared.source.queue.cleaned > compared.cleaned_max)
+        start(compared, source.logs.at(one->first), target.logs.at(one->first), memory);
       compared.is_finished = !compared.matcher.advance(compared.source.queue, compared.target.queue);
       if (!compared.is_finished && compared.error.empty()) return false;
       empty_queues(compared);

@@ -25,9 +25,15 @@ struct LogCursor {
 struct ComparedPartition {
   LogCursor source, target;
   LogMatcher matcher;
-  int attempt = 0;  // to find the first common record
+  int attempt = 0;             // to find the first common record
+  std::int64_t older_end = 0;  // the target's earlier offsets are known to have no original any more
+  bool has_skipped = false;    // the matcher began behind `older_end`
+  bool was_finished = false;   // in any check
+  std::chrono::steady_clock::time_point began = std::chrono::steady_clock::now();
   // Of the latest check:
-  bool is_finished = false;  // more time would not have helped
+  std::int64_t cleaned_max = INT64_MAX;  // with more gaps in the source, the comparison starts again
+  bool differs = false;                  // the survey sets it
+  bool is_finished = false;              // more time would not have helped
   std::string error = {};
 };
 

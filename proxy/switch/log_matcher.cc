@@ -149,7 +149,7 @@ void LogMatcher::pass_original(const RecordMark& original) {
     expired_end_ = original.offset + 1;
   } else {
     ++cleaned_;
-    await_replacement(missing_, original);
+    await_replacement(missing_, original, original.is_tombstone);
   }
 }
 
@@ -177,10 +177,12 @@ bool LogMatcher::pass_copy(const RecordMark& copy, std::int64_t cleaned) {
   } else if (may_be_replaced) {
     ++unmatched_copies_;
     const auto latest = latest_.find(copy.key);
+    // A cleaned tombstone leaves a gap here, and no earlier record of its key. Any other may be a replay.
+    const bool is_key_gone = cleaned > last_original_.cleaned && latest == latest_.end() && !remembers(copy);
     if (latest != latest_.end() && latest->second.content == copy.content)
       surplus_.erase(copy.key);  // an earlier, equal copy was matched in its place
     else
-      await_replacement(surplus_, copy);
+      await_replacement(surplus_, copy, copy.is_tombstone && is_key_gone);
   } else if (remembers(copy) || may_be_forgotten(copy)) {
     replay_ = replay_.value_or(copy.offset);
   } else {
@@ -189,9 +191,9 @@ bool LogMatcher::pass_copy(const RecordMark& copy, std::int64_t cleaned) {
   return true;
 }
 
-void LogMatcher::await_replacement(Keys& keys, const RecordMark& record) {
+void LogMatcher::await_replacement(Keys& keys, const RecordMark& record, bool may_be_last) {
   keys.erase(record.key);
-  if (record.is_tombstone) return;
+  if (may_be_last) return;
   if (keys.size() < options_.memory)
     keys[record.key] = {record.offset, record.content};
   else

@@ -46,9 +46,11 @@ class LogMatcher {
     std::int64_t source_first = 0, target_first = 0;
     std::size_t memory = 1024;  // the limit for the entries of each container, at least 8
     Longer longer = Longer::kByTimestamps;
+    std::int64_t older_end = 0;  // if not 0, the copies begin here, behind those of deleted originals
   };
 
-  explicit LogMatcher(Options options) : options_(options), next_copy_(options.target_first) {}
+  explicit LogMatcher(Options options)
+      : options_(options), next_copy_(options.target_first), older_end_(options.older_end) {}
 
   // Takes records until a queue needs more, the copies end, or a copy has no explanation. Returns true in the
   // first case. The end of the copies must have been determined before that of the originals.
@@ -94,7 +96,7 @@ class LogMatcher {
   bool original_goes_first(const MarkQueue& originals, const MarkQueue& copies) const;
   void pass_original(const RecordMark& original);
   bool pass_copy(const RecordMark& copy, std::int64_t cleaned);
-  void await_replacement(Keys& keys, const RecordMark& record);
+  void await_replacement(Keys& keys, const RecordMark& record, bool may_be_last);
   void remember(const RecordMark& record);
   bool remembers(const RecordMark& copy) const;
   bool may_be_forgotten(const RecordMark& copy) const;
@@ -105,7 +107,7 @@ class LogMatcher {
   std::int64_t next_copy_;
   std::optional<std::int64_t> replay_;
   std::int64_t expired_ = 0, cleaned_ = 0, cleaned_at_match_ = 0;  // counts of originals without a copy
-  std::int64_t expired_end_ = 0, older_end_ = 0;
+  std::int64_t expired_end_ = 0, older_end_;
   std::int64_t unmatched_copies_ = 0;  // since the latest match
   Keys missing_, surplus_;
   Keys latest_;  // matched in a cleaned source

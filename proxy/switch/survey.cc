@@ -79,6 +79,9 @@ class Surveyor {
   }
 
   void run(CommitCopy copy) {
+    if (!check(target_.read_retention(), "the target's settings") ||
+        !check(source_.read_retention(), "the topics' settings"))
+      return;
     // In this order, each copy has its original before the source's end.
     if (!check(target_.read_logs(), "the target") || !check(source_.read_logs(), "the current cluster"))
       return;
@@ -86,6 +89,7 @@ class Surveyor {
     for (const auto& [partition, error] : source_.unreadable)
       survey_.object(concat("Cannot read ", partition, ": ", error, "."));
     comparison_.advance(source_, target_, kComparisonTime);
+    find_retained();
     for (const client::Topic& topic : source_.topics) compare_topic(topic);
     renew_time();
     const auto groups = source_.groups(), of_target = target_.groups();
@@ -98,6 +102,7 @@ class Surveyor {
       const auto present = target_.commits_of(twin);
       if (check(present, concat("group ", twin.id, " in the target"))) find_stale(twin, *present, {});
     }
+    for (const client::Topic& topic : target_.topics) compare_retention(topic.name);
     renew_time();
     survey_.is_complete = true;
     if (copy == CommitCopy::kNever || (copy == CommitCopy::kWithoutObstacles && survey_.obstacle_count > 0))
@@ -178,53 +183,96 @@ class Surveyor {
     }
   }
 
+  void compare_retention(const std::string& topic) {
+    const SurveyedCluster::Retention &from = source_.retention.at(topic), &to = target_.retention.at(topic);
+    if (!from.is_known || !to.is_known)
+      survey_.warn(
+          concat("Cannot read the settings of the topic ", topic, from.is_known ? " in the target." : "."));
+    else if (from.compacts != to.compacts || from.deletes != to.deletes)
+      survey_.warn(concat("The topic ", topic, " has another cleanup.policy in the target."));
+    else if (to.deletes && (to.ms < from.ms || to.bytes < from.bytes))
+      survey_.warn(concat("The topic ", topic, " has a lower retention.", to.ms < from.ms ? "ms" : "bytes",
+                          " in the target."));
+  }
+
+  void find_retained() {
+    std::vector<TopicPartition> shortened;
+    for (const auto& [partition, to] : target_.logs)
+      if (source_.logs.contains(partition) && comparison_.partitions.at(partition).matcher.expired_end(
+                                                  to.first) > source_.logs.at(partition).first)
+        shortened.push_back(partition);
+    first_retained_ = source_.first_retained(shortened);
+  }
+
+  // Whether the source's own settings let it delete the records before `end`.
+  bool may_expire(const TopicPartition& partition, std::int64_t end) const {
+    const SurveyedCluster::Retention &from = source_.retention.at(partition.topic),
+                                     &to = target_.retention.at(partition.topic);
+    // With a lower retention.ms in the target, the size need not be the cause.
+    if (from.deletes && from.bytes != INT64_MAX && to.bytes == from.bytes && to.ms >= from.ms) return true;
+    return first_retained_.contains(partition) && first_retained_.at(partition) >= end;
+  }
+
   // Names at most one obstacle.
-  void judge(const TopicPartition& partition, const ComparedPartition& compared) {
+  void judge(const TopicPartition& partition, ComparedPartition& compared) {
     const SurveyedCluster::Log &from = source_.logs.at(partition), &to = target_.logs.at(partition);
     const LogMatcher& matcher = compared.matcher;
     const auto refuse = [&](const auto&... why) { survey_.object(concat(partition, why...)); };
+    const auto differ = [&](const auto&... why) {
+      compared.differs = true;
+      refuse(" differs", why...);
+    };
     const auto defer = [&](const auto&... why) { survey_.object_for_now(concat(partition, why...)); };
     const std::int64_t next = compared.source.next;
     if (!compared.error.empty()) return refuse(" cannot be compared: ", compared.error, ".");
     if (!compared.is_finished) return refuse(" is compared up to offset ", next, " of ", from.end, ".");
     if (compared.target.next < to.readable_end())
-      return refuse(" differs: offset ", compared.target.next,
+      return differ(": offset ", compared.target.next,
                     " of the target is no copy of the next committed record, at offset ", next, ".");
     if (const auto replay = matcher.open_replay())
-      return refuse(" differs from offset ", *replay,
+      return differ(" from offset ", *replay,
                     " of the target on, unless the mirror is still repeating records.");
     if (next < from.readable_end() && !matcher.has_match() && to.first < to.end)
-      return refuse(" differs: the target has no copy of its first record.");
+      return differ(": the target has no copy of its first record.");
+    if (from.first == 0 && matcher.older_end(0) > to.first)
+      return differ(": the target begins with records that this partition never had.");
+    if (next < from.readable_end() && !matcher.has_match())
+      return refuse(to.first > 0 ? " has records, but the target has deleted all of its own."
+                                 : " lags: the mirror has copied none of its records.");
     if (from.stable < from.end) return defer(" has an open transaction.");
     if (from.appended > from.end) return defer(" has records that are new or not replicated yet.");
     if (to.stable < to.end) return defer(" has an open transaction in the target.");
     if (next < from.end) return defer(" lags: the target lacks the records from offset ", next, " on.");
     if (to.appended > to.end) return defer(" has records in the target that are new or not replicated yet.");
     if (const auto offset = matcher.missing_original())
-      return refuse(" differs: the target lacks offset ", *offset, ".");
+      return differ(": the target lacks offset ", *offset, ".");
     if (const auto offset = matcher.surplus_copy())
-      return refuse(" differs: offset ", *offset, " of the target has no original.");
+      return differ(": offset ", *offset, " of the target has no original.");
   }
 
   Match compare_partition(const TopicPartition& partition) {
     const SurveyedCluster::Log &from = source_.logs.at(partition), &to = target_.logs.at(partition);
-    const ComparedPartition& compared = comparison_.partitions.at(partition);
+    ComparedPartition& compared = comparison_.partitions.at(partition);
     const LogMatcher& matcher = compared.matcher;
     const std::size_t obstacles_before = survey_.obstacle_count;
-    survey_.offsets += static_cast<std::size_t>(from.end - from.first);
-    survey_.offsets_left += static_cast<std::size_t>(from.end - std::min(from.end, compared.source.next));
+    survey_.offsets += static_cast<std::size_t>(std::max(from.end - from.first, to.end - to.first));
+    survey_.offsets_left += static_cast<std::size_t>(
+        std::max<std::int64_t>({from.end - compared.source.next, to.end - compared.target.next, 0}));
     judge(partition, compared);
     Match match{.expired_end = matcher.expired_end(to.first)};
     // Two clusters never apply their retention at the same moment.
     if (const std::int64_t lost = match.expired_end - from.first; lost > 0) {
       const std::string text = concat("The target has already deleted the first ", lost, " of ",
-                                      from.end - from.first, " offsets of ", partition, ".");
-      lost > from.end - match.expired_end ? survey_.object(text) : survey_.warn(text);
+                                      from.end - from.first, " offsets of ", partition);
+      if (may_expire(partition, match.expired_end))
+        survey_.warn(concat(text, "."));
+      else
+        survey_.object(concat(text, ", which the retention of the current cluster does not explain."));
     }
     match.is_ready = survey_.obstacle_count == obstacles_before;
     match.is_empty = match.is_ready && matcher.least_shift(from.first) == INT64_MIN;
     if (const std::int64_t older = matcher.older_end(from.first) - to.first;
-        older > 0 && (match.is_ready || matcher.has_match()))
+        older > 0 && from.first > 0 && (match.is_ready || matcher.has_match()))
       survey_.warn(concat(partition, " begins with ", older,
                           " older offsets in the target. Clients can read these deleted records."));
     if (matcher.has_dropped_keys())
@@ -316,6 +364,7 @@ class Surveyor {
   Comparison& comparison_;
   Survey& survey_;
   std::map<TopicPartition, Match> matches_;
+  std::map<TopicPartition, std::int64_t> first_retained_;
   std::vector<std::pair<client::GroupListing, client::CommittedOffsets>> commits_;
 };
 

@@ -41,7 +41,7 @@ struct Survey {
   bool keeps_hold = false;   // a group must be stable in the target before writes are released
   bool is_complete = false;  // otherwise the counts are unknown
   std::size_t partitions = 0, partitions_ready = 0;
-  std::size_t offsets = 0, offsets_left = 0;  // of the source, and those not compared yet
+  std::size_t offsets = 0, offsets_left = 0;  // of the longer logs, and those not compared yet
   std::size_t groups = 0, groups_ready = 0;
   std::vector<std::string> ignored_topics;
   Translation translation;

@@ -4,8 +4,11 @@
 #include <utility>
 
 #include "client/admin/cluster.h"
+#include "client/admin/configs.h"
 #include "client/admin/offsets.h"
+#include "common/clock.h"
 #include "common/letter_case.h"
+#include "common/text.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -14,6 +17,24 @@ constexpr std::chrono::seconds kSurveyTime(25), kFirstAnswerTime(5);
 
 bool is_share_group(const client::GroupListing& group) {
   return lower_case(group.type) == "share";
+}
+
+SurveyedCluster::Retention retention_in(const std::vector<client::ConfigEntry>& entries) {
+  SurveyedCluster::Retention found;
+  for (const client::ConfigEntry& entry : entries) {
+    const std::string value(entry.value.value_or(""));
+    if (entry.name == "cleanup.policy") {
+      found.is_known = true;
+      found.compacts = value.contains("compact");
+      found.deletes = value.contains("delete");
+    }
+    const std::int64_t number = parse_number<std::int64_t>(value).value_or(-1);
+    if (number < 0) continue;
+    if (entry.name == "retention.ms") found.ms = number;
+    if (entry.name == "retention.bytes") found.bytes = number;
+    if (entry.name == "delete.retention.ms") found.tombstone_ms = number;
+  }
+  return found;
 }
 
 }  // namespace
@@ -66,6 +87,39 @@ auto SurveyedCluster::read_logs() -> Outcome<void> {
   }
   for (const auto& [partition, error] : unreadable) logs.erase(partition);
   return {};
+}
+
+auto SurveyedCluster::read_retention() -> Outcome<void> {
+  if (topics.empty()) return {};
+  std::vector<client::ConfigResource> resources;
+  for (const client::Topic& topic : topics) {
+    resources.push_back({.name = topic.name});
+    retention[topic.name] = {};
+  }
+  const std::vector<std::string> keys{"cleanup.policy", "retention.ms", "retention.bytes",
+                                      "delete.retention.ms"};
+  const auto found = requester_->call(client::describe_configs(resources, {.keys = keys}));
+  if (!found) return unexpected(found.error());
+  for (const auto& [resource, entries] : *found)
+    if (entries) retention[resource.name] = retention_in(*entries);
+  return {};
+}
+
+std::map<TopicPartition, std::int64_t> SurveyedCluster::first_retained(
+    const std::vector<TopicPartition>& partitions) {
+  const std::int64_t now = SystemClock().wall_ms();
+  std::map<std::int64_t, client::Leaders> by_time;
+  for (const TopicPartition& partition : partitions)
+    if (const Retention& kept = retention.at(partition.topic); kept.deletes && kept.ms < now)
+      by_time[now - kept.ms][partition] = logs.at(partition).leader.id;
+  std::map<TopicPartition, std::int64_t> offsets;
+  for (const auto& [time, leaders] : by_time) {
+    const auto found = requester_->call(client::list_offsets(leaders, time));
+    if (!found) continue;
+    for (const auto& [partition, offset] : *found)
+      if (offset) offsets[partition] = *offset < 0 ? INT64_MAX : *offset;
+  }
+  return offsets;
 }
 
 auto SurveyedCluster::groups() -> Outcome<std::vector<client::GroupListing>> {

@@ -32,6 +32,12 @@ class SurveyedCluster {
 
     std::int64_t readable_end() const { return std::min(stable, end); }
   };
+  // The defaults stand for settings that cannot be read.
+  struct Retention {
+    bool is_known = false, compacts = true, deletes = false;
+    std::int64_t ms = INT64_MAX, bytes = INT64_MAX;
+    std::int64_t tombstone_ms = 0;
+  };
 
   SurveyedCluster(network::IoThreads& threads, client::ClusterOptions options);
 
@@ -43,6 +49,10 @@ class SurveyedCluster {
   Outcome<void> read_topics(FunctionRef<bool(const std::string& topic)> wanted);
   // Fills `logs` and `unreadable` for them.
   Outcome<void> read_logs();
+  // Fills `retention` for them.
+  Outcome<void> read_retention();
+  // The first offset that retention.ms still keeps, for those of the partitions where that is known.
+  std::map<TopicPartition, std::int64_t> first_retained(const std::vector<TopicPartition>& partitions);
 
   Outcome<std::vector<client::GroupListing>> groups();
   // None for a streams group.
@@ -54,6 +64,7 @@ class SurveyedCluster {
   std::vector<client::Topic> topics;
   std::map<TopicPartition, Log> logs;
   std::map<TopicPartition, client::Error> unreadable;
+  std::map<std::string, Retention> retention;
 
  private:
   // Repeats the call while coordinators load.

@@ -11,6 +11,7 @@
 #include "proxy/filters/filters.h"
 #include "proxy/switch/course.h"
 #include "records/batch.h"
+#include "records/registry_producer.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -295,7 +296,8 @@ class TranslationFilter final : public Filter {
   void separate_producers(Payload& batches, Asked& asked) const {
     records::BatchView batch;
     if (records::BatchSplitter(batches.contiguous()).next(batch) != records::SplitOutcome::kBatch ||
-        !batch.has_producer_id())
+        !batch.has_producer_id() ||
+        (batch.producer_id() == records::kRegistryProducerId && !batch.is_transactional()))
       return;
     const bool is_old = is_older(batch.producer_id());
     if ((!is_old && !batch.is_transactional()) || !batch.crc_is_valid()) return;

@@ -66,6 +66,14 @@ TEST(SwitchMatcher, CompactionNeedsAGapAndALaterRecord) {
   EXPECT_FALSE(accepts("xABT", "x.B"));
 }
 
+TEST(SwitchMatcher, AReplayMustNotEndAtATombstone) {
+  EXPECT_FALSE(accepts(".xTA", "xTAT"));
+  EXPECT_FALSE(accepts("x.A", "xTAT"));
+  EXPECT_FALSE(accepts("x.A.y", "xTATy"));
+  EXPECT_TRUE(accepts(".xTA", "xTATA"));
+  EXPECT_TRUE(accepts("x.A", "xTATA"));
+}
+
 // Two logs with a random history.
 struct Mirror {
   explicit Mirror(unsigned seed) : random(seed) {}

@@ -7,6 +7,7 @@
 #include "common/logging.h"
 #include "common/xxhash.h"
 #include "records/batch_builder.h"
+#include "records/registry_producer.h"
 
 namespace barnabas::registry {
 namespace {
@@ -18,8 +19,6 @@ using std::chrono::steady_clock;
 
 const Logger store_logger("registry.Store");
 
-// Far above the ids that a cluster gives out.
-constexpr std::int64_t kSharedProducerId = 0x7363'6865'6d61'7300;
 constexpr std::size_t kMostDigests = 1000;
 constexpr milliseconds kIdleInterval(1000), kFirstPause(2), kLongestPause(50), kPauseOfWriter(20);
 constexpr std::chrono::seconds kQuietTime(3), kWarningInterval(30);
@@ -39,7 +38,7 @@ std::uint64_t digest_of(const records::BatchView& batch) {
 
 Buffer batch_of(const Records& list, std::int32_t sequence) {
   records::BatchOptions options;
-  options.producer_id = kSharedProducerId;
+  options.producer_id = records::kRegistryProducerId;
   options.producer_epoch = 0;
   options.base_sequence = sequence;
   records::BatchBuilder builder(options);
@@ -53,7 +52,7 @@ Buffer batch_of(const Records& list, std::int32_t sequence) {
 
 Result<void, Error> Store::Copy::add(ByteView batches, const std::string& topic) {
   const auto count = [&](const records::BatchView& batch) {
-    if (batch.producer_id() != kSharedProducerId) return;
+    if (batch.producer_id() != records::kRegistryProducerId) return;
     next_sequence = batch.last_sequence() == INT32_MAX ? 0 : batch.last_sequence() + 1;
     ++batch_count;
     digests.push_back(digest_of(batch));

@@ -5,14 +5,13 @@ import time
 import pytest
 from confluent_kafka import Producer
 
-from harness import calls
-from harness.broker import Broker, run, write_properties
+from harness import calls, rest
+from harness.broker import Broker, Command, run, write_properties
 from harness.secured import Security
 from harness.waiting import eventually, wait
 from proxy.manual import ProxyWithFile
 from proxy.switching import Switch, append, at, read_all
 
-pytestmark = pytest.mark.quick
 SMALL = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
          "log.cleaner.backoff.ms": 100}
 
@@ -67,6 +66,24 @@ def found(proxy, kind="obstacles"):
     return " ".join(proxy.call("GET", "switch?to=new")[kind])
 
 
+def delete_key(broker, key):
+    producer = Producer(at(broker))
+    producer.list_topics("orders")
+    producer.produce("orders", None, key)
+    assert producer.flush(20) == 0
+
+
+def clean_away(broker, offset):
+    """Writes other keys until the cleaner has removed this offset."""
+    configure(broker, "cleanup.policy=compact,segment.ms=100,min.cleanable.dirty.ratio=0.01")
+    wait("it is cleaned", lambda: all(one.offset() != offset for one in write(broker, [time.time()], str)),
+         40, 0.2)
+
+
+def mirror_from(offset, old, new):
+    append(at(new), [one for one in read_all(at(old)) if one.offset() >= offset])
+
+
 def behind_delay(tmp_path, stack, old, new, milliseconds):
     far = ProxyWithFile(tmp_path / "far", new.address)
     far.write(f"faults: Fetch delay={milliseconds}")
@@ -74,16 +91,18 @@ def behind_delay(tmp_path, stack, old, new, milliseconds):
 
 
 @pytest.mark.parametrize("start", [0, 100])
+@pytest.mark.quick
 def test_a_hole_ends_the_recipe_without_a_switch(proxy, old, new, start):
     records = write(old, range(1000))
     append(at(new), records[:start] + records[800:])
     assert "orders-0 differs" in found(proxy)
     assert not proxy.call("GET", "switch?to=new")["nearly_ready"]
-    before, rest = proxy.recipe()
-    run("bash", "-ec", before.splitlines(keepends=True)[0] + rest.replace("+ 60", "+ 0"))
+    before, after = proxy.recipe()
+    run("bash", "-ec", before.splitlines(keepends=True)[0] + after.replace("+ 60", "+ 0"))
     assert (proxy.course()["target"], proxy.course()["writes"]) == ("origin", "open")
 
 
+@pytest.mark.quick
 def test_a_replay_must_end(proxy, old, new):
     records = write(old, range(200))
     append(at(new), records + records[50:120])
@@ -92,6 +111,7 @@ def test_a_replay_must_end(proxy, old, new):
     assert found(proxy) == ""
 
 
+@pytest.mark.quick
 def test_equal_records_with_append_time(proxy, old, new):
     for broker in (old, new):
         configure(broker, "message.timestamp.type=LogAppendTime")
@@ -106,6 +126,7 @@ def test_equal_records_with_append_time(proxy, old, new):
 
 
 @pytest.mark.parametrize("side", [0, 1], ids=["source", "target"])
+@pytest.mark.quick
 def test_one_side_is_cleaned(proxy, old, new, side):
     append(at(new), write(old, range(2000), lambda value: str(value % 10) if value else "rare"))
     commit(old, 1000)
@@ -119,6 +140,7 @@ def test_one_side_is_cleaned(proxy, old, new, side):
     assert calls.committed(new.address, "g", "orders") == 1000
 
 
+@pytest.mark.quick
 def test_no_position_before_duplicates_skips(proxy, old, new):
     records = write(old, range(2000))[1000:]
     cut(old, 1000)
@@ -129,6 +151,7 @@ def test_no_position_before_duplicates_skips(proxy, old, new):
 
 
 @pytest.mark.parametrize("aborted", range(3))
+@pytest.mark.quick
 def test_a_copy_of_an_aborted_record(proxy, old, new, aborted):
     producer = Producer(at(old) | {"transactional.id": "some"})
     producer.init_transactions(30)
@@ -142,6 +165,7 @@ def test_a_copy_of_an_aborted_record(proxy, old, new, aborted):
     assert f"offset {aborted} of the target is no copy" in found(proxy)
 
 
+@pytest.mark.quick
 def test_a_topic_that_is_copied_again_without_headers(proxy, old, new):
     records = write(old, range(3))
     append(at(new), records)
@@ -153,6 +177,7 @@ def test_a_topic_that_is_copied_again_without_headers(proxy, old, new):
 
 
 @pytest.mark.parametrize("written", [0, 20])
+@pytest.mark.quick
 def test_a_target_that_loses_compared_records(proxy, old, new, tmp_path, written):
     records = write(old, range(30))
     append(at(new), records[:10])
@@ -170,6 +195,7 @@ def test_a_target_that_loses_compared_records(proxy, old, new, tmp_path, written
     assert "offset 10" in found(proxy)
 
 
+@pytest.mark.quick
 def test_a_commit_only_in_the_target(proxy, old, new):
     append(at(new), write(old, range(100)))
     commit(new, 80)
@@ -179,16 +205,19 @@ def test_a_commit_only_in_the_target(proxy, old, new):
     assert calls.committed(proxy.address, "g", "orders") == 20
 
 
+@pytest.mark.quick
 def test_more_partitions(proxy, new):
     new.tool("topics --alter --topic orders --partitions 2")
     assert "more partitions" in found(proxy)
 
 
+@pytest.mark.quick
 def test_a_topic_named_heartbeats(proxy, old):
     create(old, "heartbeats")
     assert "heartbeats is not compared" in found(proxy, "warnings")
 
 
+@pytest.mark.quick
 def test_deleted_records_that_would_come_back(proxy, old, new):
     append(at(new), write(old, range(60)))
     assert found(proxy, "warnings") == ""
@@ -196,22 +225,27 @@ def test_deleted_records_that_would_come_back(proxy, old, new):
     assert "50 older offsets" in found(proxy, "warnings")
     old.tool("topics --delete --topic orders")
     create(old)
-    assert ("60 older offsets" in found(proxy, "warnings"), found(proxy)) == (True, "")
+    assert "never had" in found(proxy)
 
 
+@pytest.mark.quick
 def test_retention_is_earlier_in_the_target(proxy, old, new):
+    for broker in (old, new):
+        configure(broker, "retention.bytes=1000000")
     append(at(new), write(old, range(2000)))
     cut(new, 500)
     assert ("first 500 of 2000" in found(proxy, "warnings"), found(proxy)) == (True, "")
     commit(old, 499)
     assert "next record of group g" in found(proxy)
     cut(new, 1500)
+    configure(old, "retention.bytes=2000000")
     assert "first 1500 of 2000" in found(proxy)
     cut(old, 1500)
     assert found(proxy) == ""
     assert "Group g has missed deleted records" in found(proxy, "warnings")
 
 
+@pytest.mark.quick
 def test_topics_that_only_the_clients_see(tmp_path, stack, new):
     security, old = Security(tmp_path, "SASL_PLAINTEXT"), Broker(tmp_path / "old", SMALL)
     security.secure(old)
@@ -230,6 +264,7 @@ def test_topics_that_only_the_clients_see(tmp_path, stack, new):
     assert "does not see the topic orders, which User:admin sees" in found(proxy)
 
 
+@pytest.mark.quick
 def test_many_partitions_far_away(tmp_path, stack, old, new):
     now = int(time.time() * 1000)
     for broker in (old, new):
@@ -242,6 +277,7 @@ def test_many_partitions_far_away(tmp_path, stack, old, new):
     assert found(behind_delay(tmp_path, stack, old, new, 100)) == ""
 
 
+@pytest.mark.quick
 def test_checks_continue_and_a_forced_switch_copies_commits(tmp_path, stack, old, new):
     append(at(new), write(old, (f"{number:1000}" for number in range(9000))))
     commit(old, 8900)
@@ -249,3 +285,118 @@ def test_checks_continue_and_a_forced_switch_copies_commits(tmp_path, stack, old
     compared = 9000 - proxy.call("GET", "switch?to=new")["offsets_left"]
     assert "is compared up to" in proxy.call("PUT", "switch?to=new&force=true")["obstacles"][0]
     assert compared < calls.committed(new.address, "g", "orders") < 8900
+
+
+@pytest.mark.quick
+def test_records_from_before_the_mirror(proxy, old, new):
+    write(new, ["foreign"])
+    append(at(new), write(old, range(10)))
+    assert "records that this partition never had" in found(proxy)
+
+
+@pytest.mark.quick
+def test_a_replay_that_has_reached_a_tombstone(proxy, old, new):
+    write(old, range(2), lambda _: "other")
+    clean_away(old, 0)
+    configure(old, "segment.ms=10000000")
+    delete_key(old, "key")
+    records = write(old, ["key"], str)
+    append(at(new), records + records[-2:-1])
+    assert "has no original" in found(proxy)
+    append(at(new), records[-1:])
+    assert found(proxy) == ""
+
+
+@pytest.mark.quick
+def test_a_replay_of_a_source_that_was_cleaned_after_a_check(proxy, old, new):
+    append(at(new), write(old, ["rare", "often"], str))
+    assert found(proxy) == ""
+    write(old, ["later"], lambda _: "often")
+    clean_away(old, 1)
+    mirror_from(0, old, new)
+    found(proxy)
+    assert found(proxy) == ""
+
+
+@pytest.mark.parametrize("is_seen", [False, True])
+def test_a_tombstone_that_is_cleaned_before_it_is_copied(proxy, old, new, is_seen):
+    append(at(new), write(old, ["kept", "deleted"], str))
+    assert found(proxy) == ""
+    delete_key(old, "deleted")
+    if is_seen:
+        assert "lags" in found(proxy)
+    configure(old, "delete.retention.ms=100")
+    clean_away(old, 2)
+    mirror_from(2, old, new)
+    assert "offset 1 of the target has no original" in found(proxy)
+
+
+def test_a_source_that_is_purged_between_checks(tmp_path, stack, old, new):
+    def purge_and_check():
+        cut(old, write(old, range(20))[-10].offset())
+        mirror_from(0, old, new)
+        return proxy.call("GET", "switch?to=new")
+
+    append(at(new), write(old, (f"{number:10000}" for number in range(1500))))
+    proxy = behind_delay(tmp_path, stack, old, new, 500)
+    first = purge_and_check()
+    assert any(purge_and_check()["nearly_ready"] for _ in range(3))
+    assert first["offsets"] >= first["offsets_left"] > 100
+    assert purge_and_check()["nearly_ready"]  # also after a match
+
+
+@pytest.mark.parametrize(("deleted", "policy", "kind"),
+                         [(8, "delete", "warnings"), (9, "delete", "obstacles"), (1, "compact", "obstacles")])
+def test_only_the_retention_of_the_source_excuses_deleted_copies(proxy, old, new, deleted, policy, kind):
+    producer = Producer(at(old))
+    for number, hours in enumerate([2] * 8 + [0] * 2):
+        producer.produce("orders", "some", str(number), timestamp=int(time.time() - hours * 3600) * 1000)
+    assert producer.flush(20) == 0
+    configure(old, f"retention.ms=3600000,cleanup.policy={policy}")
+    mirror_from(0, old, new)
+    cut(new, deleted)
+    assert f"first {deleted} of 10" in found(proxy, kind)
+    assert bool(found(proxy)) == (kind == "obstacles")
+
+
+@pytest.mark.parametrize("setting", ["cleanup.policy=compact", "retention.ms=60000", "retention.bytes=9999"])
+def test_a_target_that_keeps_less(proxy, old, new, setting):
+    configure(new, setting)
+    assert f"{setting.split('=')[0]} in the target" in found(proxy, "warnings")
+    configure(old, setting)
+    assert found(proxy, "warnings") == ""
+
+
+def test_an_empty_target_is_not_nearly_ready(proxy, old, new):
+    records = write(old, range(10))
+    assert not proxy.call("GET", "switch?to=new")["nearly_ready"]
+    append(at(new), records)
+    cut(new, 10)
+    assert "the target has deleted all" in found(proxy)
+    cut(old, 10)
+    assert found(proxy) == ""
+
+
+class Registry(Broker):
+    def __init__(self, folder, server):
+        super().__init__(folder)
+        self.server = server
+
+    def command(self) -> Command:
+        return [self.binary, "registry", "--listen", self.address, "--bootstrap-server", self.server.address]
+
+    def register(self, kind):
+        url = f"http://{self.address}/subjects"
+        eventually("it has read its topic", lambda: rest.ask("GET", url)[0] == 200)
+        return rest.call("POST", f"{url}/{kind}/versions", {"schema": f'"{kind}"'})["id"]
+
+
+def test_schema_registries_go_on(tmp_path, stack, proxy, old, new):
+    running = stack.enter_context(Registry(tmp_path / "running", proxy))
+    assert running.register("string") == 1
+    new.tool("topics --create --topic _schemas --config cleanup.policy=compact")
+    append(at(new), read_all(at(old), "_schemas"))
+    proxy.follow_recipe()
+    assert [running.register(kind) for kind in ("int", "long", "float")] == [2, 3, 4]
+    fresh = stack.enter_context(Registry(tmp_path / "fresh", proxy))
+    assert [fresh.register(kind) for kind in ("double", "bytes", "boolean")] == [5, 6, 7]
