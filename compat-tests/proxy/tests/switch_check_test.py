@@ -135,7 +135,8 @@ def test_one_side_is_cleaned(proxy, old, new, side):
     time.sleep(0.2)
     append(at(new), write(old, ["last"], str)[-1:])
     wait("it is cleaned", lambda: len(read_all(at(cleaned))) < 100)
-    assert (found(proxy), found(proxy, "warnings")) == ("", "")
+    assert found(proxy) == ""
+    assert found(proxy, "warnings") == "The topic orders has another cleanup.policy in the target."
     proxy.follow_recipe()
     assert calls.committed(new.address, "g", "orders") == 1000
 
@@ -400,3 +401,17 @@ def test_schema_registries_go_on(tmp_path, stack, proxy, old, new):
     assert [running.register(kind) for kind in ("int", "long", "float")] == [2, 3, 4]
     fresh = stack.enter_context(Registry(tmp_path / "fresh", proxy))
     assert [fresh.register(kind) for kind in ("double", "bytes", "boolean")] == [5, 6, 7]
+
+
+def test_another_instance_follows_a_copy_of_the_state_file(tmp_path, stack, proxy, old, new):
+    other = stack.enter_context(Switch(tmp_path / "other", old.address, new.address))
+    append(at(new), write(old, range(10))[5:])
+    cut(old, 5)
+    assert [one.call("PUT", "hold?on=true")["writes"] for one in (proxy, other)] == ["held", "held"]
+    other.stop()
+    proxy.call("PUT", "switch?to=new")
+    shutil.copy(proxy.state, other.state)
+    assert other.start().course() == proxy.course()
+    for one in (proxy, other):
+        one.call("PUT", "hold?on=false")
+    assert [one.offset() for one in write(other, ["later"])] == list(range(5, 11))
