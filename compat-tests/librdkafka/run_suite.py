@@ -7,6 +7,7 @@ import json
 import os
 import re
 import subprocess
+import tempfile
 import time
 from pathlib import Path
 
@@ -71,9 +72,10 @@ def run_number(wanted: str, out: Path, env: Environment, limit: int, extra: list
     if scenario in SUITES_OWN:
         extra = [*extra, "-s", scenario]
     started = time.monotonic()
-    with log_file.open("w") as output:
+    with log_file.open("w") as output, tempfile.TemporaryDirectory() as folder:
+        (short := Path(folder, "report")).symlink_to(report.resolve())  # the runner cuts paths at 127 bytes
         code = subprocess.run(["timeout", "-k", "5", str(limit), "./test-runner", "-L", "-p1", *extra],
-                              cwd=TESTS, env={**env, "TESTS": number, "TEST_REPORT": str(report)},
+                              cwd=TESTS, env={**env, "TESTS": number, "TEST_REPORT": str(short)},
                               check=False, stdin=subprocess.DEVNULL, stdout=output, stderr=output).returncode
     seconds = time.monotonic() - started
     log = COLOURS.sub("", log_file.read_text(errors="replace"))

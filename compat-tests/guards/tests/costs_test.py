@@ -129,7 +129,7 @@ def test_validation_counts_the_values_before_it_parses(start):
     proxy, client = start(VALIDATE)
     before = memory_mib(proxy, "VmHWM")
     assert produce(client, packed(b"[" + b"[]," * 4_000_000 + b"1]")) == [INVALID_RECORD]
-    assert memory_mib(proxy, "VmHWM") < before + 60
+    assert memory_mib(proxy, "VmHWM") < before + 100  # with room for a sanitizer
     assert not produce(client, packed(b'"\\"' + b"," * 3 * MIB + b'"'))
 
 
