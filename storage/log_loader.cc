@@ -241,6 +241,13 @@ StorageResult<void> LogLoader::open_segments() {
     loader_logger.warn("Removing segment ", *base, " of ", log_.partition_, ", which is not part of the log");
     if (auto done = info->size == 0 ? remove(name) : rename(name, name + ".damaged"); !done) return done;
   }
+  // Completes the deletion of copied segments. A recovery that began in them would discard the snapshot at
+  // the local start.
+  while (inventory_ && inventory_->remote_start && sizes.size() > 1 &&
+         std::next(sizes.begin())->first <= inventory_->start) {
+    if (auto done = remove(name_of(sizes.begin()->first, kLogSuffix)); !done) return done;
+    sizes.erase(sizes.begin());
+  }
   for (const std::string& name : std::set<std::string>(names_))
     if (const auto offset = offset_of_name(name); offset && is_index_name(name) && !sizes.contains(*offset))
       if (auto done = remove(name); !done) return done;
