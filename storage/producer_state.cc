@@ -282,7 +282,7 @@ void ProducerState::on_high_watermark(std::int64_t high_watermark) {
 void ProducerState::add_open_transaction(std::int64_t producer_id, std::int64_t first_offset) {
   ProducerEntry& entry = producers_[producer_id];
   entry.producer_id = producer_id;
-  entry.epoch = 0;
+  entry.epoch = std::max<std::int16_t>(entry.epoch, 0);
   entry.transaction_first_offset = first_offset;
   ongoing_[first_offset] = producer_id;
 }

@@ -208,8 +208,11 @@ class Surveyor {
   bool may_expire(const TopicPartition& partition, std::int64_t end) const {
     const SurveyedCluster::Retention &from = source_.retention.at(partition.topic),
                                      &to = target_.retention.at(partition.topic);
-    // With a lower retention.ms in the target, the size need not be the cause.
-    if (from.deletes && from.bytes != INT64_MAX && to.bytes == from.bytes && to.ms >= from.ms) return true;
+    const SurveyedCluster::Log& log = source_.logs.at(partition);
+    // With a lower retention.ms in the target, or with most records gone, the size need not be the cause.
+    if (from.deletes && from.bytes != INT64_MAX && to.bytes == from.bytes && to.ms >= from.ms &&
+        end - log.first <= log.end - end)
+      return true;
     return first_retained_.contains(partition) && first_retained_.at(partition) >= end;
   }
 
@@ -375,6 +378,9 @@ Survey survey_target(network::IoThreads& threads, const ClusterSettings& running
   const MutexLock lock(comparison.mutex);
   const std::string subject = concat(running.bootstrap_servers.front(), " ", target.servers.front());
   if (std::exchange(comparison.subject, subject) != subject) comparison.partitions.clear();
+  // A forced switch has no time to compare a partition again.
+  if (copy == CommitCopy::kAlways)
+    for (auto& [partition, compared] : comparison.partitions) compared.differs = false;
   Survey survey;
   survey.translation.generation = running.course.generation() + 1;
   if (const WriteGate& gate = *running.course.gate; !gate.is_held())

@@ -397,6 +397,16 @@ TEST_F(Tiering, RestoreAbortsOpenTransactionsAndForgetsTheProducers) {
   EXPECT_EQ(aborted_at(*restored.log, 0), long_abort);
 }
 
+TEST_F(Tiering, CorrectedSnapshotKeepsTheEpochOfAKnownProducer) {
+  ASSERT_TRUE(append(*leader.log, data_batch(7, 2, 0, 2)));
+  leader.write(10);
+  leader.tier();
+  ProducerState producers;
+  ASSERT_TRUE(producers.load_snapshot(newest().producers, 0, INT64_MAX));
+  producers.add_open_transaction(7, 0);
+  EXPECT_EQ(producers.find(7)->epoch, 2);
+}
+
 TEST_F(Tiering, ManifestNamesCompression) {
   EXPECT_THAT(Manifest::parse(R"({"version":"1","compression":true})").error(),
               testing::HasSubstr("compression"));

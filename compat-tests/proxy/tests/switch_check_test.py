@@ -415,3 +415,23 @@ def test_another_instance_follows_a_copy_of_the_state_file(tmp_path, stack, prox
     for one in (proxy, other):
         one.call("PUT", "hold?on=false")
     assert [one.offset() for one in write(other, ["later"])] == list(range(5, 11))
+
+
+def test_an_equal_size_limit_does_not_explain_the_loss_of_most_records(proxy, old, new):
+    for broker in (old, new):
+        configure(broker, "retention.bytes=100000000000")
+    append(at(new), write(old, range(1000)))
+    cut(new, 999)
+    assert "does not explain" in found(proxy)
+
+
+def test_a_forced_switch_keeps_the_comparison_of_a_compacted_partition(tmp_path, stack, old, new):
+    for broker in (old, new):
+        configure(broker, "cleanup.policy=compact")
+    proxy = behind_delay(tmp_path, stack, old, new, 500)
+    append(at(new), write(old, [f"{number:<10000}" for number in range(1500)], str.strip))
+    write(new, ["extra"], str)
+    commit(old, 1500)
+    wait("the check reaches the end", lambda: "differs" in found(proxy), 90)
+    proxy.call("PUT", "switch?to=new&force=true")
+    assert calls.committed(new.address, "g", "orders") == 1500
