@@ -71,7 +71,8 @@ http::Response serve_switch(Proxy& proxy, const Proxy::ClusterPtr& cluster, cons
   audit_change(latest, *request);
   json::Value body = course_json(latest);
   body["warnings"] = done->warnings;
-  body["keep_hold"] = done->keeps_hold;
+  // The answer to the first request may have been lost, together with its reason to keep the hold.
+  body["keep_hold"] = is_current ? running.course.gate->is_closed() : done->keeps_hold;
   body["obstacles"] = done->obstacles;
   return {.status = 200, .body = json::print(body)};
 }

@@ -435,3 +435,12 @@ def test_a_forced_switch_keeps_the_comparison_of_a_compacted_partition(tmp_path,
     wait("the check reaches the end", lambda: "differs" in found(proxy), 90)
     proxy.call("PUT", "switch?to=new&force=true")
     assert calls.committed(new.address, "g", "orders") == 1500
+
+
+def test_a_repeated_switch_does_not_advise_a_release(proxy, old, new):
+    append(at(new), write(old, range(3)))
+    assert found(proxy) == ""
+    assert not proxy.call("PUT", "switch?to=new")["keep_hold"]
+    assert proxy.call("PUT", "switch?to=new")["keep_hold"]
+    proxy.call("PUT", "hold?on=false")
+    assert not proxy.call("PUT", "switch?to=new")["keep_hold"]
