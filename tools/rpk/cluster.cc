@@ -7,6 +7,7 @@
 #include "client/admin/cluster.h"
 #include "client/admin/health.h"
 #include "client/admin/redpanda_properties.h"
+#include "common/letter_case.h"
 #include "tools/admin/topics.h"
 #include "tools/framework/print.h"
 #include "tools/rpk/http_api.h"
@@ -70,9 +71,16 @@ std::vector<std::string> superuser_names(const std::string& text) {
 // As a broker has it now.
 ConfigEntry find_setting(AdminClient& admin, std::string_view setting) {
   const std::string id = concat(admin.nodes().nodes.at(0).id);
-  const auto all = describe_configs(admin, ConfigType::kBroker, {id}, false).at(id);
+  const auto all = describe_configs(admin, ConfigType::kBroker, {id}, true).at(id);
   const auto found = std::ranges::find(all, setting, &ConfigEntry::name);
   return found == all.end() ? ConfigEntry() : *found;
+}
+
+bool is_on_at_start(const ConfigEntry& entry) {
+  return std::ranges::any_of(entry.synonyms, [](const auto& one) {
+    return static_cast<ConfigSource>(one.source) == ConfigSource::kStaticBroker &&
+           lower_case(trim(one.value.value_or(""))) == "true";
+  });
 }
 
 }  // namespace
@@ -136,8 +144,11 @@ int set_property(const Call& call) {
   if (answer.status != 200) {
     try {
       AdminClient admin(call.admin());
+      const ConfigEntry current = find_setting(admin, setting);
+      if (property == "admin_api_require_auth" && lower_case(value) != "true" && is_on_at_start(current))
+        refuse(concat(property, " stays on, because the settings of the node's start demand a login"));
       // Kafka cannot change some settings while it runs, but stacks often set them to what they are.
-      if (find_setting(admin, setting).value != value)
+      if (current.value != value)
         alter_configs(admin, ConfigType::kBroker, "", {.set = {{setting, value}}, .removed = {}});
     } catch (const Failure& failure) {
       check_dynamic(failure.message());

@@ -78,7 +78,9 @@ def test_changed_guards_last_beyond_a_restart(chroot):
         refuses 403 as admin security user delete eve
         refuses authoriz as admin topic create two
         as eve cluster config get superusers | grep -x -e '- bob'
-        as eve topic create two""")
+        as eve topic create two
+        as eve cluster config set admin_api_require_auth false
+        soon is 200 status $users""")
 
 
 def test_a_change_of_settings_lifts_no_guard(chroot):
@@ -94,10 +96,31 @@ def test_a_change_of_settings_lifts_no_guard(chroot):
         put() { status -u ops:ops-secret -X PUT -d '{"value":"3"}' $configs/$1; }
         is 204 put log.retention.bytes
         is 403 put barnabas.redpanda.superusers
-        as admin cluster config set admin_api_require_auth false""")
+        refuses 'stays on' as admin cluster config set admin_api_require_auth false
+        is 400 status -u admin:admin-secret -X PUT localhost:9644/v1/cluster_config \\
+            -d '{"remove":["admin_api_require_auth"]}'
+        is true as admin cluster config get admin_api_require_auth
+        as admin cluster config set admin_api_require_auth true
+        is 204 status -u admin:admin-secret -X PUT $configs/barnabas.redpanda.login.required \\
+            -d '{"value":"false"}' """)
     chroot.stop()
     chroot.start(FIRST_USER, f"{WITH_LOGINS} --set admin_api_require_auth=true")
     check(chroot, "is 401 status $users")
+
+
+def test_rpk_reports_a_lasting_guard_over_kafkas_protocol(chroot):
+    chroot.start(FIRST_USER, "redpanda start --set admin_api_require_auth=true")
+    check(chroot, "refuses 'stays on' rpk cluster config set admin_api_require_auth false")
+
+
+@pytest.mark.parametrize("guard", ["admin_api_require_auth: true",
+                                   "admin_api_tls: [{enabled: true, cert_file: /cert, key_file: /key}]"])
+def test_our_endpoint_cannot_take_a_guarded_port(chroot, guard):
+    for path in ("/cert", "/key"):
+        chroot.put(path, "The start ends before it uses this file.")
+    chroot.put("/etc/redpanda/redpanda.yaml", f"redpanda:\n  {guard}\n")
+    variables = {**FIRST_USER, "KAFKA_ADMIN_LISTENERS": "http://0.0.0.0:9644"}
+    assert "another port than 9644" in chroot.refusal(variables, "redpanda start")
 
 
 @pytest.mark.parametrize(("name", "value", "status"),

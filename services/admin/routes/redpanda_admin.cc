@@ -3,6 +3,7 @@
 #include "client/admin/users.h"
 #include "common/joined.h"
 #include "common/json.h"
+#include "common/letter_case.h"
 #include "services/admin/cluster/configs.h"
 #include "services/admin/row.h"
 
@@ -124,12 +125,27 @@ std::string setting_text(Job& job, const Json& value) {
   return joined(items);
 }
 
+// No stored value lifts a demand for logins in the settings of the node's start.
+void check_login_can_end(Job& job, const std::string& setting) {
+  for (const ConfigEntry& one :
+       job.call(cluster::configs_of, ConfigResource{ConfigType::kBroker, concat(job.service.node->id())}))
+    for (const auto& synonym : one.synonyms)
+      if (one.name == setting &&
+          static_cast<client::ConfigSource>(synonym.source) == client::ConfigSource::kStaticBroker &&
+          lower_case(trim(synonym.value.value_or(""))) == "true")
+        job.refuse(
+            "admin_api_require_auth stays on, because the settings of the node's start demand a login. "
+            "Change them and restart the node.");
+}
+
 Json set_properties(Job& job, JsonFields& body) {
   auto settings = node_settings(job);
   std::vector<ConfigChange> changes;
   const auto change = [&](const std::string& property, const Json& value) {
     const std::string setting(client::setting_of_property(property));
     if (setting.empty()) job.refuse(concat("The property ", property, " cannot be changed here."));
+    if (property == "admin_api_require_auth" && lower_case(trim(setting_text(job, value))) != "true")
+      check_login_can_end(job, setting);
     if (value.is_null()) return changes.push_back({setting});
     // Kafka cannot change some settings while it runs, but stacks often set them to what they are.
     if (const std::string text = setting_text(job, value);
