@@ -3,7 +3,8 @@
 #
 #   docker build -t barnabas .     compiles in the image's build stage
 #                                  (--build-arg BARNABAS_JOBS=N overrides the number of compilers)
-#   ./dev image                    compiles here, with the caches of this machine, and packs the outcome
+#   docker build -t barnabas:swap --target swap .     the same layers, in place of another image of Kafka
+#   ./dev image                    compiles here, with the caches of this machine, and packs both images
 ARG BASE=debian:bookworm
 
 # Sets the commit apart from the sources, so that a new commit alone does not compile them again.
@@ -38,7 +39,7 @@ RUN if [ -z "$PREBUILT" ]; then \
  && docker/rootfs.sh build/image/barnabas /rootfs \
  && install -D -m 644 build/image/copyright /rootfs/usr/share/doc/barnabas/copyright
 
-FROM scratch
+FROM scratch AS plain
 COPY --from=build /rootfs /
 # The server's process becomes the owner of its data; see apps/container/user.h.
 ENV PATH=/usr/local/bin:/usr/bin:/bin:/usr/sbin:/opt/kafka/bin KAFKA_HOME=/opt/kafka
@@ -51,3 +52,11 @@ EXPOSE 9092
 # A broker may wait a minute for ZooKeeper, and then for other nodes. The first passed check ends the start period.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=120s --retries=3 CMD ["barnabas-health"]
 ENTRYPOINT ["/usr/bin/barnabas", "container"]
+
+# Takes over the unnamed data volumes of Confluent and Apache, wurstmeister, and Debezium. The plain image must not
+# declare them: they would cover the data of its stacks that mount /var/lib/kafka or /kafka.
+FROM plain AS swap
+VOLUME /var/lib/kafka/data /kafka /kafka/data
+
+# The default target
+FROM plain

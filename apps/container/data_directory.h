@@ -15,7 +15,8 @@ inline constexpr const char* kOwnDirectory = "/var/lib/barnabas/data";
 std::string read_mounts();
 
 // The directory for log.dirs within the volume that is mounted, if it is one of those that images of Kafka
-// have. `mounts` is the content of /proc/self/mountinfo.
+// have. A volume with data comes first, and an empty unnamed one last. `mounts` is the content of
+// /proc/self/mountinfo.
 std::string data_directory(std::string_view mounts, const std::string& node_id);
 
 // debezium/kafka names its directory after the id. Earlier versions of Barnabas took that of id 1.
@@ -26,5 +27,10 @@ std::vector<std::string> follow_wurstmeister(const std::string& host, std::strin
 // Whether the stack has mounted something at /var/lib/barnabas, where Docker otherwise puts a nameless
 // volume.
 bool has_chosen_own_volume(std::string_view mounts);
+
+// A volume that the image declares covers what a mount of its parent has in that folder, and a container
+// cannot look below it. So this leaves a mark in the parent if the log directory is there. If the directory
+// is new and may cover data, it logs a warning or returns an error. Otherwise it returns an empty string.
+std::string check_covered_data(const std::string& directory);
 
 }  // namespace barnabas::apps

@@ -215,6 +215,8 @@ int run(node::ConfigSources sources, const ContainerSettings& settings,
     return fail(error);
   add_defaults(sources, *config);
   const std::vector<std::string> directories = node::log_directory_paths(config->texts);
+  for (const std::string& directory : directories)
+    if (const std::string error = check_covered_data(directory); !error.empty()) return fail(error);
   if (const auto done = become_owner_of(directories, paths_in(sources, config->texts)); !done)
     return fail(done.error());
   if (!settings.initial_controllers.empty() && config->texts.at("process.roles").contains("controller"))

@@ -336,6 +336,15 @@ TEST(DataDirectory, ANamelessVolumeIsNotChosen) {
   EXPECT_TRUE(has_chosen_own_volume(mounts("shop_data")));
 }
 
+TEST(DataDirectory, AnEmptyUnnamedVolumeComesLast) {
+  std::string unnamed;
+  for (const char* path : {"/var/lib/barnabas", "/var/lib/kafka/data", "/kafka", "/kafka/data"})
+    unnamed += concat("24 1 0:21 /volumes/", std::string(64, 'a'), "/_data ", path, " rw\n");
+  EXPECT_EQ(data_directory(unnamed, "1"), "/var/lib/kafka/data");
+  for (const std::string path : {"/var/lib/barnabas", "/bitnami/kafka", "/var/lib/redpanda"})
+    EXPECT_EQ(data_directory(concat(unnamed, "25 1 0:21 /shop ", path, " rw\n"), "1"), path + "/data");
+}
+
 TEST(DataDirectory, IsInTheMountedVolumeOfAnyImage) {
   constexpr std::string_view kOwn = "24 1 0:21 / /var/lib/barnabas rw shared:1 - ext4 /dev/sda rw\n";
   EXPECT_EQ(data_directory(kOwn, "1"), "/var/lib/barnabas/data");

@@ -71,6 +71,7 @@ class Engine:
 
     def __init__(self, image: str, stack: contextlib.ExitStack) -> None:
         self.image, self.stack = image, stack
+        self.swap_image = image + ("-swap" if ":" in image.rsplit("/", 1)[-1] else ":swap")
 
     def start(self, *options: str, variables: Mapping[str, str] | None = None,
               command: Sequence[str] = (), name_end: str = "") -> str:

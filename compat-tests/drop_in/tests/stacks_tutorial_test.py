@@ -12,4 +12,4 @@ def test_the_stack_of_the_tutorial(containers, tmp_path):
         reader.stand_ins["./dev image"] = lambda: None  # the fixture has run it
         reader.enter("export PATH=$PWD/build/release:$PATH")
         reader.callback(reader.enter, "docker compose -f build/stack.yml down --volumes")
-        reader.follow(step(5, {"9092": free_ports(1)[0], "image: barnabas": f"image: {containers.image}"}))
+        reader.follow(step(5, {"9092": free_ports(1)[0], "barnabas:swap": containers.swap_image}))

@@ -19,7 +19,7 @@ def test_the_tutorial(tmp_path, tmp_path_factory):
     def up():
         text = (reader.folder / "build/stack.yml").read_text()
         service = json.loads(run("/usr/bin/python3", "-c", TO_JSON, stdin=text))[0]["services"]["kafka"]
-        assert service["image"] == "barnabas"
+        assert service["image"] == "barnabas:swap"
         chroot.start(service["environment"])
 
     with Chroot(tmp_path, tmp_path_factory.getbasetemp()) as chroot:
