@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <utility>
 
 #include "common/digest.h"
@@ -22,6 +23,11 @@ using controller::kNoteType;
 
 // An entry has notes for this many ZooKeepers, because one with earlier data can return.
 constexpr std::size_t kMostNotes = 4;
+// Of the notes about entries and znodes that ZooKeeper no longer has, the newest are kept.
+constexpr std::size_t kMostPastNotes = 20'000;
+constexpr const char* kKnownNote = "known ";
+constexpr const char* kZnodeNote = "znode ";
+constexpr const char* kVersionKey = "version";
 
 controller::AclEntry entry_of(const security::AclRule& rule) {
   namespace code = controller::acl_code;
@@ -69,9 +75,24 @@ bool is_current(const SecurityRoot& root, const SecurityRoot::Entry& entry) {
   return root.node && root.node->created_ms == entry.created_ms;
 }
 
+std::optional<ZnodeVersion> noted_version(const controller::MetadataImage& image, const std::string& note) {
+  const auto words = split(image.config({kNoteType, note}, kVersionKey).value_or(""), ' ');
+  if (words.size() != 2) return std::nullopt;
+  return ZnodeVersion(parse_number<std::int64_t>(words[0]).value_or(0),
+                      parse_number<std::int32_t>(words[1]).value_or(0));
+}
+
+// Whether the metadata has taken this entry before, and its znode has not advanced since the last look.
+bool is_old_entry(const controller::MetadataImage& image, const SecurityRoot& root, const std::string& name) {
+  const auto version = root.versions.find(root.entries.at(name).znode);
+  return version != root.versions.end() && noted_version(image, kKnownNote + name) &&
+         noted_version(image, kZnodeNote + version->first) >= version->second;
+}
+
 // Until the import, a user of the metadata takes precedence.
 bool replaces_user(const controller::MetadataImage& image, const controller::ScramKey& key,
-                   const controller::ScramCredential& credential) {
+                   const controller::ScramCredential& credential, bool is_old) {
+  if (is_old && !image.scram_credentials().contains(key)) return false;
   return !is_from_zookeeper(image, key, credential) &&
          (has_imported(image, kUsersRoot) || !image.scram_credentials().contains(key));
 }
@@ -114,7 +135,12 @@ class SecurityChanges {
       const bool is_imported = has_imported(image_, path);
       for (const auto& [name, entry] : root.entries)
         if (!is_imported || is_current(root, entry))
-          std::visit([&](const auto& content) { take(name, entry.created_ms, content); }, entry.content);
+          std::visit(
+              [&](const auto& content) {
+                take(name, entry.created_ms, content, is_old_entry(image_, root, name));
+              },
+              entry.content);
+      note_versions(root);
       if (!is_imported) write(path, std::string(controller::kImportedNote), "true");
     }
     image_.for_each_config(
@@ -131,26 +157,54 @@ class SecurityChanges {
             remove_acl(note->second);
           write(resource.name, note->first, std::nullopt);
         });
+    forget_oldest();
     return std::move(records_);
   }
 
  private:
+  // Follows the records of the entries, which count as old afterwards.
+  void note_versions(const SecurityRoot& root) {
+    const auto put = [this](const std::string& name, const ZnodeVersion& version, bool replaces) {
+      present_.insert(name);
+      if (const auto old = noted_version(image_, name); !old || (replaces && old != version))
+        write(name, kVersionKey, concat(version.first, " ", version.second));
+    };
+    for (const auto& [name, entry] : root.entries)
+      if (root.versions.contains(entry.znode)) put(kKnownNote + name, root.versions.at(entry.znode), false);
+    for (const auto& [path, version] : root.versions) put(kZnodeNote + path, version, true);
+  }
+
+  void forget_oldest() {
+    if (records_.empty()) return;  // ZooKeeper may not have answered
+    std::set<std::pair<ZnodeVersion, std::string>> past;
+    image_.for_each_config([&](const controller::ConfigResource& resource, const controller::ConfigMap&) {
+      if (resource.type != kNoteType || present_.contains(resource.name)) return;
+      if (const auto version = noted_version(image_, resource.name)) past.emplace(*version, resource.name);
+    });
+    for (; past.size() > kMostPastNotes; past.erase(past.begin()))
+      write(past.begin()->second, kVersionKey, std::nullopt);
+  }
+
   // The note follows an ACL that the admin API has removed and added again.
-  void take(const std::string& name, std::int64_t created_ms, const security::AclRule& rule) {
+  void take(const std::string& name, std::int64_t created_ms, const security::AclRule& rule, bool is_old) {
     const auto noted = noted_acl(image_, name, created_ms);
     if (noted && image_.acls().contains(*noted)) return;
     if (ids_.empty()) image_.acls().for_each([this](const Uuid& id, const auto& acl) { ids_[acl] = id; });
     const controller::AclEntry acl = entry_of(rule);
     if (!ids_.contains(acl)) {
       if (noted) return;
+      // With an id that no ACL has, drop_removed_acls() finds it.
+      if (is_old) return note(name, created_ms, Uuid::random(random_).to_string());
       records_.emplace_back(controller::to_record(ids_[acl] = Uuid::random(random_), acl));
     }
     note(name, created_ms, ids_[acl].to_string());
   }
 
-  void take(const std::string& name, std::int64_t created_ms, const controller::ScramCredential& credential) {
+  void take(const std::string& name, std::int64_t created_ms, const controller::ScramCredential& credential,
+            bool is_old) {
     const controller::ScramKey key = user_in(name);
-    if (replaces_user(image_, key, credential)) records_.emplace_back(controller::to_record(key, credential));
+    if (replaces_user(image_, key, credential, is_old))
+      records_.emplace_back(controller::to_record(key, credential));
     note(name, created_ms, hash_of(credential));
   }
 
@@ -186,6 +240,7 @@ class SecurityChanges {
   const controller::MetadataImage& image_;
   Random& random_;
   std::map<controller::AclEntry, Uuid> ids_;  // filled when it is first needed
+  std::set<std::string> present_;             // the notes of versions for what ZooKeeper has now
   controller::MetadataRecords records_;
 };
 
@@ -193,19 +248,29 @@ class SecurityChanges {
 
 Result<std::vector<std::string>, client::zookeeper::Error> read_acls(const client::zookeeper::Nodes& nodes,
                                                                      SecurityRoots& roots) {
-  client::zookeeper::StoredAcls acls;
+  std::vector<std::string> damaged;
   const auto read = [&](SecurityRoots& found) -> Result<void, client::zookeeper::Error> {
     const auto data = client::zookeeper::read_acl_nodes(nodes);
     if (!data) return unexpected(data.error());
-    acls = client::zookeeper::acls_of(*data);
     std::map<std::string, std::int64_t> created_ms;
     for (const auto& [path, root] : found) created_ms[path] = root.node->created_ms;
-    add_acls(std::move(acls.rules), created_ms, found);
+    for (const auto& listed : *data) {
+      // The data and its version must come from one answer.
+      const std::string& path = listed.first;
+      const auto node = nodes.get(path);
+      if (client::zookeeper::has_failed(node)) return unexpected(node.error());
+      if (!node) continue;
+      auto acls = client::zookeeper::acls_of({{path, node->data}});
+      if (!acls.damaged.empty()) damaged.push_back(path);
+      add_acls(std::move(acls.rules), created_ms, found, path);
+      for (auto& [top, root] : found)
+        if (path.starts_with(top + "/")) root.versions[path] = {node->created_ms, node->version};
+    }
     return {};
   };
   if (auto done = read_below(nodes, client::zookeeper::acl_roots(), roots, read); !done)
     return unexpected(std::move(done.error()));
-  return std::move(acls.damaged);
+  return damaged;
 }
 
 // Nodes without valid keys, such as those of quotas, are left out.
@@ -216,10 +281,12 @@ Result<void, client::zookeeper::Error> read_users(const client::zookeeper::Nodes
     const auto names = nodes.children(kUsersRoot);
     if (client::zookeeper::has_failed(names)) return unexpected(names.error());
     for (const std::string& name : names.value_or(std::vector<std::string>())) {
-      const auto node = nodes.get(concat(kUsersRoot, "/", name));
+      const std::string path = concat(kUsersRoot, "/", name);
+      const auto node = nodes.get(path);
       if (client::zookeeper::has_failed(node)) return unexpected(node.error());
       const auto user = http::percent_decode(name);
       if (!node || !user) continue;
+      root.versions[path] = {node->created_ms, node->version};
       const auto json = json::parse_or_null(node->data);
       if (!json.contains("config")) continue;
       for (const security::ScramHash hash : security::kScramHashes) {
@@ -235,7 +302,7 @@ Result<void, client::zookeeper::Error> read_users(const client::zookeeper::Nodes
         const controller::ScramKey key(*user, hash == security::ScramHash::kSha256
                                                   ? controller::kScramSha256
                                                   : controller::kScramSha512);
-        root.entries[note_of(key)] = {std::move(credential), root.node->created_ms};
+        root.entries[note_of(key)] = {std::move(credential), root.node->created_ms, path};
       }
     }
     return {};
@@ -244,11 +311,11 @@ Result<void, client::zookeeper::Error> read_users(const client::zookeeper::Nodes
 }
 
 void add_acls(std::vector<security::AclRule> rules, const std::map<std::string, std::int64_t>& created_ms,
-              SecurityRoots& roots) {
+              SecurityRoots& roots, const std::string& znode) {
   for (security::AclRule& rule : rules) {
     const controller::AclEntry acl = entry_of(rule);
     const std::string path = root_of(acl);
-    roots[path].entries[note_of(acl)] = {std::move(rule), created_ms.at(path)};
+    roots[path].entries[note_of(acl)] = {std::move(rule), created_ms.at(path), znode};
   }
 }
 
@@ -264,7 +331,8 @@ std::vector<security::AclRule> pending_acls(const controller::MetadataImage& ima
     const bool is_imported = has_imported(image, path);
     for (const auto& [name, entry] : root.entries)
       if (const auto* rule = std::get_if<security::AclRule>(&entry.content))
-        if ((!is_imported || is_current(root, entry)) && !noted_acl(image, name, entry.created_ms))
+        if ((!is_imported || is_current(root, entry)) && !noted_acl(image, name, entry.created_ms) &&
+            !is_old_entry(image, root, name))
           rules.push_back(*rule);
   }
   return rules;
@@ -279,7 +347,8 @@ std::optional<controller::ScramCredential> pending_user(const controller::Metada
   if (entry == root->second.entries.end()) return std::nullopt;
   if (has_imported(image, kUsersRoot) && !is_current(root->second, entry->second)) return std::nullopt;
   const auto& credential = std::get<controller::ScramCredential>(entry->second.content);
-  return replaces_user(image, key, credential) ? std::optional(credential) : std::nullopt;
+  const bool is_old = is_old_entry(image, root->second, entry->first);
+  return replaces_user(image, key, credential, is_old) ? std::optional(credential) : std::nullopt;
 }
 
 bool drop_removed_acls(const controller::MetadataImage& image, SecurityRoots& roots,

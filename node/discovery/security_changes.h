@@ -6,6 +6,12 @@
 //   key       the time at which the root was created, which identifies the data of one ZooKeeper
 //   value     the id of the ACL, or the hash of the credential
 // A ZooKeeper that has lost its data has other roots, so it removes nothing.
+//
+// Two further notes outlast an entry, so that a restored backup does not bring it back. Both have the key
+// "version", and a ZnodeVersion as their value:
+//   "known", a space and the resource above    the version in which the entry was first seen
+//   "znode", a space and the path              the version that was seen last
+// A removed entry is added again only by a znode that is newer than that.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +19,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -25,16 +32,21 @@ namespace barnabas::node {
 
 inline constexpr const char* kUsersRoot = "/config/users";
 
+// The time of a znode's creation, and the version of its data. Only a restore makes it decrease.
+using ZnodeVersion = std::pair<std::int64_t, std::int32_t>;
+
 // The ACLs or users below one node of ZooKeeper.
 struct SecurityRoot {
   struct Entry {
     std::variant<security::AclRule, controller::ScramCredential> content;
     // Of the root that had it. If that is not the current one, the entry counts only until the import.
     std::int64_t created_ms = 0;
+    std::string znode = {};  // the path; empty if the entry is from a file
   };
   // The root itself, with the time 0 if ZooKeeper lacks it. nullopt: ZooKeeper does not answer.
   std::optional<client::zookeeper::Node> node = {};
-  std::map<std::string, Entry> entries = {};  // by the resource of their note
+  std::map<std::string, Entry> entries = {};          // by the resource of their note
+  std::map<std::string, ZnodeVersion> versions = {};  // by path
 };
 using SecurityRoots = std::map<std::string, SecurityRoot>;  // by path; only those whose entries are known
 
@@ -45,7 +57,7 @@ Result<void, client::zookeeper::Error> read_users(const client::zookeeper::Nodes
                                                   SecurityRoots& roots);
 // Adds the rules to the entries of their roots. `created_ms` has the times of both roots.
 void add_acls(std::vector<security::AclRule> rules, const std::map<std::string, std::int64_t>& created_ms,
-              SecurityRoots& roots);
+              SecurityRoots& roots, const std::string& znode = {});
 
 // The records that bring the metadata up to date. Any prefix of them leaves a state that the next call
 // completes.

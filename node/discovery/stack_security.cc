@@ -312,6 +312,9 @@ bool StackSecurity::remove_from_zookeeper(const security::AclRule& rule) {
   });
   if (!removed && removed.error().kind == client::zookeeper::Error::Kind::kRefused)
     warn(concat("A removed ACL has no effect, but stays in ZooKeeper: ", removed.error().message));
+  if (removed)
+    security_logger.info("An ACL of ", rule.principal, " for ", rule.name,
+                         " was removed from the cluster, and is now deleted in ZooKeeper");
   return removed.has_value();
 }
 

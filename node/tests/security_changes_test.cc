@@ -30,6 +30,16 @@ class SecurityChangesTest : public ::testing::Test {
       roots[kUsersRoot].entries["/config/users 1 alice"] = {credential(password), created_ms};
     return roots;
   }
+  // All entries of a root are in one znode with this version.
+  static SecurityRoots at(ZnodeVersion version, const std::vector<std::string>& topics,
+                          std::string_view password = "") {
+    SecurityRoots roots = zookeeper(1, topics, password);
+    for (auto& [path, root] : roots) {
+      root.versions[path + "/node"] = version;
+      for (auto& [name, entry] : root.entries) entry.znode = path + "/node";
+    }
+    return roots;
+  }
   static controller::ScramCredential credential(std::string_view password) {
     controller::ScramCredential made;
     made.stored_key.assign(password.begin(), password.end());
@@ -102,6 +112,40 @@ TEST_F(SecurityChangesTest, WhatTheAdminApiHasRemovedDoesNotReturn) {
   EXPECT_THAT(content(), ElementsAre("b"));
   carry(roots);
   EXPECT_THAT(content(), ElementsAre("a", "b")) << "it was added to ZooKeeper again";
+}
+
+TEST_F(SecurityChangesTest, ARestoredBackupBringsNothingBackAfterAnyPrefixOfTheRecords) {
+  const SecurityRoots backup = at({5, 0}, {"a", "b"}, "first");
+  carry(backup);
+  carry(at({5, 3}, {"b"}));
+  EXPECT_THAT(pending_acls(*image, backup), IsEmpty());
+  EXPECT_FALSE(pending_user(*image, backup, alice));
+  const auto before = image;
+  for (auto records = security_changes(*before, backup, *random); !records.empty(); records.pop_back()) {
+    image = before;
+    replay(records);
+    carry(backup);
+    carry(at({5, 1}, {"a", "b", "c"}, "first"));
+    EXPECT_THAT(content(), ElementsAre("b", "c"));
+  }
+}
+
+TEST_F(SecurityChangesTest, WhatABackupLacksCanBeAddedAgain) {
+  carry(at({5, 7}, {"a", "b"}, "first"));
+  carry(at({5, 0}, {"a", "c"}));
+  carry(at({5, 1}, {"a", "b", "c"}, "second"));
+  EXPECT_THAT(content(), ElementsAre("a", "b", "c", "second"));
+}
+
+TEST_F(SecurityChangesTest, TheNotesOfDeletedZnodesHaveALimit) {
+  SecurityRoots roots = zookeeper(1, {"a"});
+  for (int i = 0; i < 20'100; ++i) roots[kUsersRoot].versions[concat(i)] = {i, 0};
+  carry(roots);
+  carry(zookeeper(1, {}));
+  std::size_t count = 0;
+  image->for_each_config(
+      [&count](const auto& resource, const auto&) { count += resource.name.starts_with("znode "); });
+  EXPECT_EQ(count, 20'000u);
 }
 
 TEST_F(SecurityChangesTest, AnAclThatIsAddedAgainOutlivesTheCleanupOfZooKeeper) {

@@ -5,6 +5,7 @@
 #include "client/zookeeper/acl_nodes.h"
 #include "tools/admin/acls.h"
 #include "tools/admin/zookeeper_session.h"
+#include "tools/framework/print.h"
 
 namespace barnabas::tools {
 namespace {
@@ -61,7 +62,16 @@ class ZooKeeperAcls final : public AclStore {
   }
 
   void remove(const AclResource& filter, const std::set<AclEntry>& entries) override {
-    for (const auto& found : describe(filter))
+    const Acls matching = describe(filter);
+    std::set<AclEntry> missing = entries;
+    for (const auto& found : matching)
+      for (const AclEntry& entry : found.second) missing.erase(entry);
+    // This is no error, because scripts repeat their removals.
+    if (matching.empty() || !missing.empty())
+      print_error_line(
+          "Warning: ZooKeeper lacks ACLs that are to be removed from `", filter,
+          "`. If it has lost its data, the brokers still apply them. Remove them with --bootstrap-server.");
+    for (const auto& found : matching)
       change(found.first, [&](std::vector<AclRule>& rules) {
         std::erase_if(rules, [&](const AclRule& rule) {
           return entries.empty() || entries.contains(entry_of_rule(rule));

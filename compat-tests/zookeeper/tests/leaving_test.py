@@ -5,6 +5,7 @@ The variable RELEASED names an earlier version that runs first, and is then upgr
 import json
 import os
 import shutil
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -148,6 +149,45 @@ def test_what_is_removed_stays_removed(secured):
             shutil.rmtree(zookeeper.folder / "data")
             (zookeeper.folder / "own").rename(zookeeper.folder / "data")
     assert "plans" not in secured.acls("--list")
+
+
+@pytest.mark.parametrize(("ids", "replicas"), [((1,), 1)])
+def test_a_restored_backup_brings_nothing_back(secured):
+    zookeeper = secured.zookeeper
+    shutil.copytree(zookeeper.folder / "data", zookeeper.folder / "backup")
+    secured.tool(f"acls --remove --force {DENIAL} plans")
+    secured.acls(f"--remove --force {DENIAL} wages")
+    zookeeper.delete_all("/config/users/bob")
+    everything = ["orders", "plans", "wages"]
+    wait("the removals", lambda: secured.has(everything, with_bob=False))
+    wait("the cleanup", lambda: "plans" not in secured.acls("--list"))
+    secured.stop_brokers()
+    zookeeper.stop()
+    shutil.rmtree(zookeeper.folder / "data")
+    (zookeeper.folder / "backup").rename(zookeeper.folder / "data")
+    zookeeper.start()
+    assert "plans" in secured.acls("--list")
+    secured.start()
+    assert secured.has(everything, with_bob=False)
+    wait("the cleanup", lambda: "alice" not in secured.acls("--list"), 60)
+    assert secured.has(everything, with_bob=False)
+    secured.acls(f"--add {DENIAL} wages")
+    secured.set_user("bob", "b")
+    wait("the additions", lambda: secured.has(["orders", "plans"], with_bob=True))
+
+
+@pytest.mark.parametrize(("ids", "replicas"), [((1,), 1)])
+def test_the_removal_of_an_acl_that_zookeeper_lacks_warns(secured):
+    def errors(topic):
+        return subprocess.run([PROGRAM, "acls", "--authorizer-properties",
+                               f"zookeeper.connect={secured.zookeeper.address}", "--remove", "--force",
+                               *DENIAL.split(), topic], capture_output=True, text=True, check=True).stderr
+
+    assert not errors("plans")
+    secured.zookeeper.stop()
+    shutil.rmtree(secured.zookeeper.folder / "data")
+    secured.zookeeper.start()
+    assert "--bootstrap-server" in errors("wages")
 
 
 @pytest.mark.parametrize(("ids", "replicas"), [((1, 2, 3), 3)])
