@@ -114,7 +114,14 @@ int acl_list(const Call& call) {
 int acl_delete(const Call& call) {
   if (call.is_on("dry")) return acl_list(call);
   if (!call.is_on("no-confirm")) refuse("--dry lists the matching ACLs, and --no-confirm deletes them");
-  print_columns(acl_table(AdminClient(call.admin()).call(client::delete_acls(acl_filters(call, "any")))));
+  const auto rows = acl_table(AdminClient(call.admin()).call(client::delete_acls(acl_filters(call, "any"))));
+  if (call.wants_json()) {
+    json::Value deleted = objects_of(rows);
+    for (json::Value& one : deleted) one["message"] = "";
+    print_line(json::print({{"deletions", deleted}}));
+  } else {
+    print_columns(rows);
+  }
   return 0;
 }
 

@@ -197,6 +197,13 @@ json::Value objects_of(const std::vector<Row>& rows, std::size_t first_number) {
   return list;
 }
 
+void print_rows(const Call& call, const std::vector<Row>& rows, std::size_t first_number) {
+  if (call.wants_json())
+    print_line(json::print(objects_of(rows, first_number)));
+  else
+    print_columns(rows);
+}
+
 int change_each(const Call& call, const std::string& heading,
                 FunctionRef<void(AdminClient&, const std::string&)> change) {
   AdminClient admin(call.admin());
@@ -211,7 +218,7 @@ int change_each(const Call& call, const std::string& heading,
       code = 1;
     }
   }
-  print_columns(rows);
+  print_rows(call, rows);
   return code;
 }
 

@@ -63,6 +63,10 @@ void print_columns(const std::vector<std::vector<std::string>>& rows);
 json::Value objects_of(const std::vector<std::vector<std::string>>& rows,
                        std::size_t first_number = SIZE_MAX);
 
+// Prints the columns, or with --format json their objects.
+void print_rows(const Call& call, const std::vector<std::vector<std::string>>& rows,
+                std::size_t first_number = SIZE_MAX);
+
 // Calls `change` for each argument, and prints a table of the outcomes. Returns the exit code.
 int change_each(const Call& call, const std::string& heading,
                 FunctionRef<void(AdminClient&, const std::string&)> change);

@@ -76,6 +76,30 @@ ConfigEntry find_setting(AdminClient& admin, std::string_view setting) {
   return found == all.end() ? ConfigEntry() : *found;
 }
 
+json::Value metadata_object(AdminClient& admin, const std::vector<std::string>& names) {
+  json::Value brokers = json::Value::array(), topics = json::Value::array();
+  for (const Topic& topic : names.empty() ? list_topics(admin, true) : describe_topics(admin, names)) {
+    json::Value partitions = json::Value::array();
+    for (const Partition& one : topic.partitions)
+      partitions.push_back({{"partition", one.index},
+                            {"leader", one.leader},
+                            {"leader_epoch", one.leader_epoch},
+                            {"replicas", one.replicas}});
+    topics.push_back({{"name", topic.name},
+                      {"is_internal", topic.internal},
+                      {"partition_count", partitions.size()},
+                      {"replicas_count", partitions.empty() ? 0 : topic.partitions.front().replicas.size()},
+                      {"partitions", partitions}});
+  }
+  const client::ClusterNodes& cluster = admin.nodes();
+  for (const client::Node& one : cluster.nodes)
+    brokers.push_back({{"id", one.id}, {"host", one.address.host}, {"port", one.address.port}});
+  return {{"cluster_name", cluster.cluster_id},
+          {"controller_id", cluster.controller_id},
+          {"brokers", brokers},
+          {"topics", topics}};
+}
+
 bool is_on_at_start(const ConfigEntry& entry) {
   return std::ranges::any_of(entry.synonyms, [](const auto& one) {
     return static_cast<ConfigSource>(one.source) == ConfigSource::kStaticBroker &&
@@ -87,6 +111,10 @@ bool is_on_at_start(const ConfigEntry& entry) {
 
 int cluster_info(const Call& call) {
   AdminClient admin(call.admin());
+  if (call.wants_json()) {
+    print_line(json::print(metadata_object(admin, call.arguments())));
+    return 0;
+  }
   const client::ClusterNodes& cluster = admin.nodes();
   print("CLUSTER\n=======\n" + cluster.cluster_id + "\n\nBROKERS\n=======\n");
   std::vector<Row> rows{{"ID", "HOST", "PORT"}};

@@ -2,6 +2,7 @@
 #include "tools/admin/groups.h"
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 
 #include "tools/admin/offsets.h"
 #include "tools/admin/topics.h"
@@ -11,7 +12,13 @@
 namespace barnabas::tools::rpk {
 namespace {
 
-void print_group(AdminClient& admin, const std::string& name) {
+struct GroupLag {
+  GroupDescription group;
+  std::vector<Row> rows;  // the headings, and one for each partition
+  std::int64_t total;
+};
+
+GroupLag lag_of_group(AdminClient& admin, const std::string& name) {
   const GroupDescription group = describe_consumer_group(admin, name);
   CommittedOffsets committed = admin.call(client::fetch_offsets({name}));
   std::map<TopicPartition, const GroupMember*> owners;
@@ -38,13 +45,42 @@ void print_group(AdminClient& admin, const std::string& name) {
                     concat(start), concat(end), concat(lag), member.member_id, member.client_id,
                     member.client_host});
   }
+  return {group, rows, total};
+}
+
+json::Value group_object(const std::string& name, const GroupLag& lag) {
+  json::Value partitions = objects_of(lag.rows), members = json::Value::array();
+  for (json::Value& one : partitions)
+    for (const char* key : {"partition", "current_offset", "log_start_offset", "log_end_offset", "lag"})
+      one[key] = parse_number<std::int64_t>(one[key].get<std::string>()).value_or(-1);
+  for (const GroupMember& member : lag.group.members) {
+    json::Value assigned = json::Value::array();
+    for (const TopicPartition& one : member.assignment)
+      assigned.push_back({{"topic", one.topic}, {"partition", one.partition}});
+    members.push_back({{"member_id", member.member_id},
+                       {"client_id", member.client_id},
+                       {"host", member.client_host},
+                       {"topic_partitions", assigned}});
+  }
+  return {{"group_name", name},
+          {"state", lag.group.state},
+          {"balancer", lag.group.assignor},
+          {"members", members.size()},
+          {"coordinator_node", lag.group.coordinator},
+          {"total_lag", lag.total},
+          {"partitions", partitions},
+          {"members_details", members}};
+}
+
+void print_group(AdminClient& admin, const std::string& name) {
+  const auto [group, rows, total] = lag_of_group(admin, name);
   print_columns({{"GROUP", name},
                  {"COORDINATOR", concat(group.coordinator)},
                  {"STATE", group.state},
                  {"BALANCER", group.assignor},
                  {"MEMBERS", concat(group.members.size())},
                  {"TOTAL-LAG", concat(total)}});
-  if (owners.empty()) return;
+  if (rows.size() == 1) return;
   print("\n");
   print_columns(rows);
 }
@@ -93,12 +129,25 @@ int group_list(const Call& call) {
   for (const GroupListing& group :
        list_groups(admin, states.empty() ? std::vector<std::string>() : split(states, ','), {}))
     rows.push_back({concat(group.coordinator), group.id, group.state});
-  print_columns(rows);
+  if (call.wants_json()) {
+    json::Value list = objects_of(rows);
+    for (json::Value& one : list) one["broker"] = json::parse_or_null(one["broker"].get<std::string>());
+    print_line(json::print(list));
+  } else {
+    print_columns(rows);
+  }
   return 0;
 }
 
 int group_describe(const Call& call) {
   AdminClient admin(call.admin());
+  if (call.wants_json()) {
+    json::Value list = json::Value::array();
+    for (const std::string& name : call.arguments())
+      list.push_back(group_object(name, lag_of_group(admin, name)));
+    print_line(json::print(list));
+    return 0;
+  }
   for (const std::string& name : call.arguments()) {
     if (&name != &call.arguments().front()) print("\n");
     print_group(admin, name);
@@ -122,7 +171,7 @@ int group_seek(const Call& call) {
   for (const auto& [partition, now] : wanted)
     rows.push_back(
         {partition.topic, concat(partition.partition), concat(before[partition].offset), concat(now.offset)});
-  print_columns(rows);
+  print_rows(call, rows, 1);
   return 0;
 }
 

@@ -28,34 +28,34 @@ int print_version(const rpk::Call&) {
 }
 
 constexpr RpkCommand kRpkCommands[] = {
-    {"cluster info", "", 0, rpk::cluster_info},
-    {"cluster metadata", "", 0, rpk::cluster_info},
-    {"cluster status", "", 0, rpk::cluster_info},
+    {"cluster info", "format=", 0, rpk::cluster_info},
+    {"cluster metadata", "format=", 0, rpk::cluster_info},
+    {"cluster status", "format=", 0, rpk::cluster_info},
     {"cluster health", "watch,w exit-when-healthy,e format=", 0, rpk::cluster_health},
     {"cluster config set", "no-confirm", 1, rpk::set_property},
     {"cluster config get", "", 1, rpk::get_property},
-    {"group list", "states,s=", 0, rpk::group_list},
-    {"group describe", "", 1, rpk::group_describe},
-    {"group delete", "", 1, rpk::group_delete},
-    {"group seek", "to= to-group= topics= allow-new-topics", 1, rpk::group_seek},
+    {"group list", "states,s= format=", 0, rpk::group_list},
+    {"group describe", "format=", 1, rpk::group_describe},
+    {"group delete", "format=", 1, rpk::group_delete},
+    {"group seek", "to= to-group= topics= allow-new-topics format=", 1, rpk::group_seek},
     {"profile create", "set,s= from-profile= description,d=", 1, rpk::profile_create},
     {"profile use", "", 1, rpk::profile_use},
     {"registry schema create", "schema= type= references= format=", 1, rpk::schema_create},
     {"security acl create", "", 0, rpk::acl_create, kAclFlags},
     {"security acl list", "format=", 0, rpk::acl_list, kAclFlags},
-    {"security acl delete", "dry,d no-confirm", 0, rpk::acl_delete, kAclFlags},
-    {"security user create", "new-password,p= mechanism=", 1, rpk::user_create},
-    {"security user update", "new-password= mechanism=", 1, rpk::user_update},
+    {"security acl delete", "dry,d no-confirm format=", 0, rpk::acl_delete, kAclFlags},
+    {"security user create", "new-password,p= mechanism= format=", 1, rpk::user_create},
+    {"security user update", "new-password= mechanism= format=", 1, rpk::user_update},
     {"security user list", "format=", 0, rpk::user_list},
-    {"security user delete", "", 1, rpk::user_delete},
-    {"topic add-partitions", "num,n= force,f", 1, rpk::topic_add_partitions},
-    {"topic create", "partitions,p= replicas,r= topic-config,c= config= if-not-exists dry,d", 1,
+    {"security user delete", "format=", 1, rpk::user_delete},
+    {"topic add-partitions", "num,n= force,f format=", 1, rpk::topic_add_partitions},
+    {"topic create", "partitions,p= replicas,r= topic-config,c= config= if-not-exists dry,d format=", 1,
      rpk::topic_create},
-    {"topic delete", "", 1, rpk::topic_delete},
+    {"topic delete", "format=", 1, rpk::topic_delete},
     {"topic list", "internal,i detailed,d format=", 0, rpk::topic_list},
     {"topic describe", "print-summary,s print-configs,c print-partitions,p print-all,a format=", 1,
      rpk::topic_describe},
-    {"topic alter-config", "set,s= delete,d= no-confirm", 1, rpk::topic_alter_config},
+    {"topic alter-config", "set,s= delete,d= no-confirm format=", 1, rpk::topic_alter_config},
     {"topic produce",
      "key,k= header,H= format,f= output-format,o= partition,p= compression,z= acks= tombstone,Z "
      "max-message-bytes= allow-auto-topic-creation",
@@ -90,6 +90,8 @@ int run_rpk_words(Arguments given) {
                          concat(command.flags, " ", command.shared_flags));
     if (call.arguments().size() < command.least_arguments)
       rpk::refuse(concat(command.name, " needs an argument"));
+    // A wrong format must end the call before it changes anything.
+    if (command.flags.ends_with("format=")) call.wants_json();
     return command.run(call);
   }
   std::vector<std::string_view> names{"redpanda start"};

@@ -14,10 +14,19 @@ std::string user_path(const Call& call) {
   return concat(kUsersPath, "/", http::percent_encode(call.arguments().front()));
 }
 
+std::string chosen_mechanism(const Call& call) {
+  return upper_case(call.value("mechanism", "SCRAM-SHA-256"));
+}
+
+void print_user_change(const Call& call, std::string_view verb, json::Value fields) {
+  const std::string& name = call.arguments().front();
+  fields["user"] = name;
+  print_line(call.wants_json() ? json::print(fields) : concat(verb, " user \"", name, "\"."));
+}
+
 json::Value user_body(const Call& call, const std::string& password) {
-  return {{"username", call.arguments().front()},
-          {"password", password},
-          {"algorithm", upper_case(call.value("mechanism", "SCRAM-SHA-256"))}};
+  return {
+      {"username", call.arguments().front()}, {"password", password}, {"algorithm", chosen_mechanism(call)}};
 }
 
 }  // namespace
@@ -30,20 +39,22 @@ int user_create(const Call& call) {
   const bool is_generated = password.empty();
   if (is_generated) password = as_text(security::random_salt());
   ask_api(own, "POST", kUsersPath, user_body(call, password)).required();
-  print_line("Created user \"", call.arguments().front(), "\".");
-  if (is_generated) print_line("Generated password:\n", password);
+  json::Value fields{{"mechanism", chosen_mechanism(call)}};
+  if (is_generated) fields["password"] = password;
+  print_user_change(call, "Created", fields);
+  if (is_generated && !call.wants_json()) print_line("Generated password:\n", password);
   return 0;
 }
 
 int user_update(const Call& call) {
   ask_api(call, "PUT", user_path(call), user_body(call, call.value("new-password"))).required();
-  print_line("Updated user \"", call.arguments().front(), "\".");
+  print_user_change(call, "Updated", {{"mechanism", chosen_mechanism(call)}});
   return 0;
 }
 
 int user_delete(const Call& call) {
   ask_api(call, "DELETE", user_path(call)).required();
-  print_line("Deleted user \"", call.arguments().front(), "\".");
+  print_user_change(call, "Deleted", json::Value::object());
   return 0;
 }
 

@@ -1,4 +1,6 @@
 """Redpanda's logins, TLS, admin API and rpk."""
+import json
+
 import pytest
 
 FUNCTIONS = """
@@ -202,6 +204,34 @@ def test_commands_and_routes_of_scripts(chroot):
         is 200 status $users -d $eve
         rpk cluster config set admin_api_require_auth true
         soon is 403 status -u eve:eve-secret localhost:9644/v3/clusters""")
+
+
+def test_commands_print_json(chroot):
+    chroot.start(FIRST_USER, f"{WITH_LOGINS} --set group_topic_partitions=1")
+
+    def rpk(command):
+        check(chroot, f"as admin {command} --format json >/tmp/json")
+        return json.loads(chroot.path("/tmp/json").read_text())
+
+    check(chroot, "refuses format as admin topic create 7 --format xml")
+    done = [{"topic": "7", "status": "OK"}]
+    assert rpk("topic create 7") == rpk("topic alter-config 7 -s retention.ms=-1") == done
+    check(chroot, """seq 3 | as admin topic produce 7
+        as admin acl create --allow-principal eve --operation read --topic 7""")
+    info = rpk("cluster info 7")
+    assert info["brokers"][0]["port"] == 9092 and info["topics"][0]["partitions"][0]["replicas"] == [0]
+    assert rpk("group list") == []
+    assert rpk("group seek 8 --to start --topics 7 --allow-new-topics") == [
+        {"topic": "7", "partition": 0, "prior_offset": -1, "current_offset": 0}]
+    assert rpk("group list") == [{"broker": 0, "group": "8", "state": "Empty"}]
+    [group] = rpk("group describe 8")
+    assert group["group_name"] == "8" and group["total_lag"] == group["partitions"][0]["lag"] == 3
+    assert rpk("group delete 8") == [{"group": "8", "status": "OK"}]
+    assert rpk("acl delete --topic 7 --no-confirm")["deletions"][0]["principal"] == "User:eve"
+    assert rpk("topic add-partitions 7 -n 1") == rpk("topic delete 7") == done
+    assert rpk("security user create eve")["password"]
+    assert rpk("security user update eve --new-password x") == {"user": "eve", "mechanism": "SCRAM-SHA-256"}
+    assert rpk("security user delete eve") == {"user": "eve"}
 
 
 def test_logins_can_begin_and_end_with_old_data(chroot):
