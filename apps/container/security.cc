@@ -6,6 +6,7 @@
 #include "common/base64.h"
 #include "common/letter_case.h"
 #include "common/text.h"
+#include "security/java_properties.h"
 #include "security/sasl/message.h"
 #include "security/sasl/scram_keys.h"
 
@@ -195,6 +196,18 @@ void add_mechanism(broker::ConfigTexts& texts, const std::string& mechanism, con
       for (const User& user : of_cluster) add_scram_user(texts, hash, user.name, user.password);
 }
 
+std::vector<std::string> user_items(const std::string& list) {
+  return split(list, list.contains(';') ? ';' : ',');
+}
+
+// A single password belongs to bitnami/kafka's default user, unless a JAAS file has the users.
+std::string client_names(const ImageSecurity& image) {
+  const bool is_default = image.given("users").empty() && user_items(image.given("passwords")).size() == 1 &&
+                          mounted_jaas_file(image.exists).empty() &&
+                          !security::java_property("java.security.auth.login.config");
+  return is_default ? "user" : image.given("users");
+}
+
 // Users of bitnami/kafka: for clients, between brokers and for controllers.
 std::string add_users(broker::ConfigTexts& texts, const ImageSecurity& image) {
   const auto given_or = [&image](const char* purpose, const char* otherwise) {
@@ -206,7 +219,7 @@ std::string add_users(broker::ConfigTexts& texts, const ImageSecurity& image) {
                    {given_or("controller user", "controller_user"), image.given("controller password")},
                    !mounted_jaas_file(image.exists).empty()};
   const bool is_set =
-      !concat(image.given("users"), image.given("broker user"), image.given("controller user")).empty();
+      !concat(client_names(image), image.given("broker user"), image.given("controller user")).empty();
   const std::vector<std::string> listeners = listeners_with(texts, "SASL");
   if (listeners.empty() || !(is_set || image.is_bitnami)) return {};
   // SCRAM would let every user of the cluster in.
@@ -217,9 +230,8 @@ std::string add_users(broker::ConfigTexts& texts, const ImageSecurity& image) {
                         of_controllers);
   if (is_set || users.has_jaas_file) texts.try_emplace("sasl.enabled.mechanisms", kMechanisms);
   if (!is_set) return {};
-  const auto items = [](const std::string& list) { return split(list, list.contains(';') ? ';' : ','); };
-  const std::vector<std::string> names = items(image.given("users")),
-                                 passwords = items(image.given("passwords"));
+  const std::vector<std::string> names = user_items(client_names(image)),
+                                 passwords = user_items(image.given("passwords"));
   if (names.size() != passwords.size())
     return "KAFKA_CLIENT_USERS and KAFKA_CLIENT_PASSWORDS need the same number of items";
   for (std::size_t i = 0; i < names.size(); ++i) users.clients.push_back({names[i], passwords[i]});
@@ -282,6 +294,32 @@ std::string complete_security(broker::ConfigTexts& texts, const ImageSecurity& i
   for (const auto add : {add_secrets, add_certificates, add_users, add_zookeeper})
     if (std::string error = add(texts, image); !error.empty()) return error;
   return {};
+}
+
+broker::ConfigTexts bitnami_client_settings(const broker::ConfigTexts& texts, const ImageSecurity& image) {
+  broker::ConfigTexts client{{"bootstrap.servers", "localhost:9092"}};
+  for (const auto& [key, value] : texts)
+    if (key.starts_with("ssl.keystore.") || key.starts_with("ssl.truststore.") || key == "ssl.key.password")
+      client[key] = value;
+  const std::string listener = upper_case(image.given("client listener"));
+  const auto has = [&](std::string_view part) {
+    return std::ranges::any_of(listeners_with(texts, part), [&listener](const std::string& name) {
+      return upper_case(name) == (listener.empty() ? "CLIENT" : listener);
+    });
+  };
+  if (has("SSL")) client["security.protocol"] = "SSL";
+  if (!has("SASL")) return client;
+  client["security.protocol"] = has("SSL") ? "SASL_SSL" : "SASL_PLAINTEXT";
+  std::string mechanism = image.given("client mechanism");
+  for (const char* offered : {"SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN"})
+    if (mechanism.empty() && text_or(texts, "sasl.enabled.mechanisms").contains(offered)) mechanism = offered;
+  if (mechanism.empty()) return client;
+  client["sasl.mechanism"] = mechanism;
+  const auto names = user_items(client_names(image)), passwords = user_items(image.given("passwords"));
+  if (names.empty() || passwords.empty()) return client;
+  const User first{names.front(), passwords.front()};
+  client["sasl.jaas.config"] = jaas_entry(mechanism == "PLAIN", &first, {});
+  return client;
 }
 
 }  // namespace barnabas::apps

@@ -33,4 +33,8 @@ std::string mounted_jaas_file(const std::function<bool(const std::string& path)>
 // Adds the settings that follow, unless they are set. Returns an error, or an empty string.
 std::string complete_security(broker::ConfigTexts& texts, const ImageSecurity& image);
 
+// What bitnami/kafka puts into producer.properties and consumer.properties: the broker's stores, and the
+// first user's login for the listener of clients. `texts` are complete.
+broker::ConfigTexts bitnami_client_settings(const broker::ConfigTexts& texts, const ImageSecurity& image);
+
 }  // namespace barnabas::apps

@@ -183,6 +183,7 @@ class Reader {
     const ImageSecurity image{[this](const std::string& what) { return given(what); }, facts_.read,
                               facts_.exists, is_bitnami};
     if (std::string error = complete_security(texts, image); !error.empty()) return error;
+    if (is_bitnami) settings_.of_clients = bitnami_client_settings(texts, image);
     return derive_others();
   }
 

@@ -35,6 +35,7 @@ struct ContainerSettings {
   std::optional<LogLevel> log_level = {};
   std::vector<std::string> notes = {};     // sentences for the log: what was derived or ignored
   std::vector<std::string> warnings = {};  // variables that mean nothing
+  broker::ConfigTexts of_clients = {};     // for the client files of bitnami/kafka; empty for other images
 };
 
 // Gives internal topics one replica unless that is set, as the settings that other images ship do.

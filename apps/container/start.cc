@@ -202,6 +202,27 @@ void add_defaults(node::ConfigSources& sources, const node::ServerConfig& config
   for (const std::string& warning : warnings) start_logger.warn(warning);
 }
 
+// Writes the files that health checks and scripts of bitnami/kafka give to the tools. They have passwords, so
+// only the server's user may read them. The owner's files stay, and a read-only folder is no error.
+void write_client_files(const broker::ConfigTexts& texts) {
+  namespace fs = std::filesystem;
+  constexpr std::string_view kMark =
+      "# Barnabas writes this file at each start, unless you remove this line.\n";
+  for (const std::string name : {"producer.properties", "consumer.properties"}) {
+    const std::string path = "/opt/kafka/config/" + name, mounted = "/bitnami/kafka/config/" + name;
+    if (path_exists(path) && !read_file_bytes(path, FileKind::kRegular).value_or("").starts_with(kMark))
+      continue;
+    std::ofstream out(path);
+    std::error_code error;
+    fs::permissions(path, fs::perms::owner_read | fs::perms::owner_write, error);
+    out << kMark;
+    if (error) continue;
+    if (name.starts_with("consumer") && !path_exists(mounted)) out << "group.id=test-consumer-group\n";
+    for (const auto& [key, value] : texts) out << key << '=' << node::property_text(value) << '\n';
+    out << read_file_bytes(mounted, FileKind::kRegular).value_or("");
+  }
+}
+
 // Of `settings`, `sources` has the texts already. Ends if one of the `files` has no effect although it
 // restricts access. Logs `last_words` when the server is about to serve.
 int run(node::ConfigSources sources, const ContainerSettings& settings,
@@ -222,6 +243,7 @@ int run(node::ConfigSources sources, const ContainerSettings& settings,
   if (!settings.initial_controllers.empty() && config->texts.at("process.roles").contains("controller"))
     if (const int code = format(sources, config->texts, settings.initial_controllers); code != EXIT_SUCCESS)
       return code;
+  if (!settings.of_clients.empty()) write_client_files(settings.of_clients);
   if (const auto done = run_init_scripts(kInitScripts, directories.front()); !done) return fail(done.error());
   return run_server(sources, [&](node::Server& server) {
     status.set_running(server.addresses());

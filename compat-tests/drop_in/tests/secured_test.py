@@ -176,3 +176,26 @@ def test_chroot(chroot, case):
     shutil.copytree(FILES, chroot.path("/etc/kafka/secrets"), dirs_exist_ok=True)
     chroot.start(case.stack.environment)
     check_clients(case)
+
+
+@pytest.mark.parametrize(("protocol", "variables"), [
+    ("PLAINTEXT", {}), ("SSL", {"KAFKA_TLS_TYPE": "PEM"}),
+    ("SASL_PLAINTEXT", {"KAFKA_CLIENT_PASSWORDS": "secret", "KAFKA_CLIENT_SASL_MECHANISM": "PLAIN"}),
+    ("SASL_SSL", {"KAFKA_CLIENT_USERS": "alice,bob", "KAFKA_CLIENT_PASSWORDS": "a,b",
+                  "KAFKA_CERTIFICATE_PASSWORD": PASSWORD})])
+def test_bitnamis_client_files(chroot, protocol, variables):
+    config = "/opt/bitnami/kafka/config"
+    shutil.copytree(FILES, chroot.path(f"{config}/certs"))
+    variables = {**BITNAMI, **outside(protocol, "KAFKA_CFG_"), "KAFKA_CLIENT_LISTENER_NAME": "HOST",
+                 "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS": "0@localhost:9093", **variables}
+    chroot.start(variables)
+    topic = "--bootstrap-server localhost:9092 --topic orders"
+    chroot.run(f"echo one | kafka-console-producer.sh {topic} --producer.config {config}/producer.properties")
+    chroot.run(f"kafka-console-consumer.sh {topic} --consumer.config {config}/consumer.properties "
+               "--from-beginning --max-messages 1 | grep -x one")
+    file = chroot.path(f"{config}/producer.properties")
+    assert file.stat().st_mode & 0o777 == 0o600
+    chroot.stop()
+    file.write_text("acks=1")
+    chroot.start(variables)
+    assert file.read_text() == "acks=1"
