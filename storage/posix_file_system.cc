@@ -14,9 +14,10 @@
 #include <cerrno>
 #include <climits>
 #include <cstring>
-#include <mutex>
+#include <functional>
 #include <thread>
 
+#include "common/mutex.h"
 #include "common/text.h"
 #include "storage/cached_reads.h"
 
@@ -44,14 +45,7 @@ class PosixFile final : public File {
   ~PosixFile() override { ::close(fd_); }
 
   int descriptor() const override { return fd_; }
-  // On a folder of VirtualBox, sendfile can send outdated pages.
-  bool can_be_sent() const override {
-    std::call_once(has_asked_type_, [this] {
-      struct statfs state{};
-      can_be_sent_ = ::fstatfs(fd_, &state) != 0 || state.f_type != kVirtualBoxType;
-    });
-    return can_be_sent_;
-  }
+  bool can_be_sent() const override { return true; }
 
   IoResult<std::size_t> read_at(std::int64_t position, std::span<std::uint8_t> into) override {
     std::size_t filled = 0;
@@ -148,8 +142,77 @@ class PosixFile final : public File {
   const int fd_;
   const std::string path_;
   const bool syncs_;
-  mutable bool can_be_sent_ = false;
-  mutable std::once_flag has_asked_type_;
+};
+
+IoResult<std::shared_ptr<File>> open_posix_file(const std::string& path, int flags, bool syncs) {
+  int fd;
+  do fd = ::open(path.c_str(), flags, 0666);
+  while (fd < 0 && errno == EINTR);
+  if (fd < 0) return failed("opening", path);
+  return std::make_shared<PosixFile>(fd, path, syncs);
+}
+
+// A file on a folder of VirtualBox, which renames no open file. It gives up its descriptor for a rename,
+// while users such as the cleaner go on holding it. It cannot be sent: sendfile sends outdated pages there.
+// Thread-safe.
+class ReopeningFile final : public File {
+ public:
+  ReopeningFile(std::shared_ptr<File> file, int flags, bool syncs)
+      : file_(std::move(file)), flags_(flags & ~(O_CREAT | O_TRUNC)), syncs_(syncs) {}
+
+  // `rename` returns the path that the file has afterwards, and so does this. Calls that have begun keep the
+  // old descriptor until they end; later calls wait.
+  std::string while_closed(const std::function<std::string()>& rename) {
+    const MutexLock lock(mutex_);
+    file_ = nullptr;
+    std::string path = rename();
+    file_ = open_posix_file(path, flags_, syncs_);
+    return path;
+  }
+
+  bool is(const struct stat& other) const {
+    const auto file = current();
+    struct stat own{};
+    return file && ::fstat((*file)->descriptor(), &own) == 0 && own.st_dev == other.st_dev &&
+           own.st_ino == other.st_ino;
+  }
+
+  int descriptor() const override {
+    const auto file = current();
+    return file ? (*file)->descriptor() : -1;
+  }
+  IoResult<std::size_t> read_at(std::int64_t position, std::span<std::uint8_t> into) override {
+    return use([&](File& file) { return file.read_at(position, into); });
+  }
+  IoResult<void> write_at(std::int64_t position, std::span<const ByteView> pieces) override {
+    return use([&](File& file) { return file.write_at(position, pieces); });
+  }
+  IoResult<void> truncate(std::int64_t size) override {
+    return use([&](File& file) { return file.truncate(size); });
+  }
+  IoResult<void> sync() override { return use(&File::sync); }
+  IoResult<void> sync_data() override { return use(&File::sync_data); }
+  IoResult<std::int64_t> size() override { return use(&File::size); }
+  IoResult<void> allocate(std::int64_t bytes) override {
+    return use([&](File& file) { return file.allocate(bytes); });
+  }
+
+ private:
+  IoResult<std::shared_ptr<File>> current() const {
+    const MutexLock lock(mutex_);
+    return file_;
+  }
+  template <class Act>
+  std::invoke_result_t<Act, File&> use(Act act) {
+    const auto file = current();
+    if (!file) return std::unexpected(file.error());
+    return std::invoke(act, **file);
+  }
+
+  mutable Mutex mutex_;
+  IoResult<std::shared_ptr<File>> file_ GUARDED_BY(mutex_);
+  const int flags_;
+  const bool syncs_;
 };
 
 // A POSIX record lock on the whole file, as Java's FileChannel takes it. Closing any descriptor of the file
@@ -175,11 +238,16 @@ class PosixFileSystem final : public FileSystem {
       flags |= O_RDWR;
     if (mode == OpenMode::kCreate || mode == OpenMode::kTruncate) flags |= O_CREAT;
     if (mode == OpenMode::kTruncate) flags |= O_TRUNC;
-    int fd;
-    do fd = ::open(path.c_str(), flags, 0666);
-    while (fd < 0 && errno == EINTR);
-    if (fd < 0) return failed("opening", path);
-    return std::make_shared<PosixFile>(fd, path, syncs_);
+    auto file = open_posix_file(path, flags, syncs_);
+    struct statfs state{};
+    if (!file || ::fstatfs((*file)->descriptor(), &state) != 0 || state.f_type != kVirtualBoxType)
+      return file;
+    auto reopening = std::make_shared<ReopeningFile>(std::move(*file), flags, syncs_);
+    const MutexLock lock(mutex_);
+    if (reopening_.size() == reopening_.capacity())
+      std::erase_if(reopening_, [](const auto& one) { return one.expired(); });
+    reopening_.push_back(reopening);
+    return reopening;
   }
 
   IoResult<FileInfo> info(const std::string& path) override {
@@ -222,7 +290,17 @@ class PosixFileSystem final : public FileSystem {
     return {};
   }
   IoResult<void> rename(const std::string& from, const std::string& to) override {
-    const int code = outlast_users(from, to, [&] { return ::rename(from.c_str(), to.c_str()); });
+    const auto attempt = [&] { return ::rename(from.c_str(), to.c_str()); };
+    if (attempt() == 0) return {};
+    int code = errno;
+    if (IoError{code, {}}.may_be_in_use()) {
+      std::function<std::string()> repeat = [&] {
+        code = outlast_users(from, to, attempt);
+        return code == 0 ? to : from;
+      };
+      for (const auto& user : users_of(from)) repeat = [user, repeat] { return user->while_closed(repeat); };
+      repeat();
+    }
     if (code != 0) return failed(concat("renaming ", from, " to"), to, code);
     return {};
   }
@@ -288,6 +366,20 @@ class PosixFileSystem final : public FileSystem {
   }
 
  private:
+  // In the order of their opening, so that all renames lock them in one order.
+  std::vector<std::shared_ptr<ReopeningFile>> users_of(const std::string& path) {
+    std::vector<std::shared_ptr<ReopeningFile>> users;
+    {
+      const MutexLock lock(mutex_);
+      for (const auto& one : reopening_)
+        if (auto file = one.lock()) users.push_back(std::move(file));
+    }
+    struct stat state{};
+    if (users.empty() || ::stat(path.c_str(), &state) != 0) return {};
+    std::erase_if(users, [&state](const auto& file) { return !file->is(state); });
+    return users;
+  }
+
   // Windows refuses to rename or remove a file while a reader, a virus scanner or an indexer has it open. So
   // this repeats `act` for two seconds. `dropped` is the name whose file goes away. Returns errno, or 0.
   template <class Act>
@@ -320,6 +412,8 @@ class PosixFileSystem final : public FileSystem {
   }
 
   const bool syncs_;
+  Mutex mutex_;
+  std::vector<std::weak_ptr<ReopeningFile>> reopening_ GUARDED_BY(mutex_);
 };
 
 }  // namespace

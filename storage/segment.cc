@@ -49,6 +49,16 @@ IoResult<void> write_copy(FileSystem& files, File& source, std::int64_t bytes, c
   return done;
 }
 
+// ".1.deleted" and so on. They are constants, because a segment keeps a view of its suffix.
+const std::vector<std::string>& numbered_suffixes() {
+  static const auto kAll = [] {
+    std::vector<std::string> all;
+    for (int number = 1; number < 10'000; ++number) all.push_back(concat(".", number, ".deleted"));
+    return all;
+  }();
+  return kAll;
+}
+
 constexpr std::size_t kOffsetDigits = 20;
 
 void append_offset_name(std::string& to, std::int64_t offset) {
@@ -475,14 +485,15 @@ IoResult<std::vector<std::string>> Segment::change_suffix(std::string_view suffi
 IoResult<std::vector<std::string>> Segment::mark_deleted() {
   const MutexLock lock(mutex_);
   // A slow reader may still have the file that an earlier compaction has replaced.
-  // The segment keeps a view of its suffix, so these are literals.
-  constexpr std::array kSuffixes{".deleted",   ".1.deleted", ".2.deleted",
-                                 ".3.deleted", ".4.deleted", ".5.deleted"};
-  const std::string log = concat(*directory_, '/', offset_name(base_offset_), kLog);
-  const auto unused =
-      std::ranges::find_if(kSuffixes, [&](const char* suffix) { return !exists(files_, log + suffix); });
-  auto renamed =
-      rename_files(unused != kSuffixes.end() && files_.is_shared(*directory_) ? *unused : kSuffixes.front());
+  std::string_view suffix = ".deleted";
+  if (files_.is_shared(*directory_)) {
+    const std::string log = concat(*directory_, '/', offset_name(base_offset_), kLog);
+    for (const std::string& next : numbered_suffixes()) {
+      if (!exists(files_, concat(log, suffix))) break;
+      suffix = next;
+    }
+  }
+  auto renamed = rename_files(suffix);
   if (renamed) deleted_.store(true, std::memory_order_release);
   return renamed;
 }
@@ -520,7 +531,10 @@ void Segment::set_directory(std::shared_ptr<const std::string> directory) {
 
 IoResult<bool> Segment::put_back() {
   const auto removed = log_.get();
-  if (!removed || removed->size().value_or(0) < size()) return false;
+  if (!removed) return false;
+  // On a folder of Windows, a removed file has no size, but can still be read.
+  std::array<std::uint8_t, 1> last{};
+  if (size() > 0 && removed->read_at(size() - 1, last).value_or(0) == 0) return false;
   const auto aborts = aborted();
   if (!aborts) return std::unexpected(aborts.error());
   std::string aside = path(".log.damaged");

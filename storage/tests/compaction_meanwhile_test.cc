@@ -110,6 +110,7 @@ TEST_F(CompactionMeanwhile, GroupDeletedByRetentionIsSkipped) {
 // open forever.
 TEST(CompactionRecovery, TransactionStaysCommittedAfterItsMarkerIsRemoved) {
   SimulatedFileSystem files;
+  const ChosenFolder traits_of_files{files};
   ManualClock clock;
   const auto random = seeded_random(3);
   const auto log_config = std::make_shared<LogConfig>();

@@ -53,6 +53,18 @@ TEST_F(Compaction, KeepsTheLastValueOfEveryKeyAndNothingElse) {
   EXPECT_EQ(log->log_end_offset(), 5);
 }
 
+TEST_F(Compaction, OnAFolderOfWindowsReadersMayHoldManyReplacedFiles) {
+  files.set_folder(Folder::kWindows);
+  std::vector<std::shared_ptr<File>> readers;
+  for (int round = 0; round < 12; ++round) {
+    add(keyed("a", "1"));
+    add(keyed("a", "2"));
+    roll();
+    readers.push_back(log->cleaning_view().segments.front()->file().value());
+    ASSERT_EQ(cleaned(), concat(2 * round + 1, ":a=2"));
+  }
+}
+
 TEST_F(Compaction, LeavesTheActiveSegmentAlone) {
   add(keyed("a", "1"));
   roll();

@@ -49,6 +49,7 @@ class Reserve : public ::testing::Test {
   }
 
   SimulatedFileSystem files;
+  const ChosenFolder traits_of_files{files};
   ManualClock clock;
   std::unique_ptr<Random> random = seeded_random(1);
   std::shared_ptr<LogConfig> config = std::make_shared<LogConfig>();

@@ -234,5 +234,23 @@ TEST(SimulatedFiles, StoppedMachineFailsEveryOperation) {
   EXPECT_EQ(files.content("/f"), torn);
 }
 
+// Also holds with the traits of VirtualBox in compat-tests/faults/shared_folder.c.
+TEST(RealFiles, StayUsableWhileTheyAreRenamed) {
+  const TemporaryDirectory directory;
+  const auto files = posix_file_system();
+  const std::string path = directory.path() + "/file";
+  const auto writer = files->open(path, OpenMode::kTruncate).value();
+  const auto reader = files->open(path, OpenMode::kRead).value();
+  ASSERT_TRUE(writer->write_at(0, as_bytes("one")));
+  ASSERT_FALSE(files->rename(path, directory.path() + "/missing/file"));
+  ASSERT_TRUE(files->rename(path, path + ".swap"));
+  ASSERT_TRUE(files->rename(path + ".swap", path + ".deleted"));
+  ASSERT_TRUE(replace_file(*files, path, as_bytes("other")));
+  ASSERT_TRUE(writer->write_at(3, as_bytes("two")));
+  Buffer bytes(6);
+  ASSERT_TRUE(reader->read_at(0, bytes));
+  EXPECT_EQ(as_text(bytes), "onetwo");
+}
+
 }  // namespace
 }  // namespace barnabas::storage

@@ -57,6 +57,7 @@ struct JournaledDisk {
   }
 
   SimulatedFileSystem files;
+  const ChosenFolder traits_of_files{files};
   ManualClock clock;
   std::unique_ptr<Random> random;
   std::vector<std::string> directories{"/d1"};

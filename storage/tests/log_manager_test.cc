@@ -45,6 +45,7 @@ class Manager : public ::testing::Test {
   }
 
   SimulatedFileSystem files;
+  const ChosenFolder traits_of_files{files};
   ManualClock clock;
   std::unique_ptr<Random> random = seeded_random(3);
   LogManagerConfig config;
@@ -552,6 +553,7 @@ TEST_F(Manager, CrashAtEveryOperationLeavesDirectoriesThatLoad) {
     for (const CrashLoss loss : {CrashLoss::kNothing, CrashLoss::kAllUnsynced, CrashLoss::kRandom}) {
       SCOPED_TRACE("stopped at operation " + std::to_string(stop));
       SimulatedFileSystem disk(stop);
+      const ChosenFolder traits_of_disk{disk};
       std::map<TopicPartition, std::int64_t> durable;
       const auto live = [&] {
         LogManager manager(disk, clock, *random, config);

@@ -64,6 +64,7 @@ class LogMove : public ::testing::Test {
   }
 
   SimulatedFileSystem files;
+  const ChosenFolder traits_of_files{files};
   ManualClock clock;
   std::unique_ptr<Random> random = seeded_random(3);
   std::shared_ptr<LogConfig> log_config = std::make_shared<LogConfig>();
@@ -327,7 +328,11 @@ TEST_F(LogMove, AppendsAndReadsGoOnMeanwhile) {
   });
   for (int i = 0; i < 20; ++i) {
     ASSERT_TRUE(logs->begin_move(kMoved, i % 2 == 0 ? "/d2" : "/d1").value());
-    ASSERT_TRUE(logs->finish_move(kMoved));
+    auto moved = logs->finish_move(kMoved);
+    // On a folder of Windows, a move waits for a moment without readers.
+    while (!moved && moved.error().code == StorageErrorCode::kNoSpace && files.is_shared("/d1"))
+      moved = logs->finish_move(kMoved);
+    EXPECT_TRUE(moved);
   }
   stop = true;
   writer.join();

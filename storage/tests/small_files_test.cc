@@ -36,6 +36,7 @@ class SegmentFiles : public ::testing::Test {
  protected:
   SegmentFiles() { EXPECT_TRUE(make_directories(files, "/p")); }
   SimulatedFileSystem files;
+  const ChosenFolder traits_of_files{files};
   FileCache cache{files, 10};
   Segment segment{files, cache, std::make_shared<const std::string>("/p"), 50, 4096, 0};
 };
@@ -93,6 +94,7 @@ TEST_F(SegmentFiles, TransactionIndexRefusesAnUnknownVersion) {
 
 TEST(IndexFile, LooksUpInTheFileAndInMemoryAlike) {
   SimulatedFileSystem files;
+  const ChosenFolder traits_of_files{files};
   FileCache cache(files, 10);
   IndexFile<OffsetEntry> index(cache);
   index.start_empty();
@@ -118,6 +120,7 @@ TEST(IndexFile, LooksUpInTheFileAndInMemoryAlike) {
 
 TEST(IndexFile, TruncatesInTheFileAndInMemory) {
   SimulatedFileSystem files;
+  const ChosenFolder traits_of_files{files};
   FileCache cache(files, 10);
   IndexFile<TimeEntry> index(cache);
   index.start_empty();
@@ -238,6 +241,7 @@ TEST(LeaderEpochs, TruncatesFromBothEnds) {
 
 TEST(LogDirectoryFiles, MetaPropertiesAreReadAsJavaWritesThem) {
   SimulatedFileSystem files;
+  const ChosenFolder traits_of_files{files};
   files.put("/d/meta.properties",
             as_bytes("#\n#Mon Nov 23 18:00:00 UTC 2026\nnode.id=1\ndirectory.id=ISIjJCUmJygxMjM0NTY3OA\n"
                      "version=1\ncluster.id=a\\:b c\n"));
@@ -251,6 +255,7 @@ TEST(LogDirectoryFiles, MetaPropertiesAreReadAsJavaWritesThem) {
 
 TEST(LogDirectoryFiles, MetaPropertiesOfVersionZeroNameTheBroker) {
   SimulatedFileSystem files;
+  const ChosenFolder traits_of_files{files};
   files.put("/d/meta.properties", as_bytes("version=0\nbroker.id=3\ncluster.id=c\n"));
   LogDirectory directory(files, "/d");
   const auto identity = directory.read_identity();
@@ -267,6 +272,7 @@ TEST(LogDirectoryFiles, MetaPropertiesOfVersionZeroNameTheBroker) {
 // Without their metadata, the partitions would count as stray and be deleted.
 TEST(LogDirectoryFiles, PartitionsOfClustersWithZooKeeperAreRefused) {
   SimulatedFileSystem files;
+  const ChosenFolder traits_of_files{files};
   files.put("/d/meta.properties", as_bytes("version=0\nbroker.id=3\ncluster.id=c\n"));
   files.put("/d/orders-0/00000000000000000000.log", as_bytes(""));
   const auto identity = LogDirectory(files, "/d").read_identity();
@@ -276,6 +282,7 @@ TEST(LogDirectoryFiles, PartitionsOfClustersWithZooKeeperAreRefused) {
 
 TEST(LogDirectoryFiles, ReservedDirectoryIdsAreRefused) {
   SimulatedFileSystem files;
+  const ChosenFolder traits_of_files{files};
   files.put("/d/meta.properties",
             as_bytes("version=1\nnode.id=3\ncluster.id=c\ndirectory.id=AAAAAAAAAAAAAAAAAAAAAQ\n"));
   EXPECT_FALSE(LogDirectory(files, "/d").read_identity());
@@ -283,6 +290,7 @@ TEST(LogDirectoryFiles, ReservedDirectoryIdsAreRefused) {
 
 TEST(LogDirectoryFiles, CleanShutdownFileIsKafkasAndReadOnce) {
   SimulatedFileSystem files;
+  const ChosenFolder traits_of_files{files};
   ASSERT_TRUE(make_directories(files, "/d"));
   LogDirectory directory(files, "/d");
   ASSERT_TRUE(directory.write_clean_shutdown(42));

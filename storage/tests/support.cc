@@ -1,9 +1,11 @@
 #include "storage/tests/support.h"
 
+#include <gtest/gtest.h>
 #include <zlib.h>
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <stdexcept>
 
@@ -11,6 +13,47 @@
 #include "records/record.h"
 
 namespace barnabas::storage {
+namespace {
+
+// The nearest folder on which the running test can take its own steps.
+Folder possible_folder(Folder wanted) {
+  const auto* test = ::testing::UnitTest::GetInstance()->current_test_info();
+  const std::string name = test == nullptr ? "" : std::string(test->test_suite_name()) + "." + test->name();
+  const auto is_among = [&name](std::initializer_list<std::string_view> parts) {
+    return std::ranges::any_of(parts, [&name](std::string_view part) { return name.contains(part); });
+  };
+  // These count the syncs that syncfs saves.
+  if (is_among({"ABacklogOfSegmentsBecomesDurable", "ManyChangedLogsAreSyncedAtOnce"})) return Folder::kLocal;
+  // These remove a directory with open files, as an operator might.
+  if (is_among({"ItsFolderIsMadeAgain", "ARemovedFolderFails", "AfterItsFolderWasRemoved",
+                "ACopyWithRemovedFiles"}))
+    return Folder::kWindows;
+  // This expects each rename of a directory to succeed beside a reader, which Windows refuses.
+  if (is_among({"ReadsDuringARename"})) return Folder::kNfs;
+  if (wanted != Folder::kVirtualBox) return wanted;
+  // These remove open files.
+  if (is_among({"RemovedActiveSegment.", "SegmentsThatAreRemovedBefore", "RemovedOldestSegmentsAreNoticed"}))
+    return Folder::kWindows;
+  // These rename files during a read. The real file system closes them for that, but the simulated one does
+  // not.
+  if (is_among({"DeletedByRetention", "ReaderGetsAbortsOfSegmentMerged", "PartitionRemovalStopsCleaning",
+                "ReaderContinuesInCompactedSegment"}))
+    return Folder::kWindows;
+  return wanted;
+}
+
+}  // namespace
+
+ChosenFolder::ChosenFolder(FileSystem& files) {
+  const char* const name = std::getenv("BARNABAS_TEST_FOLDER");
+  auto* const simulated = dynamic_cast<SimulatedFileSystem*>(&files);
+  if (name == nullptr || simulated == nullptr || simulated->is_shared("/")) return;
+  const std::map<std::string, Folder> folders{
+      {"windows", Folder::kWindows}, {"virtualbox", Folder::kVirtualBox}, {"nfs", Folder::kNfs}};
+  if (!folders.contains(name))
+    throw std::invalid_argument("BARNABAS_TEST_FOLDER must be windows, virtualbox or nfs");
+  simulated->set_folder(possible_folder(folders.at(name)));
+}
 
 Buffer make_batch(const BatchSpec& spec) {
   records::BatchBuilder builder(spec.options);

@@ -48,6 +48,12 @@ class TemporaryDirectory {
   std::string path_;
 };
 
+// Gives simulated files the traits that BARNABAS_TEST_FOLDER names: windows, virtualbox or nfs. Traits that a
+// test sets itself take precedence. support.cc lists the tests whose steps need other traits.
+struct ChosenFolder {
+  explicit ChosenFolder(FileSystem& files);
+};
+
 // One log on the caller's FileSystem.
 class LogHarness {
  public:
@@ -61,6 +67,7 @@ class LogHarness {
   FileCache descriptors;
   PendingDeletions deletions;
   LogEnvironment environment;
+  ChosenFolder chosen_folder{environment.files};
   std::shared_ptr<LogConfig> config = std::make_shared<LogConfig>();
   std::string directory = "/data/topic-0";
   Uuid topic_id = Uuid::reserved(200);

@@ -41,6 +41,7 @@ class Unloaded : public ::testing::Test {
   }
 
   SimulatedFileSystem files;
+  const ChosenFolder traits_of_files{files};
   ManualClock clock;
   std::unique_ptr<Random> random = seeded_random(3);
   LogManagerConfig config;
