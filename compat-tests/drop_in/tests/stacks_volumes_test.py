@@ -50,7 +50,8 @@ class Project:
         (self.folder / "stack.json").write_text(json.dumps({"services": {"kafka": service},
                                                             "volumes": {"named": {}}}))
         self.compose("up", "-d")
-        self.used_volumes |= {*docker("inspect", "-f", "{{range .Mounts}}{{.Name}} {{end}}", self.name).split()}
+        names = docker("inspect", "-f", "{{range .Mounts}}{{.Name}} {{end}}", self.name)
+        self.used_volumes.update(names.split())
         wait("the start", lambda: any(text in log_of(self.name) for text in ("Server started", "FATAL")), 30)
         return log_of(self.name)
 
