@@ -84,6 +84,9 @@ std::optional<ZnodeVersion> noted_version(const controller::MetadataImage& image
 
 // Whether the metadata has taken this entry before, and its znode has not advanced since the last look.
 bool is_old_entry(const controller::MetadataImage& image, const SecurityRoot& root, const std::string& name) {
+  // The restore may undo a mistake, such as an earlier restore. A denial that stayed away would grant access.
+  const auto* rule = std::get_if<security::AclRule>(&root.entries.at(name).content);
+  if (rule != nullptr && !rule->allows) return false;
   const auto version = root.versions.find(root.entries.at(name).znode);
   return version != root.versions.end() && noted_version(image, kKnownNote + name) &&
          noted_version(image, kZnodeNote + version->first) >= version->second;
@@ -259,7 +262,7 @@ Result<std::vector<std::string>, client::zookeeper::Error> read_acls(const clien
       const std::string& path = listed.first;
       const auto node = nodes.get(path);
       if (client::zookeeper::has_failed(node)) return unexpected(node.error());
-      if (!node) continue;
+      if (!node || node->data.empty()) continue;
       auto acls = client::zookeeper::acls_of({{path, node->data}});
       if (!acls.damaged.empty()) damaged.push_back(path);
       add_acls(std::move(acls.rules), created_ms, found, path);

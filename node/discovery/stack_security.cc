@@ -226,7 +226,7 @@ SecurityRoots StackSecurity::read(std::optional<std::chrono::milliseconds>& paus
   for (const auto& [path, root] : roots) {
     for (const auto& [name, entry] : root.entries) {
       const auto* rule = std::get_if<security::AclRule>(&entry.content);
-      requests += rule == nullptr ? 1 : resources.insert(rule->name).second ? 2 : 0;
+      requests += rule == nullptr ? 1 : resources.insert(rule->name).second ? 3 : 0;
     }
   }
   if (are_acls_refused) pause = kAfterTooMany;

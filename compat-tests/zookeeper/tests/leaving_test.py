@@ -152,7 +152,7 @@ def test_what_is_removed_stays_removed(secured):
 
 
 @pytest.mark.parametrize(("ids", "replicas"), [((1,), 1)])
-def test_a_restored_backup_brings_nothing_back(secured):
+def test_a_restored_backup_brings_only_denials_back(secured):
     zookeeper = secured.zookeeper
     shutil.copytree(zookeeper.folder / "data", zookeeper.folder / "backup")
     secured.tool(f"acls --remove --force {DENIAL} plans")
@@ -168,12 +168,9 @@ def test_a_restored_backup_brings_nothing_back(secured):
     zookeeper.start()
     assert "plans" in secured.acls("--list")
     secured.start()
-    assert secured.has(everything, with_bob=False)
-    wait("the cleanup", lambda: "alice" not in secured.acls("--list"), 60)
-    assert secured.has(everything, with_bob=False)
-    secured.acls(f"--add {DENIAL} wages")
+    wait("the denials", lambda: secured.has(["orders"], with_bob=False), 60)
     secured.set_user("bob", "b")
-    wait("the additions", lambda: secured.has(["orders", "plans"], with_bob=True))
+    wait("the user", lambda: secured.has(["orders"], with_bob=True))
 
 
 @pytest.mark.parametrize(("ids", "replicas"), [((1,), 1)])
