@@ -375,7 +375,7 @@ class PosixFileSystem final : public FileSystem {
         if (auto file = one.lock()) users.push_back(std::move(file));
     }
     struct stat state{};
-    if (users.empty() || ::stat(path.c_str(), &state) != 0) return {};
+    if (users.empty() || ::stat(path.c_str(), &state) != 0 || S_ISDIR(state.st_mode)) return {};
     std::erase_if(users, [&state](const auto& file) { return !file->is(state); });
     return users;
   }

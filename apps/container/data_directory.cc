@@ -133,6 +133,14 @@ bool has_chosen_own_volume(std::string_view mounts) {
 
 std::string check_covered_data(const std::string& directory) {
   auto points = mount_points(read_mounts());
+  const auto is_chosen = [&points](const Volume& one) {
+    return points[std::string(one.mount_point)] == Mount::kChosen;
+  };
+  if (points[directory] == Mount::kUnnamed &&
+      (has_chosen_own_volume(read_mounts()) || std::ranges::any_of(kVolumes, is_chosen)))
+    directory_logger.warn(directory,
+                          " is an unnamed volume, which `docker compose down` detaches. The volume that the "
+                          "stack mounts does not get the data");
   for (const std::string parent : {"/var/lib/kafka", "/kafka"}) {
     const std::string folder = parent + "/data", mark = concat(parent, "/", kParentMark);
     const bool is_inside = (directory + "/").starts_with(folder + "/");

@@ -153,7 +153,7 @@ class Dev(unittest.TestCase):
         self.tool("docker", "case $* in build*) [ -f build/image/barnabas -a -s build/image/copyright ] ;; "
                             "*format*) echo 45000000 ;; esac")
         done = self.dev("image")
-        report = "image barnabas: 45 MB unpacked; the program is 2 MB before stripping\n"
+        report = "images barnabas and barnabas:swap: 45 MB unpacked; the program is 2 MB before stripping\n"
         self.assertEqual(done.stdout, report, done.stderr)
         self.assertFalse((self.root / "build/image").exists())
 
