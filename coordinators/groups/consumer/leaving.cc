@@ -58,7 +58,7 @@ void Protocol::fence(const Group& group, const std::vector<const Member*>& membe
     add_member_tombstones<CurrentRecord, TargetRecord, MemberRecord>(group.id(), member->id, records);
     add_names(subscriptions, *member, -1);
     if (member->has_regex()) add_to(regexes, *member->regex, 1);
-    cancel(group.id(), member->id);
+    end_session(group.id(), member->id, now);
   }
   for (const auto& [regex, leaving] : regexes) {
     if (group.subscribers_of(regex) != leaving) continue;

@@ -166,6 +166,11 @@ class ShardGroups {
     for (coordination::Deadline& deadline : timers->second) deadlines_.cancel(deadline);
     soft->second.timers.erase(timers);
   }
+  // For a member that is being removed. If the log refuses these records, the timer removes it again.
+  void end_session(const std::string& group_id, const std::string& member_id, Instant now) {
+    cancel(group_id, member_id);
+    repeat({.timer = Timer::kSession, .group_id = group_id, .member_id = member_id}, now);
+  }
   // Drops the soft state of a group.
   void forget(const std::string& group_id) {
     const auto soft = soft_.find(group_id);

@@ -18,15 +18,15 @@ HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Instant now, Rec
   if (member == nullptr) return unknown_member(command.member_id, group->id());
   share_leave_logger.info("[GroupId ", group->id(), "] Member ", member->id, " left the share group.");
   note_left(group->id(), *member, now);
-  fence(*group, *member, records);
+  fence(*group, *member, now, records);
   return accepted<HeartbeatReply>(command.member_id, command.member_epoch);
 }
 
-void Protocol::fence(const Group& group, const Member& member, Records& records) {
+void Protocol::fence(const Group& group, const Member& member, Instant now, Records& records) {
   add_member_tombstones<CurrentRecord, TargetRecord, MemberRecord>(group.id(), member.id, records);
   const std::uint64_t hash = hashes_.of(group.subscriptions_with(&member, nullptr), *view_());
   raise_epoch<EpochRecord>(share_leave_logger, group.id(), group.epoch() + 1, hash, records);
-  cancel(group.id(), member.id);
+  end_session(group.id(), member.id, now);
 }
 
 void Protocol::run(const TimerEvent& event, Instant now, Records& records) {
@@ -35,7 +35,7 @@ void Protocol::run(const TimerEvent& event, Instant now, Records& records) {
   share_leave_logger.info("[GroupId ", event.group_id, "] Member ", member->id,
                           " fenced from the group because the member session expired.");
   note_timeout(event, *member, now);
-  fence(*find(event.group_id), *member, records);
+  fence(*find(event.group_id), *member, now, records);
 }
 
 void Protocol::loaded(Instant now) {

@@ -79,7 +79,7 @@ class Protocol : public ShardGroups<Group, SoftState> {
 
   HeartbeatReply leave(const HeartbeatCommand& command, Instant now, Records& records);
   // Removes the member and raises the epoch.
-  void fence(const Group& group, const Member& member, Records& records);
+  void fence(const Group& group, const Member& member, Instant now, Records& records);
 
   const Settings settings_;
   const View view_;

@@ -42,11 +42,11 @@ HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Instant now, Rec
   streams_leave_logger.info("[GroupId ", group->id(), "][MemberId ", member->id, "] Member ", member->id,
                             " left the streams group.");
   note_left(group->id(), *member, now);
-  fence(*group, *member, records);
+  fence(*group, *member, now, records);
   return accepted<HeartbeatReply>(command.member_id, command.member_epoch);
 }
 
-void Protocol::fence(const Group& group, const Member& member, Records& records) {
+void Protocol::fence(const Group& group, const Member& member, Instant now, Records& records) {
   add_member_tombstones<CurrentRecord, TargetRecord, MemberRecord>(group.id(), member.id, records);
   records.push_back(
       group.next_epoch_record(group.metadata_hash(), group.validated_topology_epoch(), group.last_configs()));
@@ -54,7 +54,7 @@ void Protocol::fence(const Group& group, const Member& member, Records& records)
   if (group.members().size() == 1) {
     records.push_back(target_epoch_record<TargetEpochRecord>(group.id(), group.epoch() + 1, 0));
   }
-  cancel(group.id(), member.id);
+  end_session(group.id(), member.id, now);
 }
 
 void Protocol::ask_to_shut_down(const std::string& group_id, const std::string& member_id) {
@@ -96,7 +96,7 @@ void Protocol::run(const TimerEvent& event, Instant now, Records& records) {
                             event.timer == Timer::kSession ? "] Streams member " : "] Member ", member->id,
                             " fenced from the group because ", timeout_reason(event, *member));
   note_timeout(event, *member, now);
-  fence(*find(event.group_id), *member, records);
+  fence(*find(event.group_id), *member, now, records);
 }
 
 void Protocol::loaded(Instant now) {

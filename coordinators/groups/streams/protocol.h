@@ -71,7 +71,7 @@ class Protocol : public ShardGroups<Group, SoftState> {
   friend class Heartbeat;
 
   HeartbeatReply leave(const HeartbeatCommand& command, Instant now, Records& records);
-  void fence(const Group& group, const Member& member, Records& records);
+  void fence(const Group& group, const Member& member, Instant now, Records& records);
   void assign_after_delay(const Group& group, Instant now, Records& records);
   void ask_to_shut_down(const std::string& group_id, const std::string& member_id);
   void forget_offsets(const std::string& group_id, const std::string& member_id);

@@ -62,6 +62,16 @@ TEST(ConsumerGroupHeartbeat, AnUnknownAssignorIsUnsupported) {
             "ServerAssignor sticky is not supported. Supported assignors: uniform, range.");
 }
 
+TEST(ConsumerGroupHeartbeat, AMemberIsRemovedAlthoughTheLogRefusesItsLeaving) {
+  Harness harness;
+  harness.heartbeat(joining("m"));
+  Records refused;
+  harness.protocol->heartbeat(command_of<HeartbeatCommand>("m", kLeaveEpoch), harness.now, refused);
+  ASSERT_FALSE(refused.empty());
+  harness.advance(500);
+  EXPECT_EQ(harness.state(), "Empty");
+}
+
 TEST(ConsumerGroupHeartbeat, Version0GetsAMemberId) {
   Harness harness;
   HeartbeatCommand command = joining("");

@@ -73,6 +73,16 @@ TEST(ShareHeartbeat, TheRecordsOfAJoinComeInKafkasOrder) {
   EXPECT_EQ(types, (std::vector<std::int16_t>{14, 13, 10, 11}));
 }
 
+TEST(ShareHeartbeat, AMemberIsRemovedAlthoughTheLogRefusesItsLeaving) {
+  Harness harness;
+  harness.heartbeat(joining("m"));
+  Records refused;
+  harness.protocol->heartbeat(command_of<HeartbeatCommand>("m", kLeaveEpoch), harness.now, refused);
+  ASSERT_FALSE(refused.empty());
+  harness.advance(500);
+  EXPECT_EQ(harness.state(), "Empty");
+}
+
 TEST(ShareHeartbeat, EpochsThatAreNotTheMembersAreFenced) {
   Harness harness;
   TestMember member(harness, "m");
@@ -113,6 +123,7 @@ TEST(ShareHeartbeat, LeavingAndExpiryFreePartitions) {
   EXPECT_EQ(a.partitions(), 6u);
   harness.advance(45'000);
   EXPECT_EQ(harness.group().state(), GroupState::kEmpty);
+  harness.advance(500);
   EXPECT_FALSE(harness.protocol->next_deadline_ms());
 }
 

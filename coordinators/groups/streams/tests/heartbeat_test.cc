@@ -93,6 +93,16 @@ TEST(StreamsGroupHeartbeat, WrongEpochsAreFenced) {
   EXPECT_EQ(harness.heartbeat(late).error, ErrorCode::kFencedMemberEpoch);
 }
 
+TEST(StreamsGroupHeartbeat, AMemberIsRemovedAlthoughTheLogRefusesItsLeaving) {
+  Harness harness;
+  harness.heartbeat(joining("m"));
+  Records refused;
+  harness.protocol->heartbeat(command_of<HeartbeatCommand>("m", kLeaveEpoch), harness.now, refused);
+  ASSERT_FALSE(refused.empty());
+  harness.advance(500);
+  EXPECT_EQ(harness.state(), "Empty");
+}
+
 TEST(StreamsGroupHeartbeat, TasksThatTheTopologyDoesNotHaveAreInvalid) {
   Harness harness;
   harness.heartbeat(joining("m"));
