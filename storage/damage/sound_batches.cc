@@ -76,9 +76,13 @@ bool SoundBatches::fits(const records::BatchView& batch) const {
 
 // Compaction leaves gaps, too. The base offset is damaged if the next batch fits only without the gap.
 IoResult<bool> SoundBatches::overlaps_next(const records::BatchView& batch) const {
-  if (batch.base_offset() == next_offset_) return false;
+  // Zeros that cover the end of the first batch can also cover the base offset of a later one.
+  const bool may_be_zeroed =
+      batch.base_offset() == 0 && position() > std::int64_t{records::kBatchHeaderBytes};
+  if (batch.base_offset() == next_offset_ && !may_be_zeroed) return false;
   const auto following = scanner_->peek_next();
   if (!following) return std::unexpected(following.error());
+  if (may_be_zeroed) return !*following || (*following)->base_offset != batch.next_offset();
   return *following && (*following)->base_offset < batch.next_offset() &&
          (*following)->base_offset > next_offset_ + batch.last_offset_delta();
 }

@@ -103,6 +103,17 @@ TEST_P(LogPatchTest, EachDamagedBatchIsRestored) {
       }
 }
 
+TEST_P(LogPatchTest, ABatchWhoseOffsetIsZeroedDoesNotReplaceTheFirstOne) {
+  DamagedLog world(GetParam());
+  Buffer bytes = *world.files.content(file(0));
+  std::fill_n(&bytes[split_all(bytes)[0].size_in_bytes() - 8], 16, 0);
+  world.files.put(file(0), bytes);
+  ASSERT_TRUE(world.open());
+  world.check_all();
+  ASSERT_TRUE(patch_from(*world.log, *source.log));
+  expect_whole(world);
+}
+
 TEST_P(LogPatchTest, EachRemovedSegmentIsRestored) {
   for (std::size_t segment = 0; segment < 4; ++segment) {
     SCOPED_TRACE(segment);
