@@ -230,9 +230,11 @@ bool Log::may_have_expired(std::int64_t producer_id) const {
     if (producer_id <= producers_.highest_expired()) return true;
   }
   if (log_end_offset() == 0) return false;
+  // Unlike a deletion, compaction and tiering keep the entries of the records that they remove.
+  if (log_start_offset() > 0) return true;
   const auto oldest = search_local(0);
-  return !oldest || !*oldest || (*oldest)->offset > 0 ||
-         environment_.clock.wall_ms() - (*oldest)->timestamp >= environment_.producer_expiration_ms;
+  return !oldest || (*oldest && environment_.clock.wall_ms() - (*oldest)->timestamp >=
+                                    environment_.producer_expiration_ms);
 }
 
 std::size_t Log::expire_producers() {

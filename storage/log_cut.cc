@@ -171,8 +171,13 @@ StorageResult<std::size_t> Log::enforce_retention() {
     }
   }
   if (auto done = refresh_inventory(); !done) return std::unexpected(done.error());
-  const MutexLock writer(writer_);
-  if (auto done = remove_segments(removed); !done) return std::unexpected(done.error());
+  {
+    const MutexLock writer(writer_);
+    if (auto done = remove_segments(removed); !done) return std::unexpected(done.error());
+  }
+  // A power loss can tear the next inventory. Nothing would then show that a segment which returns is
+  // deleted.
+  if (auto done = sync_metadata(); !done) return std::unexpected(done.error());
   return deletable;
 }
 

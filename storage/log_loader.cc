@@ -266,11 +266,14 @@ StorageResult<void> LogLoader::open_segments() {
   if (auto done = set_aside_returned(sizes); !done) return done;
   // Completes the deletion of copied segments. A recovery that began in them would discard the snapshot at
   // the local start.
+  const std::size_t count_before = sizes.size();
   while (inventory_ && inventory_->remote_start && sizes.size() > 1 &&
          std::next(sizes.begin())->first <= inventory_->start) {
     if (auto done = remove(name_of(sizes.begin()->first, kLogSuffix)); !done) return done;
     sizes.erase(sizes.begin());
   }
+  if (sizes.size() < count_before)
+    if (auto done = environment.files.sync_directory(directory_); !done) return log_.io_failure(done.error());
   for (const std::string& name : std::set<std::string>(names_))
     if (const auto offset = offset_of_name(name); offset && is_index_name(name) && !sizes.contains(*offset))
       if (auto done = remove(name); !done) return done;
@@ -420,8 +423,17 @@ StorageResult<void> LogLoader::settle_offsets() {
   const std::int64_t first = segments.empty() ? end_offset_ : segments.front()->base_offset();
   const std::int64_t local_start = std::max(options_.log_start_offset, first);
   log_.set_offsets(std::min(local_start, remote_start().value_or(local_start)), local_start, end_offset_);
-  log_.recovery_point_.store(
-      std::min(options_.clean || inventory_ ? synced_ : options_.recovery_point, end_offset_));
+  std::int64_t point =
+      std::min(options_.clean || inventory_ ? synced_ : options_.recovery_point, end_offset_);
+  // A checkpoint can name an offset inside a batch. As the end of an inventory, it would look like damage.
+  if (!inventory_ && local_start < point && point < end_offset_) {
+    const Segment& segment =
+        **std::prev(std::ranges::upper_bound(segments, point, {}, &Segment::base_offset));
+    const auto batch = segment.find(point, segment.size());
+    if (!batch && batch.error().code != EBADMSG) return log_.io_failure(batch.error());
+    if (batch && *batch) point = std::clamp((*batch)->base_offset, local_start, point);
+  }
+  log_.recovery_point_.store(point);
   if (!options_.is_new) {
     const MutexLock state(log_.state_);
     log_.epochs_dirty_ |= log_.epochs_.truncate_from_end(end_offset_);

@@ -3,14 +3,10 @@
 
 #include "common/text.h"
 #include "storage/log.h"
+#include "storage/partition_metadata.h"
 #include "storage/segment.h"
 
 namespace barnabas::storage {
-namespace {
-
-constexpr std::string_view kOriginalName = "barnabas.original";
-
-}  // namespace
 
 bool Log::has_remote_part() const {
   const MutexLock state(state_);

@@ -21,9 +21,9 @@ constexpr std::int32_t kClientCheckMs = 10'000;
 constexpr std::int32_t kEarlyFetchMs = 100;
 constexpr std::int32_t kEarlyFetchStepMs = 5;
 
-// Repairs and tiered storage log their own state.
+// Repairs and tiered storage log their own state, and so does the opening of a log.
 bool is_logged_elsewhere(const FetchedPartition& fetched) {
-  if (!fetched.partition) return false;
+  if (!fetched.partition) return fetched.message.empty();
   const storage::Log& log = fetched.partition->log();
   return log.is_damaged() || fetched.fetch_offset < log.local_start_offset();
 }

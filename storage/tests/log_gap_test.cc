@@ -3,6 +3,7 @@
 
 #include "storage/damage/inventory.h"
 #include "storage/segment.h"
+#include "storage/stored_logs.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {
@@ -56,6 +57,37 @@ TEST_P(LogGaps, ALostEndOfASegmentEndsTheLogBeforeTheFirstCheckpoint) {
   lose_second_batch(0);
   crash(CrashLoss::kNothing);
   EXPECT_EQ(log->log_end_offset(), 1);
+}
+
+TEST_P(LogGaps, ARecoveryPointInsideABatchDoesNotMakeItLookDamaged) {
+  ASSERT_TRUE(append(*log, make_batch({.count = 3})) && log->flush());
+  const LogOpenOptions checkpoint{.recovery_point = 2};
+  crash(CrashLoss::kAllUnsynced, checkpoint);
+  ASSERT_TRUE(log->store_inventory());
+  crash(CrashLoss::kNothing, checkpoint);
+  EXPECT_EQ(all_offsets(*log), (Found{0, 1, 2}));
+}
+
+TEST_P(LogGaps, ADeletedSegmentDoesNotReturnAfterAPowerLoss) {
+  copy({0, 1, 2, 3, 4});
+  log->set_high_watermark(5);
+  ASSERT_TRUE(log->flush() && log->delete_records_before(4) && log->enforce_retention());
+  files.crash(CrashLoss::kAllUnsynced);
+  EXPECT_FALSE(files.content(path(0)));
+}
+
+TEST_P(LogGaps, AGapAtTheBeginningIsNoSignOfExpiredProducers) {
+  harness.environment.producer_expiration_ms = INT32_MAX;
+  copy({0});
+  ASSERT_FALSE(log->may_have_expired(1));
+  ASSERT_TRUE(log->truncate_to(0));
+  copy({2});
+  EXPECT_FALSE(log->may_have_expired(1));
+}
+
+TEST_P(LogGaps, AFolderWithOnlyTheMarkOfANewPartitionIsNotForeign) {
+  files.put("/data/new-0/barnabas.original", {});
+  EXPECT_FALSE(is_foreign_folder(files, "/data/new-0"));
 }
 
 TEST_P(LogGaps, ALostEndOfASegmentEndsTheLogAfterACheckpoint) {
