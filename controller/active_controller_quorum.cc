@@ -315,6 +315,7 @@ Result<void, std::string> ActiveController::take_snapshot(const Download& snapsh
   const BatchPosition position(snapshot.id.offset - 1, snapshot.id.epoch, content->last_contained_ms);
   if (auto done = next.replay(content->records, position); !done) return done;
   if (auto done = log_->restart({snapshot.id.offset, snapshot.id.epoch}, snapshot.bytes); !done) return done;
+  quorum_logger.info("Took the leader's snapshot, which ends at offset ", snapshot.id.offset);
   ImageChanges changes = committed_->take_changes();
   changes.merge(changes_between(*committed_->stable(), *next.stable()));
   next.take_changes();

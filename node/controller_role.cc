@@ -69,7 +69,9 @@ Result<void, std::string> ControllerRole::start(Publish to_broker) {
   if (settings_.place.may_have_peers || !shared_.is_broker())
     controller_.connect(voter_link_.emplace(
         shared_.environment.scheduler, shared_.identity.node_id, shared_.identity.cluster_id,
-        shared_.environment.controller_security, shared_.quorum_traffic, [this] { end_as_twin(); }));
+        shared_.environment.controller_security, shared_.quorum_traffic,
+        shared_.configs.layers()->integer("controller.quorum.fetch.snapshot.max.bytes"),
+        [this] { end_as_twin(); }));
   auto started = controller_.start([this, to_broker = std::move(to_broker)](auto image, const auto& changes) {
     if (const auto stored = controller_.take_stored_image()) use_stored(stored);
     if (controller_.has_caught_up()) authorization_.published(*image, changes);

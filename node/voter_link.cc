@@ -90,8 +90,10 @@ client::Callback<Response> error_to(controller::QuorumLink::Done<controller::Api
 
 VoterLink::VoterLink(network::IoThreads& threads, std::int32_t own_id, std::string cluster_id,
                      const std::shared_ptr<const security::ClientSecurity>& security,
-                     broker::QuorumTraffic& traffic, std::function<void()> is_twin)
+                     broker::QuorumTraffic& traffic, std::int64_t snapshot_part_bytes,
+                     std::function<void()> is_twin)
     : threads_(threads),
+      snapshot_part_bytes_(snapshot_part_bytes),
       own_id_(own_id),
       cluster_id_(std::move(cluster_id)),
       is_twin_(std::move(is_twin)),
@@ -252,7 +254,7 @@ void VoterLink::fetch_snapshot(const Voter& leader, const controller::SnapshotFe
   protocol::FetchSnapshotRequest message;
   message.cluster_id = cluster_id_;
   message.replica_id = own_id_;
-  message.max_bytes = static_cast<std::int32_t>(fetch.bytes_max);
+  message.max_bytes = static_cast<std::int32_t>(std::min(fetch.bytes_max, snapshot_part_bytes_));
   auto& topic = message.topics.emplace_back();
   topic.name = kMetadataTopic;
   auto& partition = topic.partitions.emplace_back();

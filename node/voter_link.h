@@ -20,7 +20,7 @@ class VoterLink final : public controller::QuorumLink {
   // Calls `is_twin` if another process with this node's id follows the leader, or is the leader.
   VoterLink(network::IoThreads& threads, std::int32_t own_id, std::string cluster_id,
             const std::shared_ptr<const security::ClientSecurity>& security, broker::QuorumTraffic& traffic,
-            std::function<void()> is_twin);
+            std::int64_t snapshot_part_bytes, std::function<void()> is_twin);
 
   // For a node that has been its cluster's only controller. Every continuation of its log has its
   // registration. Calls `found` if a node has this cluster's id and other controllers without it. Asks
@@ -65,6 +65,7 @@ class VoterLink final : public controller::QuorumLink {
                      Done<controller::ApiError> done);
 
   network::IoThreads& threads_;
+  const std::int64_t snapshot_part_bytes_;
   const std::int32_t own_id_;
   const std::string cluster_id_;
   const std::function<void()> is_twin_;

@@ -454,9 +454,14 @@ std::int64_t MetadataLog::size_bytes() const {
 Result<bool, std::string> MetadataLog::is_expired(const SnapshotId& oldest, std::int64_t now_ms) const {
   if (config_.retention_bytes >= 0 && size_bytes() > config_.retention_bytes) return true;
   if (config_.retention_ms < 0) return false;
-  const auto content = load_snapshot(oldest);
-  if (!content) return unexpected(content.error());
-  return now_ms - content->last_contained_ms > config_.retention_ms;
+  const auto bytes = snapshot_bytes(oldest);
+  if (!bytes) return unexpected(bytes.error());
+  const auto content = read_snapshot(*bytes);
+  if (content) return now_ms - content->last_contained_ms > config_.retention_ms;
+  // A damaged snapshot must not keep all later ones. The records before it go only if the newest has them.
+  if (const auto newest = load_snapshot(snapshots_.back()); !newest) return unexpected(newest.error());
+  metadata_log_logger.warn("Deleting the damaged snapshot ", path_of(oldest), ": ", content.error());
+  return true;
 }
 
 Result<void, std::string> MetadataLog::clean(std::int64_t now_ms) {

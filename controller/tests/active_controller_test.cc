@@ -246,6 +246,24 @@ TEST(ActiveControllerTest, DeletesOldSnapshotsAndSegmentsBeyondRetentionBytes) {
   EXPECT_EQ(again.image().kraft_version(), 1);
 }
 
+TEST(ActiveControllerTest, DeletesAnOldSnapshotThatIsDamaged) {
+  SimulatedFileSystem files;
+  Node node(files);
+  node.config.snapshot_after_bytes = 1;
+  ASSERT_TRUE(node.format());
+  ASSERT_TRUE(node.start());
+  node.join();
+  node.active->housekeep();
+  std::vector<std::string> old = files.paths();
+  std::erase_if(old,
+                [](const auto& path) { return !path.contains("-0/") || !path.ends_with(".checkpoint"); });
+  ASSERT_FALSE(old.empty());
+  files.put(old.front(), as_bytes("no snapshot"));
+  ASSERT_TRUE(node.create_topic("topic").ok());
+  node.active->housekeep();
+  EXPECT_FALSE(files.content(old.front()));
+}
+
 TEST(ActiveControllerTest, SnapshotIsDueByTimeOnlyWithNewRecords) {
   SimulatedFileSystem files;
   Node node(files);
