@@ -29,7 +29,7 @@ enable_testing()
 # test checks every #include.
 foreach(folder common records protocol network network/http serde storage storage/remote storage/simulation
         controller security dispatch client client/registry coordinators broker coordinators/simulation services
-        services/registry proxy proxy/http tools node apps)
+        services/registry proxy proxy/http tools node node/simulation apps)
   if(EXISTS ${CMAKE_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

@@ -17,6 +17,7 @@ struct SimulatedFileSystem::Node {
   Buffer bytes;
   Buffer durable;
   std::int64_t modified_ms = 1'700'000'000'000;
+  std::uint64_t identity = 0;
 };
 
 class SimulatedFile final : public File {
@@ -164,6 +165,19 @@ std::optional<IoError> SimulatedFileSystem::step(const std::string& what, const 
   return std::nullopt;
 }
 
+void SimulatedFileSystem::stamp_files(std::function<std::int64_t()> wall_ms) {
+  const MutexLock lock(mutex_);
+  wall_ms_ = std::move(wall_ms);
+}
+
+std::shared_ptr<SimulatedFileSystem::Node> SimulatedFileSystem::new_file() {
+  auto node = std::make_shared<Node>();
+  if (!wall_ms_) return node;
+  node->modified_ms = wall_ms_();
+  node->identity = random_->next();
+  return node;
+}
+
 std::int64_t SimulatedFileSystem::used_bytes() const {
   std::int64_t used = 0;
   for (const auto& [path, node] : names_) used += static_cast<std::int64_t>(node->bytes.size());
@@ -191,6 +205,7 @@ std::optional<IoError> SimulatedFileSystem::write(Node& node, const std::string&
   const auto end = static_cast<std::size_t>(position) + bytes.size();
   if (!bytes.empty() && node.bytes.size() < end) node.bytes.resize(end);
   std::copy(bytes.begin(), bytes.end(), node.bytes.begin() + position);
+  if (wall_ms_) node.modified_ms = wall_ms_();
   return error;
 }
 
@@ -282,7 +297,7 @@ void SimulatedFileSystem::put(const std::string& path, ByteView content) {
     directory->is_directory = true;
     names_[above] = durable_[above] = directory;
   }
-  auto node = std::make_shared<Node>();
+  auto node = new_file();
   node->bytes.assign(content.begin(), content.end());
   node->durable = node->bytes;
   names_[path] = durable_[path] = node;
@@ -306,7 +321,7 @@ IoResult<std::shared_ptr<File>> SimulatedFileSystem::open(const std::string& pat
     if (!creates || !names_.contains(parent_path(path)))
       return std::unexpected(IoError{ENOENT, "opening " + path});
     if (auto error = step("create", path)) return std::unexpected(*error);
-    found = names_.emplace(path, std::make_shared<Node>()).first;
+    found = names_.emplace(path, new_file()).first;
     note_name({}, path, found->second);
   } else if (found->second->is_read_only && mode != OpenMode::kRead) {
     return std::unexpected(IoError{EACCES, "opening " + path});
@@ -323,7 +338,7 @@ IoResult<FileInfo> SimulatedFileSystem::info(const std::string& path) {
   if (found == names_.end()) return std::unexpected(IoError{ENOENT, "looking at " + path});
   const Node& node = *found->second;
   return FileInfo{static_cast<std::int64_t>(node.bytes.size()), node.modified_ms, node.is_directory,
-                  node.is_read_only};
+                  node.is_read_only, node.identity};
 }
 
 IoResult<std::vector<DirectoryEntry>> SimulatedFileSystem::list(const std::string& directory) {
@@ -392,7 +407,7 @@ IoResult<void> SimulatedFileSystem::rename(const std::string& from, const std::s
   auto move_all = [&](Names& names) {
     Names moved;
     const std::string prefix = from + "/";
-    for (auto entry = names.begin(); entry != names.end();) {
+    for (auto entry = names.lower_bound(from); entry != names.end() && entry->first.starts_with(from);) {
       if (entry->first == from || entry->first.starts_with(prefix)) {
         moved[to + entry->first.substr(from.size())] = std::move(entry->second);
         entry = names.erase(entry);
@@ -433,7 +448,7 @@ IoResult<void> SimulatedFileSystem::remove_directory(const std::string& path) {
   const MutexLock lock(mutex_);
   const auto found = names_.find(path);
   if (found == names_.end()) return std::unexpected(IoError{ENOENT, "removing directory " + path});
-  const auto next = std::next(found);
+  const auto next = names_.upper_bound(path + "/");
   std::erase_if(removed_open_, [](const auto& entry) { return entry.second->open_count == 0; });
   if (removed_open_.contains(path) || (next != names_.end() && next->first.starts_with(path + "/")))
     return std::unexpected(IoError{ENOTEMPTY, "removing directory " + path});
@@ -447,14 +462,19 @@ IoResult<void> SimulatedFileSystem::sync_directory(const std::string& directory)
   const MutexLock lock(mutex_);
   if (!names_.contains(directory)) return std::unexpected(IoError{ENOENT, "syncing " + directory});
   if (auto error = step("syncdir", directory)) return std::unexpected(*error);
-  std::erase_if(durable_, [&](const auto& entry) REQUIRES(mutex_) {
-    return entry.first != "/" && parent_path(entry.first) == directory && !names_.contains(entry.first);
-  });
-  for (const auto& [path, node] : names_)
-    if (path != "/" && parent_path(path) == directory) durable_[path] = node;
-  std::erase_if(changes_, [&](const NameChange& change) {
-    return parent_path(change.from.empty() ? change.to : change.from) == directory;
-  });
+  const std::string prefix = join_path(directory, "");
+  const auto is_entry = [&prefix](const std::string& path) {
+    return path.starts_with(prefix) && path.find('/', prefix.size()) == std::string::npos;
+  };
+  for (NameChange& change : changes_)
+    for (std::string* path : {&change.from, &change.to}) {
+      if (!is_entry(*path)) continue;
+      durable_.erase(*path);
+      if (const auto found = names_.find(*path); found != names_.end()) durable_.insert(*found);
+      path->clear();
+    }
+  // Of a rename between two directories, the other half still waits.
+  std::erase_if(changes_, [](const NameChange& change) { return change.from.empty() && change.to.empty(); });
   return {};
 }
 
@@ -474,7 +494,7 @@ IoResult<std::unique_ptr<FileLock>> SimulatedFileSystem::lock(const std::string&
   if (locks_.contains(path)) return std::unexpected(IoError{EAGAIN, "locking " + path});
   if (!names_.contains(path)) {
     if (auto error = step("create", path)) return std::unexpected(*error);
-    names_[path] = std::make_shared<Node>();
+    note_name({}, path, names_[path] = new_file());
   }
   locks_[path] = 1;
   return std::make_unique<SimulatedLock>(*this, path);

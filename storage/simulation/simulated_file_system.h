@@ -58,6 +58,8 @@ class SimulatedFileSystem final : public FileSystem {
   // ENOSPC.
   void set_capacity(std::int64_t bytes);
   void set_folder(Folder folder);
+  // From now on, a new file gets an identity, and a write sets the file's time by `wall_ms`.
+  void stamp_files(std::function<std::int64_t()> wall_ms);
   // Simulates a stop and restart of the machine: open files fail with EIO, locks are released, faults are
   // cleared.
   void crash(CrashLoss loss);
@@ -95,6 +97,7 @@ class SimulatedFileSystem final : public FileSystem {
   std::optional<IoError> step(const std::string& what, const std::string& path) REQUIRES(mutex_);
   std::optional<IoError> write(Node& node, const std::string& path, std::int64_t position,
                                std::span<const ByteView> pieces) REQUIRES(mutex_);
+  std::shared_ptr<Node> new_file() REQUIRES(mutex_);
   std::int64_t used_bytes() const REQUIRES(mutex_);
   bool is_of_windows() const REQUIRES(mutex_) {
     return folder_ == Folder::kWindows || folder_ == Folder::kVirtualBox;
@@ -123,6 +126,7 @@ class SimulatedFileSystem final : public FileSystem {
   std::string awaited_read_ GUARDED_BY(mutex_);  // part of the path; then_ is empty if no read is awaited
   std::function<void()> then_ GUARDED_BY(mutex_);
   std::int64_t capacity_ GUARDED_BY(mutex_) = INT64_MAX;
+  std::function<std::int64_t()> wall_ms_ GUARDED_BY(mutex_);
   Folder folder_ GUARDED_BY(mutex_) = Folder::kLocal;
   std::multimap<std::string, std::shared_ptr<Node>> removed_open_ GUARDED_BY(mutex_);  // by directory
   // Increased by every crash; files opened in an earlier epoch fail.

@@ -1,0 +1,228 @@
+// Changes the cluster during a round. Each request goes to any broker, also to one that starts or stops.
+#include "node/simulation/clients/requests.h"
+#include "node/simulation/clients/workload.h"
+#include "protocol/messages/add_raft_voter_request.h"
+#include "protocol/messages/add_raft_voter_response.h"
+#include "protocol/messages/alter_partition_reassignments_request.h"
+#include "protocol/messages/alter_partition_reassignments_response.h"
+#include "protocol/messages/alter_replica_log_dirs_request.h"
+#include "protocol/messages/alter_replica_log_dirs_response.h"
+#include "protocol/messages/create_partitions_request.h"
+#include "protocol/messages/create_partitions_response.h"
+#include "protocol/messages/delete_records_request.h"
+#include "protocol/messages/delete_records_response.h"
+#include "protocol/messages/delete_topics_request.h"
+#include "protocol/messages/delete_topics_response.h"
+#include "protocol/messages/describe_configs_request.h"
+#include "protocol/messages/describe_configs_response.h"
+#include "protocol/messages/remove_raft_voter_request.h"
+#include "protocol/messages/remove_raft_voter_response.h"
+
+namespace barnabas::node::simulation {
+namespace {
+
+// None of these values lets a record expire during a round.
+const std::map<std::string, std::vector<const char*>> kTopicValues = {
+    {"file.delete.delay.ms", {"0", "500", "60000"}},
+    {"flush.messages", {"1", "20", "1000000000"}},
+    {"index.interval.bytes", {"100", "1000", "4096"}},
+    {"min.compaction.lag.ms", {"0", "500", "3000"}},
+    {"retention.ms", {"86400000", "-1"}},
+    {"segment.ms", {"300", "2000", "86400000"}},
+};
+
+class Operator final : public Workload {
+ public:
+  explicit Operator(Scene scene) : Workload(scene) {
+    std::vector<Operation> all = {{"delete_records", &Operator::delete_records},
+                                  {"renew_topic", &Operator::renew_topic},
+                                  {"add_partition", &Operator::add_partition},
+                                  {"reassign", &Operator::reassign},
+                                  {"reassign", &Operator::reassign},
+                                  {"change_setting", &Operator::change_setting},
+                                  {"elect", &Operator::elect},
+                                  {"throttle", &Operator::throttle}};
+    if (plan_.disks > 1) all.push_back({"move_to_disk", &Operator::move_to_disk});
+    if (plan_.has_changing_voters) all.insert(all.end(), 2, {"change_voter", &Operator::change_voter});
+    operations_ = dice_.sample(all, dice_.between<std::size_t>(1, all.size()));
+  }
+
+  void step() override {
+    const auto [name, operate] = dice_.element(operations_);
+    (this->*operate)();
+    reach(name);
+  }
+
+  // Reads the registers on every broker.
+  void finish() override {
+    for (const int node : plan_.brokers) {
+      std::map<std::string, std::string> shown;
+      for (const Uuid& id : renewed_) shown[existence_of(id)] = "no";
+      for (const auto& [partition, state] : client_.describe(node)) {
+        shown[existence_of(partition.topic_id)] = "yes";
+        shown[concat("the replicas of ", partition)] = text_of(state.replica_nodes);
+        shown["the last partition of " + partition.topic] = concat(partition.number);
+      }
+      protocol::DescribeConfigsRequest request;
+      for (const char* topic : {kPlain, kKeyed}) {
+        request.resources.emplace_back().resource_type = std::to_underlying(Resource::kTopic);
+        request.resources.back().resource_name = topic;
+        request.resources.back().configuration_keys.reset();
+      }
+      const auto response = client_.ask<protocol::DescribeConfigsResponse>(node, request, 4);
+      for (const auto& topic : response.results)
+        for (const auto& one : topic.configs)
+          shown[concat(one.name, " of ", topic.resource_name)] = one.value.value_or("");
+      for (const auto& [name, value] : shown) history_.check(name, value, node);
+    }
+  }
+
+ private:
+  using Operation = std::pair<const char*, void (Operator::*)()>;
+
+  static std::string existence_of(const Uuid& topic) { return concat("the existence of topic ", topic); }
+
+  template <class Response, class Request>
+  void change(const std::string& name, const std::string& value, Request request, std::int16_t version) {
+    request.timeout_ms = kWaitMs;
+    note_detail(concat("The operator sets ", name, " to ", value));
+    history_.registers[name].write(value,
+                                   [&] { client_.ask<Response>(client_.any_broker(), request, version); });
+  }
+
+  Ids any_replicas() {
+    return dice_.sample(plan_.brokers,
+                        dice_.between(plan_.is_redundant ? plan_.copies() : 1, plan_.copies()));
+  }
+
+  // It leaves most records, so that losses still show.
+  void delete_records() {
+    const Partition partition = client_.any_partition(kPlain);
+    Ledger& ledger = history_.ledger(partition);
+    protocol::DeleteRecordsRequest request;
+    request.timeout_ms = kWaitMs;
+    request.topics.emplace_back().name = kPlain;
+    auto& wanted = request.topics[0].partitions.emplace_back();
+    wanted.partition_index = partition.number;
+    ledger.ask_deletion(dice_.between<std::int64_t>(0, ledger.end() / 2));
+    wanted.offset = ledger.deletable();
+    note_detail(concat("The operator deletes ", partition, " below ", wanted.offset));
+    client_.ask<protocol::DeleteRecordsResponse>(client_.leader(partition), request, 2);
+    ledger.confirm_deletion(wanted.offset);
+  }
+
+  void renew_topic() {
+    for (const auto& [partition, state] : client_.describe(client_.any_broker())) {
+      if (partition.topic != kRenewed) continue;
+      protocol::DeleteTopicsRequest request;
+      request.topics.emplace_back().topic_id = partition.topic_id;
+      change<protocol::DeleteTopicsResponse>(existence_of(partition.topic_id), "no", request, 6);
+    }
+    const Settings settings = plan_.topic_settings(dice_.one_in(2));
+    renewed_.push_back(create_topic(client_, kRenewed, {any_replicas()}, settings));
+    history_.registers[existence_of(renewed_.back())].acknowledged = "yes";
+  }
+
+  void add_partition() {
+    constexpr int kMostPartitions = 4;
+    protocol::CreatePartitionsRequest request;
+    auto& topic = request.topics.emplace_back();
+    topic.name = dice_.pick({kPlain, kKeyed});
+    for (const auto& [partition, state] : client_.describe(client_.any_broker()))
+      if (partition.topic == topic.name) topic.count = partition.number + 2;
+    if (topic.count > kMostPartitions) return;
+    topic.assignments.emplace().emplace_back().broker_ids = any_replicas();
+    change<protocol::CreatePartitionsResponse>("the last partition of " + topic.name, concat(topic.count - 1),
+                                               request, 3);
+  }
+
+  void reassign() {
+    const Partition partition =
+        dice_.one_in(2) ? client_.any_partition(kPlain) : dice_.element(client_.states()).first;
+    if (partition.topic == kRenewed) return;
+    protocol::AlterPartitionReassignmentsRequest request;
+    request.topics.emplace_back().name = partition.topic;
+    auto& wanted = request.topics[0].partitions.emplace_back();
+    wanted.partition_index = partition.number;
+    wanted.replicas = any_replicas();
+    change<protocol::AlterPartitionReassignmentsResponse>(concat("the replicas of ", partition),
+                                                          text_of(*wanted.replicas), request, 0);
+  }
+
+  void change_setting() {
+    const std::string topic = dice_.pick({kPlain, kKeyed});
+    const auto& row = dice_.element(kTopicValues);
+    const std::string value = dice_.element(row.second);
+    history_.registers[concat(row.first, " of ", topic)].write(
+        value, [&] { configure(client_, Resource::kTopic, topic, row.first, value); });
+  }
+
+  void elect() { elect_preferred_leaders(client_); }
+
+  // Both rates are above that of the producers.
+  void throttle() {
+    configure(client_, Resource::kTopic, kPlain, "follower.replication.throttled.replicas", "*");
+    configure(client_, Resource::kBroker, "", "follower.replication.throttled.rate",
+              dice_.pick({"50000", "1000000"}));
+  }
+
+  void move_to_disk() {
+    const auto [partition, state] = dice_.element(client_.states());
+    const int node = dice_.element(state.replica_nodes);
+    protocol::AlterReplicaLogDirsRequest request;
+    auto& directory = request.dirs.emplace_back();
+    directory.path = concat("/disk", dice_.between(0, plan_.disks - 1), "/data");
+    directory.topics.emplace_back().name = partition.topic;
+    directory.topics[0].partitions = {partition.number};
+    note_detail(concat("The operator moves ", partition, " of node ", node, " to ", directory.path));
+    client_.ask<protocol::AlterReplicaLogDirsResponse>(node, request, 2);
+  }
+
+  void change_voter() {
+    const auto quorum = describe_quorum(client_);
+    const int node = dice_.element(plan_.controllers);
+    for (const auto& voter : quorum.current_voters) {
+      if (voter.replica_id != node) continue;
+      if (has(lasting_voters_, node) || quorum.current_voters.size() == 1) return;
+      protocol::RemoveRaftVoterRequest request;
+      request.cluster_id = kClusterId;
+      request.voter_id = node;
+      request.voter_directory_id = voter.replica_directory_id;
+      note_detail(concat("The operator removes voter ", node));
+      client_.ask<protocol::RemoveRaftVoterResponse>(client_.any_broker(), request, 0);
+      return reach("removed_voters");
+    }
+    // The list also has the directories of replaced disks, which are behind.
+    for (const auto& observer : quorum.observers)
+      if (observer.replica_id == node && observer.log_end_offset >= quorum.high_watermark &&
+          !observer.replica_directory_id.is_zero())
+        add_voter(node, observer.replica_directory_id);
+  }
+
+  void add_voter(int node, const Uuid& directory) {
+    protocol::AddRaftVoterRequest request;
+    request.cluster_id = kClusterId;
+    request.timeout_ms = kWaitMs;
+    request.voter_id = node;
+    request.voter_directory_id = directory;
+    auto& listener = request.listeners.emplace_back();
+    listener.name = "CONTROLLER";
+    listener.host = address_of(node);
+    listener.port = kControllerPort;
+    note_detail(concat("The operator adds voter ", node));
+    client_.ask<protocol::AddRaftVoterResponse>(client_.any_broker(), request, 0);
+    reach("added_voters");
+  }
+
+  std::vector<Operation> operations_;
+  const Ids lasting_voters_ = dice_.sample(plan_.controllers, plan_.is_redundant ? 3 : 0);
+  std::vector<Uuid> renewed_;
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> cluster_operator(Scene scene) {
+  return std::make_unique<Operator>(scene);
+}
+
+}  // namespace barnabas::node::simulation

@@ -1,0 +1,75 @@
+#include "node/simulation/clients/stream.h"
+
+#include "records/batch_builder.h"
+
+namespace barnabas::node::simulation {
+
+bool is_about_sequence(ErrorCode code) {
+  return code == ErrorCode::kOutOfOrderSequenceNumber || code == ErrorCode::kUnknownProducerId;
+}
+
+Stream::Stream(History& history, Partition partition, std::int64_t producer_id, std::int16_t epoch)
+    : history_(history),
+      partition_(std::move(partition)),
+      ledger_(history.ledger(partition_)),
+      producer_id_(producer_id),
+      epoch_(epoch) {}
+
+Stream::Batch Stream::next_batch(Transaction* transaction) {
+  Dice& dice = scheduler().dice();
+  records::BatchOptions options;
+  options.codec = dice.one_in(10) ? records::Codec::kSnappy : records::Codec::kNone;
+  options.producer_id = producer_id_;
+  options.producer_epoch = epoch_;
+  options.base_sequence = sequence_;
+  options.transactional = transaction != nullptr;
+  records::BatchBuilder builder(options);
+  Batch batch;
+  for (int left = dice.between(1, 3); left > 0; --left, ++sequence_) {
+    // A key is overwritten a few times and then keeps its value, so that no later record hides its loss.
+    Sent& record = ledger_.add({.name = concat("record-", ++history_.last_number),
+                                .key = concat(ledger_.end() / 3 + dice.between(0, 8)),
+                                .value = std::string(dice.pick<std::size_t>({0, 10, 10, 40, 150}), 'v'),
+                                .stream = concat(producer_id_, "/", epoch_),
+                                .transaction = transaction});
+    const records::HeaderView header{record.name, std::nullopt};
+    builder.add(scheduler().wall_ms(), as_bytes(record.key),
+                record.value.empty() ? std::nullopt : std::optional(as_bytes(record.value)), {&header, 1});
+    batch.records.push_back(&record);
+  }
+  batch.bytes = builder.build();
+  return batch;
+}
+
+protocol::ProduceRequest Stream::request_for(Batch& batch) const {
+  batch.sent_at = scheduler().now();
+  protocol::ProduceRequest request;
+  request.acks = -1;
+  request.timeout_ms = kWaitMs;
+  auto& topic = request.topic_data.emplace_back();
+  topic.name = partition_.topic;
+  topic.topic_id = partition_.topic_id;
+  topic.partition_data.emplace_back().index = partition_.number;
+  topic.partition_data[0].records = Payload::borrow(batch.bytes);
+  return request;
+}
+
+void Stream::settle(const Batch& batch, const protocol::ProduceResponse& response, int node, bool is_oldest) {
+  const auto& answer = response.responses.at(0).partition_responses.at(0);
+  const ErrorCode code = protocol::error_from_wire(answer.error_code);
+  const Sent& first = *batch.records.front();
+  const std::string text =
+      concat(first.name, " of producer ", first.stream, " with sequence ",
+             records::BatchView(batch.bytes).base_sequence(), " to ", partition_, " on node ", node);
+  if (is_oldest && is_about_sequence(code) && ledger_.deletable() == 0)
+    violate("producers_are_served", concat(text, " gets ", protocol::error_name(code)));
+  if (code == ErrorCode::kRequestTimedOut && history_.calm_since < batch.sent_at &&
+      first.placed_at < scheduler().now() - 500ms && first.placed_at > batch.sent_at)
+    violate("producers_are_served", text + " times out, although consumers have long seen it");
+  require_success(answer.error_code, text);
+  note_detail(concat(text, " has offset ", answer.base_offset));
+  for (std::int64_t offset = answer.base_offset; Sent * record : batch.records)
+    ledger_.place(*record, offset++, node);
+}
+
+}  // namespace barnabas::node::simulation

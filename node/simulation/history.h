@@ -1,0 +1,58 @@
+// What the clients of a round have written and learned.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <set>
+#include <string>
+
+#include "common/uuid.h"
+#include "node/simulation/ledger.h"
+#include "node/simulation/report.h"
+#include "node/simulation/system/scheduler.h"
+
+namespace barnabas::node::simulation {
+
+// The topics. The operator deletes and creates kRenewed, and nobody writes to kIdle after the beginning.
+inline constexpr const char *kPlain = "plain", *kKeyed = "keyed", *kQueue = "queue", *kExpiring = "expiring",
+                            *kRenewed = "renewed", *kIdle = "idle";
+
+// A re-created topic has other partitions, because its id differs.
+struct Partition {
+  std::string topic;
+  std::int32_t number = 0;
+  Uuid topic_id;
+
+  std::string to_string() const { return concat(topic, "-", number); }
+  auto operator<=>(const Partition&) const = default;
+};
+
+// A group's offset, or a part of the metadata. A write without an answer may take effect at any time.
+struct Register {
+  template <class Write>
+  void write(const std::string& value, Write send) {
+    const auto doubt = doubtful.insert(value);
+    send();
+    doubtful.erase(doubt);
+    acknowledged = value;
+  }
+
+  std::optional<std::string> acknowledged;
+  std::multiset<std::string> doubtful;
+};
+
+struct History {
+  Ledger& ledger(const Partition& partition);
+  // Checks what `node` shows for a register after the last write.
+  void check(const std::string& name, const std::string& value, int node) const;
+
+  std::map<Partition, Ledger> ledgers;
+  std::deque<Transaction> transactions;
+  std::map<std::string, Register> registers;
+  std::set<std::int64_t> producer_ids;
+  std::int64_t last_number = 0;  // of a record or a group
+  // From then on, there was no fault, and the cluster has been whole once.
+  Time calm_since = kNever;
+};
+
+}  // namespace barnabas::node::simulation

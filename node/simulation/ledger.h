@@ -1,0 +1,72 @@
+// What was sent to one partition, and what its replicas have shown. It checks the invariants of records.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <string>
+
+#include "node/simulation/system/scheduler.h"
+#include "protocol/messages/fetch_response.h"
+
+namespace barnabas::client {
+struct ReceivedRecord;
+}
+
+namespace barnabas::node::simulation {
+
+struct Transaction {
+  // It counts as aborted until its commit is requested.
+  enum class Outcome : std::uint8_t { kAborted, kUnknown, kCommitted } outcome = Outcome::kAborted;
+  std::string group;  // for which it may have committed an offset
+};
+
+struct Sent {
+  std::string name;        // unique in the round, and stored in the record's header
+  std::string key, value;  // An empty value is a tombstone.
+  std::string stream;      // a producer id with its epoch
+  std::size_t number = 0;  // ascends in the partition
+  Transaction* transaction = nullptr;
+  std::int64_t offset = -1;
+  Time made_at{}, placed_at = kNever;
+};
+
+class Ledger {
+ public:
+  enum class Cleanup : std::uint8_t { kNone, kCompaction, kExpiry };
+  static constexpr Time kRetention = 2s;  // with kExpiry
+  using Fetched = protocol::FetchResponse::PartitionData;
+  using LastValues = std::map<std::string, std::int64_t>;  // the offset of each key
+
+  Ledger(std::string name, Cleanup cleanup) : name_(std::move(name)), cleanup_(cleanup) {}
+
+  Cleanup cleanup() const { return cleanup_; }
+  std::int64_t end() const { return placed_.empty() ? 0 : placed_.rbegin()->first + 1; }
+  // The highest log start offset that requests and settings explain.
+  std::int64_t deletable() const { return cleanup_ == Cleanup::kExpiry ? INT64_MAX : deletion_asked_; }
+  void ask_deletion(std::int64_t offset) { deletion_asked_ = std::max(deletion_asked_, offset); }
+  void confirm_deletion(std::int64_t offset) { deletion_done_ = std::max(deletion_done_, offset); }
+  std::int64_t deleted() const { return deletion_done_; }
+
+  Sent& add(Sent record);
+  // `node` has acknowledged or shown the record there.
+  void place(Sent& record, std::int64_t offset, int node);
+  // Takes the answer to a fetch with read_committed from `offset`. Returns the offset of the next fetch.
+  std::int64_t read(const Fetched& fetched, std::int64_t offset, int node, LastValues* last_values = nullptr);
+  // Checks the offsets that reads have skipped. `is_complete`: the whole log was read after the last write.
+  void check_skipped(bool is_complete) const;
+
+ private:
+  void see(const client::ReceivedRecord& record, int node);
+  [[noreturn]] void refute(const char* invariant, int node, const std::string& text) const;
+
+  const std::string name_;
+  const Cleanup cleanup_;
+  std::map<std::string, Sent, std::less<>> sent_;
+  std::map<std::int64_t, const Sent*> placed_;
+  std::map<std::string, std::map<std::size_t, std::int64_t>> streams_;  // offsets by number
+  std::map<std::int64_t, std::pair<int, std::int64_t>> skipped_;        // by which node, and at which ms
+  std::map<std::int64_t, std::uint32_t> checksums_;
+  std::int64_t deletion_asked_ = 0, deletion_done_ = 0;
+};
+
+}  // namespace barnabas::node::simulation

@@ -1,0 +1,44 @@
+// What a seed draws before the round begins: the nodes, their settings and their machines.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "node/simulation/system/dice.h"
+
+namespace barnabas::node::simulation {
+
+using Ids = std::vector<std::int32_t>;
+using Settings = std::map<std::string, std::string>;
+
+inline constexpr int kBrokerPort = 9092, kControllerPort = 9093;
+inline constexpr const char* kClusterId = "c2ltdWxhdGVkLW5vZGVzIQ";
+
+std::string address_of(int node);
+bool has(const Ids& ids, int id);
+std::string text_of(const Ids& ids);
+
+struct Plan {
+  explicit Plan(std::uint64_t own_seed);
+  std::size_t copies() const { return std::min<std::size_t>(3, brokers.size()); }
+  bool is_synced() const { return choices.at("barnabas.flush") == "group"; }
+  Settings settings_of(int node) const;
+  Settings topic_settings(bool may_be_tiered) const;
+  std::string to_string() const;
+
+  std::uint64_t seed;
+  Ids nodes, brokers, controllers;
+  bool has_changing_voters = false;
+  // Every partition keeps three replicas, and a quorum three voters. Only then may a node lose data.
+  bool is_redundant = false;
+  bool is_tiered = false;
+  int disks = 1;  // of each node
+  int segment_bytes = 0;
+  int interruption_odds = 0;
+  Time latency{}, sync_time{};
+  std::size_t window_bytes = 0;
+  Settings choices;
+};
+
+}  // namespace barnabas::node::simulation

@@ -1,0 +1,27 @@
+// What a round prints. A program runs one round, and ends with it.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "common/text.h"
+
+namespace barnabas::node::simulation {
+
+// With `shows_log`, the logs and the changes of files are printed, too. That does not change the round.
+void begin_report(std::string plan, bool shows_log);
+bool shows_log();
+// For the log alone.
+void note_detail(std::string_view text);
+// For the list that a failure prints.
+void note_step(const std::string& text);
+// Counts that the round has reached a mechanism or a goal.
+void reach(const std::string& counter);
+int times_reached(const std::string& counter);
+
+// Prints the counters and the hash.
+[[noreturn]] void pass();
+// The place for a breakpoint. README.md lists the invariants.
+[[noreturn]] void violate(std::string_view invariant, const std::string& text);
+
+}  // namespace barnabas::node::simulation

@@ -1,0 +1,256 @@
+#include "node/simulation/round.h"
+
+#include <list>
+
+#include "common/logging.h"
+#include "node/simulation/clients/requests.h"
+#include "node/simulation/inspector.h"
+#include "node/simulation/mishaps.h"
+
+namespace barnabas::node::simulation {
+namespace {
+
+constexpr Time kPatience = 60s;  // for any kind of progress
+
+// Repeats the steps of a workload on a thread of its own.
+struct Runner {
+  void run() {
+    while (!ends) {
+      try {
+        if (scheduler().now() < rests_from) {
+          workload->step();
+          ++steps;
+          reach(name);
+        }
+      } catch (const Setback& setback) {
+        note_detail(last_setback = concat(name, ": ", setback.text));
+        workload->client().forget();
+        scheduler().sleep(scheduler().dice().up_to(300ms));
+      }
+      scheduler().wait(this, scheduler().now() + scheduler().dice().up_to(2 * pause));
+    }
+  }
+
+  std::string name;
+  Time pause;  // the mean between two steps
+  std::unique_ptr<Workload> workload;
+  pthread_t thread{};
+  Time rests_from = kNever;
+  bool ends = false;
+  int steps = 0;  // that have succeeded
+  std::string last_setback = {};
+};
+
+class Round {
+ public:
+  explicit Round(const Plan& plan) : plan_(plan) {
+    the_network().latency = plan.latency;
+    the_network().window_bytes = plan.window_bytes;
+    for (const int id : plan.nodes) hosts_.try_emplace(id, plan, id, store_);
+    set_log_sink([this](std::string_view line) { hosts_.at(scheduler().process().host).read_log(line); });
+    for (const auto& [key, value] : plan.choices) note_detail(concat(key, "=", value));
+  }
+
+  void run() {
+    await("the cluster is founded", [this] {
+      if (inspector_.require_whole() < plan_.controllers.size()) throw Setback{"a voter is missing"};
+    });
+    create_topics();
+    start_workloads();
+    await_steps();
+    for (int left = dice_.between(2, 3); left > 0; --left) disturb();
+    await_steps();
+    finish_workloads();
+    inspect();
+  }
+
+ private:
+  void await(const std::string& goal, FunctionRef<void()> attempt) { await(goal, attempt, client_); }
+  void await(const std::string& goal, FunctionRef<void()> attempt, Client& client) {
+    for (const Time began = scheduler().now();; client.forget()) {
+      mishaps_.tend();
+      try {
+        return attempt();
+      } catch (const Setback& setback) {
+        const Time waited = scheduler().now() - began;
+        if (waited > kPatience)
+          violate("progress", concat("not within a minute: ", goal, ": ", setback.text));
+        scheduler().sleep(100ms + waited / 20);
+      }
+    }
+  }
+
+  void pass_time(Time time) {
+    for (; time > 0s; time -= 200ms) {
+      scheduler().sleep(std::min<Time>(time, 200ms));
+      mishaps_.tend();
+    }
+  }
+
+  void create_topics() {
+    const auto create = [this](const char* topic, std::size_t count, Settings settings, bool may_be_tiered) {
+      std::vector<Ids> replicas(count);
+      for (Ids& ids : replicas) ids = dice_.sample(plan_.brokers, plan_.copies());
+      settings.merge(plan_.topic_settings(may_be_tiered));
+      await(concat(topic, " is created"), [&] { create_topic(client_, topic, replicas, settings); });
+    };
+    create(kPlain, dice_.between<std::size_t>(1, 2), {}, true);
+    create(kKeyed, 1, {{"cleanup.policy", "compact"}}, false);
+    create(kExpiring, 1, {{"retention.ms", concat(Ledger::kRetention / 1ms)}}, dice_.one_in(2));
+    for (const char* topic : {kQueue, kRenewed, kIdle}) create(topic, 1, {}, dice_.one_in(2));
+    await("the coordinators exist", [this] {
+      client_.coordinator("group");
+      client_.coordinator("transaction", true);
+      for (const char* topic : {"__consumer_offsets", "__transaction_state"})
+        configure(client_, Resource::kTopic, topic, "internal.segment.bytes", "4096");
+    });
+  }
+
+  // Writers come before readers, so that they also finish first.
+  void start_workloads() {
+    const auto add = [this](bool is_chosen, const char* name, Time pause,
+                            std::unique_ptr<Workload> workload) {
+      if (!is_chosen) return;
+      Runner& runner = runners_.emplace_back(name, pause * dice_.pick({1, 3}), std::move(workload));
+      await(runner.name + " begin", [&runner] { runner.workload->prepare(); });
+      runner.thread = scheduler().spawn(scheduler().process(), [&runner] { runner.run(); });
+    };
+    const auto half = [this] { return dice_.one_in(2); };
+    const bool shares = dice_.one_in(3), is_classic = dice_.one_in(4);
+    add(true, "operations", 400ms, cluster_operator(scene_));
+    add(true, "plain_writes", 100ms, idempotent_producer(scene_, kPlain));
+    add(half(), "keyed_writes", 100ms, idempotent_producer(scene_, kKeyed));
+    add(dice_.one_in(4), "expiring_writes", 300ms, idempotent_producer(scene_, kExpiring));
+    add(half(), "renewed_writes", 300ms, idempotent_producer(scene_, kRenewed));
+    add(shares, "queue_writes", 300ms, idempotent_producer(scene_, kQueue));
+    add(true, "idle_writes", 1h, idempotent_producer(scene_, kIdle));
+    add(half(), "old_transactions", 100ms, transactional_producer(scene_, 1));
+    add(half(), "new_transactions", 100ms, transactional_producer(scene_, 2));
+    for (int count = 0; count < 2; ++count) {
+      add(half(), "commits", 200ms, committer(scene_));
+      add(is_classic, "classic_heartbeats", 400ms, classic_member(scene_));
+      add(half(), "session_reads", 100ms, session_reader(scene_));
+    }
+    add(dice_.one_in(4), "consumer_heartbeats", 200ms, consumer_group(scene_));
+    add(dice_.one_in(5), "streams_heartbeats", 200ms, streams_group(scene_));
+    add(shares, "share_fetches", 200ms, share_consumer(scene_));
+    add(true, "random_reads", 50ms, random_reader(scene_));
+  }
+
+  // Every workload completes a step. The operator may have left kRenewed deleted.
+  void await_steps() {
+    for (Runner& runner : runners_) runner.steps = 0;
+    await("all workloads are served", [this] {
+      std::string reason;
+      for (Runner& runner : runners_) {
+        if (runner.steps > 0 || runner.name == "renewed_writes") continue;
+        scheduler().wake(&runner);
+        reason = runner.last_setback.empty() ? runner.name : runner.last_setback;
+      }
+      if (!reason.empty()) throw Setback{reason};
+    });
+  }
+
+  // The operator soon rests, since a cluster is not whole while replicas move.
+  void await_whole() {
+    runners_.front().rests_from = scheduler().now() + 2s;
+    await("the cluster is whole", [this] { inspector_.require_whole(); });
+    runners_.front().rests_from = kNever;
+  }
+
+  void require_readable() {
+    for (const auto& entry : history_.ledgers) {
+      const std::int64_t end = entry.second.end();
+      if (end == 0 || entry.first.topic == kRenewed) continue;
+      await("all records are readable", [&] { inspector_.require_readable(entry.first, end); });
+    }
+  }
+
+  void disturb() {
+    history_.calm_since = scheduler().now();
+    pass_time(dice_.up_to(3s));
+    await_whole();
+    history_.calm_since = kNever;
+    mishaps_.begin_episode();
+    for (int left = dice_.pick({1, 2, 3, 4, 6, 8}); left > 0 || mishaps_.lasting() > 0;) {
+      if (left > 0 && dice_.one_in(1 + static_cast<int>(mishaps_.lasting()))) {
+        mishaps_.begin_fault();
+        --left;
+      } else {
+        if (dice_.one_in(2)) check_service();
+        mishaps_.end_fault();
+      }
+      if (dice_.one_in(2)) scheduler().wake(&runners_.front());
+      pass_time(dice_.up_to(dice_.pick<Time>({20ms, 500ms, 3s, 8s})));
+    }
+    await_whole();
+    note_step("the cluster is whole");
+    require_readable();
+    for (const auto& [partition, ledger] : history_.ledgers) ledger.check_skipped(false);
+  }
+
+  // What the cluster must still do while faults last.
+  void check_service() {
+    if (mishaps_.has_only_filled_disks() && plan_.is_redundant) require_readable();
+    if (!mishaps_.spares_quorum()) return;
+    await("a majority changes metadata", [this] {
+      configure(client_, Resource::kTopic, kIdle, "segment.jitter.ms", concat(++history_.last_number));
+    });
+    if (!mishaps_.spares_partitions()) return;
+    const Runner& writer = *std::next(runners_.begin());
+    await("a majority takes records", [&writer, before = writer.steps] {
+      if (writer.steps < before + 2) throw Setback{writer.last_setback};
+    });
+    reach("service_during_faults");
+  }
+
+  void finish_workloads() {
+    for (Runner& runner : runners_) {
+      runner.ends = true;
+      scheduler().wake(&runner);
+    }
+    for (const Runner& runner : runners_) scheduler().join(runner.thread);
+    await_whole();
+    if (dice_.one_in(2)) await("each replica can lead", [this] { inspector_.require_preferred_leaders(); });
+    for (Runner& runner : runners_) {
+      runner.workload->client().forget();
+      await(runner.name + " end", [&runner] { runner.workload->finish(); }, runner.workload->client());
+    }
+    note_step("the workloads have finished");
+  }
+
+  void inspect() {
+    PartitionStates states;
+    client_.forget();
+    await("the partitions are known", [&] { states = client_.states(); });
+    for (const auto& entry : states)
+      await("the replicas agree", [&] { inspector_.read_replicas(entry.first); });
+    // By now, the records have shown which of the unanswered commits took effect.
+    for (Transaction& transaction : history_.transactions)
+      if (!transaction.group.empty())
+        await("offsets are stable", [&] { inspector_.read_offset(transaction); });
+    for (const auto& [partition, ledger] : history_.ledgers) ledger.check_skipped(true);
+    await("the disks are right", [this] { inspector_.read_disks(); });
+  }
+
+  const Plan& plan_;
+  Dice& dice_ = scheduler().dice();
+  History history_;
+  const Scene scene_{plan_, history_};
+  Disk store_{"/store", 2ms};
+  Hosts hosts_;
+  Client client_{plan_};
+  Mishaps mishaps_{plan_, hosts_, store_};
+  Inspector inspector_{scene_, hosts_, client_};
+  std::list<Runner> runners_;  // The operator is the first, and the writer of kPlain the second.
+};
+
+}  // namespace
+
+void run_round(const Plan& plan) {
+  Round round(plan);
+  round.run();
+  pass();
+}
+
+}  // namespace barnabas::node::simulation

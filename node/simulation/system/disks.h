@@ -1,0 +1,30 @@
+// The files of a host: simulated disks that take virtual time, and can fail.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "node/simulation/system/scheduler.h"
+#include "storage/simulation/simulated_file_system.h"
+
+namespace barnabas::node::simulation {
+
+struct Disk {
+  // `mount` is a directory directly below the root.
+  Disk(std::string mount, Time usual_sync_time);
+  // Puts an empty disk in its place.
+  void replace();
+
+  const std::string path;
+  std::shared_ptr<storage::SimulatedFileSystem> files;
+  Time sync_time;    // the longest
+  int failures = 0;  // While this is above 0, each operation fails with EIO.
+  // If above 0, the process freezes before so many more changes, and the threads that wait for the disk wake.
+  int changes_until_freeze = 0;
+};
+
+// The disks must outlive the result. The first one also holds the paths outside of all mounts.
+std::shared_ptr<storage::FileSystem> mount(std::vector<Disk*> disks);
+
+}  // namespace barnabas::node::simulation

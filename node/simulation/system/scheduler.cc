@@ -1,0 +1,164 @@
+#include "node/simulation/system/scheduler.h"
+
+#include <dlfcn.h>
+#include <semaphore.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <optional>
+#include <utility>
+
+#include "common/assert.h"
+
+namespace barnabas::node::simulation {
+
+// It is never freed: the threads of a killed process wait until the program ends.
+struct Thread {
+  Thread(Process& owner, int own_number) : process(owner), number(own_number) { ::sem_init(&turn, 0, 0); }
+  void await_turn() {
+    while (::sem_wait(&turn) != 0) continue;
+  }
+
+  Process& process;
+  const int number;
+  sem_t turn{};
+  std::function<void()> work;
+  std::multimap<const void*, Thread*>::iterator place;
+  std::optional<std::multimap<Time, std::function<void()>>::iterator> timer;
+  bool was_woken = false;
+};
+
+void* original_function(const char* name) {
+  return ::dlsym(RTLD_NEXT, name);
+}
+
+Scheduler::Scheduler(std::uint64_t seed, int interruption_odds)
+    : dice_(seed), interruption_odds_(interruption_odds), current_(new Thread(clients_, 1)) {
+  instance_ = this;
+}
+
+Time Scheduler::time_of_day() const {
+  constexpr Time kMidnight = 1'798'761'600s;  // So the times in the log count from the start, too.
+  return kMidnight + now_ + process().clock_error;
+}
+
+Process& Scheduler::process() const {
+  return current_->process;
+}
+
+int Scheduler::thread_number() const {
+  return current_->number;
+}
+
+pthread_t Scheduler::spawn(Process& process, std::function<void()> work) {
+  static const auto create = original<decltype(::pthread_create)>("pthread_create");
+  auto* const thread = new Thread(process, ++thread_count_);
+  thread->work = std::move(work);
+  pthread_t handle{};
+  const int error = create(&handle, nullptr, &Scheduler::run, thread);
+  ASSERT(error == 0);
+  unfinished_[handle] = thread;
+  ready_.push_back(thread);
+  return handle;
+}
+
+void* Scheduler::run(void* thread) {
+  Thread& self = *static_cast<Thread*>(thread);
+  self.await_turn();
+  static const auto system_call = original<decltype(::syscall)>("syscall");
+  self.work();
+  instance_->unfinished_.erase(::pthread_self());
+  instance_->wake(thread);
+  ::sem_post(&instance_->choose().turn);
+  // After a return, the destructors of thread-local objects would run beside the next turn.
+  system_call(SYS_exit, 0);
+  return nullptr;
+}
+
+void Scheduler::join(pthread_t handle) {
+  static const auto free_stack = original<decltype(::pthread_join)>("pthread_join");
+  if (const auto found = unfinished_.find(handle); found != unfinished_.end()) wait(found->second);
+  free_stack(handle, nullptr);
+}
+
+void Scheduler::thaw(Process& process) {
+  if (process.state != Process::State::kFrozen) return;
+  process.state = Process::State::kRunning;
+  for (Thread* thread : std::exchange(process.held, {})) ready_.push_back(thread);
+}
+
+bool Scheduler::wait(const void* key, Time deadline) {
+  Thread& self = *current_;
+  self.was_woken = false;
+  self.place = waiting_.emplace(key, &self);
+  self.timer.reset();
+  if (deadline != kNever)
+    self.timer = timers_.emplace(deadline, [this, &self] {
+      waiting_.erase(self.place);
+      ready_.push_back(&self);
+    });
+  pass_turn();
+  return self.was_woken;
+}
+
+void Scheduler::wake(const void* key, int most) {
+  for (auto at = waiting_.lower_bound(key); most > 0 && at != waiting_.end() && at->first == key; --most) {
+    Thread& thread = *at->second;
+    thread.was_woken = true;
+    if (thread.timer) timers_.erase(*thread.timer);
+    ready_.push_back(&thread);
+    at = waiting_.erase(at);
+  }
+}
+
+void Scheduler::yield() {
+  ready_.push_back(current_);
+  pass_turn();
+}
+
+void Scheduler::maybe_interrupt() {
+  if (process().host == kClientHost || --until_interruption_ > 0) return;
+  until_interruption_ = dice_.between(1, 2 * interruption_odds_);
+  if (process().next_stall > 0s) return sleep(std::exchange(process().next_stall, 0s));
+  // In a short rest, a whole exchange with another node can overtake the thread.
+  if (dice_.one_in(1 + 3000 / interruption_odds_)) return sleep(dice_.up_to(3ms));
+  yield();
+}
+
+void Scheduler::at(Time time, std::function<void()> action) {
+  timers_.emplace(time, std::move(action));
+}
+
+Thread& Scheduler::choose() {
+  now_ += 2us;
+  for (;;) {
+    while (!timers_.empty() && (ready_.empty() || timers_.begin()->first <= now_)) {
+      const auto timer = timers_.extract(timers_.begin());
+      now_ = std::max(now_, timer.key());
+      timer.mapped()();
+    }
+    ASSERT(!ready_.empty());
+    Thread& next = *std::exchange(dice_.element(ready_), ready_.back());
+    ready_.pop_back();
+    if (next.process.state != Process::State::kRunning) {
+      next.process.held.push_back(&next);
+      continue;
+    }
+    ++turns_;
+    note(static_cast<std::uint64_t>(now_.count() + next.number));
+    return *(current_ = &next);
+  }
+}
+
+void Scheduler::pass_turn() {
+  const int error = errno;
+  Thread& self = *current_;
+  if (Thread& next = choose(); &next != &self) {
+    ::sem_post(&next.turn);
+    self.await_turn();
+  }
+  errno = error;
+}
+
+}  // namespace barnabas::node::simulation
