@@ -111,7 +111,13 @@ QuorumActions QuorumCore::tick(std::int64_t now_ms) {
 
 std::int64_t QuorumCore::next_tick_ms() const {
   if (role_ == Role::kLeader) return voters_.is_only(self_) ? kNever : announce_ms_;
-  if (!is_voter()) return kNever;
+  // A leader that has removed itself may be the only one with that record. The others then need its vote, but
+  // their logs are too short. So it stays a candidate until the record is committed or another node leads.
+  const bool has_led_last = role_ == Role::kResigned || (!state_.leader_id && state_.voted == self_);
+  const bool is_removed =
+      !self_.directory_id.is_zero() && !voters_.empty() && voters_.find(self_.id) == nullptr;
+  if (!is_voter() && !(is_removed && has_led_last && !is_new_ && high_watermark_ < log_.offset))
+    return kNever;
   return campaign_ == Campaign::kNone ? campaign_ms_ : std::min(campaign_ms_, ask_again_ms_);
 }
 
@@ -134,7 +140,7 @@ void QuorumCore::campaign(Campaign kind, QuorumActions& actions) {
     store(actions);
     actions.emplace_back(ChangeLeader{state_.epoch, -1});
   }
-  granted_by_ = {self_.id};
+  granted_by_.assign(is_voter() ? 1 : 0, self_.id);
   refused_by_.clear();
   replaced_.clear();
   if (!ask_arbiter_ms_) ask_arbiter_ms_ = now_ms_ + kArbiterAfterMs;
@@ -153,7 +159,7 @@ void QuorumCore::ask(QuorumActions& actions) {
   ask_again_ms_ = now_ms_ + kAskAgainMs;
   AskForVotes ask;
   ask.request = {self_, state_.epoch, log_.epoch, log_.offset, campaign_ == Campaign::kPreliminary};
-  ask.asks_arbiter = is_arbitrated() && ask_arbiter_ms_ && now_ms_ >= *ask_arbiter_ms_;
+  ask.asks_arbiter = is_voter() && is_arbitrated() && ask_arbiter_ms_ && now_ms_ >= *ask_arbiter_ms_;
   for (const Voter& voter : voters_.voters()) {
     // A follower refuses preliminary votes until it misses the leader, too.
     const bool has_answered =
@@ -170,6 +176,7 @@ bool QuorumCore::is_current(const VoteRequest& request) const {
 }
 
 bool QuorumCore::has_won() const {
+  if (!is_voter()) return granted_by_.size() >= voters_.majority();
   if (granted_by_.size() + replaced_.size() >= voters_.size()) return true;  // no disk has more
   if (granted_by_.size() < voters_.majority()) return false;
   return !is_new_ || (log_.offset == 0 && !has_met_cluster_ && now_ms_ >= started_ms_ + kFoundingMs);

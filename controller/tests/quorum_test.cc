@@ -69,6 +69,19 @@ TEST(QuorumCoreTest, OnlyVoterStoresItsLeadershipBeforeItWrites) {
   EXPECT_TRUE(core.is_leader());
 }
 
+TEST(QuorumCoreTest, ALeaderWhoseRemovalIsNotCommittedIsElectedWithoutItsOwnVote) {
+  ElectionState stored = stored_in(3);
+  stored.leader_id = 1;
+  QuorumCore core({1, kDirectory}, VoterSet({voter(2, Uuid::reserved(200))}), stored, {10, 3});
+  core.start();
+  QuorumActions actions = core.tick(1'000);
+  for (const std::int32_t epoch : {3, 4}) {
+    ASSERT_FALSE(core.is_leader() || actions.empty());
+    actions = core.vote_answered(2, std::get<AskForVotes>(actions.back()).request, {true, epoch, -1});
+  }
+  EXPECT_TRUE(core.is_leader());
+}
+
 TEST(QuorumCoreTest, EpochOfTheLogCountsWhenTheFileIsOlder) {
   ElectionState stored;
   stored.epoch = 3;
