@@ -233,8 +233,10 @@ bool Log::may_have_expired(std::int64_t producer_id) const {
   // Unlike a deletion, compaction and tiering keep the entries of the records that they remove.
   if (log_start_offset() > 0) return true;
   const auto oldest = search_local(0);
-  return !oldest || (*oldest && environment_.clock.wall_ms() - (*oldest)->timestamp >=
-                                    environment_.producer_expiration_ms);
+  const auto segments = copy_segments();
+  if (!oldest || segments.empty()) return true;
+  const std::int64_t since_ms = *oldest ? (*oldest)->timestamp : segments.front()->modified_ms().value_or(0);
+  return environment_.clock.wall_ms() - since_ms >= environment_.producer_expiration_ms;
 }
 
 std::size_t Log::expire_producers() {
