@@ -7,7 +7,7 @@
 //   value     the id of the ACL, or the hash of the credential
 // A ZooKeeper that has lost its data has other roots, so it removes nothing.
 //
-// Two further notes outlast an entry, so that a restored backup does not bring it back. Both have the key
+// Two further notes outlast an entry, so that a restored backup brings back only denials. Both have the key
 // "version", and a ZnodeVersion as their value:
 //   "known", a space and the resource above    the version in which the entry was first seen
 //   "znode", a space and the path              the version that was seen last
