@@ -281,7 +281,7 @@ std::optional<std::int64_t> ActiveController::housekeep() {
     react(core_->tick(clock_.monotonic_ms()));
     fetch_from_leader();
     ask_to_vote();
-    if (core_->is_voter()) until(core_->next_tick_ms());
+    if (core_->next_tick_ms() != INT64_MAX) until(core_->next_tick_ms());
     const bool follows = core_->role() == QuorumCore::Role::kFollower || !core_->is_voter();
     if (follows && !core_->is_leader() && !fetches_) until(fetch_again_ms_);
   }

@@ -322,7 +322,7 @@ Result<void, std::string> ActiveController::append_leader_change(const AppendLea
                       " voters. The others become voters again when they have caught up");
   // One record changes all addresses. Otherwise this node's new one would vouch for the old ones of the
   // others.
-  const bool withdraws = addresses_.doubts_log();
+  const bool withdraws = addresses_.doubts_log() && core_->is_voter();
   if (must_name_voters_ || has_fewer || withdraws) {
     facts.kraft_version = named_voters_.kraft_version();
     facts.voters = withdraws ? without_other_addresses(core_->voters(), own_voter()) : core_->voters();

@@ -270,7 +270,10 @@ bool QuorumCore::is_complete(const VoteRequest& request) {
   };
   if (!is_new_) return has(log_);
   candidates_[request.candidate.id] = {request.end_offset, request.last_epoch};
-  const bool knows_all = candidates_.size() + 1 >= voters_.size();
+  // A removed voter may ask, too, and does not stand for a silent one.
+  const auto is_of_voter = [this](const auto& other) { return voters_.find(other.first) != nullptr; };
+  const bool knows_all =
+      static_cast<std::size_t>(std::ranges::count_if(candidates_, is_of_voter)) + 1 >= voters_.size();
   return has(log_) && (request.end_offset == 0 || knows_all) &&
          std::ranges::all_of(candidates_, [&](const auto& other) { return has(other.second); });
 }

@@ -82,6 +82,16 @@ TEST(QuorumCoreTest, ALeaderWhoseRemovalIsNotCommittedIsElectedWithoutItsOwnVote
   EXPECT_TRUE(core.is_leader());
 }
 
+TEST(QuorumCoreTest, AnEmptyVoterDoesNotTakeARemovedCandidateForASilentVoter) {
+  QuorumCore core({2, {}}, VoterSet({voter(2), voter(3), voter(4)}), {}, {});
+  core.start();
+  for (const std::int32_t candidate : {1, 3, 4}) {
+    VoteAnswer answer;
+    core.vote_requested({{candidate, {}}, 3, 3, 10, true}, answer);
+    EXPECT_EQ(answer.granted, candidate == 4) << candidate;
+  }
+}
+
 TEST(QuorumCoreTest, EpochOfTheLogCountsWhenTheFileIsOlder) {
   ElectionState stored;
   stored.epoch = 3;
