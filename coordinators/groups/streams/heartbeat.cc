@@ -256,12 +256,14 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
     log(" Computed a new target assignment for epoch ", epoch_, " with 'sticky' assignor.");
   }
 
+  std::optional<Tasks> owned_tasks() const {
+    if (!command_.active || !command_.standby || !command_.warmup) return std::nullopt;
+    return Tasks{*command_.active, *command_.standby, *command_.warmup};
+  }
+
   std::optional<MemberReply> take_assignment() {
     if (updated_.is_reconciled_to(target_epoch_)) return std::nullopt;
-    std::optional<Tasks> owned;
-    if (command_.active && command_.standby && command_.warmup) {
-      owned = Tasks{*command_.active, *command_.standby, *command_.warmup};
-    }
+    const std::optional<Tasks> owned = owned_tasks();
     auto next = reconcile(updated_, {group_, target_epoch_, target_, owned});
     if (!next) return unknown_state(kGroupType, "tasks");
     if (*next == updated_) return std::nullopt;
@@ -296,10 +298,10 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
                                         next_heartbeat_ms(config_.heartbeat_interval_ms, wait_ms()));
     std::int32_t endpoint_epoch = soft_.endpoint_epoch;
     const bool has_other_tasks = updated_.assigned != before_->assigned;
-    if (joins() || has_other_tasks) {
-      out.assignment =
-          Tasks{numbers_of(updated_.assigned.active), updated_.assigned.standby, updated_.assigned.warmup};
-    }
+    Tasks tasks{numbers_of(updated_.assigned.active), updated_.assigned.standby, updated_.assigned.warmup};
+    // A member that reports other tasks may have missed the response that had them.
+    if (joins() || has_other_tasks || owned_tasks().value_or(tasks) != tasks)
+      out.assignment = std::move(tasks);
     if (updated_.endpoint != before_->endpoint || (has_other_tasks && updated_.endpoint)) ++endpoint_epoch;
     if (endpoint_epoch != command_.endpoint_epoch) {
       out.endpoints = Protocol::endpoints_of(group_, updated_, former_id_, *configured_, *cluster_);

@@ -29,6 +29,16 @@ TEST(StreamsGroupHeartbeat, TheFirstMemberGetsEverythingAtOnce) {
   EXPECT_TRUE(harness.last_types().empty());
 }
 
+TEST(StreamsGroupHeartbeat, AMemberThatHasMissedItsTasksGetsThemAgain) {
+  Harness harness;
+  const HeartbeatReply lost = harness.heartbeat(joining("m"));
+  HeartbeatCommand report = staying("m", 2);
+  report.active = report.standby = report.warmup = TaskSet();
+  EXPECT_EQ(harness.heartbeat(report).assignment, lost.assignment);
+  report.active = lost.assignment.value().active;
+  EXPECT_FALSE(harness.heartbeat(report).assignment);
+}
+
 TEST(StreamsGroupHeartbeat, RequestsThatMissSomethingAreInvalid) {
   Harness harness;
   const auto expect_invalid = [&](const HeartbeatCommand& command, const std::string& message,
