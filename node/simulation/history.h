@@ -13,7 +13,7 @@
 
 namespace barnabas::node::simulation {
 
-// The topics. The operator deletes and creates kRenewed, and nobody writes to kIdle after the beginning.
+// These are the topics. The operator deletes and creates kRenewed. kIdle gets only a few records.
 inline constexpr const char *kPlain = "plain", *kKeyed = "keyed", *kQueue = "queue", *kExpiring = "expiring",
                             *kRenewed = "renewed", *kIdle = "idle";
 

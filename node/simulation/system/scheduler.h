@@ -1,4 +1,4 @@
-// Runs real threads one at a time, in virtual time. The seed chooses whose turn it is.
+// Runs real threads one at a time, in virtual time. The seed chooses the next thread.
 #pragma once
 
 #include <pthread.h>

@@ -53,7 +53,7 @@ class Socket final : public Descriptor {
 
   void bind(int port) { local_.port = port; }
   int listen();
-  std::shared_ptr<Socket> accept();  // null if nobody waits
+  std::shared_ptr<Socket> accept();  // Returns null if no connection is pending.
   void connect(Endpoint to);
   std::int64_t send(ByteView bytes);
   std::int64_t receive(std::span<std::uint8_t> into, bool peeks = false);
