@@ -69,7 +69,8 @@ std::optional<Node> read_node(JuteReader& reader) {
   node.created_ms = reader.int64();
   reader.skip(sizeof(std::int64_t));  // time of the last change
   node.version = reader.int32();
-  reader.skip(2 * sizeof(std::int32_t));  // versions of the children and the ACL
+  node.children_version = reader.int32();
+  reader.skip(sizeof(std::int32_t));  // version of the ACL
   node.owner = reader.int64();
   if (reader.failed()) return std::nullopt;
   return node;

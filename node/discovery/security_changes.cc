@@ -28,6 +28,7 @@ constexpr std::size_t kMostPastNotes = 20'000;
 constexpr const char* kKnownNote = "known ";
 constexpr const char* kZnodeNote = "znode ";
 constexpr const char* kVersionKey = "version";
+constexpr const char* kLostKey = "lost";
 
 controller::AclEntry entry_of(const security::AclRule& rule) {
   namespace code = controller::acl_code;
@@ -68,7 +69,8 @@ std::string hash_of(const controller::ScramCredential& credential) {
 
 std::optional<Uuid> noted_acl(const controller::MetadataImage& image, const std::string& note,
                               std::int64_t created_ms) {
-  return Uuid::parse(image.config({kNoteType, note}, concat(created_ms)).value_or(""));
+  const auto lost = image.config({kNoteType, note}, kLostKey);
+  return Uuid::parse(lost ? *lost : image.config({kNoteType, note}, concat(created_ms)).value_or(""));
 }
 
 bool is_current(const SecurityRoot& root, const SecurityRoot::Entry& entry) {
@@ -84,18 +86,21 @@ std::optional<ZnodeVersion> noted_version(const controller::MetadataImage& image
 
 // Whether the metadata has taken this entry before, and its znode has not advanced since the last look.
 bool is_old_entry(const controller::MetadataImage& image, const SecurityRoot& root, const std::string& name) {
-  // The restore may undo a mistake, such as an earlier restore. A denial that stayed away would grant access.
-  const auto* rule = std::get_if<security::AclRule>(&root.entries.at(name).content);
-  if (rule != nullptr && !rule->allows) return false;
   const auto version = root.versions.find(root.entries.at(name).znode);
   return version != root.versions.end() && noted_version(image, kKnownNote + name) &&
          noted_version(image, kZnodeNote + version->first) >= version->second;
 }
 
+bool is_restored(const controller::MetadataImage& image, const SecurityRoot& root) {
+  return std::ranges::any_of(root.versions, [&image](const auto& znode) {
+    return noted_version(image, kZnodeNote + znode.first) > znode.second;
+  });
+}
+
 // Until the import, a user of the metadata takes precedence.
 bool replaces_user(const controller::MetadataImage& image, const controller::ScramKey& key,
                    const controller::ScramCredential& credential, bool is_old) {
-  if (is_old && !image.scram_credentials().contains(key)) return false;
+  if (is_old) return false;
   return !is_from_zookeeper(image, key, credential) &&
          (has_imported(image, kUsersRoot) || !image.scram_credentials().contains(key));
 }
@@ -112,6 +117,7 @@ Result<void, client::zookeeper::Error> read_below(const client::zookeeper::Nodes
       if (client::zookeeper::has_failed(answer)) return unexpected(answer.error());
       const client::zookeeper::Node node = answer.value_or(client::zookeeper::Node());
       if (is_first) found[path].node = node;
+      if (answer) found[path].versions[path] = {node.created_ms, node.children_version};
       if (found[path].node->created_ms != node.created_ms)
         return unexpected(client::zookeeper::Error{client::zookeeper::Error::Kind::kBadVersion, path});
     }
@@ -143,28 +149,45 @@ class SecurityChanges {
                 take(name, entry.created_ms, content, is_old_entry(image_, root, name));
               },
               entry.content);
-      note_versions(root);
-      if (!is_imported) write(path, std::string(controller::kImportedNote), "true");
     }
-    image_.for_each_config(
-        [&](const controller::ConfigResource& resource, const controller::ConfigMap& notes) {
-          if (resource.type != kNoteType) return;
-          const auto root = roots.find(resource.name.substr(0, resource.name.find(' ')));
-          if (root == roots.end() || !root->second.node || root->second.entries.contains(resource.name))
-            return;
-          const auto note = notes.find(concat(root->second.node->created_ms));
-          if (note == notes.end() || root->second.node->created_ms == 0) return;
-          if (root->first == kUsersRoot)
-            remove_user(user_in(resource.name));
-          else
-            remove_acl(note->second);
-          write(resource.name, note->first, std::nullopt);
-        });
+    for (const auto& [path, root] : roots) {
+      if (!can_take(path)) continue;
+      if (root.node) follow_missing(path, root);
+      note_versions(root);
+      if (!has_imported(image_, path)) write(path, std::string(controller::kImportedNote), "true");
+    }
     forget_oldest();
     return std::move(records_);
   }
 
  private:
+  // Handles the entries that have a note, but that ZooKeeper lacks.
+  void follow_missing(const std::string& path, const SecurityRoot& root) {
+    const bool may_remove = root.node->created_ms != 0 && !is_restored(image_, root);
+    const std::string start = path + " ", key = concat(root.node->created_ms);
+    image_.for_each_config(
+        [&](const controller::ConfigResource& resource, const controller::ConfigMap& notes) {
+          if (resource.type != kNoteType || !resource.name.starts_with(start) ||
+              root.entries.contains(resource.name))
+            return;
+          const auto note = notes.find(key);
+          if (note == notes.end() || !may_remove || notes.contains(kLostKey))
+            note_loss(resource.name, notes);
+          else if (path == kUsersRoot)
+            remove_user(user_in(resource.name));
+          else
+            remove_acl(note->second);
+          if (note != notes.end() && root.node->created_ms != 0) write(resource.name, key, std::nullopt);
+        });
+  }
+
+  void note_loss(const std::string& name, const controller::ConfigMap& notes) {
+    std::optional<std::string> id;
+    for (const auto& [key, value] : notes)
+      if (image_.acls().contains(Uuid::parse(value).value_or(Uuid()))) id = value;
+    if (image_.config({kNoteType, name}, kLostKey) != id) write(name, kLostKey, id);
+  }
+
   // Follows the records of the entries, which count as old afterwards.
   void note_versions(const SecurityRoot& root) {
     const auto put = [this](const std::string& name, const ZnodeVersion& version, bool replaces) {
@@ -191,6 +214,10 @@ class SecurityChanges {
   // The note follows an ACL that the admin API has removed and added again.
   void take(const std::string& name, std::int64_t created_ms, const security::AclRule& rule, bool is_old) {
     const auto noted = noted_acl(image_, name, created_ms);
+    if (noted && image_.config({kNoteType, name}, kLostKey)) {
+      note(name, created_ms, noted->to_string());
+      return write(name, kLostKey, std::nullopt);
+    }
     if (noted && image_.acls().contains(*noted)) return;
     if (ids_.empty()) image_.acls().for_each([this](const Uuid& id, const auto& acl) { ids_[acl] = id; });
     const controller::AclEntry acl = entry_of(rule);
@@ -268,6 +295,14 @@ Result<std::vector<std::string>, client::zookeeper::Error> read_acls(const clien
       add_acls(std::move(acls.rules), created_ms, found, path);
       for (auto& [top, root] : found)
         if (path.starts_with(top + "/")) root.versions[path] = {node->created_ms, node->version};
+    }
+    // Read last, so that they are at least as new as the entries.
+    for (const std::string& path : client::zookeeper::acl_folders()) {
+      SecurityRoot& root = found.at(path.substr(0, path.rfind('/')));
+      if (root.node->created_ms == 0) continue;
+      const auto node = nodes.get(path);
+      if (client::zookeeper::has_failed(node)) return unexpected(node.error());
+      if (node) root.versions[path] = {node->created_ms, node->children_version};
     }
     return {};
   };
@@ -365,6 +400,20 @@ bool drop_removed_acls(const controller::MetadataImage& image, SecurityRoots& ro
     });
   }
   return dropped > 0;
+}
+
+std::vector<security::AclRule> lost_acls(const controller::MetadataImage& image, const SecurityRoots& roots) {
+  std::vector<security::AclRule> rules;
+  image.for_each_config([&](const controller::ConfigResource& resource, const controller::ConfigMap& notes) {
+    if (resource.type != kNoteType || !notes.contains(kLostKey)) return;
+    const auto* acl = image.acls().find(Uuid::parse(notes.at(kLostKey)).value_or(Uuid()));
+    if (acl == nullptr || !roots.contains(root_of(*acl))) return;
+    rules.push_back({static_cast<security::ResourceType>(acl->resource_type), acl->resource_name,
+                     acl->pattern_type == controller::acl_code::kPrefixed, acl->principal, acl->host,
+                     static_cast<security::Operation>(acl->operation),
+                     acl->permission_type == controller::acl_code::kAllow});
+  });
+  return rules;
 }
 
 bool is_from_zookeeper(const controller::MetadataImage& image, const controller::AclEntry& acl) {

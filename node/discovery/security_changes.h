@@ -5,9 +5,10 @@
 //   resource  the root, a space, and the hash of the ACL, or the user's mechanism, a space and the name
 //   key       the time at which the root was created, which identifies the data of one ZooKeeper
 //   value     the id of the ACL, or the hash of the credential
-// A ZooKeeper that has lost its data has other roots, so it removes nothing.
+// A ZooKeeper that has lost its data has other roots, and a restored one has older znodes. Neither removes
+// anything. The note of an ACL that they lack has the key "lost" until ZooKeeper has the ACL again.
 //
-// Two further notes outlast an entry, so that a restored backup brings back only denials. Both have the key
+// Two further notes outlast an entry, so that a restored backup does not bring it back. Both have the key
 // "version", and a ZnodeVersion as their value:
 //   "known", a space and the resource above    the version in which the entry was first seen
 //   "znode", a space and the path              the version that was seen last
@@ -32,7 +33,8 @@ namespace barnabas::node {
 
 inline constexpr const char* kUsersRoot = "/config/users";
 
-// The time of a znode's creation, and the version of its data. Only a restore makes it decrease.
+// The time of a znode's creation, and the version of its data, or for a folder that of its children. Only a
+// restore makes it decrease.
 using ZnodeVersion = std::pair<std::int64_t, std::int32_t>;
 
 // The ACLs or users below one node of ZooKeeper.
@@ -74,6 +76,8 @@ std::optional<controller::ScramCredential> pending_user(const controller::Metada
 // the ACL leaves `roots`. Returns whether one has. `image` lacks no security_changes().
 bool drop_removed_acls(const controller::MetadataImage& image, SecurityRoots& roots,
                        const std::function<bool(const security::AclRule&)>& remove);
+// The ACLs that ZooKeeper has lost. `image` lacks no security_changes().
+std::vector<security::AclRule> lost_acls(const controller::MetadataImage& image, const SecurityRoots& roots);
 
 // Whether the metadata has taken this from ZooKeeper.
 bool is_from_zookeeper(const controller::MetadataImage& image, const controller::AclEntry& acl);

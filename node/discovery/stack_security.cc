@@ -51,6 +51,14 @@ std::vector<security::AclRule> denials_of_everything() {
   return rules;
 }
 
+// All rules are of one resource.
+void erase_rule(std::vector<security::AclRule>& rules, const security::AclRule& rule) {
+  std::erase_if(rules, [&rule](const security::AclRule& other) {
+    return std::tie(other.principal, other.host, other.operation, other.allows) ==
+           std::tie(rule.principal, rule.host, rule.operation, rule.allows);
+  });
+}
+
 }  // namespace
 
 bool StackSecurity::follow(const broker::ConfigTexts& texts, const client::zookeeper::Nodes* nodes,
@@ -183,7 +191,8 @@ std::optional<std::chrono::milliseconds> StackSecurity::update() {
   const bool is_foreign = has_started && !found.empty() && may_be_foreign();
   if (is_foreign) std::erase_if(found, [&](const auto& root) { return has_imported(*image, root.first); });
   keep_lost_entries(*image, found);
-  if (carries && !is_foreign) carry(epoch, found);
+  // A removal in ZooKeeper counts only after a read has found the ACL there.
+  if (carries && !is_foreign && carry(epoch, found)) pause = kBetweenAclLooks;
   const auto roots = std::make_shared<const SecurityRoots>(std::move(found));
 
   const auto now = metadata();
@@ -271,7 +280,7 @@ void StackSecurity::apply(Roots roots) {
   pending_acls_ = rules.empty() ? nullptr : std::make_shared<const security::AclTable>(std::move(rules));
 }
 
-void StackSecurity::carry(std::int32_t epoch, SecurityRoots& roots) {
+bool StackSecurity::carry(std::int32_t epoch, SecurityRoots& roots) {
   controller::Controller& controller = node_.load()->controller();
   const auto image = controller.image();
   if (security_changes(*image, roots, *random_).empty()) {
@@ -286,7 +295,8 @@ void StackSecurity::carry(std::int32_t epoch, SecurityRoots& roots) {
       }
       return *may_remove && remove_from_zookeeper(rule);
     };
-    if (nodes_ == nullptr || !drop_removed_acls(*image, roots, remove)) return;
+    if (nodes_ == nullptr) return false;
+    if (!drop_removed_acls(*image, roots, remove)) return write_back(lost_acls(*image, roots));
   }
   const auto done = std::make_shared<std::promise<void>>();
   // Another controller may have carried a newer state since this one was read. The next read repeats a
@@ -301,15 +311,33 @@ void StackSecurity::carry(std::int32_t epoch, SecurityRoots& roots) {
   if (nodes_ == nullptr)
     warn(concat("The ACLs in ", copy_, " are imported. To import the SCRAM users in ZooKeeper, too, start ",
                 "once with zookeeper.connect"));
+  return false;
+}
+
+// Tools that know only ZooKeeper can then list and remove these ACLs. The next read repeats a failure.
+bool StackSecurity::write_back(const std::vector<security::AclRule>& lost) {
+  if (lost.empty()) return false;
+  if (const auto kafka = find_foreign_broker(*nodes_); !kafka || *kafka) return false;
+  const auto deadline = std::chrono::steady_clock::now() + kTimeForSecurity;
+  for (const security::AclRule& rule : lost) {
+    const auto added = client::zookeeper::change_acls(*nodes_, rule, [&rule](auto& rules) {
+      erase_rule(rules, rule);
+      rules.push_back(rule);
+    });
+    if (!added) {
+      warn(concat("ACLs that ZooKeeper has lost still apply, but cannot be written back: ",
+                  added.error().message));
+      return false;
+    }
+    if (std::chrono::steady_clock::now() > deadline) return true;
+  }
+  security_logger.info("ZooKeeper had lost ACLs of the cluster. They are written back");
+  return true;
 }
 
 bool StackSecurity::remove_from_zookeeper(const security::AclRule& rule) {
-  const auto removed = client::zookeeper::change_acls(*nodes_, rule, [&rule](auto& rules) {
-    std::erase_if(rules, [&rule](const security::AclRule& other) {
-      return std::tie(other.principal, other.host, other.operation, other.allows) ==
-             std::tie(rule.principal, rule.host, rule.operation, rule.allows);
-    });
-  });
+  const auto removed =
+      client::zookeeper::change_acls(*nodes_, rule, [&rule](auto& rules) { erase_rule(rules, rule); });
   if (!removed && removed.error().kind == client::zookeeper::Error::Kind::kRefused)
     warn(concat("A removed ACL has no effect, but stays in ZooKeeper: ", removed.error().message));
   if (removed)

@@ -58,8 +58,10 @@ class StackSecurity {
   bool may_be_foreign();
   void keep_lost_entries(const controller::MetadataImage& image, SecurityRoots& roots) const;
   void apply(Roots roots) REQUIRES(mutex_);
-  // `epoch` is that of the controller's image before `roots` were read.
-  void carry(std::int32_t epoch, SecurityRoots& roots);
+  // `epoch` is that of the controller's image before `roots` were read. Both return whether they have
+  // written ACLs back.
+  bool carry(std::int32_t epoch, SecurityRoots& roots);
+  bool write_back(const std::vector<security::AclRule>& lost);
   bool remove_from_zookeeper(const security::AclRule& rule);
   std::shared_ptr<const controller::MetadataImage> metadata() const;
   bool requires_acls() const;

@@ -23,8 +23,8 @@ class SecurityChangesTest : public ::testing::Test {
     for (const char* path : {"/kafka-acl", kUsersRoot}) roots[path].node.emplace().created_ms = created_ms;
     std::vector<security::AclRule> rules;
     for (const std::string& topic : topics)
-      rules.push_back(
-          {security::ResourceType::kTopic, topic, false, "User:bob", "*", security::Operation::kRead, true});
+      rules.push_back({security::ResourceType::kTopic, topic, false, "User:bob", "*",
+                       security::Operation::kRead, topic != "denied"});
     add_acls(std::move(rules), {{"/kafka-acl", created_ms}}, roots);
     if (!password.empty())
       roots[kUsersRoot].entries["/config/users 1 alice"] = {credential(password), created_ms};
@@ -115,7 +115,7 @@ TEST_F(SecurityChangesTest, WhatTheAdminApiHasRemovedDoesNotReturn) {
 }
 
 TEST_F(SecurityChangesTest, ARestoredBackupBringsNothingBackAfterAnyPrefixOfTheRecords) {
-  const SecurityRoots backup = at({5, 0}, {"a", "b"}, "first");
+  const SecurityRoots backup = at({5, 0}, {"a", "b", "denied"}, "first");
   carry(backup);
   carry(at({5, 3}, {"b"}));
   EXPECT_THAT(pending_acls(*image, backup), IsEmpty());
@@ -128,6 +128,32 @@ TEST_F(SecurityChangesTest, ARestoredBackupBringsNothingBackAfterAnyPrefixOfTheR
     carry(at({5, 1}, {"a", "b", "c"}, "first"));
     EXPECT_THAT(content(), ElementsAre("b", "c"));
   }
+}
+
+TEST_F(SecurityChangesTest, ARestoredBackupRemovesNothingAfterAnyPrefixOfTheRecords) {
+  carry(at({5, 7}, {"a", "b", "denied"}, "second"));
+  const auto before = image;
+  for (const SecurityRoots& backup : {at({5, 0}, {"a"}), at({5, 1}, {"a"}, "first")}) {
+    for (auto records = security_changes(*before, backup, *random); !records.empty(); records.pop_back()) {
+      image = before;
+      replay(records);
+      carry(backup);
+      EXPECT_THAT(content(), ElementsAre("a", "b", "denied", "second"));
+      EXPECT_EQ(lost_acls(*image, backup).size(), 2u);
+    }
+  }
+}
+
+TEST_F(SecurityChangesTest, AnAclThatIsWrittenBackIsRemovedInEitherPlace) {
+  carry(zookeeper(1, {"a", "b"}));
+  carry(zookeeper(0, {}));
+  EXPECT_EQ(lost_acls(*image, zookeeper(0, {})).size(), 2u);
+  remove_acl("a");  // while the controller writes it back
+  carry(zookeeper(2, {"a", "b"}));
+  EXPECT_THAT(content(), ElementsAre("b"));
+  carry(zookeeper(2, {}));
+  EXPECT_THAT(content(), IsEmpty());
+  EXPECT_THAT(lost_acls(*image, zookeeper(2, {})), IsEmpty());
 }
 
 TEST_F(SecurityChangesTest, WhatABackupLacksCanBeAddedAgain) {

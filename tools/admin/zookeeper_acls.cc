@@ -68,9 +68,8 @@ class ZooKeeperAcls final : public AclStore {
       for (const AclEntry& entry : found.second) missing.erase(entry);
     // This is no error, because scripts repeat their removals.
     if (matching.empty() || !missing.empty())
-      print_error_line(
-          "Warning: ZooKeeper lacks ACLs that are to be removed from `", filter,
-          "`. If it has lost its data, the brokers still apply them. Remove them with --bootstrap-server.");
+      print_error_line("Warning: ZooKeeper lacks ACLs that are to be removed from `", filter,
+                       "`. If the cluster has them, remove them with --bootstrap-server.");
     for (const auto& found : matching)
       change(found.first, [&](std::vector<AclRule>& rules) {
         std::erase_if(rules, [&](const AclRule& rule) {

@@ -152,7 +152,7 @@ def test_what_is_removed_stays_removed(secured):
 
 
 @pytest.mark.parametrize(("ids", "replicas"), [((1,), 1)])
-def test_a_restored_backup_brings_only_denials_back(secured):
+def test_a_restored_backup_brings_nothing_back(secured):
     zookeeper = secured.zookeeper
     shutil.copytree(zookeeper.folder / "data", zookeeper.folder / "backup")
     secured.tool(f"acls --remove --force {DENIAL} plans")
@@ -168,13 +168,42 @@ def test_a_restored_backup_brings_only_denials_back(secured):
     zookeeper.start()
     assert "plans" in secured.acls("--list")
     secured.start()
-    wait("the denials", lambda: secured.has(["orders"], with_bob=False), 60)
+    wait("the cleanup", lambda: "alice" not in secured.acls("--list"))
+    assert secured.has(everything, with_bob=False)
+    secured.acls(f"--add {DENIAL} wages")
     secured.set_user("bob", "b")
-    wait("the user", lambda: secured.has(["orders"], with_bob=True))
+    wait("the additions", lambda: secured.has(["orders", "plans"], with_bob=True))
 
 
 @pytest.mark.parametrize(("ids", "replicas"), [((1,), 1)])
-def test_the_removal_of_an_acl_that_zookeeper_lacks_warns(secured):
+def test_restored_backups_remove_nothing(secured):
+    zookeeper = secured.zookeeper
+    shutil.copytree(zookeeper.folder / "data", zookeeper.folder / "older")
+    secured.acls(f"--add {DENIAL} orders")
+    secured.acls("--add --allow-principal User:carol --operation Read --group billing")
+    passwords = {"bob": "new", "carol": "c"}
+    for user in passwords.items():
+        secured.set_user(*user)
+
+    def is_complete():
+        return (secured.has([], with_bob=False) and "billing" in secured.tool("acls --list")
+                and all(takes_scram(secured.brokers[1].port, *user) for user in passwords.items()))
+
+    wait("the changes", is_complete)
+    shutil.copytree(zookeeper.folder / "data", zookeeper.folder / "newer")
+    for backup in ("older", "newer"):
+        secured.stop_brokers()
+        zookeeper.stop()
+        shutil.rmtree(zookeeper.folder / "data")
+        (zookeeper.folder / backup).rename(zookeeper.folder / "data")
+        zookeeper.start()
+        secured.start()
+        wait("the ACLs in ZooKeeper", lambda: "orders" in secured.acls("--list"))
+        assert is_complete()
+
+
+@pytest.mark.parametrize(("ids", "replicas"), [((1,), 1)])
+def test_an_acl_is_removed_in_a_zookeeper_that_had_lost_it(secured):
     def errors(topic):
         return subprocess.run([PROGRAM, "acls", "--authorizer-properties",
                                f"zookeeper.connect={secured.zookeeper.address}", "--remove", "--force",
@@ -184,7 +213,12 @@ def test_the_removal_of_an_acl_that_zookeeper_lacks_warns(secured):
     secured.zookeeper.stop()
     shutil.rmtree(secured.zookeeper.folder / "data")
     secured.zookeeper.start()
-    assert "--bootstrap-server" in errors("wages")
+    wait("the ACLs in ZooKeeper", lambda: "wages" in secured.acls("--list"), 60)
+    secured.acls(f"--add {DENIAL} later")
+    wait("the next read", lambda: "later" in secured.tool("acls --list"))
+    assert "--bootstrap-server" in errors("plans")
+    assert not errors("wages")
+    wait("the removal", lambda: secured.has(["orders", "plans", "wages"], with_bob=True))
 
 
 @pytest.mark.parametrize(("ids", "replicas"), [((1, 2, 3), 3)])
