@@ -81,16 +81,9 @@ Result<ContainerSettings, std::string> read_environment(const OwnersFile* file) 
   if (const auto id = variables->find("KAFKA_BROKER_ID"); id != variables->end())
     facts.data_directory = data_directory(read_mounts(), id->second);
   follow_debezium(*variables, facts.data_directory);
-  const std::string host = variables->contains("HOSTNAME") ? variables->at("HOSTNAME") : facts.host_name;
-  const std::vector<std::string> unused = follow_wurstmeister(host, facts.data_directory);
+  follow_wurstmeister(facts.data_directory);
   auto settings = settings_of(*variables, facts, broker::all_options());
   if (!settings) return settings;
-  if (const auto chosen = settings->texts.find("log.dirs");
-      chosen != settings->texts.end() && chosen->second == facts.data_directory)
-    for (const std::string& path : unused)
-      warnings.push_back(concat(path,
-                                " has the data of a container with another host name, and is not used. ",
-                                "To use it, set KAFKA_LOG_DIRS=", path));
   settings->warnings.insert(settings->warnings.begin(), warnings.begin(), warnings.end());
   return settings;
 }
@@ -236,6 +229,7 @@ int run(node::ConfigSources sources, const ContainerSettings& settings,
     return fail(error);
   add_defaults(sources, *config);
   const std::vector<std::string> directories = node::log_directory_paths(config->texts);
+  report_unused_volumes(directories);
   for (const std::string& directory : directories)
     if (const std::string error = check_covered_data(directory); !error.empty()) return fail(error);
   if (const auto done = become_owner_of(directories, paths_in(sources, config->texts)); !done)
@@ -362,7 +356,8 @@ int start_with_variables() {
     // Only clients on the host can use the file's localhost.
     if (file == nullptr) {
       sources.overrides = {{"advertised.listeners", "PLAINTEXT://:9092"},
-                           {"barnabas.advertise.localhost.to", forwarders()}};
+                           {"barnabas.advertise.localhost.to", forwarders()},
+                           {"log.dirs", directory_without_settings()}};
     }
     return run(sources, {}, *files);
   }

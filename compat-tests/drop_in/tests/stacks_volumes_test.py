@@ -117,6 +117,71 @@ def test_new_data_is_in_the_named_volume(containers, project, path):
         assert project.has("one")
 
 
+def test_a_mounted_volume_is_used_without_variables(containers, project):
+    project.mount("named", "/bitnami/kafka")
+    variables = project.variables
+    for value, project.variables in (("one", variables), ("two", {})):
+        project.up(containers.swap_image)
+        project.write(value)
+        project.compose("down")
+    project.up(containers.image)
+    assert project.has("one", "two")
+
+
+def test_data_of_a_release_without_variables_stays_in_use(containers, project):
+    project.mount("named", "/bitnami/kafka")
+    project.up(containers.image)
+    project.variables = {"KAFKA_LOG_DIRS": "/var/lib/barnabas/data"}
+    project.up(containers.image)
+    project.write("one")
+    project.variables = {}
+    log = project.up(containers.image)
+    assert project.has("one")
+    assert "/bitnami/kafka/data has data" in log
+    assert "/var/lib/barnabas/data is in an unnamed volume" in log
+
+
+@pytest.mark.parametrize("path", ["/bitnami/kafka", "/var/lib/barnabas"])
+def test_a_mounted_volume_with_data_beats_an_unnamed_one(containers, project, path):
+    project.mount("named", path)
+    project.up(containers.swap_image)
+    project.write("one")
+    project.variables["KAFKA_LOG_DIRS"] = DATA
+    project.up(containers.swap_image)
+    del project.variables["KAFKA_LOG_DIRS"]
+    log = project.up(containers.swap_image)
+    assert project.has("one")
+    assert f"{DATA} has data" in log
+
+
+@pytest.mark.parametrize(("directory", "is_served"), [
+    ("/kafka/data/1", True), ("/kafka/kafka-logs-other", False), (f"{DATA}/folder", False)])
+def test_data_in_an_unnamed_volume_is_served_or_reported(containers, project, directory, is_served):
+    project.mount("bound", "/bitnami/kafka")
+    project.variables["KAFKA_LOG_DIRS"] = directory
+    project.up(containers.swap_image)
+    del project.variables["KAFKA_LOG_DIRS"]
+    log = project.up(containers.swap_image)
+    assert (project.folder / "bound/data/meta.properties").exists() != is_served
+    assert f"{directory} {'is in an unnamed volume' if is_served else 'has data'}" in log
+
+
+def test_the_mounted_volume_with_data_beats_an_empty_one(containers, project):
+    project.mount("named", "/bitnami/kafka")
+    project.up(containers.image)
+    project.write("one")
+    project.volumes.append(f"./bound:{DATA}")
+    project.up(containers.image)
+    assert project.has("one")
+
+
+def test_a_named_volume_of_an_engine_in_a_container_gets_the_data(containers, project):
+    volume = project.folder / f"volumes/{'a' * 64}/_data/volumes/shop/_data"
+    project.volumes = [f"{volume}:/bitnami/kafka"]
+    project.up(containers.swap_image)
+    assert (volume / "data/meta.properties").exists()
+
+
 def test_the_unnamed_volume_of_the_plain_image_stays_in_use(containers, project):
     project.up(containers.image)
     project.write("one")
