@@ -115,6 +115,7 @@ Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
   if (const HeldData old = held_data(texts); old.needs_import)
     if (auto imported = import_cluster(texts, old); !imported) return imported;
   const HeldData held = held_data(texts);
+  settings_.is_replicated |= path_exists(replicated_file());
   if (held.is_imported) texts.erase("barnabas.cluster.id");  // Kafka had its id from ZooKeeper
   memory_ = concat(directories_.front(), "/barnabas.founder");
   bound_address_ = plain_address(texts, host_name_);
@@ -326,6 +327,10 @@ bool Stack::is_connected() {
 std::string Stack::look_for_founder(const HeldData& held) {
   const Founding founding(*nodes_);
   const bool is_new = held.cluster_id.empty();
+  const auto has_replicas = nodes_->exists(kReplicatedPath);
+  if (!has_replicas) return has_replicas.error().message;
+  if (*has_replicas)
+    if (const auto marked = become_replicated(); !marked) return marked.error();
   // Tells the founder, which may have lost its data, that nothing here depends on them.
   if (is_new && !has_noted_) has_noted_ = founding.note_member({node_id_, {}}, "").has_value();
   const bool may_found = is_new || may_be_alone(held);
@@ -454,6 +459,9 @@ bool Stack::publish_once() {
     founder_ = outcome->founder;
     std::ofstream(memory_, std::ios::trunc) << json_of(founder_);
   }
+  if (path_exists(replicated_file()) && nodes_->exists(kReplicatedPath) != true &&
+      !zookeeper::put_node(*nodes_, kReplicatedPath, ""))
+    return false;
   Founding::Member self{node_id_, {}};
   if (controls) self.controller = self_.controller;
   if (!founding.note_member(self, self_.cluster_id)) return false;

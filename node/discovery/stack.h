@@ -104,7 +104,12 @@ class Stack {
   // Returns false if it has to be called again.
   bool publish_once();
 
-  const StackSettings settings_;
+  // An import that finds replicas makes the stack replicated. ZooKeeper and each broker keep a mark of that.
+  static constexpr const char* kReplicatedPath = "/barnabas/replicated";
+  std::string replicated_file() const { return directories_.front() + "/barnabas.replicated"; }
+  Result<void, std::string> become_replicated();
+
+  StackSettings settings_;  // constant after choose_role()
   std::int32_t node_id_;
   const std::string host_name_;
   const SystemClock clock_;

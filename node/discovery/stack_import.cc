@@ -23,6 +23,11 @@ const Logger import_logger("apps.Import");
 constexpr const char* kImportPath = "/barnabas/import";
 constexpr std::chrono::milliseconds kBetweenImportLooks{100};
 
+bool has_several_replicas(const controller::MetadataRecord& record) {
+  const auto* partition = std::get_if<protocol::PartitionRecord>(&record);
+  return partition != nullptr && partition->replicas.size() > 1;
+}
+
 }  // namespace
 
 Result<void, std::string> Stack::import_cluster(const broker::ConfigTexts& texts, const HeldData& held) {
@@ -61,12 +66,28 @@ Result<void, std::string> Stack::import_cluster(const broker::ConfigTexts& texts
   bool founds = false;
   if (const std::string why = wait_until_empty([&] { return look_for_import(mark, founds); }); !why.empty())
     return refuse(why);
+  // Kafka replicates its internal topics by default, so the settings need not show it.
+  if (founds && !settings_.is_replicated && std::ranges::any_of(metadata->records, has_several_replicas)) {
+    if (const auto noted = put_node(*nodes_, kReplicatedPath, ""); !noted)
+      return refuse(noted.error().message);
+    if (const auto marked = become_replicated(); !marked) return refuse(marked.error());
+  }
   if (const auto done = directories.convert(metadata_directory_path(texts), founds); !done)
     return refuse(done.error());
   for (const std::string& warning : metadata->warnings) import_logger.warn(warning);
   import_logger.info("Broker ", node_id_, " has taken over its log directories of cluster ",
                      metadata->cluster_id, ", which has ", metadata->image->topic_count(),
                      " topics in ZooKeeper");
+  return {};
+}
+
+Result<void, std::string> Stack::become_replicated() {
+  if (settings_.is_replicated) return {};
+  const auto files = storage::posix_file_system();
+  auto done = storage::make_directories(*files, directories_.front());
+  if (done) done = storage::replace_file(*files, replicated_file(), {});
+  if (!done) return unexpected(done.error().to_string());
+  settings_.is_replicated = true;
   return {};
 }
 

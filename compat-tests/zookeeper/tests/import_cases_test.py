@@ -1,5 +1,6 @@
 """Imports of states that are written by hand, so that they need no Apache Kafka."""
 import json
+import shutil
 import struct
 import time
 import zlib
@@ -152,3 +153,21 @@ def test_folders_that_only_have_the_name_of_a_partition_stay_unchanged(left, log
     stack.start()
     check_kept(stack)
     assert [path for file in files for path in file.parent.iterdir()] == files
+
+
+def test_imported_replicas_make_all_brokers_controllers(left, logs):
+    stack = left(dict.fromkeys((1, 2, 3), logs[1]), [1, 2, 3], {})
+    stack.start()
+    stack.wait_for_voters()
+    founder = stack.founder()
+    stack.stop_brokers()
+    stack.zookeeper.stop()
+    stack.start()
+    stack.wait_in_sync("a start without ZooKeeper")
+    stack.zookeeper.start()
+    stack.brokers[founder].kill()
+    shutil.rmtree(stack.brokers[founder].data)
+    stack.start(founder)
+    stack.wait_for_voters()
+    stack.wait_in_sync("the loss of the founder's disk")
+    check_kept(stack)

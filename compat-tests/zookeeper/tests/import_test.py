@@ -191,7 +191,7 @@ def test_import_of_one_broker(old_stack, version):
 
 @pytest.mark.parametrize(("version", "settings"), [(NEWEST, REPLICATED), (FIRST_WITH_IDS, ALONE),
                                                    (WITHOUT_IDS, REPLICATED)],
-                         ids=["newest", "one controller", "without ids"])
+                         ids=["newest", "replicas only in topics", "without ids"])
 def test_import_of_three_brokers(old_stack, version, settings):
     """Broker 1 is behind and is swapped first. The others are killed during a reassignment."""
     stack = old_stack(version, settings, (1, 2, 3))
