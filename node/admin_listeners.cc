@@ -111,6 +111,9 @@ http::Access service_access(const broker::ConfigLayers& layers, const broker::Li
 
 std::vector<std::string> admin_listeners_on_free_ports(const broker::ConfigLayers& layers,
                                                        const broker::ListenerSettings& listeners) {
+  // Settings with ZooKeeper were written for Kafka, whose brokers share a machine without naming this port.
+  if (!layers.is_set("admin.listeners") && layers.is_set("barnabas.controller.security.listener"))
+    return {"http://127.0.0.1:0"};
   return http_addresses(layers.list("admin.listeners"), listeners, true);
 }
 

@@ -108,3 +108,13 @@ def test_a_copy_with_acls_that_were_not_imported_is_kept(tmp_path, stack):
     broker.start()
     wait("the warning", lambda: "has not imported" in broker.log(), 5)
     assert (broker.data / "barnabas.acls.old").read_text() == text
+
+
+def test_brokers_of_one_machine_need_no_admin_listeners(tmp_path, stack):
+    made = stack.enter_context(Stack(tmp_path, {}, (1, 2)))
+    for broker in made.nodes():
+        del broker.settings["admin.listeners"]
+        broker.change({})
+    made.zookeeper.launch()
+    made.launch(1, 2)
+    wait("the starts", lambda: all("Server started" in broker.log() for broker in made.nodes()))
