@@ -80,24 +80,26 @@ void add_addresses(Config& config, Guards& guards, const ContainerFacts& facts, 
   for (const Listener& seed : listeners_in(config.lists["seed_servers"], kRpcPort))
     seeds.push_back(seed.address);
   const bool has_rpc = !rpc.empty() || !told_rpc.empty() || !seeds.empty();
+  bool is_founder = true;
   if (has_rpc) {
     bound.push_back({"RPC", rpc.empty() ? client::Address{"", kRpcPort} : rpc.front().address});
     told.push_back({"RPC", told_rpc.empty() ? bound.back().address : told_rpc.front().address});
     if (told.back().is_anywhere()) told.back().address.host = facts.host_name;
-    if (!seeds.empty() && seeds.front() == told.back().address) seeds.clear();
-    std::erase(seeds, told.back().address);
+    is_founder = seeds.empty() || seeds.front() == told.back().address;
+    // The first seed may have lost its volume, so it asks the others before it founds a cluster.
+    if (!is_founder || seeds.size() == 1) std::erase(seeds, told.back().address);
   } else if (guards.restricts_clients()) {
     bound.push_back({"RPC", {"127.0.0.1", kRpcPort}});
     told.push_back(bound.back());
   }
   const bool has_own_listener = bound.size() > entries.size();
-  if (has_own_listener) protocols.push_back("RPC:" + guards.secure_rpc(!seeds.empty()));
+  if (has_own_listener) protocols.push_back("RPC:" + guards.secure_rpc(!is_founder));
   texts["listeners"] = joined(bound);
   texts["advertised.listeners"] = joined(told);
   texts["listener.security.protocol.map"] = joined(protocols);
   texts["inter.broker.listener.name"] = has_own_listener ? "RPC" : bound.front().name;
   std::string id = take(config.values, "node_id");
-  if (id.empty()) id = seeds.empty() ? "0" : concat(id_of(told.back().address.host));
+  if (id.empty()) id = is_founder ? "0" : concat(id_of(told.back().address.host));
   texts["node.id"] = id;
   texts["process.roles"] = "broker,controller";
   if (!has_rpc) return;
@@ -126,6 +128,7 @@ ContainerSettings settings_from(Config config, const Variables& variables, const
   ContainerSettings settings;
   settings.texts = {{"log.dirs", facts.data_directory},
                     {"barnabas.dynamic.topic.defaults", "true"},
+                    {"barnabas.new.cluster.id", ""},  // not the fixed id of another image
                     {"group.initial.rebalance.delay.ms", "0"}};
   complete_single_node(settings.texts);
   Guards guards(config, variables, facts, settings);

@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include "common/base64.h"
+#include "common/edit_distance.h"
 #include "common/joined.h"
 #include "common/letter_case.h"
 #include "common/text.h"
@@ -26,11 +27,31 @@ std::string protocol_with(bool has_sasl, const Values& tls) {
   return concat(has_sasl ? "SASL_" : "", tls.empty() ? "PLAINTEXT" : "SSL");
 }
 
+void check_spelling(const Values& values) {
+  constexpr std::string_view kGuards[] = {kMethod,
+                                          "enable_sasl",
+                                          "kafka_enable_authorization",
+                                          "admin_api_require_auth",
+                                          "schema_registry_enable_authorization",
+                                          "kafka_api_tls",
+                                          "admin_api_tls",
+                                          "rpc_server_tls"};
+  for (const auto& [key, value] : values) {
+    const std::string name = key.substr(0, key.find_first_of(".["));
+    for (const std::string_view guard : kGuards)
+      if (name != guard && is_on(value) && edit_distance(lower_case(name), guard) <= 2)
+        throw std::runtime_error(
+            concat("Redpanda has no setting ", name, ". Did you mean ", guard, ", which restricts access?"));
+  }
+}
+
 }  // namespace
 
 Guards::Guards(Config& config, const Variables& variables, const ContainerFacts& facts,
                ContainerSettings& settings)
     : config_(config), facts_(facts), settings_(settings) {
+  check_spelling(config.values);
+  for (const auto& [key, entries] : config.lists) std::ranges::for_each(entries, check_spelling);
   const bool enables_sasl = is_on(take(config.values, "enable_sasl"));
   const std::string authorization = take(config.values, "kafka_enable_authorization");
   has_acls_ = authorization.empty() ? enables_sasl : is_on(authorization);

@@ -63,7 +63,7 @@ TEST(RedpandaSettings, TheFirstSeedFoundsTheCluster) {
   const auto of = [](const char* host) {
     return start(concat("--seeds \"panda-1\",panda-2:33145 --advertise-rpc-addr ", host))->texts;
   };
-  EXPECT_FALSE(of("panda-1").contains("controller.quorum.bootstrap.servers"));
+  EXPECT_EQ(of("panda-1").at("controller.quorum.bootstrap.servers"), "panda-1:33145,panda-2:33145");
   EXPECT_EQ(of("panda-2").at("controller.quorum.bootstrap.servers"), "panda-1:33145");
   EXPECT_EQ(of("panda-1").at("node.id"), "0");
   EXPECT_EQ(of("panda-2").at("node.id"), "2");

@@ -133,11 +133,12 @@ std::optional<Response> Gate::check(const RequestHead& head) const {
   const bool may_read = access_.readers == Readers::kEverybody ||
                         (access_.readers == Readers::kThisMachine && head.peer_is_local);
   const bool is_guarded = !may_read && !is_open(head);
-  const bool is_exempt = access_.check_user || (head.audience == Audience::kPrograms && !is_of_browser(head));
+  const bool is_program = head.audience == Audience::kPrograms && !is_of_browser(head);
+  const bool is_exempt = access_.check_user || is_program;
   if (head.audience == Audience::kTokenHolders || (!is_exempt && (changes || is_guarded))) {
     if (auto refusal = check_token(head)) return refusal;
   }
-  const bool needs_type = head.has_body || !head.content_type.empty();
+  const bool needs_type = !is_program && (head.has_body || !head.content_type.empty());
   if (changes && needs_type && head.method != "DELETE" && !is_json(head.content_type))
     return wrong_type(head);
   return std::nullopt;

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::string_view kCommonFlags =
     " brokers= config-opt,X= api-urls= user= password= sasl-mechanism= tls-enabled tls-truststore= verbose,v"
-    " tls-cert= tls-key= admin-api-tls-enabled admin-api-tls-truststore= profile=";
+    " tls-cert= tls-key= admin-api-tls-enabled admin-api-tls-truststore= profile= config=";
 
 struct OlderName {
   std::string_view key, flag;
@@ -76,7 +76,12 @@ Call::Call(Arguments words, std::string_view flags) {
     else
       refuse(concat("flag needs an argument: ", word));
   }
-  profile_ = read_profile(option("profile"));
+  // Older versions name the user with a flag.
+  for (const char* flag : {"new-username", "delete-username"})
+    if (flags_.contains(flag)) arguments_.push_back(value(flag));
+  // With KEY=VALUE, --config is a setting of a topic.
+  const std::string file = value("config").contains('=') || values("config").size() > 1 ? "" : take("config");
+  profile_ = read_profile(option("profile"), file);
 }
 
 std::vector<std::string> Call::values(std::string_view flag) const {

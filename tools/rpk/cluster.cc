@@ -100,6 +100,11 @@ json::Value metadata_object(AdminClient& admin, const std::vector<std::string>& 
           {"topics", topics}};
 }
 
+// Only the settings of the start decide these, and only the admin API shows them.
+bool is_fixed_guard(std::string_view property) {
+  return property == "enable_sasl" || property == "kafka_enable_authorization";
+}
+
 bool is_on_at_start(const ConfigEntry& entry) {
   return std::ranges::any_of(entry.synonyms, [](const auto& one) {
     return static_cast<ConfigSource>(one.source) == ConfigSource::kStaticBroker &&
@@ -116,13 +121,14 @@ int cluster_info(const Call& call) {
     return 0;
   }
   const client::ClusterNodes& cluster = admin.nodes();
-  print("CLUSTER\n=======\n" + cluster.cluster_id + "\n\nBROKERS\n=======\n");
+  const bool only_brokers = call.is_on("print-brokers");
+  if (!only_brokers) print("CLUSTER\n=======\n" + cluster.cluster_id + "\n\nBROKERS\n=======\n");
   std::vector<Row> rows{{"ID", "HOST", "PORT"}};
   for (const client::Node& one : cluster.nodes)
     rows.push_back({concat(one.id, one.id == cluster.controller_id ? "*" : ""), one.address.host,
                     concat(one.address.port)});
   print_columns(rows);
-  if (list_topics(admin, false).empty()) return 0;
+  if (only_brokers || list_topics(admin, false).empty()) return 0;
   print("\nTOPICS\n======\n");
   return topic_list(call);
 }
@@ -149,6 +155,13 @@ int set_property(const Call& call) {
     refuse("give one property and its value");
   const std::string property = first.substr(0, equals);
   std::string value = equals == std::string::npos ? call.arguments()[1] : first.substr(equals + 1);
+  if (is_fixed_guard(property) && lower_case(value) == "true") {
+    if (ApiAnswer now = ask_api(call, "GET", "/v1/cluster_config");
+        now.status == 200 && now.body[property] == true) {
+      print_line("Successfully updated configuration.");
+      return 0;
+    }
+  }
   if (restricts_access(property, value))
     refuse(concat(property, " restricts access, and can be set only at the start: redpanda start --set"));
   const std::string setting(client::setting_of_property(property));
@@ -191,6 +204,11 @@ int set_property(const Call& call) {
 int get_property(const Call& call) {
   const std::string& property = call.arguments().front();
   const std::string_view setting = client::setting_of_property(property);
+  if (is_fixed_guard(property)) {
+    json::Value all = ask_api(call, "GET", "/v1/cluster_config").required();
+    print_line(plain_text(all[property]));
+    return 0;
+  }
   if (setting.empty()) refuse(concat("property '", property, "' not found"));
   if (ApiAnswer answer = ask_api(call, "GET", "/v1/cluster_config"); answer.status == 200) {
     const json::Value& known = answer.body[property];

@@ -72,7 +72,7 @@ json::Value group_object(const std::string& name, const GroupLag& lag) {
           {"members_details", members}};
 }
 
-void print_group(AdminClient& admin, const std::string& name) {
+void print_group(AdminClient& admin, const std::string& name, bool only_summary) {
   const auto [group, rows, total] = lag_of_group(admin, name);
   print_columns({{"GROUP", name},
                  {"COORDINATOR", concat(group.coordinator)},
@@ -80,7 +80,7 @@ void print_group(AdminClient& admin, const std::string& name) {
                  {"BALANCER", group.assignor},
                  {"MEMBERS", concat(group.members.size())},
                  {"TOTAL-LAG", concat(total)}});
-  if (rows.size() == 1) return;
+  if (only_summary || rows.size() == 1) return;
   print("\n");
   print_columns(rows);
 }
@@ -150,7 +150,7 @@ int group_describe(const Call& call) {
   }
   for (const std::string& name : call.arguments()) {
     if (&name != &call.arguments().front()) print("\n");
-    print_group(admin, name);
+    print_group(admin, name, call.is_on("print-summary"));
   }
   return 0;
 }

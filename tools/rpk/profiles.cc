@@ -81,11 +81,15 @@ void save_with_current(YAML::Node file, const std::string& name) {
 
 }  // namespace
 
-std::map<std::string, std::string> read_profile(const std::string& name) {
-  const YAML::Node file = mapping_in(profiles_file());
+std::map<std::string, std::string> read_profile(const std::string& name, const std::string& given_file) {
+  constexpr const char* kNodeFile = "/etc/redpanda/redpanda.yaml";  // Redpanda's image always has it
+  if (!given_file.empty() && given_file != kNodeFile && !path_exists(given_file))
+    refuse(concat(given_file, " does not exist"));
+  const YAML::Node file = mapping_in(given_file.empty() ? profiles_file().string() : given_file);
   const YAML::Node own = find_profile(file, name.empty() ? node_at(file, "current_profile").Scalar() : name);
   if (!own.IsMap() && !name.empty()) refuse(concat("profile \"", name, "\" does not exist"));
-  const YAML::Node profile = own.IsMap() ? own : node_at(mapping_in("/etc/redpanda/redpanda.yaml"), "rpk");
+  const YAML::Node profile =
+      own.IsMap() ? own : node_at(given_file.empty() ? mapping_in(kNodeFile) : file, "rpk");
   std::map<std::string, std::string> options;
   for (const auto& [key, path] : profile_paths()) {
     const YAML::Node value = node_at(profile, path),

@@ -7,7 +7,7 @@
 namespace barnabas::tools::rpk {
 
 // By the keys of -X. Without a name: those of the current profile, or else of the section rpk in
-// redpanda.yaml.
-std::map<std::string, std::string> read_profile(const std::string& name);
+// redpanda.yaml. `given_file` takes the place of both files.
+std::map<std::string, std::string> read_profile(const std::string& name, const std::string& given_file = {});
 
 }  // namespace barnabas::tools::rpk

@@ -257,3 +257,31 @@ def test_three_nodes_with_logins(containers):
         echo one | as shop topic produce orders
         is one as shop topic consume orders -g readers -n 1 -f %v
         refuses mechanism as shop topic list -X brokers=panda-0:33145""")
+
+
+@pytest.mark.parametrize("setting", [
+    "kafka_api[0].authentification_method=sasl", "enable_sals=true", "kafka_enable_authorisation=true",
+    "admin_api_requires_auth=true", "kafka_api_tsl[0].enabled=true"])
+def test_a_misspelled_guard_ends_the_start(chroot, setting):
+    assert "Did you mean" in chroot.refusal({}, f"redpanda start --set redpanda.{setting}")
+
+
+@pytest.mark.parametrize("script", [
+    """rpk cluster config set enable_sasl true
+       is true rpk cluster config get kafka_enable_authorization""",
+    """refuses 401 curl -fsS $users -d $eve -A Mozilla/5.0
+       curl -f $users -d $eve""",
+    """rpk acl user create --new-username a --new-password b
+       rpk acl user delete --delete-username a
+       is '["admin"]' rpk acl user list --format json""",
+    """echo 'rpk: {kafka_api: {sasl: {user: admin, password: admin-secret}}}' >/tmp/own.yaml
+       rpk --config /tmp/own.yaml topic create orders
+       as admin group seek billing --to start --topics orders --allow-new-topics
+       as admin group describe -s billing | tail -n 1 | grep TOTAL-LAG
+       as admin cluster info -b | head -n 1 | grep HOST""",
+    """first=$(grep cluster.id /var/lib/barnabas/data/meta.properties)
+       test $first != cluster.id=5L6g3nShT-eMCtK--X86sw""",
+], ids=["guards", "no content type", "older flags", "file and sections", "own cluster id"])
+def test_calls_of_setup_scripts(chroot, script):
+    chroot.start(FIRST_USER, WITH_LOGINS)
+    check(chroot, script)

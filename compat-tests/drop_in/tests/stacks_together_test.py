@@ -285,6 +285,25 @@ def test_three_nodes_of_redpanda(containers):
     containers.shell("timeout 30 rpk cluster health -X admin.hosts=panda-2:9644 --exit-when-healthy")
 
 
+def test_redpandas_first_seed_joins_with_an_empty_volume(containers):
+    def start(host):
+        return containers.start(f"--network-alias={host}", command=[
+            "redpanda", "start", f"--advertise-kafka-addr {host}:9092", f"--advertise-rpc-addr {host}:33145",
+            "--seeds panda-0,panda-1,panda-2"])
+
+    def voters():
+        status = containers.shell("kafka-metadata-quorum --bootstrap-server panda-1:9092 describe --status")
+        return re.search("CurrentVoters:.*", status)[0].count('"id"')
+
+    first, _, _ = (start(f"panda-{number}") for number in range(3))
+    containers.shell("cub kafka-ready -b panda-0:9092 3 30; rpk topic create orders -r3 --brokers panda-0")
+    wait("all are controllers", lambda: voters() == 3, 30)
+    docker("rm", "-f", "-v", first)
+    again = start("panda-0")
+    wait("the start", lambda: "Server started" in log_of(again), 60)
+    assert "orders" in docker("exec", again, "rpk", "topic", "list")
+
+
 def test_the_top_level_file(containers, stack, monkeypatch):
     def compose(*words):
         return docker("-p", f"{NETWORK}-top", "-f", str(ROOT / "docker-compose.yml"), *words, limit=120,

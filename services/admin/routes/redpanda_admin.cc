@@ -113,6 +113,10 @@ Json get_properties(Job& job, JsonFields&) {
     if (property == "superusers") value = text.empty() ? Json::array() : Json(split(text, ','));
     if (value.is_null() && !text.empty()) value = text;
   }
+  const bool has_acls = !settings["authorizer.class.name"].empty();
+  const std::string& protocols = settings["listener.security.protocol.map"];
+  all["kafka_enable_authorization"] = has_acls;
+  all["enable_sasl"] = has_acls && !protocols.contains(":PLAINTEXT") && !protocols.contains(":SSL");
   return all;
 }
 
