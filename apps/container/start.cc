@@ -199,16 +199,17 @@ void add_defaults(node::ConfigSources& sources, const node::ServerConfig& config
 // only the server's user may read them. The owner's files stay, and a read-only folder is no error.
 void write_client_files(const broker::ConfigTexts& texts) {
   namespace fs = std::filesystem;
-  constexpr std::string_view kMark =
+  constexpr std::string_view kClientFileMark =
       "# Barnabas writes this file at each start, unless you remove this line.\n";
   for (const std::string name : {"producer.properties", "consumer.properties"}) {
     const std::string path = "/opt/kafka/config/" + name, mounted = "/bitnami/kafka/config/" + name;
-    if (path_exists(path) && !read_file_bytes(path, FileKind::kRegular).value_or("").starts_with(kMark))
+    if (path_exists(path) &&
+        !read_file_bytes(path, FileKind::kRegular).value_or("").starts_with(kClientFileMark))
       continue;
     std::ofstream out(path);
     std::error_code error;
     fs::permissions(path, fs::perms::owner_read | fs::perms::owner_write, error);
-    out << kMark;
+    out << kClientFileMark;
     if (error) continue;
     if (name.starts_with("consumer") && !path_exists(mounted)) out << "group.id=test-consumer-group\n";
     for (const auto& [key, value] : texts) out << key << '=' << node::property_text(value) << '\n';
