@@ -57,6 +57,8 @@ ENTRYPOINT ["/usr/bin/barnabas", "container"]
 # declare them: they would cover the data of its stacks that mount /var/lib/kafka or /kafka.
 FROM plain AS swap
 VOLUME /var/lib/kafka/data /kafka /kafka/data
+# Those of the image "zookeeper", whose data returns to it after a refused start.
+VOLUME /data /datalog
 
 # The default target
 FROM plain

@@ -100,7 +100,12 @@ void follow_bitnami(Properties& properties, const PathExists& exists) {
   if (brokers.ends_with(',')) brokers.pop_back();
   const std::string protocol = brokers.contains("://") ? brokers.substr(0, brokers.find("://")) : "PLAINTEXT";
   Properties converted{{"kafkastore.bootstrap.servers", brokers}, {"kafkastore.security.protocol", protocol}};
-  const std::string users = take("kafka.sasl.users"), passwords = take("kafka.sasl.passwords");
+  const auto plural_or_singular = [&take](const std::string& key) {
+    const std::string several = take(key + "s"), one = take(key);
+    return several.empty() ? one : several;
+  };
+  const std::string users = plural_or_singular("kafka.sasl.user"),
+                    passwords = plural_or_singular("kafka.sasl.password");
   if (!users.empty()) {
     const std::string* mechanism = find_property(properties, "kafka.sasl.mechanism");
     const bool is_scram = mechanism != nullptr && mechanism->starts_with("SCRAM");

@@ -13,6 +13,7 @@
 #include "common/letter_case.h"
 #include "common/text.h"
 #include "node/discovery/stack_settings.h"
+#include "security/java_properties.h"
 
 namespace barnabas::apps {
 namespace {
@@ -181,6 +182,7 @@ class Reader {
       else
         texts.insert_or_assign(std::move(setting.first), std::move(setting.second));
     }
+    take_single_user();
     const ImageSecurity image{[this](const std::string& what) { return given(what); }, facts_.read,
                               facts_.exists, is_bitnami};
     if (std::string error = complete_security(texts, image); !error.empty()) return error;
@@ -206,6 +208,18 @@ class Reader {
                text("process.roles") != "broker") {
       texts.try_emplace("barnabas.default.port.listener", "PLAINTEXT_HOST");
     }
+  }
+
+  // Older images of Bitnami have variables for one user. Every other source of users takes precedence.
+  void take_single_user() {
+    if (!given_.contains("single password") || given_.contains("users") || given_.contains("passwords") ||
+        !mounted_jaas_file(facts_.exists).empty() ||
+        security::java_property("java.security.auth.login.config") ||
+        std::ranges::any_of(settings_.texts,
+                            [](const auto& one) { return one.first.ends_with("sasl.jaas.config"); }))
+      return;
+    given_["users"] = given_["single user"];
+    given_["passwords"] = given_["single password"];
   }
 
   // As wurstmeister/kafka, asks Docker for the published port if the stack has mounted its socket. The name

@@ -80,6 +80,8 @@ constexpr Row kRows[] = {
     {"KAFKA_MAX_MESSAGE_BYTES", Kind::kSetting, "message.max.bytes"},
     {"KAFKA_CLIENT_USERS", Kind::kContainer, "users"},
     {"KAFKA_CLIENT_PASSWORDS", Kind::kContainer, "passwords"},
+    {"KAFKA_CLIENT_USER", Kind::kContainer, "single user"},
+    {"KAFKA_CLIENT_PASSWORD", Kind::kContainer, "single password"},
     {"KAFKA_CLIENT_LISTENER_NAME", Kind::kContainer, "client listener"},
     {"KAFKA_CLIENT_SASL_MECHANISM", Kind::kContainer, "client mechanism"},
     {"KAFKA_INTER_BROKER_USER", Kind::kContainer, "broker user"},

@@ -202,6 +202,7 @@ void Client::connected(network::UniqueSocket socket) {
 
 void Client::greeted(ByteView frame) {
   if (as_text(frame) == kWelcomeOfStandIn) return lose(std::string(kOnlyProbes));
+  if (as_text(frame) == "busy") return lose(std::string(kHasOtherClient));
   const auto welcome = read_welcome(frame);
   if (!welcome) return lose("the first answer is not of ZooKeeper's protocol");
   refusals_ = 0;

@@ -27,6 +27,9 @@ namespace barnabas::client::zookeeper {
 
 // The failure at the image's zookeeper-server-start, which will never be a ZooKeeper.
 inline constexpr std::string_view kOnlyProbes = "the server only answers health checks";
+// The same server, while another host keeps asking it for a session.
+inline constexpr std::string_view kHasOtherClient =
+    "the server only answers health checks, and another host needs it";
 
 struct ClientOptions {
   Ensemble ensemble;

@@ -85,6 +85,7 @@ void Stack::connect() {
     if (std::exchange(had_session_, true) && is_new)
       stack_logger.info("The broker has a new session with ZooKeeper, and publishes its nodes again");
     is_connected_ = has_news_ = true;
+    is_second_ = false;
     has_new_session_ |= is_new;
     changed_.notify_all();
   };
@@ -97,6 +98,8 @@ void Stack::connect() {
     if (std::exchange(is_connected_, false))
       stack_logger.info("The connection to ZooKeeper has ended: ", why, ". The broker goes on without it");
     failure_ = why;
+    if (why == zookeeper::kOnlyProbes) security_.note_stand_in();
+    is_second_ = why == zookeeper::kHasOtherClient || (is_second_ && why != zookeeper::kOnlyProbes);
     changed_.notify_all();
   };
   options.on_change = [this](const std::string&) {
@@ -147,6 +150,10 @@ Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
   }
   if (needs_cluster && !is_alone)
     if (auto found = wait_for_founder(held); !found) return found;
+  if (const MutexLock lock(mutex_); is_second_ && held.kind == HeldData::Kind::kNothing)
+    return unexpected(concat("The server at ", settings_.ensemble.to_string(),
+                             " only answers health checks, and another host needs ZooKeeper, too. Keep the "
+                             "image that ZooKeeper's service had"));
   claim_.take();
   if (!needs_cluster && settings_.is_replicated && !self_.cluster_id.empty()) claim_early();
   if (founds_ || settings_.is_replicated) {
@@ -194,6 +201,7 @@ bool Stack::reaches_zookeeper(const HeldData& held) {
 milliseconds Stack::time_before_alone(const HeldData& held) const {
   const MutexLock lock(mutex_);
   if (failure_ == zookeeper::kOnlyProbes) return {};
+  if (is_second_ && failure_ != zookeeper::kHasOtherClient) return {};  // the stand-in has ended
   if (has_address_) return settings_.start_timeout;
   // ZooKeeper has probably been removed from the stack.
   return may_be_alone(held) ? settings_.name_timeout : settings_.connection_timeout;
@@ -201,6 +209,7 @@ milliseconds Stack::time_before_alone(const HeldData& held) const {
 
 void Stack::warn_of_own_cluster(milliseconds waited) {
   const MutexLock lock(mutex_);
+  if (is_second_) return;  // the start ends
   told_silence_ = true;
   stack_logger.warn("ZooKeeper at ", settings_.ensemble.to_string(), " does not answer within ",
                     waited.count(), " ms", failure_.empty() ? "" : ": ", failure_,

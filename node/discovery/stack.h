@@ -139,6 +139,7 @@ class Stack {
   mutable Mutex mutex_;
   Condition changed_;
   bool is_connected_ GUARDED_BY(mutex_) = false;
+  bool is_second_ GUARDED_BY(mutex_) = false;    // the stand-in for ZooKeeper has another client
   bool has_address_ GUARDED_BY(mutex_) = false;  // the name of a server has been resolved
   bool had_session_ GUARDED_BY(mutex_) = false;
   bool has_new_session_ GUARDED_BY(mutex_) = false;

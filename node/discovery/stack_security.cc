@@ -91,18 +91,18 @@ void StackSecurity::guard_controller() {
 }
 
 bool StackSecurity::requires_acls() const {
-  return !copy_.empty() || (acl_settings_ && acl_settings_->allows_without_rules);
+  return !copy_.empty() || (acl_settings_ && acl_settings_->allows_without_rules && !has_stand_in_);
 }
 
 Result<void, std::string> StackSecurity::settle() {
   has_started_ = true;
   reader_.hurry(kTimeForSecurity);
-  const bool is_required = requires_acls();
   const auto deadline = std::chrono::steady_clock::now() + start_timeout_;
-  if (acl_settings_ && !knows_acls())
-    security_logger.warn("The ACLs in ZooKeeper are not known yet. ",
-                         is_required ? "The start waits for them" : "They apply as soon as they can be read");
-  while (is_required && !knows_acls()) {
+  if (acl_settings_ && !knows_acls() && !has_stand_in_)
+    security_logger.warn(
+        "The ACLs in ZooKeeper are not known yet. ",
+        requires_acls() ? "The start waits for them" : "They apply as soon as they can be read");
+  while (requires_acls() && !knows_acls()) {
     if (std::chrono::steady_clock::now() < deadline) {
       std::this_thread::sleep_for(kBetweenAclLooks);
     } else if (!copy_.empty()) {
@@ -274,7 +274,7 @@ void StackSecurity::keep_lost_entries(const controller::MetadataImage& image, Se
 void StackSecurity::apply(Roots roots) {
   applied_ = std::move(roots);
   auto rules = applied_ ? pending_acls(*metadata(), *applied_) : std::vector<security::AclRule>();
-  if (guards_ && applied_ && !applied_->contains(client::zookeeper::acl_roots().front()) &&
+  if (guards_ && requires_acls() && applied_ && !applied_->contains(client::zookeeper::acl_roots().front()) &&
       !has_imported_acls(*node_.load()->newest_metadata()))
     rules = denials_of_everything();
   pending_acls_ = rules.empty() ? nullptr : std::make_shared<const security::AclTable>(std::move(rules));

@@ -40,6 +40,8 @@ class StackSecurity {
   // open without them. The error is a sentence for the operator.
   Result<void, std::string> settle();
   void stop() { reader_.stop(); }
+  // The image's stand-in for ZooKeeper has answered. Like an empty ZooKeeper, it has no ACLs. Any thread.
+  void note_stand_in() { has_stand_in_ = true; }
 
   // A credential that takes precedence over the metadata. Any thread, after attach().
   std::optional<controller::ScramCredential> find_user(const controller::ScramKey& key) const;
@@ -77,6 +79,7 @@ class StackSecurity {
   std::optional<std::vector<std::string>> copied_notes_;  // of its ACLs; nullopt if it is damaged
   std::atomic<Node*> node_ = nullptr;
   std::atomic<bool> has_started_ = false;
+  std::atomic<bool> has_stand_in_ = false;
   security::OtherAcls pending_acls_;
 
   mutable Mutex mutex_;

@@ -239,10 +239,29 @@ def test_zookeepers_data_stays_in_its_unnamed_volumes(containers):
 
 def test_two_brokers_need_a_real_zookeeper(containers):
     zookeeper = containers.start(variables={"ZOOKEEPER_CLIENT_PORT": "2181"})
-    for number in ("1", "2"):
-        containers.start(variables={"KAFKA_ZOOKEEPER_CONNECT": zookeeper, "KAFKA_BROKER_ID": number})
+    brokers = [containers.start(variables={"KAFKA_ZOOKEEPER_CONNECT": zookeeper, "KAFKA_BROKER_ID": number})
+               for number in ("1", "2")]
     wait("it ends", lambda: "Keep the image" in log_of(zookeeper), 20)
     assert containers.exit_code(zookeeper) == 1
+    wait("a broker ends", lambda: any("Keep the image" in log_of(name) for name in brokers), 20)
+
+
+def test_the_stand_in_for_zookeeper_has_no_acls(containers):
+    broker = containers.start_broker(variables={
+        "KAFKA_ZOOKEEPER_CONNECT": containers.start(variables={"ZOOKEEPER_CLIENT_PORT": "2181"}),
+        "KAFKA_AUTHORIZER_CLASS_NAME": "kafka.security.authorizer.AclAuthorizer",
+        "KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND": "true"})
+    docker("restart", broker)
+    docker("exec", broker, "kafka-topics", "--bootstrap-server", "localhost:9092", "--create", "--topic", "a")
+
+
+def test_bitnamis_variables_for_a_single_user(containers):
+    logins = {name.removesuffix("S"): value for name, value in LOGINS.items()}
+    containers.start_broker("--network-alias=kafka", variables={**NAMED, **logins})
+    registry = containers.start(variables={
+        "SCHEMA_REGISTRY_KAFKA_BROKERS": "SASL_PLAINTEXT://kafka:9092",
+        "SCHEMA_REGISTRY_KAFKA_SASL_USER": "alice", "SCHEMA_REGISTRY_KAFKA_SASL_PASSWORD": "secret"})
+    containers.shell(f"cub sr-ready {registry} 8081 10")
 
 
 @pytest.mark.parametrize("has_file", [False, True], ids=["variables", "file"])

@@ -224,4 +224,5 @@ def test_the_images_differ_only_in_their_volumes(containers):
     plain, swap = json.loads(docker("inspect", containers.image, containers.swap_image))
     assert plain["RootFS"] == swap["RootFS"]
     # Compose 2 needs these. Compose 1 also passes on the volumes that only the earlier image declares.
-    assert {*swap["Config"]["Volumes"]} - {*plain["Config"]["Volumes"]} == {DATA, "/kafka", "/kafka/data"}
+    assert {*swap["Config"]["Volumes"]} - {*plain["Config"]["Volumes"]} == {
+        DATA, "/kafka", "/kafka/data", "/data", "/datalog"}
