@@ -36,12 +36,14 @@ std::optional<std::string> find_earlier_cluster(broker::RemoteCluster& others, c
     const broker::RemoteCluster::Survey survey = others.survey(patience);
     const std::size_t answers = survey.empty_nodes + (accepts_refusals ? survey.refusing_nodes : 0);
     if (survey.cluster_id || answers == nodes.size()) return survey.cluster_id;
-    if (std::chrono::steady_clock::now() < deadline) continue;
+    const auto left = deadline - std::chrono::steady_clock::now();
+    // A distant controller must get the time to answer before this node founds a second cluster.
+    if (left < 2 * kSlowAnswer) patience = kSlowAnswer;
+    if (left.count() > 0) continue;
     if (answers >= enough) break;
     search_logger.warn("Waiting for the other controllers, because they may have a cluster already. Of ",
                        addresses, ", ", answers, " answer, and ", enough, " must");
     deadline += kTimeForOthers;
-    patience = kSlowAnswer;
   }
   search_logger.warn("Not all other controllers answer, so this node assumes that the cluster is new");
   return std::nullopt;
