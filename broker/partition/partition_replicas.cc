@@ -59,7 +59,9 @@ std::optional<controller::LeaderlessLog> Partition::leaderless_log() const {
   std::erase_if(epochs, [&now](const storage::EpochEntry& entry) { return entry.epoch > now.leader_epoch; });
   if (end < log_->log_end_offset())
     std::erase_if(epochs, [end](const storage::EpochEntry& entry) { return entry.start_offset >= end; });
-  const storage::EpochEntry last = epochs.empty() ? storage::EpochEntry{-1, 0} : epochs.back();
+  // A log without epochs tells where it starts.
+  const storage::EpochEntry last =
+      epochs.empty() ? storage::EpochEntry{-1, std::min(end, log_->log_start_offset())} : epochs.back();
   controller::LeaderlessLog log{topic_id_,  name_.partition,   now.leader_epoch,
                                 last.epoch, last.start_offset, end};
   if (!damage) return log;

@@ -58,6 +58,12 @@ std::optional<std::int32_t> LogElections::most_recent(const MetadataImage& image
   std::vector<Reported> logs = logs_of(image, topic, number);
   if (logs.empty()) return std::nullopt;
   const auto keepers = crashed_keepers(*topic.partition(number)).value_or(std::vector<std::int32_t>());
+  // A log whose records are all deleted may have no epoch. A leader that ends before it would reuse offsets.
+  std::int64_t deleted_to = 0;
+  for (const Reported& one : logs)
+    if (one.log.last_epoch < 0 && (keepers.empty() || std::ranges::count(keepers, one.broker) > 0))
+      deleted_to = std::max(deleted_to, std::min(one.log.last_epoch_start, one.log.end_offset));
+  std::erase_if(logs, [&](const Reported& one) { return deleted_to > 0 && one.log.end_offset < deleted_to; });
   // A damaged leader gets back the records that a follower still has after the cut of its own damage.
   const auto loss_of = [all = logs](const Reported& leader) {
     std::int64_t from = leader.log.damage_from;

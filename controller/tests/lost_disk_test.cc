@@ -278,5 +278,15 @@ TEST_F(LostDisk, OfDamagedLogsTheOneThatLosesLeastLeads) {
   EXPECT_EQ(leader_with({{60, 61, 50}, {10, 30, 0}}), 2) << "broker 1 keeps what broker 2 lacks";
 }
 
+TEST_F(LostDisk, ALogWhoseRecordsHaveExpiredBeatsOnlyAShorterOne) {
+  for (const std::int32_t end : {24, 60}) {
+    begin(3, 2);
+    for (const std::int32_t broker : {1, 2, 3}) crash(broker);
+    logs = {{1, {0, 0, 10}}, {2, {0, 0, end}}, {3, {-1, 56, 56}}};
+    for (const std::int32_t broker : {1, 2, 3}) restart(broker);
+    EXPECT_EQ(partition().leader, end < 56 ? 3 : 2);
+  }
+}
+
 }  // namespace
 }  // namespace barnabas::controller
