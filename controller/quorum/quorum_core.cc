@@ -116,7 +116,8 @@ std::int64_t QuorumCore::next_tick_ms() const {
   const bool has_led_last = role_ == Role::kResigned || (!state_.leader_id && state_.voted == self_);
   const bool is_removed =
       !self_.directory_id.is_zero() && !voters_.empty() && voters_.find(self_.id) == nullptr;
-  if (!is_voter() && !(is_removed && has_led_last && !is_new_ && high_watermark_ < log_.offset))
+  if (!is_voter() &&
+      !(is_removed && (has_led_last || is_needed_) && !is_new_ && high_watermark_ < log_.offset))
     return kNever;
   return campaign_ == Campaign::kNone ? campaign_ms_ : std::min(campaign_ms_, ask_again_ms_);
 }
@@ -222,7 +223,7 @@ bool QuorumCore::may_skip_preliminary_votes() const {
     return std::ranges::count(granted_by_, voter.key.id) + std::ranges::count(refused_by_, voter.key.id) > 0;
   };
   const auto in_reach = static_cast<std::size_t>(std::ranges::count_if(voters_.voters(), has_answered));
-  return leader_is_gone && !is_new_ && in_reach >= voters_.majority();
+  return leader_is_gone && is_voter() && !is_new_ && in_reach >= voters_.majority();
 }
 
 void QuorumCore::become_leader(QuorumActions& actions) {
@@ -238,6 +239,7 @@ void QuorumCore::become_leader(QuorumActions& actions) {
   role_ = Role::kLeader;
   campaign_ = Campaign::kNone;
   epoch_start_offset_ = log_.offset;
+  is_needed_ = false;
   others_.clear();
   heard_.clear();
   leads_since_ms_ = now_ms_;
@@ -292,10 +294,11 @@ QuorumActions QuorumCore::vote_requested(const VoteRequest& request, VoteAnswer&
   if (request.epoch > state_.epoch) become_unattached(request.epoch, actions);
   has_met_cluster_ |= request.end_offset > 0;
   const bool up_to_date = is_complete(request);
+  // An observer begins no campaign that would end is_following_.
+  const bool has_leader =
+      role_ == Role::kLeader || (role_ == Role::kFollower && is_following_ && now_ms_ < campaign_ms_);
+  is_needed_ |= !up_to_date && !has_leader;
   if (request.preliminary) {
-    // An observer begins no campaign that would end is_following_.
-    const bool has_leader =
-        role_ == Role::kLeader || (role_ == Role::kFollower && is_following_ && now_ms_ < campaign_ms_);
     answer.granted = request.epoch == state_.epoch && up_to_date && !has_leader;
   } else {
     const bool free = !state_.voted || *state_.voted == request.candidate;
@@ -332,6 +335,7 @@ QuorumActions QuorumCore::leader_announced(std::int32_t epoch, std::int32_t lead
     state_.epoch = epoch;
   }
   candidates_.clear();
+  is_needed_ = false;
   state_.leader_id = leader_id;
   role_ = Role::kFollower;
   is_following_ = false;
@@ -516,6 +520,7 @@ void QuorumCore::advance(QuorumActions& actions) {
 void QuorumCore::leader_answered() {
   if (role_ != Role::kFollower) return;
   is_following_ = true;
+  is_needed_ = false;
   ask_arbiter_ms_.reset();
   failed_fetches_ = 0;
   campaign_after(times_.fetch_ms);

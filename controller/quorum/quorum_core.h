@@ -206,6 +206,7 @@ class QuorumCore {
   bool has_arbiter_ = false;
   std::optional<std::int64_t> ask_arbiter_ms_;  // set from the first campaign until there is a leader
   std::int64_t started_ms_ = 0;
+  bool is_needed_ = false;                      // a candidate with a shorter log has asked for its vote
   bool has_met_cluster_ = false;                // another voter has had records or a leader
   bool is_following_ = false;                   // the leader has answered, and not disconnected since
   std::int64_t leader_lost_ms_ = 0;             // when failed_fetches_ became 1

@@ -92,6 +92,20 @@ TEST(QuorumCoreTest, AnEmptyVoterDoesNotTakeARemovedCandidateForASilentVoter) {
   }
 }
 
+TEST(QuorumCoreTest, ARemovedVoterStandsIfACandidateNeedsItsVoteAndLacksItsRecords) {
+  ElectionState stored = stored_in(3);
+  stored.leader_id = 2;
+  QuorumCore core({1, kDirectory}, VoterSet({voter(2, Uuid::reserved(200))}), stored, {10, 3});
+  core.start();
+  EXPECT_TRUE(core.tick(5'000).empty());
+  VoteAnswer answer;
+  core.vote_requested({{2, Uuid::reserved(200)}, 3, 3, 9, true}, answer);
+  ASSERT_FALSE(answer.granted);
+  const QuorumActions actions = core.tick(10'000);
+  ASSERT_FALSE(actions.empty());
+  EXPECT_TRUE(std::holds_alternative<AskForVotes>(actions.back()));
+}
+
 TEST(QuorumCoreTest, EpochOfTheLogCountsWhenTheFileIsOlder) {
   ElectionState stored;
   stored.epoch = 3;
