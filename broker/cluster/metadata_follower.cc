@@ -158,7 +158,10 @@ void MetadataFollower::answered(const client::Address& from, const controller::H
       answer.leader_epoch < 0) {
     const std::string why = concat("The controller at ", from.to_string(),
                                    " refuses to show its metadata: ", protocol::error_name(answer.error));
-    follower_logger.error(why);
+    follower_logger.error(
+        why, answer.error == ErrorCode::kClusterAuthorizationFailed
+                 ? ". Add the principal of the nodes to super.users; without logins, it is User:ANONYMOUS"
+                 : "");
     if (answer.error == ErrorCode::kInconsistentClusterId) {
       strangers_.insert(from.to_string());
       const auto is_stranger = [this](const auto& node) {
