@@ -1,11 +1,13 @@
 // Finds and loads the logs in a LogManager's directories.
 #include <algorithm>
 #include <thread>
+#include <unordered_map>
 
 #include "common/logging.h"
 #include "common/mutex.h"
 #include "common/text.h"
 #include "storage/log_manager.h"
+#include "storage/partition_metadata.h"
 #include "storage/stored_logs.h"
 
 namespace barnabas::storage {
@@ -16,6 +18,21 @@ constexpr std::string_view kMetadataLog = "__cluster_metadata-0", kRemoteCache =
 constexpr std::string_view kFuture = "-future";
 // Clean partitions per loading thread: fewer are not worth another thread.
 constexpr std::size_t kJobsPerThread = 32;
+
+// Whether the replica was made again in `successor`, as happens while its directory is offline. That is not
+// so if an operator has copied `successor` to `folder`, which may then be the only whole copy.
+bool is_replaced(FileSystem& files, const std::string& folder, const std::string& successor) {
+  if (folder == successor) return false;
+  const std::string old_path = join_path(folder, kPartitionMetadataName);
+  const std::string new_path = join_path(successor, kPartitionMetadataName);
+  const auto old_info = files.info(old_path), new_info = files.info(new_path);
+  const auto old_id = read_file(files, old_path), new_id = read_file(files, new_path);
+  if (!old_info || !new_info || !old_id || !new_id || *old_id != *new_id) return false;
+  constexpr std::int64_t kCoarsestTimeMs = 1000;  // that tools keep when they copy a file
+  if (new_info->modified_ms < old_info->modified_ms + kCoarsestTimeMs) return false;
+  load_logger.warn(folder, " is an older copy of ", successor, ", which the metadata names");
+  return true;
+}
 
 }  // namespace
 
@@ -30,6 +47,7 @@ struct LogManager::Loading {
   };
   std::vector<std::unique_ptr<Checkpoints>> offsets;
   std::vector<Job> jobs;
+  std::unordered_map<TopicPartition, std::string> in_place;  // the folders that the metadata names
   mutable std::atomic<std::size_t> next{0}, loaded{0}, recovered{0}, strays{0};
   mutable Mutex mutex;
   mutable std::optional<StorageError> fatal GUARDED_BY(mutex);
@@ -110,6 +128,10 @@ StorageResult<LoadReport> LogManager::load(const LoadPlan& plan) {
   for (const auto& directory : directories_)
     if (directory->is_online() && directory->holds_partitions)
       directories += prepare_directory(*directory, loading) ? 1 : 0;
+  for (const Loading::Job& job : loading.jobs)
+    if (directories > 1 && plan.directory_of && !job.is_future() &&
+        plan.directory_of(job.partition) == job.directory->id())
+      loading.in_place[job.partition] = join_path(job.directory->path(), job.name);
   const auto work = [&] {
     for (std::size_t job; (job = loading.next.fetch_add(1)) < loading.jobs.size();)
       load_partition(loading, job, plan);
@@ -161,6 +183,9 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
   const auto& [directory, partition, name, offsets] = loading.jobs[job];
   const bool is_future = loading.jobs[job].is_future();
   if (!directory->is_online()) return;
+  const auto named = loading.in_place.find(partition);
+  const bool is_outdated = !is_future && named != loading.in_place.end() &&
+                           is_replaced(files_, join_path(directory->path(), name), named->second);
   if (!is_future && plan.is_stray && plan.is_stray(partition, {}))
     if (const auto entries = files_.list(join_path(directory->path(), name)); entries && entries->empty())
       return;  // nothing shows that it is a partition's
@@ -171,7 +196,7 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
   auto log = open_log(*directory, partition, name, std::move(config), options);
   if (!log) {
     load_logger.error("Cannot load ", name, " from ", directory->path(), ": ", log.error().to_string());
-    if (!is_future) {
+    if (!is_future && !is_outdated) {
       const ExclusiveLock lock(mutex_);
       unloaded_.emplace(partition, Unloaded{directory, options});
     }
@@ -180,7 +205,7 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
     if (!directory->was_clean) directory->loaded = false;
     return;
   }
-  if (plan.is_stray && plan.is_stray(partition, (*log)->topic_id())) {
+  if (is_outdated || (plan.is_stray && plan.is_stray(partition, (*log)->topic_id()))) {
     loading.strays.fetch_add(1);
     make_stray(*directory, **log);
     return;

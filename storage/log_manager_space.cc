@@ -1,4 +1,6 @@
 // Full directories of a LogManager, and their reserves.
+#include <set>
+
 #include "common/logging.h"
 #include "storage/log_manager.h"
 
@@ -17,16 +19,20 @@ void LogManager::set_full(LogDirectory& directory) {
 
 std::vector<Uuid> LogManager::check_space() {
   std::vector<Uuid> full;
+  std::set<const Log*> cramped;
   for (const auto& directory : directories_) {
     if (!directory->is_full || !directory->is_online()) continue;
     const bool is_full = !has_space(files_, join_path(directory->path(), "barnabas.space"));
     directory->is_full = is_full;
-    for (const auto& log : logs_in(*directory)) log->set_lacks_space(is_full);
+    for (const auto& log : logs_in(*directory))
+      if (is_full) cramped.insert(log.get());
     if (is_full)
       full.push_back(directory->id());
     else
       space_logger.info("Log directory ", directory->path(), " has free space again");
   }
+  // A log may have moved since the last call.
+  for (const auto& log : logs()) log->set_lacks_space(cramped.contains(log.get()));
   return full;
 }
 

@@ -371,5 +371,34 @@ TEST_F(LogMove, CrashAtEveryOperationLosesNothing) {
   }
 }
 
+TEST_F(LogMove, ALogThatHasLeftAFullDiskLacksNoSpace) {
+  const auto log = open_log();
+  fill(*log, 2);
+  log->set_lacks_space(true);
+  ASSERT_TRUE(logs->begin_move(kMoved, "/d2").value());
+  copy_all();
+  ASSERT_TRUE(logs->finish_move(kMoved));
+  logs->check_space();
+  EXPECT_FALSE(log->lacks_space());
+}
+
+TEST_F(LogMove, OfTwoCopiesTheOneThatTheMetadataNamesIsLoadedIfItIsNewer) {
+  fill(*open_log(), 2);
+  assigned = logs->directory_of(kMoved).value();
+  files.put("/d2/moved.x-y-3/partition.metadata", *files.content("/d1/moved.x-y-3/partition.metadata"));
+  logs.reset();
+  {
+    LogManagerConfig config;
+    config.directories = {"/d1", "/d2"};
+    LogManager refusing(files, clock, *random, config);
+    ASSERT_TRUE(refusing.open_directories("cluster", 1));
+    EXPECT_FALSE(refusing.load(plan)) << "The other copy is not older.";
+  }
+  ASSERT_TRUE(files.set_modified_ms("/d1/moved.x-y-3/partition.metadata", INT64_MAX / 2));
+  ASSERT_NO_FATAL_FAILURE(restart(CrashLoss::kNothing));
+  EXPECT_EQ(open_log()->log_end_offset(), 6);
+  EXPECT_TRUE(partitions_in("/d2").at(0).ends_with("-stray"));
+}
+
 }  // namespace
 }  // namespace barnabas::storage
