@@ -79,6 +79,11 @@ StorageResult<void> Log::write_inventory(std::int64_t end, std::span<const Segme
     inventory.damage = damage_;
     segments = segments_;
   }
+  // A power loss can tear a write in place. Until the next checkpoint, no other file may tell where the log
+  // starts, or that its gaps are no losses. A closed log has had that checkpoint.
+  const std::int64_t first_base = segments.empty() ? 0 : segments.front()->base_offset();
+  sync |= !closed_ && ((log_start_offset() > 0 && log_start_offset() != first_base) ||
+                       (segments.size() > 1 && config()->cleanup_compact));
   for (std::size_t i = 0; i < segments.size() && inventory.start < inventory.end; ++i) {
     const Segment& segment = *segments[i];
     const std::int64_t next = i + 1 < segments.size() ? segments[i + 1]->base_offset() : INT64_MAX;

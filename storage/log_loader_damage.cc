@@ -23,9 +23,10 @@ StorageResult<void> LogLoader::read_inventory() {
     if (!content) return log_.io_failure(content.error());
     inventory_ = Inventory::parse(as_text(*content));
     knows_start_ = inventory_ ? !inventory_->has_only_damage() : content->empty();
-    // A power loss can tear the file. The checkpoint then shows how far the log was compacted.
+    // A power loss can tear the file, but that of a compacted log only beside a checkpoint.
     syncs_gaps_ = inventory_ ? !inventory_->has_only_damage()
-                             : options_.recovery_point_known || Inventory::is_blank(*content);
+                             : options_.recovery_point_known || !log_.config()->cleanup_compact ||
+                                   Inventory::is_blank(*content);
   }
   if (inventory_) log_.set_damage(inventory_->damage);
   // The earlier start has ended before it knew which records were synced.

@@ -501,7 +501,7 @@ void LogManager::flush_due_logs() {
   checkpoint_journals(true);
   for (const auto& log : logs())
     if (!log->is_offline())
-      if (auto done = log->flush_if_due(); !done)
+      if (auto done = log->flush_if_due(); !done && done.error().code != StorageErrorCode::kClosed)
         manager_logger.error("Cannot flush ", log->partition(), ": ", done.error().to_string());
 }
 
@@ -537,6 +537,8 @@ bool LogManager::close_logs(LogDirectory& directory) {
       return false;
     }
   if (!sync_all) return true;
+  checkpoints_.assume_locked();      // by shutdown()
+  write_recovery_points(directory);  // before the inventories, which are not synced
   const auto synced = files_.sync_all(directory.path());
   if (synced)
     for (const auto& log : logs) log->close_was_synced();

@@ -295,8 +295,9 @@ void ReplicaFetcher::copy(Source& source, std::int64_t offset,
   if (partition->is_throttled_follower())
     environment_.quota.record(static_cast<std::int64_t>(copied.records.size()));
   // The next fetch confirms the deletion. A failure takes the log offline, or leaves it to the next
-  // checkpoint.
-  if (partition->log().log_start_offset() > start_before)
+  // checkpoint. A first batch that begins before the start has lowered the stored start.
+  const bool has_begun = start_before > 0 && offset == start_before && !copied.records.empty();
+  if (partition->log().log_start_offset() > start_before || has_begun)
     work.emplace_back([partition] { (void)partition->log().store_inventory(); });
   if (settings_.syncs && !copied.records.empty())
     work.emplace_back([partition] { (void)partition->log().commit(); });  // a failure takes the log offline

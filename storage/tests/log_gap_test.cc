@@ -59,6 +59,37 @@ TEST_P(LogGaps, ALostEndOfASegmentEndsTheLogBeforeTheFirstCheckpoint) {
   EXPECT_EQ(log->log_end_offset(), 1);
 }
 
+TEST_P(LogGaps, WithoutInventoryAndCheckpointOnlyACompactedLogKeepsItsGap) {
+  copy({0, 1, 2, 3});
+  lose_second_batch(0);
+  files.put(inventory(), as_bytes("1 70 12"));
+  crash(CrashLoss::kNothing);
+  EXPECT_EQ(log->log_end_offset(), GetParam() ? 4 : 1);
+}
+
+TEST_P(LogGaps, APowerLossBeforeTheFirstCheckpointLeavesNoHole) {
+  for (int round = 0; round < 100; ++round) {
+    const std::int64_t end = log->log_end_offset();
+    copy({end, end + 1, end + 2});
+    ASSERT_TRUE(log->flush_if_due());
+    copy({end + 3, end + 4, end + 5, end + 6});
+    crash(CrashLoss::kJournaled);
+    ASSERT_EQ(std::ssize(all_offsets(*log)), log->log_end_offset());
+  }
+}
+
+TEST_P(LogGaps, APowerLossAfterALaterInventoryUndoesNoDeletion) {
+  for (std::int64_t base = 0; base < 200; base += 4) {
+    copy({base, base + 1});
+    log->set_high_watermark(base + 2);
+    ASSERT_TRUE(log->flush() && log->delete_records_before(base + 1) && log->store_inventory());
+    copy({base + 2, base + 3});
+    ASSERT_TRUE(log->flush() && log->store_inventory());
+    crash(CrashLoss::kRandom);
+    ASSERT_EQ(log->log_start_offset(), base + 1);
+  }
+}
+
 TEST_P(LogGaps, ARecoveryPointInsideABatchDoesNotMakeItLookDamaged) {
   ASSERT_TRUE(append(*log, make_batch({.count = 3})) && log->flush());
   const LogOpenOptions checkpoint{.recovery_point = 2};

@@ -168,6 +168,20 @@ def test_deleted_records_stay_deleted_after_a_kill_of_all_nodes(new_cluster):
     assert [requests.start_offset(node.address, "orders") for node in cluster.nodes] == [70] * 3
 
 
+def test_a_follower_that_begins_inside_a_batch_keeps_its_start_after_a_kill(new_cluster):
+    cluster = new_cluster("fixed", settings={**REPLICATED, **NO_CHECKPOINTS}).start()
+    cluster.create("orders", [1, 2, 3])
+    cluster[3].stop()
+    for _ in range(3):
+        append(cluster[1], ten_records())
+    requests.delete_records(cluster[1].address, "orders", 15)
+    cluster.start()
+    cluster.wait_whole()
+    cluster[3].kill()
+    inventory = (cluster[3].data / "orders-0" / "barnabas.inventory.deleted").read_text()
+    assert inventory.splitlines()[1].split()[2] == "15", "the stored log start"
+
+
 def test_a_deletion_is_not_acknowledged_while_an_eligible_replica_lacks_it(new_cluster):
     cluster = new_cluster("sole", ids=(1, 2, 3, 9)).start()
     cluster.create("orders", [1, 2, 3])
