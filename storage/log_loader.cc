@@ -284,6 +284,7 @@ StorageResult<void> LogLoader::open_segments() {
     auto segment = std::make_shared<Segment>(environment.files, environment.descriptors, directory, base,
                                              config->index_interval_bytes, environment.clock.wall_ms());
     segment->set_size(size);
+    if (environment.on_suspicion) segment->order().distrust_first(size);
     segment->set_durable(true);
     segment->set_offsets_sum(
         StoredSegment{base, size, {}, inventory_ ? &*inventory_ : nullptr}.offsets_sum());

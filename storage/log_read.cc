@@ -22,12 +22,27 @@ struct Log::ReadPlan {
   std::vector<SegmentPtr> from_here = {};
   std::uint32_t forgotten = 0;
   RecentBatches::Link newest = {};  // if `last`
+  bool is_damaged = false;          // The segment has known damage, which `bound` leaves out.
   bool is_remote = false;
   std::uint64_t cuts = 0;  // if `is_remote`
 
   bool lost_a_segment() const {
     const auto is_deleted = [](const SegmentPtr& one) { return one->is_deleted(); };
     return segment->is_deleted() || std::any_of(from_here.begin(), from_here.end(), is_deleted);
+  }
+
+  IoResult<void> check_order(const Log& log, std::int64_t start, std::int64_t stop) const {
+    if (segment->order().is_checked(start, stop) || is_damaged) return {};
+    const auto position = segment->position_before(std::max(offset - 1, log.local_start_offset()));
+    if (!position) return std::unexpected(position.error());
+    const auto file = segment->file();
+    if (!file) return std::unexpected(file.error());
+    const FileRange range{*position, segment_end, segment->base_offset(), next_base};
+    const auto wrong = segment->order().check(**file, range, offset, stop);
+    if (!wrong) return std::unexpected(wrong.error());
+    if (!*wrong) return {};
+    log.suspect(std::max(**wrong, offset - 1));
+    return std::unexpected(IoError{EILSEQ, concat("the offsets after ", **wrong, " are out of order")});
   }
 };
 
@@ -67,6 +82,8 @@ StorageResult<Log::ReadPlan> Log::plan_read(std::int64_t offset, ReadBound bound
   plan.forgotten = forgotten_;
   if (plan.last) plan.newest = newest_;
   plan.next_base = plan.last ? log_end_offset() : (*above)->base_offset();
+  plan.is_damaged = damage_ && !damage_->is_cut && damage_->from <= plan.next_base &&
+                    damage_->to >= plan.segment->base_offset();
   if (bound == ReadBound::kLastStable) plan.from_here.assign(std::prev(above), segments_.end());
   return plan;
 }
@@ -112,6 +129,8 @@ StorageResult<ReadResult> Log::read(std::int64_t offset, std::int64_t max_bytes,
       suspect(from);
       return fail(StorageErrorCode::kDamaged, concat(partition_, ": ", done.error().to_string()));
     }
+    if (!done && done.error().code == EILSEQ)
+      return fail(StorageErrorCode::kDamaged, concat(partition_, ": ", done.error().to_string()));
     if (!done && done.error().code == EBADMSG) {
       suspect(from);
       return fail(is_damaged() ? StorageErrorCode::kDamaged : StorageErrorCode::kCorruptRecord,
@@ -155,7 +174,7 @@ IoResult<void> Log::read_segment(ReadPlan& plan, std::int64_t max_bytes, bool mi
   }
   if (start >= end) {
     result.next_offset = std::max(result.next_offset, next_at_end);
-    return {};
+    return plan.check_order(*this, end, end);
   }
   std::int64_t stop = end, next = next_at_end;
   const std::int64_t limit = max_bytes < end - start ? start + std::max<std::int64_t>(0, max_bytes) : end;
@@ -169,6 +188,7 @@ IoResult<void> Log::read_segment(ReadPlan& plan, std::int64_t max_bytes, bool mi
       next = nothing_fits ? (*beyond)->next_offset : (*beyond)->base_offset;
     }
   }
+  if (auto done = plan.check_order(*this, start, stop); !done) return done;
   auto file = segment.file();
   if (!file) return std::unexpected(file.error());
   if ((*file)->can_be_sent()) {

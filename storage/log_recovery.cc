@@ -237,6 +237,7 @@ StorageResult<void> LogLoader::Recovery::finish(Scan& scan) {
   if (auto cut = (*file)->truncate(scan.good_bytes); !cut) return log_.io_failure(cut.error());
   log_.size_bytes_.fetch_sub(segment.size() - scan.good_bytes);
   segment.set_size(scan.good_bytes);
+  segment.order().truncate(scan.good_bytes);
   end_log_at(scan.index + 1);
   return {};
 }

@@ -268,6 +268,7 @@ IoResult<void> Segment::truncate(std::int64_t offset, std::int64_t position) {
   auto log = file();
   if (!log) return std::unexpected(log.error());
   set_size(position);
+  order_.truncate(position);
   set_offsets_sum(std::nullopt);
   if (auto done = (*log)->truncate(position); !done) return done;
   const MutexLock lock(mutex_);

@@ -16,6 +16,7 @@
 #include "storage/batch_scanner.h"
 #include "storage/file_cache.h"
 #include "storage/index_file.h"
+#include "storage/offset_order.h"
 #include "storage/transaction_index.h"
 
 namespace barnabas::storage {
@@ -129,6 +130,7 @@ class Segment {
   // change either. The sum of all batches' last offsets does. Nullopt if note_batch() has not seen them all.
   std::optional<std::uint32_t> offsets_sum() const;
   void set_offsets_sum(std::optional<std::uint32_t> sum);
+  OffsetOrder& order() const { return order_; }
 
   // --- damaged indexes (segment_indexes.cc) ---
   // The indexes have no checksums. So a look-up compares the entry that it uses with its batch, and does
@@ -187,6 +189,7 @@ class Segment {
   std::atomic<bool> deleted_{false};
   std::atomic<bool> durable_{false};
   mutable std::atomic<bool> has_wrong_entry_{false};
+  mutable OffsetOrder order_;
   mutable CachedFile log_;
 
   mutable Mutex mutex_;

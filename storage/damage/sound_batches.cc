@@ -79,10 +79,15 @@ IoResult<bool> SoundBatches::overlaps_next(const records::BatchView& batch) cons
   // Zeros that cover the end of the first batch can also cover the base offset of a later one.
   const bool may_be_zeroed =
       batch.base_offset() == 0 && position() > std::int64_t{records::kBatchHeaderBytes};
-  if (batch.base_offset() == next_offset_ && !may_be_zeroed) return false;
+  if (batch.base_offset() == next_offset_ && !may_be_zeroed && !skipped_) return false;
   const auto following = scanner_->peek_next();
   if (!following) return std::unexpected(following.error());
   if (may_be_zeroed) return !*following || (*following)->base_offset != batch.next_offset();
+  // If the zeros end inside the offset, the next batch shows which of its leading bytes are missing.
+  for (std::int64_t unit = 256; skipped_ && *following && unit < INT64_MAX / 256; unit *= 256)
+    if ((*following)->base_offset > batch.next_offset() &&
+        ((*following)->base_offset - batch.last_offset_delta() - 1) % unit == batch.base_offset())
+      return true;
   return *following && (*following)->base_offset < batch.next_offset() &&
          (*following)->base_offset > next_offset_ + batch.last_offset_delta();
 }

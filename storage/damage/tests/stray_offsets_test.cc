@@ -209,5 +209,37 @@ TEST_F(CompactedFiles, TheBackgroundCheckLearnsTheOffsetsOfAnotherProgramsSegmen
   EXPECT_TRUE(log->is_damaged());
 }
 
+TEST_F(CompactedFiles, NoReaderSkipsRecordsBecauseOfAFlippedBitInAnOffset) {
+  write("abcd|efgh");
+  stop(true);
+  harness.environment.on_suspicion = [](const TopicPartition&, std::int64_t) {};
+  const Buffer whole = *files.content(path(0));
+  for (std::size_t bit = 0; bit < std::size_t{4} * 64; ++bit)
+    for (const std::int64_t most : {1, 10'000}) {
+      Buffer bytes = whole;
+      bytes.at(bit / 64 * keyed("a", "0").size() + bit % 64 / 8) ^= static_cast<std::uint8_t>(1 << bit % 8);
+      files.put(path(0), bytes);
+      start();
+      std::int64_t next = 0;
+      while (const auto read = log->read(next, most, true, ReadBound::kLogEnd)) {
+        const Buffer served = read->records.to_buffer();
+        ASSERT_FALSE(served.empty()) << bit;
+        for (const records::BatchView& batch : split_all(served))
+          ASSERT_EQ(batch.base_offset(), next++) << bit;
+      }
+      ASSERT_LE(next, bit / 64);
+    }
+}
+
+TEST_F(CompactedFiles, ABatchWhoseOffsetIsPartlyZeroedIsNotSound) {
+  write(std::string(300, 'a'));
+  Buffer bytes = *files.content(path(0));
+  std::fill_n(bytes.begin(), 260 * keyed("a", "0").size() + 7, 0);
+  files.put("/zeroed", bytes);
+  const auto file = files.open("/zeroed", OpenMode::kRead).value();
+  SoundBatches batches(*file, {0, std::ssize(bytes), 0, 300});
+  EXPECT_EQ(batches.next().value()->base_offset(), 261);
+}
+
 }  // namespace
 }  // namespace barnabas::storage
