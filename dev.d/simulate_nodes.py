@@ -16,6 +16,7 @@ from dataclasses import dataclass
 
 MOST_SECONDS = 300  # A thread that waits outside of the scheduler stops all others.
 BUG_CPU_SECONDS = 600
+LONE_BUGS = ("overtaking_batch", "uncommitted_state")  # These change the schedule of most seeds.
 REPEATED = 10  # Each seed that this divides runs twice.
 # A run with --check fails unless it has reached all of these.
 MECHANISMS = ("truncations", "journal_replays", "repairs", "cleanings", "snapshot_downloads", "remote_reads",
@@ -76,17 +77,37 @@ def cpu_seconds() -> float:
     return used.ru_utime + used.ru_stime
 
 
-def find_bug(program: str, name: str, first_seed: int, jobs: int) -> bool:
-    """A failure counts only if the same seed passes without the bug."""
-    began, seeds = cpu_seconds(), itertools.count(first_seed)
-    found: list[Outcome] = []
-    wanted = itertools.takewhile(lambda _: not found and cpu_seconds() < began + BUG_CPU_SECONDS, seeds)
-    for outcome in run_seeds(["env", f"BUG_{name.upper()}=1", program], wanted, jobs):
-        if not outcome.has_passed and not found and run_seed([program], outcome.seed, False).has_passed:
-            found.append(outcome)
-    result = f"seed {found[0].seed}: {found[0].violation():.150}" if found else "MISSED"
-    print(f"{name:18} {cpu_seconds() - began:4.0f} s  {result}", flush=True)
-    return bool(found)
+def having(program: str, bugs: list[str]) -> list[str]:
+    return ["env", *(f"BUG_{name.upper()}=1" for name in bugs), program]
+
+
+def blame(program: str, bugs: list[str], failure: Outcome) -> tuple[list[str], Outcome]:
+    """Halves the bugs for as long as the seed still fails."""
+    for part in (bugs[:len(bugs) // 2], bugs[len(bugs) // 2:]):
+        if part != bugs and not (outcome := run_seed(having(program, part), failure.seed, False)).has_passed:
+            return blame(program, part, outcome)
+    return bugs, failure
+
+
+def search(program: str, bugs: list[str], first_seed: int, jobs: int) -> list[str]:
+    """Returns the missed bugs. A bug is found if a seed fails with it alone, and passes without any."""
+    missed, seeds, spent = list(bugs), itertools.count(first_seed), 0.0
+    while missed and spent < BUG_CPU_SECONDS:
+        began, active = cpu_seconds(), list(missed)
+        outcomes = list(run_seeds(having(program, active), itertools.islice(seeds, 4 * jobs), jobs))
+        spent += cpu_seconds() - began
+        for blamed, failure in [blame(program, active, one) for one in outcomes if not one.has_passed]:
+            name = "(several bugs)" if len(blamed) > 1 else "".join(blamed) or "(without a bug)"
+            print(f"{name:18} {spent:4.0f} s  seed {failure.seed}: {failure.violation():.200}", flush=True)
+            missed = [other for other in missed if other != name]
+    return missed
+
+
+def find_bugs(program: str, bugs: list[str], first_seed: int, jobs: int) -> list[str]:
+    """Most bugs leave a schedule alone until they strike, so they can share one search."""
+    groups = [[name for name in bugs if name not in LONE_BUGS],
+              *([name] for name in bugs if name in LONE_BUGS)]
+    return [name for group in groups for name in search(program, group, first_seed, jobs)]
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -108,9 +129,9 @@ def main() -> int:
     if options.log:
         return subprocess.run([options.program, str(options.seed), "--log"], check=False).returncode
     if options.bugs:
-        found = sum(find_bug(options.program, name, options.seed, options.jobs) for name in options.bugs)
-        print(f"{found} of {len(options.bugs)} bugs were found")
-        return 0 if found == len(options.bugs) else 1
+        hidden = find_bugs(options.program, options.bugs, options.seed, options.jobs)
+        print(f"{len(hidden)} of {len(options.bugs)} bugs were missed", *hidden)
+        return 1 if hidden else 0
     seeds: Iterable[int] = range(options.seed, options.seed + options.rounds)
     if options.minutes:
         deadline = time.monotonic() + 60 * options.minutes

@@ -51,8 +51,9 @@ struct History {
   std::map<std::string, Register> registers;
   std::set<std::int64_t> producer_ids;
   std::int64_t last_number = 0;  // of a record or a group
-  // From then on, there was no fault, and the cluster has been whole once.
+  // The cluster was whole at that time, and since then faults have hit only the troubled nodes.
   Time calm_since = kNever;
+  std::set<int> troubled;
 };
 
 }  // namespace barnabas::node::simulation

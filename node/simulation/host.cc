@@ -51,7 +51,7 @@ void Host::run_server() {
   Server server(config->texts, {.files = mount(mounted)});
   server.on_other_cluster([&server](const std::string& reason) { server.set_trouble(reason); });
   if (const auto started = server.start(); !started) {
-    last_words_ = started.error();
+    last_words_ += started.error();
     return;
   }
   for (phase_ = Phase::kServing; phase_ == Phase::kServing; scheduler().wait(this, scheduler().now() + 250ms))

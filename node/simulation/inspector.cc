@@ -62,12 +62,14 @@ void Inspector::read_replicas(const Partition& partition) {
     violate("deleted_stays_deleted",
             concat(partition, " starts at ", start, " after a deletion to ", ledger.deleted()));
   if (partition.topic == kExpiring && start < end) throw Setback{concat(partition, " keeps expired records")};
-  if (list_offset(client_, partition, kEarliestLocalOffset) > start) reach("remote_reads");
+  const bool is_remote =
+      list_offset(client_, partition, kEarliestLocalOffset) > std::max(start, ledger.deletable());
   const Ids replicas = client_.states().at(partition).replica_nodes;
   const Ledger::LastValues first = read_replica(partition, replicas[0], start, end);
   for (const int node : std::span(replicas).subspan(1))
     if (read_replica(partition, node, start, end) != first)
       throw Setback{concat(partition, " differs on the nodes ", replicas[0], " and ", node)};
+  if (is_remote) reach("remote_reads");
 }
 
 Ledger::LastValues Inspector::read_replica(const Partition& partition, int node, std::int64_t start,

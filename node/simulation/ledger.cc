@@ -35,6 +35,7 @@ void Ledger::place(Sent& record, std::int64_t offset, int node) {
     refute("once_and_in_order", node, concat(text, ", and it was at ", record.offset));
   record.offset = std::max(record.offset, offset);
   record.placed_at = scheduler().now();
+  record.placed_by = node;
   auto& stream = streams_[record.stream];
   const auto own = stream.insert_or_assign(record.number, record.offset).first;
   const auto check_order = [&](std::int64_t earlier, std::int64_t later) {

@@ -28,6 +28,7 @@ struct Sent {
   Transaction* transaction = nullptr;
   std::int64_t offset = -1;
   Time made_at{}, placed_at = kNever;
+  int placed_by = 0;  // the node that showed it first
 };
 
 class Ledger {

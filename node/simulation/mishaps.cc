@@ -1,6 +1,8 @@
 #include "node/simulation/mishaps.h"
 
 #include <algorithm>
+#include <cerrno>
+#include <cstring>
 
 #include "node/simulation/damage.h"
 #include "node/simulation/report.h"
@@ -14,9 +16,8 @@ constexpr const char* kNeedsEmptyDisk = "start with empty directories";
 
 }  // namespace
 
-Mishaps::Mishaps(const Plan& plan, Hosts& hosts, Disk& store) : plan_(plan), hosts_(hosts), store_(store) {
-  kinds_ = dice_.sample(possible_kinds(), dice_.pick<std::size_t>({2, 2, 3, 4, 6, 20}));
-}
+Mishaps::Mishaps(const Plan& plan, Hosts& hosts, Disk& store, std::set<int>& troubled)
+    : plan_(plan), hosts_(hosts), store_(store), troubled_(troubled) {}
 
 std::vector<Mishaps::Kind> Mishaps::possible_kinds() const {
   std::vector<Kind> kinds;
@@ -24,13 +25,13 @@ std::vector<Mishaps::Kind> Mishaps::possible_kinds() const {
     kinds.insert(kinds.end(), static_cast<std::size_t>(weight), kind);
   };
   const int redundant = plan_.is_redundant, synced = plan_.is_synced();
-  add(2, {"kill", &Mishaps::kill, Reach::kNode});
-  add(2, {"stop", &Mishaps::stop, Reach::kNode});
+  add(4, {"kill", &Mishaps::kill, Reach::kNode});
+  add(3, {"stop", &Mishaps::stop, Reach::kNode});
   add(1, {"restart_all", &Mishaps::restart_all, Reach::kCluster});
   add(2, {"freeze", &Mishaps::freeze, Reach::kNode});
   add(1, {"stall_thread", &Mishaps::stall_thread, Reach::kDelay});
   add(1, {"jump_clock", &Mishaps::jump_clock, Reach::kDelay});
-  add(3 * (redundant | synced), {"power_cut", &Mishaps::power_cut, synced ? Reach::kNode : Reach::kData});
+  add(8 * (redundant | synced), {"power_cut", &Mishaps::power_cut, synced ? Reach::kNode : Reach::kData});
   add(2 * synced, {"blackout", &Mishaps::blackout, Reach::kCluster});
   add(2, {"isolate", &Mishaps::isolate, Reach::kNode});
   add(1, {"one_way_cut", &Mishaps::one_way_cut, Reach::kCluster});
@@ -38,36 +39,57 @@ std::vector<Mishaps::Kind> Mishaps::possible_kinds() const {
   add(2, {"slow_network", &Mishaps::slow_network, Reach::kSlow});
   add(1, {"clogged_network", &Mishaps::clogged_network, Reach::kCluster});
   add(1, {"slow_disk", &Mishaps::slow_disk, Reach::kCluster});
-  add(2, {"full_disk", &Mishaps::full_disk, Reach::kNode});
-  add(plan_.disks, {"failed_disk", &Mishaps::failed_disk, Reach::kNode});
+  add(5, {"full_disk", &Mishaps::full_disk, Reach::kNode});
+  add(plan_.disks * plan_.disks, {"failed_disk", &Mishaps::failed_disk, Reach::kNode});
+  add(2, {"failed_write", &Mishaps::failed_write, Reach::kNode});
   add(plan_.is_tiered, {"absent_store", &Mishaps::absent_store, Reach::kDelay});
-  add(2 * redundant, {"empty_disk", &Mishaps::empty_disk, Reach::kData});
-  add(redundant, {"old_copy", &Mishaps::old_copy, Reach::kData});
-  add(2 * redundant, {"damage", &Mishaps::damage, Reach::kData});
+  add(8 * redundant, {"empty_disk", &Mishaps::empty_disk, Reach::kData});
+  add(2 * redundant, {"old_copy", &Mishaps::old_copy, Reach::kData});
+  add(4 * redundant, {"damage", &Mishaps::damage, Reach::kData});
   return kinds;
 }
 
 void Mishaps::begin_episode() {
   of_episode_.clear();
+  set_distance(dice_.pick<Time>({0ms, 0ms, 250ms}));
+  kinds_ = dice_.sample(possible_kinds(), dice_.pick<std::size_t>({1, 1, 2, 2, 3, 20}));
   if (!has_damaged_) victim_ = dice_.element(plan_.controllers.size() == 1 ? plan_.brokers : plan_.nodes);
-  const bool restores =
-      std::ranges::any_of(kinds_, [](const Kind& one) { return one.begin == &Mishaps::old_copy; });
+
   for (auto& [id, host] : hosts_) {
     host.forget_excuses();
     // As in Kafka, a start ends after a minute without controllers.
     host.excuse("No controller");
     host.excuse("cannot register");
     if (has_damaged_ && id == victim_) host.excuse(kNeedsEmptyDisk);
-    if (!restores || (backups_.contains(id) && dice_.one_in(2))) continue;
+    if (!plan_.is_redundant || (backups_.contains(id) && dice_.one_in(2))) continue;
     backups_[id].clear();
     for (Disk& disk : host.disks())
       for (const std::string& path : disk.files->paths()) backups_[id][path] = *disk.files->content(path);
   }
 }
 
-void Mishaps::begin_fault() {
-  const Kind kind = dice_.element(kinds_);
-  const int node = kind.reach == Reach::kData ? victim_ : dice_.element(plan_.nodes);
+void Mishaps::begin_fault(int node) {
+  Kind kind = dice_.element(kinds_);
+  if (kind.reach == Reach::kData && node != victim_) kind = {"kill", &Mishaps::kill, Reach::kNode};
+  begin(kind, node);
+}
+
+void Mishaps::try_restart() {
+  const int node = dice_.element(lasting_).node;
+  if (hosts_.at(node).runs()) begin({"restart", &Mishaps::restart, Reach::kNode}, node);
+}
+
+void Mishaps::set_distance(Time distance) {
+  if (std::exchange(distance_, distance) == distance) return;
+  note_step(concat("packets between nodes take up to ", distance / 1ms, " ms longer"));
+  for (const int from : plan_.nodes)
+    for (const int to : plan_.nodes)
+      if (from != to) the_network().link(from, to).delay = distance;
+}
+
+void Mishaps::begin(Kind kind, int node) {
+  troubled_.insert(node);
+  if (kind.reach == Reach::kCluster) troubled_.insert(plan_.nodes.begin(), plan_.nodes.end());
   note_step(concat(kind.name, "(", node, ") begins"));
   reach(kind.name);
   of_episode_.push_back({kind, node});
@@ -77,6 +99,7 @@ void Mishaps::begin_fault() {
 void Mishaps::end_fault() {
   std::swap(dice_.element(lasting_), lasting_.back());
   note_step(concat(lasting_.back().kind.name, "(", lasting_.back().node, ") ends"));
+  healed_[lasting_.back().node] = scheduler().now();
   lasting_.back().end();
   lasting_.pop_back();
   tend();
@@ -99,21 +122,36 @@ bool Mishaps::spares_quorum() const {
   std::ranges::copy_if(of_episode_, std::back_inserter(faults), [](const Fault& one) {
     return one.kind.reach == Reach::kData && one.kind.begin != &Mishaps::power_cut;
   });
-  return spares_majority(faults, Reach::kSlow);
+  return spares_majority(faults, Reach::kSlow, plan_.controllers.size() >= 3 && !plan_.has_changing_voters);
 }
 
 bool Mishaps::spares_partitions() const {
-  return spares_majority(of_episode_, Reach::kDelay);
+  return distance_ == 0s && spares_majority(of_episode_, Reach::kDelay, false);
 }
 
-bool Mishaps::spares_majority(const std::vector<Fault>& faults, Reach widest) const {
+bool Mishaps::spares_majority(const std::vector<Fault>& faults, Reach widest, bool has_three) const {
+  // A node does not start without the folder of its object store.
+  if (store_.failures > 0 && of_episode_.size() > 1) return false;
   std::set<int> hit;
   for (const Fault& fault : faults) {
     if (fault.kind.reach > widest) return false;
     if (fault.kind.reach < Reach::kDelay) hit.insert(fault.node);
   }
   if (has_damaged_) hit.insert(victim_);
-  return hit.empty() || (plan_.is_redundant && hit.size() == 1 && plan_.controllers != Ids{*hit.begin()});
+  if (hit.size() != 1) return hit.empty();
+  const Ids lost{*hit.begin()};
+  return (plan_.is_redundant || has_three) && plan_.controllers != lost && plan_.brokers != lost;
+}
+
+bool Mishaps::hides_controllers_from(int node) const {
+  const auto is_hit = [this](int id) {
+    return !hosts_.at(id).runs() || std::ranges::count(lasting_, id, &Fault::node) > 0 ||
+           (healed_.contains(id) && healed_.at(id) + 6s > scheduler().now());
+  };
+  return is_hit(node) ||
+         std::ranges::any_of(of_episode_,
+                             [](const Fault& one) { return one.kind.reach == Reach::kCluster; }) ||
+         std::ranges::all_of(plan_.controllers, [&](int id) { return id == node || is_hit(id); });
 }
 
 bool Mishaps::has_only_filled_disks() const {
@@ -175,6 +213,11 @@ Mishaps::Ending Mishaps::stop(Host& host) {
   return keep_down(host);
 }
 
+Mishaps::Ending Mishaps::restart(Host& host) {
+  shut_down(host)();
+  return {};
+}
+
 Mishaps::Ending Mishaps::restart_all(Host&) {
   return on_all(&Mishaps::shut_down);
 }
@@ -200,8 +243,14 @@ Mishaps::Ending Mishaps::jump_clock(Host& host) {
 
 Mishaps::Ending Mishaps::power_cut(Host& host) {
   using storage::CrashLoss;
+  if (host.process().state == Process::State::kRunning && dice_.one_in(2)) {
+    const Ending speed_up = slow_disk(host);  // So much is not synced yet.
+    scheduler().sleep(dice_.up_to(2s));
+    speed_up();
+  }
   await_disk_work(host);
-  host.lose_power(dice_.pick({CrashLoss::kAllUnsynced, CrashLoss::kRandom, CrashLoss::kJournaled}));
+  host.lose_power(dice_.pick({CrashLoss::kAllUnsynced, CrashLoss::kRandom, CrashLoss::kRandom,
+                              CrashLoss::kJournaled, CrashLoss::kJournaled}));
   std::vector<std::pair<int, int>> directions;
   for (int other = 0; other < Network::kHosts; ++other) directions.emplace_back(other, host.id());
   return [connect = cut(directions), start = keep_down(host)] {
@@ -260,7 +309,7 @@ Mishaps::Ending Mishaps::delay(Host& host, Time most, Time per_byte) {
     }
   };
   set(most, per_byte);
-  return [set] { set(0s, 0s); };
+  return [this, set] { set(distance_, 0s); };
 }
 
 Mishaps::Ending Mishaps::slow_disk(Host& host) {
@@ -288,6 +337,14 @@ Mishaps::Ending Mishaps::failed_disk(Host& host) {
     --disk.failures;
     shut_down(host)();
   };
+}
+
+Mishaps::Ending Mishaps::failed_write(Host& host) {
+  Disk& disk = dice_.element(host.disks());
+  disk.changes_until_error = dice_.between(1, 60);
+  disk.error = dice_.pick({EIO, ENOSPC});
+  host.excuse(std::strerror(disk.error));
+  return [&disk] { disk.changes_until_error = 0; };
 }
 
 Mishaps::Ending Mishaps::absent_store(Host&) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <set>
 #include <vector>
 
 #include "node/simulation/host.h"
@@ -12,11 +13,16 @@ namespace barnabas::node::simulation {
 // each episode one node, the victim, may lose data. Only the round's own thread calls the methods.
 class Mishaps {
  public:
-  Mishaps(const Plan& plan, Hosts& hosts, Disk& store);
+  Mishaps(const Plan& plan, Hosts& hosts, Disk& store, std::set<int>& troubled);
 
   void begin_episode();
-  void begin_fault();
+  // Any other node than the victim is killed instead of losing data.
+  void begin_fault(int node);
+  int victim() const { return victim_; }
+  // Restarts a node whose fault lasts, as an operator would.
+  void try_restart();
   void end_fault();
+  void end_episode() { set_distance(0s); }
   std::size_t lasting() const { return lasting_.size(); }
   // Starts the nodes that no fault keeps down, and does what the manual asks of an operator.
   void tend();
@@ -25,6 +31,8 @@ class Mishaps {
   bool spares_quorum() const;
   // Whether the partitions must take records. After earlier faults, they may need a certain replica.
   bool spares_partitions() const;
+  // Whether faults have lately kept all other controllers from answering `node`.
+  bool hides_controllers_from(int node) const;
   // Whether this episode has only filled disks, so that all records must stay readable.
   bool has_only_filled_disks() const;
 
@@ -49,7 +57,9 @@ class Mishaps {
   };
 
   std::vector<Kind> possible_kinds() const;
-  bool spares_majority(const std::vector<Fault>& faults, Reach widest) const;
+  bool spares_majority(const std::vector<Fault>& faults, Reach widest, bool has_three) const;
+  void begin(Kind kind, int node);
+  void set_distance(Time distance);
   Ending keep_down(Host& host);
   Ending shut_down(Host& host);
   void await_disk_work(Host& host);
@@ -59,6 +69,7 @@ class Mishaps {
 
   Ending kill(Host& host);
   Ending stop(Host& host);
+  Ending restart(Host& host);
   Ending restart_all(Host&);
   Ending freeze(Host& host);
   Ending stall_thread(Host& host);
@@ -73,6 +84,7 @@ class Mishaps {
   Ending slow_disk(Host& host);
   Ending full_disk(Host& host);
   Ending failed_disk(Host& host);
+  Ending failed_write(Host& host);
   Ending absent_store(Host&);
   Ending empty_disk(Host& host);
   Ending old_copy(Host& host);
@@ -81,12 +93,15 @@ class Mishaps {
   const Plan& plan_;
   Hosts& hosts_;
   Disk& store_;
+  std::set<int>& troubled_;
   Dice& dice_ = scheduler().dice();
-  std::vector<Kind> kinds_;
+  std::vector<Kind> kinds_;  // of this episode
   std::vector<Fault> lasting_;
   std::vector<Fault> of_episode_;
-  std::map<int, int> downs_;  // how many faults keep each node down
+  std::map<int, Time> healed_;  // when the last fault of each node ended
+  std::map<int, int> downs_;    // how many faults keep each node down
   int victim_ = 0;
+  Time distance_{};  // the longest delay between healthy nodes in this episode
   // The background check may find damage late, so the node stays the victim.
   bool has_damaged_ = false;
   std::map<int, std::map<std::string, Buffer>> backups_;

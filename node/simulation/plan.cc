@@ -16,7 +16,11 @@ const std::vector<Layout> kLayouts = {
     {{1, 2, 3}, {1, 2, 3}},
     {{1, 2, 3}, {1, 2, 3}},
     {{1, 2, 3}, {1, 2, 3}},
+    {{1, 2, 3}, {1, 2, 3}},
     {{1, 2, 3}, {4}},
+    {{1}, {1, 2, 3, 4}},
+    {{5}, {1, 2, 3, 4}},
+    {{4}, {1, 2, 3}},
     {{1, 2, 3, 4}, {1, 2, 3}},
     {{1, 2, 3, 4}, {1, 2, 3, 4}},
     {{3, 4, 5}, {1, 2, 3}},
@@ -36,7 +40,7 @@ const std::map<std::string, std::vector<const char*>> kSettingValues = {
     {"broker.heartbeat.interval.ms", {"400"}},
     {"broker.session.timeout.ms", {"2000", "2000", "9000"}},
     {"controller.listener.names", {"CONTROLLER"}},
-    {"controller.quorum.fetch.snapshot.max.bytes", {"200", "1048576"}},
+    {"controller.quorum.fetch.snapshot.max.bytes", {"200", "200", "1048576"}},
     {"group.share.delivery.count.limit", {"10"}},
     {"group.share.min.record.lock.duration.ms", {"3000"}},
     {"group.share.record.lock.duration.ms", {"3000"}},
@@ -60,7 +64,7 @@ const std::map<std::string, std::vector<const char*>> kSettingValues = {
     {"log.segment.delete.delay.ms", {"0", "5000"}},
     {"metadata.log.max.record.bytes.between.snapshots", {"3000", "3000", "20000000"}},
     {"metadata.log.segment.ms", {"2000"}},
-    {"metadata.max.retention.bytes", {"1000", "100000000"}},
+    {"metadata.max.retention.bytes", {"1000", "1000", "100000000"}},
     {"num.network.threads", {"1", "2"}},
     {"num.replica.fetchers", {"1", "1", "2"}},
     {"offsets.commit.timeout.ms", {"1000", "5000"}},
@@ -103,12 +107,13 @@ Plan::Plan(std::uint64_t own_seed) : seed(own_seed) {
   brokers = layout.brokers;
   controllers = layout.controllers;
   for (int node = 1; has(brokers, node) || has(controllers, node); ++node) nodes.push_back(node);
-  has_changing_voters = controllers.size() > 3 || (controllers.size() > 1 && dice.one_in(3));
-  is_redundant = brokers.size() >= 3 && !dice.one_in(4);
-  is_tiered = dice.one_in(3);
+  has_changing_voters = controllers.size() > 3 || (controllers.size() > 1 && dice.one_in(4));
+  is_redundant = brokers.size() >= 3 && !dice.one_in(3);
+  is_tiered = dice.one_in(brokers.size() > 1 ? 2 : 4);
   disks = dice.pick({1, 1, 2});
-  segment_bytes = dice.pick({1024, 4096, 20'000});
-  interruption_odds = dice.pick({20, 200, 2000});
+  segment_bytes = dice.pick({1024, 1024, 4096, 20'000});
+  interruption_odds = dice.pick({50, 500, 2000});
+  longest_rest = dice.pick<Time>({0ms, 3ms, 15ms});
   latency = dice.pick<Time>({100us, 1ms, 10ms});
   sync_time = dice.pick<Time>({100us, 2ms, 10ms});
   window_bytes = dice.pick<std::size_t>({2000, 1 << 20, 1 << 20});

@@ -36,7 +36,7 @@ struct Plan {
   int disks = 1;  // of each node
   int segment_bytes = 0;
   int interruption_odds = 0;
-  Time latency{}, sync_time{};
+  Time latency{}, sync_time{}, longest_rest{};
   std::size_t window_bytes = 0;
   Settings choices;
 };

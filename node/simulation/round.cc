@@ -10,7 +10,8 @@
 namespace barnabas::node::simulation {
 namespace {
 
-constexpr Time kPatience = 60s;  // for any kind of progress
+constexpr Time kPatience = 60s;     // for any kind of progress
+constexpr Time kLastEpisode = 25s;  // No later one begins, except the first.
 
 // Repeats the steps of a workload on a thread of its own.
 struct Runner {
@@ -47,7 +48,7 @@ class Round {
     the_network().latency = plan.latency;
     the_network().window_bytes = plan.window_bytes;
     for (const int id : plan.nodes) hosts_.try_emplace(id, plan, id, store_);
-    set_log_sink([this](std::string_view line) { hosts_.at(scheduler().process().host).read_log(line); });
+    set_log_sink([this](std::string_view line) { read_log(scheduler().process().host, line); });
     for (const auto& [key, value] : plan.choices) note_detail(concat(key, "=", value));
   }
 
@@ -58,13 +59,26 @@ class Round {
     create_topics();
     start_workloads();
     await_steps();
-    for (int left = dice_.between(2, 3); left > 0; --left) disturb();
+    do disturb();
+    while (scheduler().now() < kLastEpisode);
     await_steps();
     finish_workloads();
     inspect();
   }
 
  private:
+  // By the manual, an empty first node founds a second cluster if no controller answers for 10 s. The history
+  // means nothing after that, so the round ends.
+  void read_log(int node, std::string_view line) {
+    hosts_.at(node).read_log(line);
+    if (!plan_.has_changing_voters || !line.contains("assumes that the cluster is new")) return;
+    if (!mishaps_.hides_controllers_from(node))
+      violate("nothing_goes_back",
+              concat("node ", node, " founds a cluster, although a controller can answer"));
+    reach("rounds_ended_by_a_second_cluster");
+    pass();
+  }
+
   void await(const std::string& goal, FunctionRef<void()> attempt) { await(goal, attempt, client_); }
   void await(const std::string& goal, FunctionRef<void()> attempt, Client& client) {
     for (const Time began = scheduler().now();; client.forget()) {
@@ -111,30 +125,31 @@ class Round {
     const auto add = [this](bool is_chosen, const char* name, Time pause,
                             std::unique_ptr<Workload> workload) {
       if (!is_chosen) return;
-      Runner& runner = runners_.emplace_back(name, pause * dice_.pick({1, 3}), std::move(workload));
+      Runner& runner =
+          runners_.emplace_back(name, pause * dice_.pick({1, 4, 4, 12, 12}) / 4, std::move(workload));
       await(runner.name + " begin", [&runner] { runner.workload->prepare(); });
       runner.thread = scheduler().spawn(scheduler().process(), [&runner] { runner.run(); });
     };
-    const auto half = [this] { return dice_.one_in(2); };
+    const auto some = [this, odds = dice_.pick({2, 4})] { return dice_.one_in(odds); };
     const bool shares = dice_.one_in(3), is_classic = dice_.one_in(4);
-    add(true, "operations", 400ms, cluster_operator(scene_));
+    add(true, "operations", 300ms, cluster_operator(scene_));
     add(true, "plain_writes", 100ms, idempotent_producer(scene_, kPlain));
-    add(half(), "keyed_writes", 100ms, idempotent_producer(scene_, kKeyed));
+    add(!dice_.one_in(3), "keyed_writes", 100ms, idempotent_producer(scene_, kKeyed));
     add(dice_.one_in(4), "expiring_writes", 300ms, idempotent_producer(scene_, kExpiring));
-    add(half(), "renewed_writes", 300ms, idempotent_producer(scene_, kRenewed));
+    add(some(), "renewed_writes", 300ms, idempotent_producer(scene_, kRenewed));
     add(shares, "queue_writes", 300ms, idempotent_producer(scene_, kQueue));
     add(true, "idle_writes", 1h, idempotent_producer(scene_, kIdle));
-    add(half(), "old_transactions", 100ms, transactional_producer(scene_, 1));
-    add(half(), "new_transactions", 100ms, transactional_producer(scene_, 2));
+    add(some(), "old_transactions", 100ms, transactional_producer(scene_, 1));
+    add(some(), "new_transactions", 100ms, transactional_producer(scene_, 2));
     for (int count = 0; count < 2; ++count) {
-      add(half(), "commits", 200ms, committer(scene_));
+      add(some(), "commits", 100ms, committer(scene_));
       add(is_classic, "classic_heartbeats", 400ms, classic_member(scene_));
-      add(half(), "session_reads", 100ms, session_reader(scene_));
+      add(some(), "session_reads", 100ms, session_reader(scene_));
     }
     add(dice_.one_in(4), "consumer_heartbeats", 200ms, consumer_group(scene_));
     add(dice_.one_in(5), "streams_heartbeats", 200ms, streams_group(scene_));
     add(shares, "share_fetches", 200ms, share_consumer(scene_));
-    add(true, "random_reads", 50ms, random_reader(scene_));
+    add(true, "random_reads", 80ms, random_reader(scene_));
   }
 
   // Every workload completes a step. The operator may have left kRenewed deleted.
@@ -153,7 +168,7 @@ class Round {
 
   // The operator soon rests, since a cluster is not whole while replicas move.
   void await_whole() {
-    runners_.front().rests_from = scheduler().now() + 2s;
+    runners_.front().rests_from = scheduler().now() + dice_.pick({0s, 2s});
     await("the cluster is whole", [this] { inspector_.require_whole(); });
     runners_.front().rests_from = kNever;
   }
@@ -166,23 +181,66 @@ class Round {
     }
   }
 
-  void disturb() {
-    history_.calm_since = scheduler().now();
-    pass_time(dice_.up_to(3s));
-    await_whole();
-    history_.calm_since = kNever;
-    mishaps_.begin_episode();
-    for (int left = dice_.pick({1, 2, 3, 4, 6, 8}); left > 0 || mishaps_.lasting() > 0;) {
-      if (left > 0 && dice_.one_in(1 + static_cast<int>(mishaps_.lasting()))) {
-        mishaps_.begin_fault();
+  void pause() {
+    if (dice_.one_in(2)) scheduler().wake(&runners_.front());
+    pass_time(dice_.up_to(dice_.pick<Time>({20ms, 500ms, 500ms, 3s, 3s, 6s})));
+  }
+
+  void begin_fault(int node) {
+    mishaps_.begin_fault(node);
+    pause();
+  }
+
+  void end_fault() {
+    if (mishaps_.has_only_filled_disks()) require_readable();
+    if (dice_.one_in(4)) {
+      mishaps_.try_restart();
+      pause();
+    }
+    if (dice_.one_in(2)) check_service();
+    mishaps_.end_fault();
+  }
+
+  // Faults begin and end in any order.
+  void scatter_faults() {
+    for (int left = dice_.pick({1, 2, 3, 4, 6}); left > 0;) {
+      if (dice_.one_in(1 + static_cast<int>(mishaps_.lasting()))) {
+        begin_fault(dice_.one_in(2) ? mishaps_.victim() : dice_.element(plan_.nodes));
         --left;
       } else {
-        if (dice_.one_in(2)) check_service();
-        mishaps_.end_fault();
+        end_fault();
+        pause();
       }
-      if (dice_.one_in(2)) scheduler().wake(&runners_.front());
-      pass_time(dice_.up_to(dice_.pick<Time>({20ms, 500ms, 3s, 8s})));
     }
+  }
+
+  // As in a hasty rolling restart, each node's fault begins as soon as the one before has ended.
+  void roll_faults() {
+    for (const int node : dice_.sample(plan_.nodes, 3)) {
+      begin_fault(node);
+      if (mishaps_.lasting() > 0) end_fault();
+    }
+  }
+
+  // The nodes fail one after the other.
+  void pile_faults() {
+    for (const int node : dice_.sample(plan_.nodes, dice_.pick<std::size_t>({2, 3, 3, 5}))) begin_fault(node);
+  }
+
+  void disturb() {
+    history_.calm_since = scheduler().now();
+    history_.troubled.clear();
+    pass_time(dice_.up_to(2s));
+    await_whole();
+    mishaps_.begin_episode();
+    (this->*dice_.pick({&Round::scatter_faults, &Round::roll_faults, &Round::pile_faults}))();
+    const bool is_long = dice_.one_in(mishaps_.lasting() > 2 ? 2 : 5);
+    for (; mishaps_.lasting() > 1; pause()) end_fault();
+    if (mishaps_.lasting() > 0) {
+      if (is_long) pass_time(12s);  // The last fault outlasts most time-outs.
+      end_fault();
+    }
+    mishaps_.end_episode();
     await_whole();
     note_step("the cluster is whole");
     require_readable();
@@ -191,7 +249,6 @@ class Round {
 
   // What the cluster must still do while faults last.
   void check_service() {
-    if (mishaps_.has_only_filled_disks() && plan_.is_redundant) require_readable();
     if (!mishaps_.spares_quorum()) return;
     await("a majority changes metadata", [this] {
       configure(client_, Resource::kTopic, kIdle, "segment.jitter.ms", concat(++history_.last_number));
@@ -240,7 +297,7 @@ class Round {
   Disk store_{"/store", 2ms};
   Hosts hosts_;
   Client client_{plan_};
-  Mishaps mishaps_{plan_, hosts_, store_};
+  Mishaps mishaps_{plan_, hosts_, store_, history_.troubled};
   Inspector inspector_{scene_, hosts_, client_};
   std::list<Runner> runners_;  // The operator is the first, and the writer of kPlain the second.
 };

@@ -2,6 +2,7 @@
 // earlier ones still wait at the old one.
 #include <list>
 
+#include "node/simulation/clients/requests.h"
 #include "node/simulation/clients/stream.h"
 #include "node/simulation/clients/workload.h"
 #include "protocol/messages/init_producer_id_request.h"
@@ -56,6 +57,7 @@ class IdempotentProducer final : public Workload {
     auto& line = lines_[leader];
     if (!line || !line->is_reusable()) line = std::make_unique<Connection>(leader);
     for (Stream::Batch& batch : waiting_) line->send(stream_->request_for(batch), kVersion);
+    if (!line->has_news(dice_.up_to(1s))) read_end(leader);
     if (!line->has_news(dice_.up_to(kAnswerTime)) && waiting_.size() < kInFlight) overtake(leader);
     try {
       for (; !waiting_.empty(); waiting_.pop_front())
@@ -63,6 +65,17 @@ class IdempotentProducer final : public Workload {
     } catch (const Setback& setback) {
       if (is_about_sequence(setback.code)) give_up();
       throw;
+    }
+  }
+
+  // Finds out whether consumers get the records for which the producer still waits.
+  void read_end(int leader) {
+    Ledger& ledger = history_.ledger(stream_->partition());
+    try {
+      const std::int64_t end = ledger.end();
+      ledger.read(fetch(client_, leader, stream_->partition(), end, 3000), end, leader);
+    } catch (const Setback& setback) {
+      note_detail(setback.text);
     }
   }
 

@@ -1,4 +1,6 @@
 // Changes the cluster during a round. Each request goes to any broker, also to one that starts or stops.
+#include <algorithm>
+
 #include "node/simulation/clients/requests.h"
 #include "node/simulation/clients/workload.h"
 #include "protocol/messages/add_raft_voter_request.h"
@@ -43,8 +45,8 @@ class Operator final : public Workload {
                                   {"elect", &Operator::elect},
                                   {"throttle", &Operator::throttle}};
     if (plan_.disks > 1) all.push_back({"move_to_disk", &Operator::move_to_disk});
-    if (plan_.has_changing_voters) all.insert(all.end(), 2, {"change_voter", &Operator::change_voter});
-    operations_ = dice_.sample(all, dice_.between<std::size_t>(1, all.size()));
+    if (plan_.has_changing_voters) all.insert(all.end(), 5, {"change_voter", &Operator::change_voter});
+    operations_ = dice_.sample(all, dice_.pick<std::size_t>({1, 2, 3, 5, all.size()}));
   }
 
   void step() override {
@@ -53,9 +55,15 @@ class Operator final : public Workload {
     reach(name);
   }
 
-  // Reads the registers on every broker.
+  // Reads the registers on every broker. A last topic shows that a broker knows all earlier changes.
   void finish() override {
+    const auto knows_all = [this](int node) {
+      return std::ranges::any_of(client_.describe(node),
+                                 [](const auto& one) { return one.first.topic == "last"; });
+    };
+    if (!knows_all(client_.any_broker())) create_topic(client_, "last", {{client_.any_broker()}}, {});
     for (const int node : plan_.brokers) {
+      if (!knows_all(node)) throw Setback{concat("node ", node, " lacks the last topic")};
       std::map<std::string, std::string> shown;
       for (const Uuid& id : renewed_) shown[existence_of(id)] = "no";
       for (const auto& [partition, state] : client_.describe(node)) {
@@ -145,6 +153,7 @@ class Operator final : public Workload {
     auto& wanted = request.topics[0].partitions.emplace_back();
     wanted.partition_index = partition.number;
     wanted.replicas = any_replicas();
+    if (!plan_.is_redundant && dice_.one_in(3)) wanted.replicas->assign(1, client_.any_broker());
     change<protocol::AlterPartitionReassignmentsResponse>(concat("the replicas of ", partition),
                                                           text_of(*wanted.replicas), request, 0);
   }
@@ -180,7 +189,13 @@ class Operator final : public Workload {
 
   void change_voter() {
     const auto quorum = describe_quorum(client_);
-    const int node = dice_.element(plan_.controllers);
+    int node = dice_.one_in(4) ? quorum.leader_id : dice_.element(plan_.controllers);
+    // Most operators keep three voters, and replace those that are behind.
+    if (quorum.current_voters.size() < 3 && !quorum.observers.empty() && !dice_.one_in(3))
+      node = dice_.element(quorum.observers).replica_id;
+    for (const auto& voter : quorum.current_voters)
+      if (voter.log_end_offset < quorum.high_watermark && dice_.one_in(2)) node = voter.replica_id;
+    if (!has(plan_.controllers, node)) return;
     for (const auto& voter : quorum.current_voters) {
       if (voter.replica_id != node) continue;
       if (has(lasting_voters_, node) || quorum.current_voters.size() == 1) return;

@@ -11,13 +11,38 @@ class RandomReader final : public Workload {
   using Workload::Workload;
 
   void step() override {
-    const auto [partition, state] = dice_.element(client_.states());
+    const Partition partition =
+        dice_.one_in(2) ? client_.any_partition(kPlain) : dice_.element(client_.states()).first;
     Ledger& ledger = history_.ledger(partition);
     const std::int64_t end = ledger.end(), start = std::min(end, ledger.deletable());
     const std::int64_t offset = dice_.between(dice_.one_in(2) ? start : std::max(start, end - 10), end);
-    const int node = dice_.element(state.replica_nodes);
-    ledger.read(fetch(client_, node, partition, offset, dice_.pick({1, 3000})), offset, node);
+    const int node = client_.any_broker();
+    const auto& states = client_.states();
+    if (!states.contains(partition) || !has(states.at(partition).replica_nodes, node)) return;
+    const std::int64_t stable = read({partition, node, offset});
+    if (start < stable && stable < end) read(edges_.emplace_back(partition, node, stable - 1));
+    if (edges_.size() < 5 && (edges_.empty() || !dice_.one_in(10))) return;
+    const Place earlier = edges_.front();
+    edges_.pop_front();
+    read(earlier);
   }
+
+ private:
+  struct Place {
+    Partition partition;
+    int node;
+    std::int64_t offset;
+  };
+
+  // Returns the replica's last stable offset.
+  std::int64_t read(const Place& place) {
+    const auto fetched =
+        fetch(client_, place.node, place.partition, place.offset, dice_.pick({1, 3000, 3000}));
+    history_.ledger(place.partition).read(fetched, place.offset, place.node);
+    return fetched.last_stable_offset;
+  }
+
+  std::deque<Place> edges_;  // A replica could show no more there. It is asked again later.
 };
 
 // Follows all partitions of one broker in a fetch session, which names only what has changed.

@@ -57,7 +57,8 @@ class ShareConsumer final : public Workload {
   }
 
   void finish() override {
-    step();
+    do step();
+    while (std::exchange(has_received_, false));
     for (std::int64_t offset = history_.ledger(client_.any_partition(kQueue)).end() - 1; offset >= 0;
          --offset)
       if (!delivered_.contains(offset)) throw Setback{concat("offset ", offset, " is not delivered")};
@@ -96,6 +97,7 @@ class ShareConsumer final : public Workload {
     note_detail(concat("node ", node, " delivers the offsets ", first, " to ", last));
     for (std::int64_t offset = first; offset <= last; ++offset) {
       delivered_.insert(offset);
+      has_received_ = true;
       if (settled_.contains(offset))
         violate("shares_are_delivered",
                 concat("offset ", offset, " was settled, and comes again from node ", node));
@@ -123,6 +125,7 @@ class ShareConsumer final : public Workload {
   }
 
   std::int32_t epoch_ = 0;
+  bool has_received_ = false;
   std::set<std::int64_t> delivered_;
   std::map<std::int64_t, std::int8_t> settled_;
 };

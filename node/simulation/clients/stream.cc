@@ -64,8 +64,9 @@ void Stream::settle(const Batch& batch, const protocol::ProduceResponse& respons
   if (is_oldest && is_about_sequence(code) && ledger_.deletable() == 0)
     violate("producers_are_served", concat(text, " gets ", protocol::error_name(code)));
   if (code == ErrorCode::kRequestTimedOut && history_.calm_since < batch.sent_at &&
-      first.placed_at < scheduler().now() - 500ms && first.placed_at > batch.sent_at)
-    violate("producers_are_served", text + " times out, although consumers have long seen it");
+      !history_.troubled.contains(node) && first.placed_by == node &&
+      first.placed_at < batch.sent_at + kWaitMs * 1ms - 300ms && first.placed_at > batch.sent_at)
+    violate("producers_are_served", text + " times out, although that node has long shown it");
   require_success(answer.error_code, text);
   note_detail(concat(text, " has offset ", answer.base_offset));
   for (std::int64_t offset = answer.base_offset; Sent * record : batch.records)

@@ -23,8 +23,9 @@ class TransactionalProducer final : public Workload {
 
   void step() override {
     if (std::exchange(is_open_, true) || is_spoiled_) initialize();
+    safe_until_ = scheduler().now() + timeout_ms_ * 1ms;
     Transaction& transaction = history_.transactions.emplace_back();
-    for (int left = dice_.between(1, 4); left > 0; --left) {
+    for (int left = dice_.between(1, most_writes_); left > 0; --left) {
       write(client_.any_partition(dice_.pick({kPlain, kKeyed})), transaction);
       scheduler().sleep(dice_.up_to(dice_.one_in(20) ? 3s : 100ms));
     }
@@ -40,6 +41,16 @@ class TransactionalProducer final : public Workload {
   }
 
  private:
+  // Only a time-out may fence the producer, or a late copy of its own InitProducerId.
+  void check_refusal(const Setback& setback) {
+    using enum protocol::ErrorCode;
+    may_fence_itself_ |= safe_until_ == 0s && setback.code == kNetworkException;
+    if (may_fence_itself_ || scheduler().now() >= safe_until_ || times_reached("jump_clock") > 0) return;
+    for (const ErrorCode fatal :
+         {kProducerFenced, kInvalidProducerEpoch, kInvalidTxnState, kInvalidProducerIdMapping})
+      if (setback.code == fatal) violate("producers_are_served", concat(name_, ": ", setback.text));
+  }
+
   // Repeats a request as long as a real client would.
   void persist(FunctionRef<void()> send) {
     for (int attempt = 0;; ++attempt) {
@@ -49,6 +60,7 @@ class TransactionalProducer final : public Workload {
         // In the old protocol, a late request would count for the next transaction of the same epoch.
         is_spoiled_ |= is_old_ && (setback.code == ErrorCode::kNetworkException ||
                                    setback.code == ErrorCode::kRequestTimedOut);
+        check_refusal(setback);
         const bool is_busy = setback.code == ErrorCode::kConcurrentTransactions;
         if (attempt == 10 || !(is_busy || protocol::is_retriable(setback.code))) throw;
         note_detail(concat(name_, " repeats: ", setback.text));
@@ -86,7 +98,8 @@ class TransactionalProducer final : public Workload {
   void initialize() {
     protocol::InitProducerIdRequest request;
     request.transactional_id = name_;
-    request.transaction_timeout_ms = dice_.pick({2000, 10'000});
+    safe_until_ = 0s;
+    request.transaction_timeout_ms = timeout_ms_ = dice_.pick({2000, 10'000});
     const auto given = tell_coordinator<protocol::InitProducerIdResponse>(request, 4);
     adopt(given.producer_id, given.producer_epoch);
   }
@@ -137,10 +150,14 @@ class TransactionalProducer final : public Workload {
     if (!is_old_) adopt(answer.producer_id, answer.producer_epoch);
   }
 
+  const int most_writes_ = dice_.pick({4, 20});
   const bool is_old_;
   const std::string name_;
   std::int64_t id_ = -1;
   std::int16_t epoch_ = -1;
+  std::int32_t timeout_ms_ = 0;
+  Time safe_until_{};  // 0 during InitProducerId
+  bool may_fence_itself_ = false;
   bool is_open_ = false, is_spoiled_ = true;
   std::map<Partition, Stream> streams_;
 };

@@ -18,6 +18,7 @@ namespace {
 constexpr std::uintptr_t kHeapStart = std::uintptr_t{1} << 44;
 constexpr std::size_t kRegionBytes = std::size_t{1} << 33;
 constexpr std::size_t kMostOverwrittenBytes = 1024;
+constexpr std::size_t kMostDenseBytes = 4096;  // Larger blocks often stay untouched.
 
 struct Region {
   char* start = nullptr;
@@ -38,6 +39,7 @@ void* allocate(std::size_t bytes, std::size_t alignment) {
     const void* const mapped = ::mmap(region.start, kRegionBytes, PROT_READ | PROT_WRITE,
                                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     ASSERT(mapped == region.start);
+    if (bytes <= kMostDenseBytes) ::madvise(region.start, kRegionBytes, MADV_HUGEPAGE);
   }
   ASSERT(region.used_bytes < kRegionBytes);
   return region.start + std::exchange(region.used_bytes, region.used_bytes + bytes);

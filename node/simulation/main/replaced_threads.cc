@@ -36,7 +36,8 @@ bool try_acquire(LockState& lock, bool is_shared, bool is_recursive) {
 // A thread is interrupted neither under its innermost lock nor in a shared library. So a killed node holds no
 // lock that the nodes share, such as that of the log or of OpenSSL.
 [[gnu::always_inline]] inline void maybe_interrupt_caller() {
-  if (Scheduler::instance() != nullptr && __builtin_return_address(0) < &etext) scheduler().maybe_interrupt();
+  const void* const place = __builtin_return_address(0);
+  if (Scheduler::instance() != nullptr && place < &etext) scheduler().maybe_interrupt_at(place);
 }
 
 int acquire(LockState& lock, bool is_shared, bool is_recursive = false) {

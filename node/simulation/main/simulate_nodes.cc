@@ -25,6 +25,8 @@ void level_machine() {
   cpu_set_t own{};
   CPU_SET(::sched_getcpu(), &own);
   ::sched_setaffinity(0, sizeof own, &own);
+  const sched_param priority{};
+  ::sched_setscheduler(0, SCHED_BATCH, &priority);  // The next thread runs only when this one waits.
   set_limit(RLIMIT_NOFILE, 1024);
 }
 
@@ -49,7 +51,7 @@ int main(int count, char** arguments) {
   }
   level_machine();
   const Plan plan(*seed);
-  Scheduler turns(*seed, plan.interruption_odds);
+  Scheduler turns(*seed, plan.interruption_odds, plan.longest_rest);
   begin_report(plan.to_string(), shows_log);
   report_signals();
   run_round(plan);

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <span>
 
 #include "node/simulation/system/scheduler.h"
@@ -24,7 +25,8 @@ class Descriptor : public std::enable_shared_from_this<Descriptor> {
 
  private:
   friend class Poller;
-  const Descriptor* poller_ = nullptr;
+  std::shared_ptr<std::set<int>> candidates_;  // of its poller
+  int number_ = 0;
   bool has_edge_ = false;
 };
 
@@ -53,6 +55,8 @@ class Poller final : public Descriptor {
     epoll_data_t data{};
   };
   std::map<int, Watched> watched_;
+  // The descriptors that may have events. They can outlive the poller.
+  const std::shared_ptr<std::set<int>> changed_ = std::make_shared<std::set<int>>();
 };
 
 }  // namespace barnabas::node::simulation

@@ -24,6 +24,8 @@ auto access_disk(Disk& disk, Access access, Operation operation) -> decltype(ope
   }
   if (access == Access::kSync) turns.sleep(turns.dice().up_to(disk.sync_time / 2));
   if (disk.failures > 0) return std::unexpected(storage::IoError{EIO, "using " + disk.path});
+  if (access != Access::kRead && disk.changes_until_error > 0 && --disk.changes_until_error == 0)
+    return std::unexpected(storage::IoError{disk.error, "using " + disk.path});
   auto result = operation();
   if (access == Access::kSync) turns.sleep(turns.dice().up_to(disk.sync_time / 2));
   return result;

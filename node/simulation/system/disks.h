@@ -22,6 +22,9 @@ struct Disk {
   int failures = 0;  // While this is above 0, each operation fails with EIO.
   // If above 0, the process freezes before so many more changes, and the threads that wait for the disk wake.
   int changes_until_freeze = 0;
+  // If above 0, a single change fails with `error` after so many more.
+  int changes_until_error = 0;
+  int error = 0;
 };
 
 // The disks must outlive the result. The first one also holds the paths outside of all mounts.

@@ -33,8 +33,11 @@ void* original_function(const char* name) {
   return ::dlsym(RTLD_NEXT, name);
 }
 
-Scheduler::Scheduler(std::uint64_t seed, int interruption_odds)
-    : dice_(seed), interruption_odds_(interruption_odds), current_(new Thread(clients_, 1)) {
+Scheduler::Scheduler(std::uint64_t seed, int interruption_odds, Time longest_rest)
+    : dice_(seed),
+      interruption_odds_(interruption_odds),
+      longest_rest_(longest_rest),
+      current_(new Thread(clients_, 1)) {
   instance_ = this;
 }
 
@@ -121,9 +124,16 @@ void Scheduler::maybe_interrupt() {
   if (process().host == kClientHost || --until_interruption_ > 0) return;
   until_interruption_ = dice_.between(1, 2 * interruption_odds_);
   if (process().next_stall > 0s) return sleep(std::exchange(process().next_stall, 0s));
-  // In a short rest, a whole exchange with another node can overtake the thread.
-  if (dice_.one_in(1 + 3000 / interruption_odds_)) return sleep(dice_.up_to(3ms));
   yield();
+}
+
+// In a rest, a whole exchange with another node can overtake the thread.
+void Scheduler::maybe_interrupt_at(const void* place) {
+  if (process().host == kClientHost || longest_rest_ == 0s) return maybe_interrupt();
+  Time& next_rest = next_rests_[place];
+  if (now_ < next_rest || !dice_.one_in(4)) return maybe_interrupt();
+  next_rest = now_ + dice_.up_to(2s + 200 * longest_rest_);
+  sleep(dice_.up_to(longest_rest_));
 }
 
 void Scheduler::at(Time time, std::function<void()> action) {

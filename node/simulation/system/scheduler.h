@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "node/simulation/system/dice.h"
@@ -37,7 +38,7 @@ struct Process {
 class Scheduler {
  public:
   // A node's thread is interrupted at one in `interruption_odds` of its locks and system calls.
-  Scheduler(std::uint64_t seed, int interruption_odds);
+  Scheduler(std::uint64_t seed, int interruption_odds, Time longest_rest);
   Scheduler(const Scheduler&) = delete;
   static Scheduler* instance() { return instance_; }
 
@@ -60,6 +61,8 @@ class Scheduler {
   void sleep(Time time) { wait(nullptr, now_ + time); }
   void yield();
   void maybe_interrupt();
+  // Also lets a thread rest at each `place` in the code every few seconds, however rarely it is reached.
+  void maybe_interrupt_at(const void* place);
   // `action` runs between two turns, and must not wait.
   void at(Time time, std::function<void()> action);
 
@@ -76,6 +79,8 @@ class Scheduler {
   static inline Scheduler* instance_ = nullptr;
   Dice dice_;
   const int interruption_odds_;
+  const Time longest_rest_;
+  std::unordered_map<const void*, Time> next_rests_;
   int until_interruption_ = 1;
   Time now_{};
   Process clients_;

@@ -1,4 +1,0 @@
-barnabas_folder(NAME coordinators_simulation NEEDS broker coordinators storage_simulation)
-
-add_executable(simulate_transactions main/simulate_transactions.cc)
-target_link_libraries(simulate_transactions PRIVATE coordinators_simulation)
