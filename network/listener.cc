@@ -179,34 +179,27 @@ Result<std::unique_ptr<Listener>, std::string> Listener::open(ListenerOptions op
 Result<std::unique_ptr<Listener>, std::string> Listener::open(ListenerOptions options,
                                                               NetworkResources resources,
                                                               MemberFactory make_member) {
+  const std::string where = concat(options.name, "://", options.host, ":", options.port);
+  auto addresses = resolve_for_binding(options.host, options.port);
+  if (!addresses) return unexpected(concat("Cannot resolve ", where, ": ", addresses.error()));
   std::unique_ptr<Listener> listener(
       new Listener(std::move(options), std::move(resources), std::move(make_member)));
-  if (auto bound = listener->add_port(listener->options_.port); !bound)
-    return unexpected(std::move(bound.error()));
-  return listener;
-}
-
-Result<void, std::string> Listener::add_port(std::uint16_t port) {
-  const std::string where = concat(options_.name, "://", options_.host, ":", port);
-  auto addresses = resolve_for_binding(options_.host, port);
-  if (!addresses) return unexpected(concat("Cannot resolve ", where, ": ", addresses.error()));
-  const std::size_t before = acceptors_.size();
   std::string last_error = "no address";
   for (SocketAddress& address : *addresses) {
-    address.set_port(port);
-    const auto socket = open_socket(options_, address);
+    if (listener->port_ != 0) address.set_port(listener->port_);
+    const auto socket = open_socket(listener->options_, address);
     if (!socket) {
       last_error = socket.error();
       continue;
     }
-    port = local_address_of(*socket).port();
-    const std::size_t loop = acceptors_.size() % resources_.threads->in_use();
-    acceptors_.push_back(std::make_shared<Acceptor>(*this, resources_.threads->shared_loop(loop), *socket));
-    if (options_.host.empty()) break;  // "::" accepts IPv4 too
+    listener->port_ = local_address_of(*socket).port();
+    const std::size_t loop = listener->acceptors_.size() % listener->resources_.threads->in_use();
+    listener->acceptors_.push_back(
+        std::make_shared<Acceptor>(*listener, listener->resources_.threads->shared_loop(loop), *socket));
+    if (listener->options_.host.empty()) break;  // "::" accepts IPv4 too
   }
-  if (acceptors_.size() == before) return unexpected(concat("Cannot listen on ", where, ": ", last_error));
-  if (port_ == 0) port_ = port;
-  return {};
+  if (listener->acceptors_.empty()) return unexpected(concat("Cannot listen on ", where, ": ", last_error));
+  return listener;
 }
 
 void Listener::start() {

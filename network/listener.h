@@ -85,8 +85,6 @@ class Listener {
   ~Listener();
   Listener(const Listener&) = delete;
 
-  // Also listens on this port of the same host. Call it before start().
-  Result<void, std::string> add_port(std::uint16_t port);
   void start();
   // Stops accepting; existing connections stay open. Blocks until the acceptors are closed. Idempotent.
   void stop_accepting();

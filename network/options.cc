@@ -17,8 +17,6 @@ constexpr Option kOptions[] = {
     {"barnabas.advertise.localhost.to", kList, "", list_of(""), kReadOnly, kActs,
      "Addresses of clients that get localhost for listeners without an advertised host, such as Docker's "
      "gateway."},
-    {"barnabas.default.port.listener", kString, "", any_value(), kReadOnly, kActs,
-     "Name of a listener that also accepts connections on port 9092, if that port is free."},
     {"barnabas.frame.timeout.ms", kLong, "0", at_least(0), kReadOnly, kActs,
      "Maximum time from the first to the last byte of a request; 0: only connections.max.idle.ms applies."},
     {"barnabas.request.memory.bytes", kLong, "536870912", at_least(1048576), kReadOnly, kActs,

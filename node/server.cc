@@ -34,10 +34,6 @@ constexpr std::chrono::milliseconds kLongestHold{3000};
   std::_Exit(EXIT_FAILURE);
 }
 
-constexpr std::uint16_t kDefaultClientPort = 9092;
-
-const Logger ports_logger("network.Listener");
-
 std::string address_text(const broker::ListenerEndpoint& endpoint) {
   return concat(endpoint.name, "://", endpoint.host, ":", endpoint.port);
 }
@@ -193,14 +189,8 @@ void Server::serve_survey(const dispatch::Dispatcher& dispatcher) {
 }
 
 void Server::accept(std::size_t first, std::size_t end) {
-  for (std::size_t i = first; i < end; ++i) {
-    if (!accepting_.insert(i).second) continue;
-    // Bound this late, so that every listener that names the port takes precedence.
-    if (listeners_[i]->name() == configs_.layers()->text("barnabas.default.port.listener"))
-      if (const auto added = listeners_[i]->add_port(kDefaultClientPort); !added)
-        ports_logger.warn(added.error(), ". The listener has only port ", listeners_[i]->port());
-    listeners_[i]->start();
-  }
+  for (std::size_t i = first; i < end; ++i)
+    if (accepting_.insert(i).second) listeners_[i]->start();
 }
 
 Result<void, std::string> Server::open_listeners() {

@@ -166,7 +166,6 @@ class Reader {
       advertised_host = facts_.run(command);
     const bool is_bitnami = std::ranges::any_of(
         variables_, [](const auto& variable) { return variable.first.starts_with("KAFKA_CFG_"); });
-    keep_default_port(is_bitnami);
     complete_listeners(texts,
                        {given("host"), given("port"), advertised_host, advertised_port(advertised_host)},
                        {.host_name = facts_.host_name, .forwarders = facts_.forwarders});
@@ -188,26 +187,6 @@ class Reader {
     if (std::string error = complete_security(texts, image); !error.empty()) return error;
     if (is_bitnami) settings_.of_clients = bitnami_client_settings(texts, image);
     return derive_others();
-  }
-
-  // The images of Bitnami and Debezium, and confluent-local, listen on 9092 whatever they advertise. So their
-  // stacks publish the advertised port as "29092:9092". In the host's network, another broker may need 9092.
-  void keep_default_port(bool is_bitnami) {
-    broker::ConfigTexts& texts = settings_.texts;
-    const auto text = [&texts](const char* key) { return texts.contains(key) ? trim(texts.at(key)) : ""; };
-    const std::string_view advertised = text("advertised.listeners");
-    if (!text("listeners").empty() || !given("host").empty() || !given("port").empty() ||
-        advertised.contains(":9092") || facts_.exists("/sys/class/net/docker0"))
-      return;
-    const auto has = [this](const char* name) { return variables_.contains(name); };
-    const bool is_debezium = has("ZOOKEEPER_CONNECT") || has("NODE_ID") || has("BROKER_ID");
-    if (is_bitnami || has("ALLOW_PLAINTEXT_LISTENER") || is_debezium) {
-      if (advertised.starts_with("PLAINTEXT://") && advertised.find("://") == advertised.rfind("://"))
-        texts.try_emplace("barnabas.default.port.listener", "PLAINTEXT");
-    } else if (advertised.contains("PLAINTEXT_HOST://") && zookeeper_.empty() &&
-               text("process.roles") != "broker") {
-      texts.try_emplace("barnabas.default.port.listener", "PLAINTEXT_HOST");
-    }
   }
 
   // Older images of Bitnami have variables for one user. Every other source of users takes precedence.
