@@ -67,7 +67,7 @@ std::optional<Node> read_node(JuteReader& reader) {
   node.data = reader.text();
   reader.skip(2 * sizeof(std::int64_t));  // transactions of the creation and the last change
   node.created_ms = reader.int64();
-  reader.skip(sizeof(std::int64_t));  // time of the last change
+  node.modified_ms = reader.int64();
   node.version = reader.int32();
   node.children_version = reader.int32();
   reader.skip(sizeof(std::int32_t));  // version of the ACL

@@ -70,6 +70,7 @@ struct Node {
   std::int64_t owner = 0;             // the session of an ephemeral node, else 0
   std::int64_t created_ms = 0;        // by the server's clock, since 1970
   std::int32_t children_version = 0;  // counts the creations and deletions of children
+  std::int64_t modified_ms = 0;       // of the data, by the server's clock
 };
 
 Buffer connect_request(const Session& session, std::int64_t last_transaction, std::int32_t timeout_ms);

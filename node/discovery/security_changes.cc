@@ -28,6 +28,7 @@ constexpr std::size_t kMostPastNotes = 20'000;
 constexpr const char* kKnownNote = "known ";
 constexpr const char* kZnodeNote = "znode ";
 constexpr const char* kVersionKey = "version";
+constexpr const char* kHistoryKey = "history";
 constexpr const char* kLostKey = "lost";
 
 controller::AclEntry entry_of(const security::AclRule& rule) {
@@ -84,16 +85,40 @@ std::optional<ZnodeVersion> noted_version(const controller::MetadataImage& image
                       parse_number<std::int32_t>(words[1]).value_or(0));
 }
 
+struct ZnodeHistory {
+  std::int64_t last_ms = 0;
+  std::int64_t highest_ms = 0;
+  ZnodeVersion highest;
+};
+
+std::optional<ZnodeHistory> noted_history(const controller::MetadataImage& image, const std::string& path) {
+  const auto words = split(image.config({kNoteType, kZnodeNote + path}, kHistoryKey).value_or(""), ' ');
+  if (words.size() != 4) return std::nullopt;
+  const auto number = [&words](std::size_t at) { return parse_number<std::int64_t>(words[at]).value_or(0); };
+  return ZnodeHistory{number(0), number(1), {number(2), static_cast<std::int32_t>(number(3))}};
+}
+
+// Whether the znode has changed to an earlier state. The version counts, too, because clocks can go back.
+bool is_from_backup(const controller::MetadataImage& image, const SecurityRoot& root,
+                    const std::string& path) {
+  const auto history = noted_history(image, path);
+  const auto modified = root.modified_ms.find(path);
+  return history && modified != root.modified_ms.end() && modified->second != history->last_ms &&
+         modified->second <= history->highest_ms && root.versions.at(path) <= history->highest;
+}
+
 // Whether the metadata has taken this entry before, and its znode has not advanced since the last look.
 bool is_old_entry(const controller::MetadataImage& image, const SecurityRoot& root, const std::string& name) {
   const auto version = root.versions.find(root.entries.at(name).znode);
   return version != root.versions.end() && noted_version(image, kKnownNote + name) &&
-         noted_version(image, kZnodeNote + version->first) >= version->second;
+         (noted_version(image, kZnodeNote + version->first) >= version->second ||
+          is_from_backup(image, root, version->first));
 }
 
 bool is_restored(const controller::MetadataImage& image, const SecurityRoot& root) {
-  return std::ranges::any_of(root.versions, [&image](const auto& znode) {
-    return noted_version(image, kZnodeNote + znode.first) > znode.second;
+  return std::ranges::any_of(root.versions, [&](const auto& znode) {
+    return noted_version(image, kZnodeNote + znode.first) > znode.second ||
+           is_from_backup(image, root, znode.first);
   });
 }
 
@@ -198,6 +223,14 @@ class SecurityChanges {
     for (const auto& [name, entry] : root.entries)
       if (root.versions.contains(entry.znode)) put(kKnownNote + name, root.versions.at(entry.znode), false);
     for (const auto& [path, version] : root.versions) put(kZnodeNote + path, version, true);
+    for (const auto& [path, modified_ms] : root.modified_ms) {
+      const ZnodeHistory old = noted_history(image_, path).value_or(ZnodeHistory());
+      const ZnodeVersion highest = std::max(old.highest, root.versions.at(path));
+      if (old.last_ms != modified_ms || old.highest != highest)
+        write(kZnodeNote + path, kHistoryKey,
+              concat(modified_ms, " ", std::max(old.highest_ms, modified_ms), " ", highest.first, " ",
+                     highest.second));
+    }
   }
 
   void forget_oldest() {
@@ -208,7 +241,9 @@ class SecurityChanges {
       if (const auto version = noted_version(image_, resource.name)) past.emplace(*version, resource.name);
     });
     for (; past.size() > kMostPastNotes; past.erase(past.begin()))
-      write(past.begin()->second, kVersionKey, std::nullopt);
+      for (const char* key : {kHistoryKey, kVersionKey})
+        if (image_.config({kNoteType, past.begin()->second}, key))
+          write(past.begin()->second, key, std::nullopt);
   }
 
   // The note follows an ACL that the admin API has removed and added again.
@@ -293,8 +328,11 @@ Result<std::vector<std::string>, client::zookeeper::Error> read_acls(const clien
       auto acls = client::zookeeper::acls_of({{path, node->data}});
       if (!acls.damaged.empty()) damaged.push_back(path);
       add_acls(std::move(acls.rules), created_ms, found, path);
-      for (auto& [top, root] : found)
-        if (path.starts_with(top + "/")) root.versions[path] = {node->created_ms, node->version};
+      for (auto& [top, root] : found) {
+        if (!path.starts_with(top + "/")) continue;
+        root.versions[path] = {node->created_ms, node->version};
+        root.modified_ms[path] = node->modified_ms;
+      }
     }
     // Read last, so that they are at least as new as the entries.
     for (const std::string& path : client::zookeeper::acl_folders()) {
@@ -325,6 +363,7 @@ Result<void, client::zookeeper::Error> read_users(const client::zookeeper::Nodes
       const auto user = http::percent_decode(name);
       if (!node || !user) continue;
       root.versions[path] = {node->created_ms, node->version};
+      root.modified_ms[path] = node->modified_ms;
       const auto json = json::parse_or_null(node->data);
       if (!json.contains("config")) continue;
       for (const security::ScramHash hash : security::kScramHashes) {

@@ -12,7 +12,9 @@
 // "version", and a ZnodeVersion as their value:
 //   "known", a space and the resource above    the version in which the entry was first seen
 //   "znode", a space and the path              the version that was seen last
-// A removed entry is added again only by a znode that is newer than that.
+// A removed entry is added again only by a znode that is newer than that. A restore lowers this version, so
+// a znode with data also has the key "history": its last and its highest time of modification, and its
+// highest version. A state that exceeds neither is from a backup.
 #pragma once
 
 #include <cstdint>
@@ -47,8 +49,9 @@ struct SecurityRoot {
   };
   // The root itself, with the time 0 if ZooKeeper lacks it. nullopt: ZooKeeper does not answer.
   std::optional<client::zookeeper::Node> node = {};
-  std::map<std::string, Entry> entries = {};          // by the resource of their note
-  std::map<std::string, ZnodeVersion> versions = {};  // by path
+  std::map<std::string, Entry> entries = {};             // by the resource of their note
+  std::map<std::string, ZnodeVersion> versions = {};     // by path
+  std::map<std::string, std::int64_t> modified_ms = {};  // by path, without the folders
 };
 using SecurityRoots = std::map<std::string, SecurityRoot>;  // by path; only those whose entries are known
 

@@ -40,6 +40,10 @@ class SecurityChangesTest : public ::testing::Test {
     }
     return roots;
   }
+  static SecurityRoots written(std::int64_t modified_ms, SecurityRoots roots) {
+    for (auto& [path, root] : roots) root.modified_ms[path + "/node"] = modified_ms;
+    return roots;
+  }
   static controller::ScramCredential credential(std::string_view password) {
     controller::ScramCredential made;
     made.stored_key.assign(password.begin(), password.end());
@@ -142,6 +146,33 @@ TEST_F(SecurityChangesTest, ARestoredBackupRemovesNothingAfterAnyPrefixOfTheReco
       EXPECT_EQ(lost_acls(*image, backup).size(), 2u);
     }
   }
+}
+
+TEST_F(SecurityChangesTest, ASecondRestoreChangesNothingAfterAnyPrefixOfTheRecords) {
+  const SecurityRoots older = written(10, at({5, 0}, {"a"}, "first"));
+  const SecurityRoots newer = written(20, at({5, 2}, {"a", "b"}, "second"));
+  for (const SecurityRoots& roots : {older, newer, written(30, at({5, 3}, {"a", "denied"}, "third")), older,
+                                     written(40, at({5, 1}, {"a", "denied"}, "first"))})
+    carry(roots);
+  EXPECT_THAT(pending_acls(*image, newer), IsEmpty());
+  EXPECT_FALSE(pending_user(*image, newer, alice));
+  const auto before = image;
+  for (auto records = security_changes(*before, newer, *random); !records.empty(); records.pop_back()) {
+    image = before;
+    replay(records);
+    carry(newer);
+    EXPECT_THAT(content(), ElementsAre("a", "denied", "third"));
+  }
+}
+
+TEST_F(SecurityChangesTest, AdditionsCountAfterARestoreAndAfterTheClockGoesBack) {
+  carry(at({5, 1}, {"a", "b"}, "first"));  // notes without a history
+  carry(written(30, at({5, 2}, {"a"})));
+  carry(written(10, at({5, 0}, {"a"})));
+  carry(written(40, at({5, 1}, {"a", "b"}, "second")));
+  EXPECT_THAT(content(), ElementsAre("a", "b", "second"));
+  carry(written(35, at({5, 3}, {"a"}, "third")));
+  EXPECT_THAT(content(), ElementsAre("a", "third"));
 }
 
 TEST_F(SecurityChangesTest, AnAclThatIsWrittenBackIsRemovedInEitherPlace) {

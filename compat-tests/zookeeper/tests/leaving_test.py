@@ -176,6 +176,32 @@ def test_a_restored_backup_brings_nothing_back(secured):
 
 
 @pytest.mark.parametrize(("ids", "replicas"), [((1,), 1)])
+def test_a_second_restore_brings_nothing_back(secured):
+    zookeeper = secured.zookeeper
+    grant = "--allow-principal User:mallory --operation Read --topic plans"
+    shutil.copytree(zookeeper.folder / "data", zookeeper.folder / "older")
+    secured.acls(f"--add {grant}")
+    secured.set_user("bob", "replaced")
+    wait("the ACL", lambda: "mallory" in secured.tool("acls --list"))
+    shutil.copytree(zookeeper.folder / "data", zookeeper.folder / "newer")
+    secured.tool(f"acls --remove --force {grant}")
+    secured.set_user("bob", "last")
+    wait("the password", lambda: takes_scram(secured.brokers[1].port, "bob", "last"))
+    wait("the cleanup", lambda: "mallory" not in secured.acls("--list"))
+    for backup in ("older", "newer"):
+        secured.stop_brokers()
+        zookeeper.stop()
+        shutil.rmtree(zookeeper.folder / "data")
+        (zookeeper.folder / backup).rename(zookeeper.folder / "data")
+        zookeeper.start()
+        secured.start()
+        secured.acls(f"--add {DENIAL} {backup}")
+        wait("the next read", lambda topic=backup: topic in secured.tool("acls --list"))
+        assert "mallory" not in secured.tool("acls --list")
+        assert takes_scram(secured.brokers[1].port, "bob", "last")
+
+
+@pytest.mark.parametrize(("ids", "replicas"), [((1,), 1)])
 def test_restored_backups_remove_nothing(secured):
     zookeeper = secured.zookeeper
     shutil.copytree(zookeeper.folder / "data", zookeeper.folder / "older")
