@@ -1,6 +1,7 @@
 #include "node/quorum_search.h"
 
 #include <algorithm>
+#include <atomic>
 #include <thread>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "broker/configs/component_settings.h"
 #include "common/logging.h"
 #include "controller/format.h"
+#include "network/socket_address.h"
 #include "storage/file_system.h"
 
 namespace barnabas::node {
@@ -23,16 +25,54 @@ constexpr std::chrono::milliseconds kBetweenSurveys(20);
 constexpr std::chrono::milliseconds kQuickAnswer(300);
 constexpr std::chrono::milliseconds kSlowAnswer(3'000);  // with a login, from far away
 
+// Finds the nodes whose names exist, with one look-up at a time for each. DNS may take many seconds for an
+// absent name, so repeated attempts to connect would occupy all blocking threads. Owned by the starting
+// thread.
+class ResolvedNodes {
+ public:
+  ResolvedNodes(Scheduler& scheduler, const Nodes& nodes) : scheduler_(scheduler) {
+    for (const auto& node : nodes) {
+      const bool is_numeric = network::numeric_address(node.address.host, node.address.port).has_value();
+      nodes_.emplace_back(node,
+                          std::make_shared<std::atomic<State>>(is_numeric ? State::kFound : State::kAbsent));
+    }
+  }
+
+  // Does not block.
+  Nodes poll() {
+    Nodes found;
+    for (const auto& [node, state] : nodes_) {
+      if (*state == State::kFound) found.push_back(node);
+      if (*state != State::kAbsent) continue;
+      *state = State::kAsked;
+      scheduler_.run_blocking([address = node.address, result = state] {
+        *result =
+            network::resolve_for_connecting(address.host, address.port) ? State::kFound : State::kAbsent;
+      });
+    }
+    return found;
+  }
+
+ private:
+  enum class State : std::uint8_t { kAbsent, kAsked, kFound };
+
+  Scheduler& scheduler_;
+  std::vector<std::pair<Nodes::value_type, std::shared_ptr<std::atomic<State>>>> nodes_;
+};
+
 // Returns the id of the cluster of the other controllers, or nullopt if they have none. If some are
 // silent for long, `enough` empty ones suffice. With `accepts_refusals`, a refusal counts as such an answer.
-std::optional<std::string> find_earlier_cluster(broker::RemoteCluster& others, const Nodes& nodes,
+std::optional<std::string> find_earlier_cluster(broker::SharedParts& shared, const Nodes& nodes,
                                                 std::size_t enough, bool accepts_refusals) {
   std::chrono::milliseconds patience = kQuickAnswer;
   auto deadline = std::chrono::steady_clock::now() + kTimeForOthers;
   std::string addresses;
   for (const auto& node : nodes) addresses += concat(addresses.empty() ? "" : ", ", node.address.to_string());
   search_logger.info("Asking the other controllers whether they have a cluster: ", addresses);
+  ResolvedNodes resolved(shared.environment.scheduler, nodes);
   for (;; std::this_thread::sleep_for(kBetweenSurveys)) {
+    broker::RemoteCluster others(shared.environment.scheduler, shared.metadata, resolved.poll(),
+                                 shared.identity.node_id, shared.environment.controller_security);
     const broker::RemoteCluster::Survey survey = others.survey(patience);
     const std::size_t answers = survey.empty_nodes + (accepts_refusals ? survey.refusing_nodes : 0);
     if (survey.cluster_id || answers == nodes.size()) return survey.cluster_id;
@@ -69,7 +109,10 @@ Result<void, std::string> find_founder(broker::SharedParts& shared, const Nodes&
   bool is_first = false;
   Nodes other_nodes;
   for (const auto& node : quorum) {
-    if (broker::is_own_listener(node.address, shared.listeners, shared.identity.host_name)) {
+    // The first node starts before the names of the others exist, and must not wait for DNS.
+    const bool may_be_own = !is_first || node.address.host == quorum.front().address.host ||
+                            network::numeric_address(node.address.host, node.address.port);
+    if (may_be_own && broker::is_own_listener(node.address, shared.listeners, shared.identity.host_name)) {
       is_first |= &node == &quorum.front();
       continue;
     }
@@ -89,7 +132,7 @@ Result<void, std::string> find_founder(broker::SharedParts& shared, const Nodes&
   broker::RemoteCluster others(shared.environment.scheduler, shared.metadata, other_nodes,
                                shared.identity.node_id, shared.environment.controller_security);
   std::optional<std::string> id =
-      is_first ? find_earlier_cluster(others, other_nodes, 0, false) : others.survey(kQuickAnswer).cluster_id;
+      is_first ? find_earlier_cluster(shared, other_nodes, 0, false) : others.survey(kQuickAnswer).cluster_id;
   if (!id && is_first) return {};
   if (!id) {
     auto found = others.find_cluster_id(broker::membership_settings(*shared.configs.layers()).join_timeout);
@@ -132,13 +175,11 @@ void name_new_cluster(broker::SharedParts& shared, const QuorumPlace& place,
       id.clear();
     std::erase_if(*others, [&](const auto& one) { return one.id == shared.identity.node_id; });
     answer_surveys();
-    broker::RemoteCluster cluster(shared.environment.scheduler, shared.metadata, *others,
-                                  shared.identity.node_id, shared.environment.controller_security);
     // Fewer voters than a majority cannot elect a leader, so a broker would wait anyway. A mere controller
     // starts without one, and a script may start the next one only then. A chosen id must also work with
     // controllers that are too old to answer.
     const bool needs_majority = !is_chosen && (shared.is_broker() || !id.empty());
-    id = find_earlier_cluster(cluster, *others, needs_majority ? place.static_voters.size() / 2 : 0, true)
+    id = find_earlier_cluster(shared, *others, needs_majority ? place.static_voters.size() / 2 : 0, true)
              .value_or(id);
   }
   if (!is_chosen) shared.identity.cluster_id = std::move(id);

@@ -155,7 +155,7 @@ void Server::serve_controllers(const dispatch::Dispatcher& dispatcher) {
   controller_dispatcher_ = &dispatcher;
   accept(endpoints_.broker.size(), listeners_.size());
   if (!shared_listener_) return;
-  broker_frames_.divert(std::bind_front(&Server::divert, this));
+  if (!accepting_.contains(*shared_listener_)) broker_frames_.divert(std::bind_front(&Server::divert, this));
   accept(*shared_listener_, *shared_listener_ + 1);
   threads_->after(kLongestHold, [this] { broker_frames_.stop_holding(); });
 }
@@ -186,6 +186,15 @@ void Server::serve_survey(const dispatch::Dispatcher& dispatcher) {
     return controller_dispatcher_ == nullptr && broker::purpose_in(id) == "start" ? &dispatcher : nullptr;
   });
   accept(endpoints_.broker.size(), listeners_.size());
+  // With ZooKeeper, the founder is known without a survey.
+  if (!shared_listener_ || stack_security_ != nullptr || accepting_.contains(*shared_listener_)) return;
+  broker_frames_.divert([this, &dispatcher](dispatch::ClientConnection& client, std::string_view id) {
+    const dispatch::Dispatcher* chosen = divert(client, id);
+    const bool is_survey =
+        broker::purpose_in(id) == "start" && client.listener == endpoints_.controller.front().name;
+    return chosen == nullptr && is_survey ? &dispatcher : chosen;
+  });
+  accept(*shared_listener_, *shared_listener_ + 1);
 }
 
 void Server::accept(std::size_t first, std::size_t end) {

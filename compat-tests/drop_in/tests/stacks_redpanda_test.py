@@ -1,7 +1,11 @@
 """Redpanda's logins, TLS, admin API and rpk."""
 import json
+import socket
 
 import pytest
+
+from drop_in.docker import NETWORK, docker, log_of
+from harness.waiting import wait
 
 FUNCTIONS = """
     set -ex
@@ -242,6 +246,32 @@ def test_logins_can_begin_and_end_with_old_data(chroot):
         chroot.stop()
         chroot.start(FIRST_USER, command)
         check(chroot, f"is one {rpk} topic consume old -n 1 -f %v")
+
+
+def start_seed(containers, host, *options):
+    return containers.start(f"--network-alias={host}", *options, variables=FIRST_USER, command=[
+        WITH_LOGINS, f"--advertise-kafka-addr {host} --advertise-rpc-addr {host} --seeds a0,a1,a2"])
+
+
+def await_start(name, seconds, count=1):
+    wait("the start", lambda: log_of(name).count("Kafka Server started") == count, seconds)
+
+
+def test_the_first_seed_starts_alone_while_dns_is_silent(containers, stack):
+    gateway = docker("network", "inspect", "-f", "{{(index .IPAM.Config 0).Gateway}}", NETWORK).strip()
+    stack.enter_context(socket.socket(type=socket.SOCK_DGRAM)).bind((gateway, 53))
+    first = start_seed(containers, "a0", "--network", NETWORK, "--dns", gateway)
+    await_start(first, 15)
+    docker("exec", first, "bash", "-c", FUNCTIONS + "as admin topic create orders")
+    docker("restart", first)
+    await_start(first, 3, count=2)
+
+
+def test_the_first_seed_does_not_wait_if_all_others_answer(containers):
+    seeds = [start_seed(containers, host) for host in ("a2", "a1", "a0")]
+    for name in seeds:
+        await_start(name, 30)
+    assert "Not all other controllers answer" not in log_of(seeds[-1])
 
 
 def test_three_nodes_with_logins(containers):
