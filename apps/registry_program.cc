@@ -84,6 +84,10 @@ void serve_registry(const SettingsReader& properties, StopSignals& signals,
     http->body_bytes_max = std::min(http->body_bytes_max,
                                     static_cast<std::size_t>(tools::int_property(
                                         properties, "size.limit.filter.max.request.body.size", 1 << 20, 1)));
+  if (tools::text_property(properties, "kafkastore.bootstrap.servers", "").empty())
+    registry_logger.info(
+        "Asking ZooKeeper for the brokers. If its service runs the image of Barnabas, it knows none: set "
+        "SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS (kafkastore.bootstrap.servers)");
   const tools::AdminSettings store = await_cluster_settings(properties.below({"kafkastore."}), properties);
   review_service_settings(properties, {"kafkastore."}, registry_logger);
   const tools::AdminClient cluster(store);

@@ -115,6 +115,10 @@ Result<void, std::string> StackSecurity::settle() {
           "zookeeper.connect");
     }
   }
+  if (acl_settings_ && has_stand_in_ && !knows_acls())
+    security_logger.warn(
+        "ZooKeeper's service only answers health checks, so no ACLs of ZooKeeper apply. If it had ACLs, give "
+        "the service its earlier image and data");
   // ZooKeeper may be slow, and the last read was compared with older metadata.
   const MutexLock lock(mutex_);
   if (applied_) apply(applied_);

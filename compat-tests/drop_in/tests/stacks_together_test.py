@@ -253,6 +253,13 @@ def test_the_stand_in_for_zookeeper_has_no_acls(containers):
         "KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND": "true"})
     docker("restart", broker)
     docker("exec", broker, "kafka-topics", "--bootstrap-server", "localhost:9092", "--create", "--topic", "a")
+    assert log_of(broker).count("no ACLs of ZooKeeper apply") == 2
+
+
+def test_a_registry_with_only_the_stand_in_names_its_setting(containers):
+    zookeeper = containers.start(variables={"ZOOKEEPER_CLIENT_PORT": "2181"})
+    registry = containers.start(variables={"SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL": zookeeper})
+    wait("the advice", lambda: "SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS" in log_of(registry), 10)
 
 
 def test_bitnamis_variables_for_a_single_user(containers):
