@@ -250,8 +250,13 @@ void ProducerState::apply(const ProducerChanges& changes) {
     entry.coordinator_epoch = update.updated.coordinator_epoch;
     entry.last_timestamp = update.updated.last_timestamp;
     entry.transaction_first_offset = update.updated.transaction_first_offset;
-    // The transaction is now open or over, which invalidates earlier verifications.
-    if (update.transactional && !verifications_.empty()) verifications_.erase(entry.producer_id);
+    // The transaction is now open or over, which invalidates earlier verifications. But with
+    // transaction.version 2, a marker has the epoch of the next transaction, whose first write may wait
+    // already.
+    if (const auto* waiting = update.transactional ? verification(entry.producer_id) : nullptr)
+      if (entry.transaction_first_offset >= 0 || !waiting->supports_epoch_bump ||
+          waiting->epoch != entry.epoch)
+        verifications_.erase(entry.producer_id);
   }
   for (const auto& opened : changes.opened) ongoing_[opened.first_offset] = opened.producer_id;
 }

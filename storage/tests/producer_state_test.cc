@@ -99,6 +99,18 @@ TEST_F(Producers, MarkerInvalidatesEarlierGuard) {
   EXPECT_EQ(refusal(data_batch(1, 0, 0, 1, true), late), StorageErrorCode::kInvalidTransactionState);
 }
 
+TEST_F(Producers, OnlyTheMarkerOfItsOwnTransactionInvalidatesAGuardOfVersionTwo) {
+  for (const std::int16_t marked : {std::int16_t{1}, std::int16_t{2}}) {
+    const std::int64_t producer = marked;
+    ASSERT_TRUE(write(data_batch(producer, 0, 0, 1, true)));
+    ProducerCheck next;
+    next.guard = state.begin_verification(
+        {.producer_id = producer, .producer_epoch = 1, .sequence = 0, .supports_epoch_bump = true}, 0);
+    ASSERT_TRUE(write(marker_batch(producer, marked, false), from(AppendOrigin::kCoordinator)));
+    EXPECT_EQ(static_cast<bool>(write(data_batch(producer, 1, 0, 1, true), next)), marked == 1);
+  }
+}
+
 TEST_F(Producers, NewerEpochIsVerifiedAnewAndOldVerificationsExpire) {
   ASSERT_TRUE(write(data_batch(1, 3, 0, 1, true)));
   EXPECT_EQ(state.begin_verification({.producer_id = 1, .producer_epoch = 3}, 100), kNoGuard);
