@@ -359,6 +359,7 @@ void ReplicaFetcher::follow_starts(const protocol::ListOffsetsResponse& response
 
 void ReplicaFetcher::find_range(const ReplicaKey& key, const Source& source) {
   sources_.at(key).not_before = Time::max();
+  hurry_until_ = time() + kHurry;  // During a long fetch for others, retention could move the start again.
   const std::int32_t epoch = source.leader_epoch;
   ask_offset(source, kAskLatest, [self = shared_from_this(), key, epoch](std::optional<std::int64_t> end) {
     const auto found = self->sources_.find(key);
@@ -377,6 +378,7 @@ void ReplicaFetcher::skip_remote_part(const ReplicaKey& key, Source& source) {
   if (!environment_.skip_remote_part)
     return pause(source, "remote.log.storage.system.enable is false on this broker");
   source.not_before = Time::max();
+  hurry_until_ = time() + kHurry;
   const std::int32_t epoch = source.leader_epoch;
   const auto go_on = [self = shared_from_this(), key, epoch](const std::string& failure) {
     const auto found = self->sources_.find(key);
