@@ -344,7 +344,10 @@ Mishaps::Ending Mishaps::failed_write(Host& host) {
   disk.changes_until_error = dice_.between(1, 60);
   disk.error = dice_.pick({EIO, ENOSPC});
   host.excuse(std::strerror(disk.error));
-  return [&disk] { disk.changes_until_error = 0; };
+  return [this, &disk, &host] {
+    disk.changes_until_error = 0;
+    if (host.has_offline_directory()) shut_down(host)();
+  };
 }
 
 Mishaps::Ending Mishaps::absent_store(Host&) {

@@ -57,7 +57,7 @@ class IdempotentProducer final : public Workload {
     auto& line = lines_[leader];
     if (!line || !line->is_reusable()) line = std::make_unique<Connection>(leader);
     for (Stream::Batch& batch : waiting_) line->send(stream_->request_for(batch), kVersion);
-    if (!line->has_news(dice_.up_to(1s))) read_end(leader);
+    if (reads_ && !line->has_news(dice_.up_to(1s))) read_end(leader);
     if (!line->has_news(dice_.up_to(kAnswerTime)) && waiting_.size() < kInFlight) overtake(leader);
     try {
       for (; !waiting_.empty(); waiting_.pop_front())
@@ -92,7 +92,8 @@ class IdempotentProducer final : public Workload {
   }
 
   const std::string topic_;
-  const int renewal_odds_ = dice_.pick({2, 20, 1000});
+  const int renewal_odds_ = dice_.pick({1, 2, 20, 1000});
+  const bool reads_ = !plan_.is_redundant;  // Meanwhile, no batch goes to a new leader.
   std::map<Partition, Stream> streams_;
   Stream* stream_ = nullptr;  // of the waiting batches
   std::list<Stream::Batch> waiting_;
