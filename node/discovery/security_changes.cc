@@ -142,7 +142,10 @@ Result<void, client::zookeeper::Error> read_below(const client::zookeeper::Nodes
       if (client::zookeeper::has_failed(answer)) return unexpected(answer.error());
       const client::zookeeper::Node node = answer.value_or(client::zookeeper::Node());
       if (is_first) found[path].node = node;
-      if (answer) found[path].versions[path] = {node.created_ms, node.children_version};
+      if (answer) {
+        found[path].versions[path] = {node.created_ms, node.children_version};
+        found[path].modified_ms[path] = node.modified_ms;
+      }
       if (found[path].node->created_ms != node.created_ms)
         return unexpected(client::zookeeper::Error{client::zookeeper::Error::Kind::kBadVersion, path});
     }
@@ -439,6 +442,13 @@ bool drop_removed_acls(const controller::MetadataImage& image, SecurityRoots& ro
     });
   }
   return dropped > 0;
+}
+
+std::vector<std::string> restored_roots(const controller::MetadataImage& image, const SecurityRoots& roots) {
+  std::vector<std::string> paths;
+  for (const auto& [path, root] : roots)
+    if (root.node && is_restored(image, root)) paths.push_back(path);
+  return paths;
 }
 
 std::vector<security::AclRule> lost_acls(const controller::MetadataImage& image, const SecurityRoots& roots) {

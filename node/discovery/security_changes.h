@@ -51,7 +51,7 @@ struct SecurityRoot {
   std::optional<client::zookeeper::Node> node = {};
   std::map<std::string, Entry> entries = {};             // by the resource of their note
   std::map<std::string, ZnodeVersion> versions = {};     // by path
-  std::map<std::string, std::int64_t> modified_ms = {};  // by path, without the folders
+  std::map<std::string, std::int64_t> modified_ms = {};  // by path, without the inner folders
 };
 using SecurityRoots = std::map<std::string, SecurityRoot>;  // by path; only those whose entries are known
 
@@ -81,6 +81,8 @@ bool drop_removed_acls(const controller::MetadataImage& image, SecurityRoots& ro
                        const std::function<bool(const security::AclRule&)>& remove);
 // The ACLs that ZooKeeper has lost. `image` lacks no security_changes().
 std::vector<security::AclRule> lost_acls(const controller::MetadataImage& image, const SecurityRoots& roots);
+// The roots that come from a backup, and whose state the metadata has not noted yet.
+std::vector<std::string> restored_roots(const controller::MetadataImage& image, const SecurityRoots& roots);
 
 // Whether the metadata has taken this from ZooKeeper.
 bool is_from_zookeeper(const controller::MetadataImage& image, const controller::AclEntry& acl);

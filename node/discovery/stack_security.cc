@@ -315,6 +315,11 @@ bool StackSecurity::carry(std::int32_t epoch, SecurityRoots& roots) {
   if (nodes_ == nullptr)
     warn(concat("The ACLs in ", copy_, " are imported. To import the SCRAM users in ZooKeeper, too, start ",
                 "once with zookeeper.connect"));
+  // A write makes a restored root newer than all backups, whatever versions its folders have there.
+  if (nodes_ != nullptr && restored_roots(*controller.image(), roots).empty())
+    for (const std::string& path : restored_roots(*image, roots))
+      if (const auto marked = nodes_->set(path, roots.at(path).node->data); !marked)
+        warn(concat("Cannot mark the restored ", path, " in ZooKeeper: ", marked.error().message));
   return false;
 }
 

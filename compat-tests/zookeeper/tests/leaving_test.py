@@ -202,6 +202,28 @@ def test_a_second_restore_brings_nothing_back(secured):
 
 
 @pytest.mark.parametrize(("ids", "replicas"), [((1,), 1)])
+def test_a_second_backup_with_more_changes_removes_no_later_denial(secured):
+    zookeeper = secured.zookeeper
+    shutil.copytree(zookeeper.folder / "data", zookeeper.folder / "older")
+    for change in ("--add", "--remove --force") * 2:
+        secured.acls(f"{change} {DENIAL} passing")
+    shutil.copytree(zookeeper.folder / "data", zookeeper.folder / "newer")
+    secured.acls(f"--add {DENIAL} lasting")
+    wait("the denial", lambda: "lasting" in secured.tool("acls --list"))
+    for backup in ("older", "newer"):
+        secured.stop_brokers()
+        zookeeper.stop()
+        shutil.rmtree(zookeeper.folder / "data")
+        (zookeeper.folder / backup).rename(zookeeper.folder / "data")
+        zookeeper.start()
+        secured.start()
+        wait("the denial is written back", lambda: "lasting" in secured.acls("--list"))
+        secured.acls(f"--add {DENIAL} {backup}")
+        wait("the next read", lambda topic=backup: topic in secured.tool("acls --list"))
+        assert "lasting" in secured.tool("acls --list")
+
+
+@pytest.mark.parametrize(("ids", "replicas"), [((1,), 1)])
 def test_restored_backups_remove_nothing(secured):
     zookeeper = secured.zookeeper
     shutil.copytree(zookeeper.folder / "data", zookeeper.folder / "older")
