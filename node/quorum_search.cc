@@ -26,11 +26,10 @@ constexpr std::chrono::milliseconds kQuickAnswer(300);
 constexpr std::chrono::milliseconds kSlowAnswer(3'000);  // with a login, from far away
 
 // Finds the nodes whose names exist, with one look-up at a time for each. DNS may take many seconds for an
-// absent name, so repeated attempts to connect would occupy all blocking threads. Owned by the starting
-// thread.
+// absent name, so each look-up has a thread outside of the pool. Owned by the starting thread.
 class ResolvedNodes {
  public:
-  ResolvedNodes(Scheduler& scheduler, const Nodes& nodes) : scheduler_(scheduler) {
+  explicit ResolvedNodes(const Nodes& nodes) {
     for (const auto& node : nodes) {
       const bool is_numeric = network::numeric_address(node.address.host, node.address.port).has_value();
       nodes_.emplace_back(node,
@@ -45,10 +44,10 @@ class ResolvedNodes {
       if (*state == State::kFound) found.push_back(node);
       if (*state != State::kAbsent) continue;
       *state = State::kAsked;
-      scheduler_.run_blocking([address = node.address, result = state] {
+      std::thread([address = node.address, result = state] {
         *result =
             network::resolve_for_connecting(address.host, address.port) ? State::kFound : State::kAbsent;
-      });
+      }).detach();
     }
     return found;
   }
@@ -56,7 +55,6 @@ class ResolvedNodes {
  private:
   enum class State : std::uint8_t { kAbsent, kAsked, kFound };
 
-  Scheduler& scheduler_;
   std::vector<std::pair<Nodes::value_type, std::shared_ptr<std::atomic<State>>>> nodes_;
 };
 
@@ -69,7 +67,7 @@ std::optional<std::string> find_earlier_cluster(broker::SharedParts& shared, con
   std::string addresses;
   for (const auto& node : nodes) addresses += concat(addresses.empty() ? "" : ", ", node.address.to_string());
   search_logger.info("Asking the other controllers whether they have a cluster: ", addresses);
-  ResolvedNodes resolved(shared.environment.scheduler, nodes);
+  ResolvedNodes resolved(nodes);
   for (;; std::this_thread::sleep_for(kBetweenSurveys)) {
     broker::RemoteCluster others(shared.environment.scheduler, shared.metadata, resolved.poll(),
                                  shared.identity.node_id, shared.environment.controller_security);
