@@ -63,7 +63,6 @@ std::optional<std::int32_t> LogElections::most_recent(const MetadataImage& image
   for (const Reported& one : logs)
     if (one.log.last_epoch < 0 && (keepers.empty() || std::ranges::count(keepers, one.broker) > 0))
       deleted_to = std::max(deleted_to, std::min(one.log.last_epoch_start, one.log.end_offset));
-  std::erase_if(logs, [&](const Reported& one) { return deleted_to > 0 && one.log.end_offset < deleted_to; });
   // A damaged leader gets back the records that a follower still has after the cut of its own damage.
   const auto loss_of = [all = logs](const Reported& leader) {
     std::int64_t from = leader.log.damage_from;
@@ -81,6 +80,7 @@ std::optional<std::int32_t> LogElections::most_recent(const MetadataImage& image
       logs, [&](const Reported& one) { return std::ranges::count(keepers, one.broker) > 0; });
   // A replaced leader can have a later epoch that was never committed, in place of records that were.
   const auto continues_keeper = [&](const Reported& one) {
+    if (deleted_to > 0 && one.log.end_offset < deleted_to) return false;
     return keeper == logs.end() || one.log.last_epoch == keeper->log.last_epoch ||
            one.log.last_epoch_start >= keeper->log.end_offset;
   };
