@@ -236,7 +236,12 @@ StorageResult<void> ProducerState::check(const records::BatchView& batch, std::i
                                          const ProducerCheck& how, ProducerChanges& changes) const {
   if (!batch.has_producer_id()) return {};
   ProducerChanges::Update& update = update_of(batch.producer_id(), changes);
-  update.transactional |= batch.is_transactional();
+  // With transaction.version 2, a marker has the epoch of the next transaction. It must not invalidate the
+  // verification of that transaction's first write.
+  const auto* next =
+      batch.is_control() && how.transaction_version >= 2 ? verification(batch.producer_id()) : nullptr;
+  update.transactional |=
+      batch.is_transactional() && (next == nullptr || next->epoch != batch.producer_epoch());
   if (batch.is_control()) return check_marker(update.updated, batch, base_offset, how, changes);
   return check_data(update, batch, base_offset, how, verification(batch.producer_id()), changes);
 }
@@ -250,13 +255,8 @@ void ProducerState::apply(const ProducerChanges& changes) {
     entry.coordinator_epoch = update.updated.coordinator_epoch;
     entry.last_timestamp = update.updated.last_timestamp;
     entry.transaction_first_offset = update.updated.transaction_first_offset;
-    // The transaction is now open or over, which invalidates earlier verifications. But with
-    // transaction.version 2, a marker has the epoch of the next transaction, whose first write may wait
-    // already.
-    if (const auto* waiting = update.transactional ? verification(entry.producer_id) : nullptr)
-      if (entry.transaction_first_offset >= 0 || !waiting->supports_epoch_bump ||
-          waiting->epoch != entry.epoch)
-        verifications_.erase(entry.producer_id);
+    // The transaction is now open or over, which invalidates earlier verifications.
+    if (update.transactional && !verifications_.empty()) verifications_.erase(entry.producer_id);
   }
   for (const auto& opened : changes.opened) ongoing_[opened.first_offset] = opened.producer_id;
 }

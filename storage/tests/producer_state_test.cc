@@ -106,7 +106,9 @@ TEST_F(Producers, OnlyTheMarkerOfItsOwnTransactionInvalidatesAGuardOfVersionTwo)
     ProducerCheck next;
     next.guard = state.begin_verification(
         {.producer_id = producer, .producer_epoch = 1, .sequence = 0, .supports_epoch_bump = true}, 0);
-    ASSERT_TRUE(write(marker_batch(producer, marked, false), from(AppendOrigin::kCoordinator)));
+    ProducerCheck ending = from(AppendOrigin::kCoordinator);
+    ending.transaction_version = 2;
+    ASSERT_TRUE(write(marker_batch(producer, marked, false), ending));
     EXPECT_EQ(static_cast<bool>(write(data_batch(producer, 1, 0, 1, true), next)), marked == 1);
   }
 }
