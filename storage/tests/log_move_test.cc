@@ -385,6 +385,7 @@ TEST_F(LogMove, ALogThatHasLeftAFullDiskLacksNoSpace) {
 TEST_F(LogMove, OfTwoCopiesTheOneThatTheMetadataNamesIsLoadedIfItIsNewer) {
   fill(*open_log(), 2);
   assigned = logs->directory_of(kMoved).value();
+  files.put("/d2/replication-offset-checkpoint", as_bytes("0\n1\nmoved.x-y 3 0\n"));
   files.put("/d2/moved.x-y-3/partition.metadata", *files.content("/d1/moved.x-y-3/partition.metadata"));
   logs.reset();
   {
