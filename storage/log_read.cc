@@ -130,7 +130,7 @@ StorageResult<ReadResult> Log::read(std::int64_t offset, std::int64_t max_bytes,
       return fail(StorageErrorCode::kDamaged, concat(partition_, ": ", done.error().to_string()));
     }
     if (!done && done.error().code == EILSEQ)
-      return fail(StorageErrorCode::kDamaged, concat(partition_, ": ", done.error().to_string()));
+      return fail(StorageErrorCode::kDamaged, concat(partition_, ": ", done.error().what));
     if (!done && done.error().code == EBADMSG) {
       suspect(from);
       return fail(is_damaged() ? StorageErrorCode::kDamaged : StorageErrorCode::kCorruptRecord,
