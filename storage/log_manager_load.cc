@@ -183,7 +183,8 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
   const auto& [directory, partition, name, offsets] = loading.jobs[job];
   const bool is_future = loading.jobs[job].is_future();
   if (!directory->is_online()) return;
-  const bool was_served_here = offsets->high_watermarks.contains(partition);
+  const bool was_served_here =
+      offsets->high_watermarks.contains(partition) || offsets->recovery_points.contains(partition);
   const auto named = loading.in_place.find(partition);
   const bool is_outdated = !is_future && named != loading.in_place.end() && was_served_here &&
                            is_replaced(files_, join_path(directory->path(), name), named->second);
