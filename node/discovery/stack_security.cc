@@ -300,6 +300,7 @@ bool StackSecurity::carry(std::int32_t epoch, SecurityRoots& roots) {
       return *may_remove && remove_from_zookeeper(rule);
     };
     if (nodes_ == nullptr) return false;
+    mark_restored(roots);
     if (!drop_removed_acls(*image, roots, remove)) return write_back(lost_acls(*image, roots));
   }
   const auto done = std::make_shared<std::promise<void>>();
@@ -315,12 +316,24 @@ bool StackSecurity::carry(std::int32_t epoch, SecurityRoots& roots) {
   if (nodes_ == nullptr)
     warn(concat("The ACLs in ", copy_, " are imported. To import the SCRAM users in ZooKeeper, too, start ",
                 "once with zookeeper.connect"));
-  // A write makes a restored root newer than all backups, whatever versions its folders have there.
-  if (nodes_ != nullptr && restored_roots(*controller.image(), roots).empty())
-    for (const std::string& path : restored_roots(*image, roots))
-      if (const auto marked = nodes_->set(path, roots.at(path).node->data); !marked)
-        warn(concat("Cannot mark the restored ", path, " in ZooKeeper: ", marked.error().message));
+  // If ZooKeeper's clock is behind, the own mark looks like a backup, too.
+  for (const std::string& path : restored_roots(*image, roots))
+    if (marked_ms_[path] != roots.at(path).node->modified_ms) unmarked_.insert(path);
   return false;
+}
+
+// A write makes a restored root newer than all backups, whatever versions its folders have there. The
+// metadata must have noted `roots`. The next read repeats a failure.
+void StackSecurity::mark_restored(const SecurityRoots& roots) {
+  for (const auto& [path, root] : roots) {
+    if (!root.node || !unmarked_.contains(path)) continue;
+    if (const auto marked = nodes_->set(path, root.node->data); !marked) {
+      warn(concat("Cannot mark the restored ", path, " in ZooKeeper: ", marked.error().message));
+    } else if (const auto node = nodes_->get(path)) {
+      marked_ms_[path] = node->modified_ms;
+      unmarked_.erase(path);
+    }
+  }
 }
 
 // Tools that know only ZooKeeper can then list and remove these ACLs. The next read repeats a failure.

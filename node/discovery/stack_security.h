@@ -4,6 +4,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -64,6 +65,7 @@ class StackSecurity {
   // written ACLs back.
   bool carry(std::int32_t epoch, SecurityRoots& roots);
   bool write_back(const std::vector<security::AclRule>& lost);
+  void mark_restored(const SecurityRoots& roots);
   bool remove_from_zookeeper(const security::AclRule& rule);
   std::shared_ptr<const controller::MetadataImage> metadata() const;
   bool requires_acls() const;
@@ -88,6 +90,8 @@ class StackSecurity {
   // The reader's thread uses these.
   const std::unique_ptr<Random> random_ = system_random();
   std::set<std::string> warnings_;
+  std::set<std::string> unmarked_;                 // roots that were restored
+  std::map<std::string, std::int64_t> marked_ms_;  // by ZooKeeper's clock
   RepeatedRead reader_;
 };
 
