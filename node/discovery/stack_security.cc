@@ -319,6 +319,7 @@ bool StackSecurity::carry(std::int32_t epoch, SecurityRoots& roots) {
   // If ZooKeeper's clock is behind, the own mark looks like a backup, too.
   for (const std::string& path : restored_roots(*image, roots))
     if (marked_ms_[path] != roots.at(path).node->modified_ms) unmarked_.insert(path);
+  if (nodes_ != nullptr && restored_roots(*controller.image(), roots).empty()) mark_restored(roots);
   return false;
 }
 
@@ -326,6 +327,7 @@ bool StackSecurity::carry(std::int32_t epoch, SecurityRoots& roots) {
 // metadata must have noted `roots`. The next read repeats a failure.
 void StackSecurity::mark_restored(const SecurityRoots& roots) {
   for (const auto& [path, root] : roots) {
+    if (root.node) marked_ms_.erase(path);  // Later backups have the noted mark, too.
     if (!root.node || !unmarked_.contains(path)) continue;
     if (const auto marked = nodes_->set(path, root.node->data); !marked) {
       warn(concat("Cannot mark the restored ", path, " in ZooKeeper: ", marked.error().message));
