@@ -7,6 +7,7 @@
 #include "coordinators/internal_topics.h"
 #include "coordinators/runtime/gathering.h"
 #include "coordinators/runtime/java_text.h"
+#include "coordinators/runtime/log_errors.h"
 
 namespace barnabas::transactions {
 namespace {
@@ -21,6 +22,28 @@ PartitionResults for_all(std::vector<TopicPartition> partitions, ErrorCode error
   results.reserve(partitions.size());
   for (TopicPartition& partition : partitions) results.emplace_back(std::move(partition), error);
   return results;
+}
+
+// A coordinator that is cut off may not know that it has been replaced. By its old state, it would fence a
+// correct producer, or take a commit for a repetition. Only the real one can commit a record, so a final
+// answer that needs no record waits for a tombstone of the empty id, which no producer can have.
+void prove_leadership(const std::weak_ptr<TransactionHost>& weak, Answerer<ErrorCode> then) {
+  const auto host = weak.lock();
+  if (host == nullptr) return then(ErrorCode::kNotCoordinator);
+  host->run(
+      [&then](TransactionShard&, Instant, TransactionShard::Effects& effects) {
+        auto& write = effects.add_write();
+        write.records.emplace_back();
+        write.done = [then = std::move(then)](ErrorCode error, Instant,
+                                              TransactionShard::Effects& more) mutable {
+          more.answer(std::move(then), coordination::coordinator_error(error));
+        };
+      },
+      [&then](ErrorCode error) { then(std::move(error)); });
+}
+
+bool is_final(ErrorCode error) {
+  return error != ErrorCode::kConcurrentTransactions;
 }
 
 }  // namespace
@@ -47,10 +70,19 @@ void TransactionCoordinator::ask(std::shared_ptr<const Command> command, Rule<Co
                                  std::shared_ptr<Answerer<ProducerReply>> answerer) {
   const HostPtr host = host_of(command->transactional_id);
   if (host == nullptr) return (*answerer)({.error = ErrorCode::kNotCoordinator});
+  const auto has_written = std::make_shared<bool>();
+  Answerer<ProducerReply> proven = [weak = std::weak_ptr(host), has_written,
+                                    answerer](ProducerReply&& reply) {
+    if (*has_written || !is_final(reply.error)) return (*answerer)(std::move(reply));
+    prove_leadership(weak, [answerer, reply](ErrorCode&& error) {
+      (*answerer)(error == ErrorCode::kNone ? ProducerReply(reply) : ProducerReply{.error = error});
+    });
+  };
   host->run(
-      [this, command, rule, fresh_id, answerer](TransactionShard& shard, Instant now,
-                                                TransactionShard::Effects& effects) {
-        if ((shard.*rule)(*command, fresh_id, *answerer, now, effects) == Asked::kAnswered) return;
+      [&](TransactionShard& shard, Instant now, TransactionShard::Effects& effects) {
+        const Asked asked = (shard.*rule)(*command, fresh_id, proven, now, effects);
+        *has_written = effects.write != nullptr;
+        if (asked == Asked::kAnswered) return;
         effects.answers.emplace_back([this, command, rule, answerer] {
           producer_ids_.take([this, command, rule, answerer](barnabas::Result<std::int64_t, ErrorCode> id) {
             if (!id) return (*answerer)({.error = id.error()});
@@ -94,14 +126,22 @@ void TransactionCoordinator::add_partitions(AddPartitionsCommand command,
   const HostPtr host = host_of(command.transactional_id);
   if (host == nullptr) return refuse(std::move(command.partitions), ErrorCode::kNotCoordinator);
   const auto partitions = std::make_shared<const std::vector<TopicPartition>>(command.partitions);
+  const auto answer = [refuse, partitions](ErrorCode error) { refuse(*partitions, error); };
+  const auto has_written = std::make_shared<bool>();
+  // If each transaction has its own epoch, an old state cannot pass for the current one.
+  const bool has_own_epoch = command.client_version >= kVersionWithEpochBump;
+  auto proven = [weak = std::weak_ptr(host), has_written, has_own_epoch, answer](ErrorCode&& result) {
+    if (*has_written || !is_final(result) || (result == ErrorCode::kNone && has_own_epoch))
+      return answer(result);
+    prove_leadership(
+        weak, [answer, result](ErrorCode&& error) { answer(error == ErrorCode::kNone ? result : error); });
+  };
   host->run(
-      [refuse, partitions, command = std::move(command)](TransactionShard& shard, Instant now,
-                                                         TransactionShard::Effects& effects) mutable {
-        shard.add_partitions(
-            std::move(command), [refuse, partitions](ErrorCode&& error) { refuse(*partitions, error); }, now,
-            effects);
+      [&](TransactionShard& shard, Instant now, TransactionShard::Effects& effects) {
+        shard.add_partitions(std::move(command), std::move(proven), now, effects);
+        *has_written = effects.write != nullptr;
       },
-      [refuse, partitions](ErrorCode error) { refuse(*partitions, error); });
+      answer);
 }
 
 void TransactionCoordinator::verify(AddPartitionsCommand command, Answerer<PartitionResults> answerer) {
@@ -113,10 +153,20 @@ void TransactionCoordinator::verify(AddPartitionsCommand command, Answerer<Parti
     return answerer(for_all(std::move(command.partitions), ErrorCode::kNotCoordinator));
   }
   const auto one = coordination::shared(std::move(answerer));
+  auto proven = [weak = std::weak_ptr(host), one](PartitionResults&& results) {
+    const auto is_refused = [](const auto& result) {
+      return result.second != ErrorCode::kNone && is_final(result.second);
+    };
+    if (std::ranges::none_of(results, is_refused)) return (*one)(std::move(results));
+    prove_leadership(weak, [one, results = std::move(results)](ErrorCode&& error) mutable {
+      if (error != ErrorCode::kNone)
+        for (auto& result : results) result.second = error;
+      (*one)(std::move(results));
+    });
+  };
   host->read(
-      [one, &command](TransactionShard& shard, Instant, TransactionShard::Effects& effects) {
-        effects.answers.emplace_back(
-            [one, results = shard.verify(command)]() mutable { (*one)(std::move(results)); });
+      [&proven, &command](TransactionShard& shard, Instant, TransactionShard::Effects& effects) {
+        effects.answer<PartitionResults>(std::move(proven), shard.verify(command));
       },
       [one, partitions = command.partitions](ErrorCode error) { (*one)(for_all(partitions, error)); });
 }

@@ -111,6 +111,34 @@ class TransactionCoordinatorTest : public ::testing::Test {
                                      {clock, scheduler, log, ids, partitions}};
 };
 
+// Its successor may have given the producer another epoch, or begun its next transaction.
+TEST_F(TransactionCoordinatorTest, ACoordinatorThatCannotCommitGivesNoFinalAnswer) {
+  const ProducerReply given = init("a");
+  const ProducerIdentity known{given.producer_id, given.producer_epoch}, newer{given.producer_id, 7};
+  std::vector<ErrorCode> errors;
+  const auto note = [&errors](ProducerReply&& reply) { errors.push_back(reply.error); };
+  const auto note_first = [&errors](PartitionResults&& results) { errors.push_back(results.at(0).second); };
+  coordinator.add_partitions({"a", known, {{"t", 0}}, 0}, note_first);
+  coordinator.end({"a", known, true, 0}, note);
+  partitions.stop();
+  const auto ask_all = [&] {
+    errors.clear();
+    coordinator.end({"a", known, true, 0}, note);
+    coordinator.end({"a", known, false, 0}, note);
+    coordinator.verify({"a", known, {{"t", 0}}, 0}, note_first);
+    coordinator.add_partitions({"a", newer, {{"t", 0}}, 2}, note_first);
+    coordinator.add_partitions({"unknown", known, {{"t", 0}}, 2}, note_first);
+  };
+  ask_all();
+  EXPECT_EQ(errors,
+            (std::vector{ErrorCode::kNone, ErrorCode::kInvalidTxnState, ErrorCode::kTransactionAbortable,
+                         ErrorCode::kProducerFenced, ErrorCode::kInvalidProducerIdMapping}));
+  log.hold = true;
+  ask_all();
+  for (auto& committed : std::exchange(log.held, {})) committed(ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(errors, std::vector(5, ErrorCode::kNotCoordinator));
+}
+
 TEST_F(TransactionCoordinatorTest, ServesProducersOfManyThreads) {
   constexpr int kThreads = 4, kRounds = 100;
   std::vector<std::thread> threads;
