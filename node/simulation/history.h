@@ -47,6 +47,7 @@ struct History {
   void check(const std::string& name, const std::string& value, int node) const;
 
   std::map<Partition, Ledger> ledgers;
+  std::map<std::string, std::set<int>> damaged;  // the nodes for each partition's name
   std::deque<Transaction> transactions;
   std::map<std::string, Register> registers;
   std::set<std::int64_t> producer_ids;

@@ -43,6 +43,11 @@ std::size_t Inspector::require_whole() {
 void Inspector::require_readable(const Partition& partition, std::int64_t end) {
   if (const std::int64_t shown = list_offset(client_, partition, kLatestOffset); shown < end)
     throw Setback{concat(partition, " ends at offset ", shown, ", but had reached ", end)};
+  const std::int64_t deleted = history_.ledger(partition).deleted();
+  if (deleted == 0) return;
+  if (const std::int64_t start = list_offset(client_, partition, kEarliestOffset); start < deleted)
+    violate("deleted_stays_deleted",
+            concat(partition, " starts at ", start, " after a deletion to ", deleted));
 }
 
 void Inspector::require_preferred_leaders() {
@@ -58,9 +63,6 @@ void Inspector::read_replicas(const Partition& partition) {
   require_readable(partition, ledger.end());
   const std::int64_t start = list_offset(client_, partition, kEarliestOffset);
   const std::int64_t end = list_offset(client_, partition, kLatestOffset);
-  if (start < ledger.deleted())
-    violate("deleted_stays_deleted",
-            concat(partition, " starts at ", start, " after a deletion to ", ledger.deleted()));
   if (partition.topic == kExpiring && start < end) throw Setback{concat(partition, " keeps expired records")};
   const bool is_remote =
       list_offset(client_, partition, kEarliestLocalOffset) > std::max(start, ledger.deletable());

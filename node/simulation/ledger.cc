@@ -1,6 +1,6 @@
 #include "node/simulation/ledger.h"
 
-#include <set>
+#include <ranges>
 
 #include "client/consumer/fetched_records.h"
 #include "common/crc32c.h"
@@ -17,6 +17,17 @@ Transaction::Outcome outcome_of(const Sent& record) {
 
 void Ledger::refute(const char* invariant, int node, const std::string& text) const {
   violate(invariant, concat(name_, " on node ", node, " ", text));
+}
+
+std::int64_t Ledger::deletable() const {
+  if (cleanup_ != Cleanup::kExpiry) return deletion_asked_;
+  std::int64_t first_young = INT64_MAX;
+  if (times_reached("jump_clock") > 0) return first_young;
+  for (const auto& [offset, record] : std::views::reverse(placed_)) {
+    if (record->made_at + kRetention <= scheduler().now()) break;
+    first_young = offset;
+  }
+  return first_young;
 }
 
 Sent& Ledger::add(Sent record) {
@@ -67,11 +78,6 @@ void Ledger::see(const client::ReceivedRecord& record, int node) {
 std::int64_t Ledger::read(const Fetched& fetched, std::int64_t offset, int node, LastValues* last_values) {
   if (fetched.log_start_offset > deletable())
     refute("only_requested_is_deleted", node, concat("starts at offset ", fetched.log_start_offset));
-  if (const auto kept = placed_.lower_bound(fetched.log_start_offset);
-      cleanup_ == Cleanup::kExpiry && kept != placed_.begin() && times_reached("jump_clock") == 0 &&
-      std::prev(kept)->second->made_at + kRetention > scheduler().now())
-    refute("only_requested_is_deleted", node,
-           concat("has expired offset ", std::prev(kept)->first, " early"));
   if (!fetched.records || fetched.records->empty()) return offset;
   client::ReadOptions options{.aborted =
                                   fetched.aborted_transactions.value_or(client::AbortedTransactions())};
@@ -94,7 +100,7 @@ std::int64_t Ledger::read(const Fetched& fetched, std::int64_t offset, int node,
   };
   // A damaged batch stops the reader until the repair.
   if (!client::read_fetched({}, fetched.records->contiguous(), std::move(options), position, take) &&
-      times_reached("damage") == 0)
+      !damaged_.contains(node))
     refute("no_false_damage", node, concat("serves a damaged batch at offset ", position.offset));
   skip_to(position.offset);
   return offset;
@@ -110,7 +116,7 @@ void Ledger::check_skipped(bool is_complete) const {
     }
   for (const auto& [offset, reader] : skipped_) {
     const auto found = placed_.find(offset);
-    if (found == placed_.end() || offset < deletable()) continue;
+    if (found == placed_.end() || offset < deletion_asked_) continue;
     const Sent& record = *found->second;
     if (outcome_of(record) != Transaction::Outcome::kCommitted || newest[record.key] > offset) continue;
     refute(record.transaction != nullptr ? "transactions_are_whole" : "acknowledged_is_kept", reader.first,

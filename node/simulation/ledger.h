@@ -3,6 +3,7 @@
 
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 
 #include "node/simulation/system/scheduler.h"
@@ -38,12 +39,14 @@ class Ledger {
   using Fetched = protocol::FetchResponse::PartitionData;
   using LastValues = std::map<std::string, std::int64_t>;  // the offset of each key
 
-  Ledger(std::string name, Cleanup cleanup) : name_(std::move(name)), cleanup_(cleanup) {}
+  // `damaged` has the nodes whose files of this partition were changed.
+  Ledger(std::string name, Cleanup cleanup, const std::set<int>& damaged)
+      : name_(std::move(name)), cleanup_(cleanup), damaged_(damaged) {}
 
   Cleanup cleanup() const { return cleanup_; }
   std::int64_t end() const { return placed_.empty() ? 0 : placed_.rbegin()->first + 1; }
   // The highest log start offset that requests and settings explain.
-  std::int64_t deletable() const { return cleanup_ == Cleanup::kExpiry ? INT64_MAX : deletion_asked_; }
+  std::int64_t deletable() const;
   void ask_deletion(std::int64_t offset) { deletion_asked_ = std::max(deletion_asked_, offset); }
   void confirm_deletion(std::int64_t offset) { deletion_done_ = std::max(deletion_done_, offset); }
   std::int64_t deleted() const { return deletion_done_; }
@@ -62,6 +65,7 @@ class Ledger {
 
   const std::string name_;
   const Cleanup cleanup_;
+  const std::set<int>& damaged_;
   std::map<std::string, Sent, std::less<>> sent_;
   std::map<std::int64_t, const Sent*> placed_;
   std::map<std::string, std::map<std::size_t, std::int64_t>> streams_;  // offsets by number

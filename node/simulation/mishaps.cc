@@ -16,8 +16,8 @@ constexpr const char* kNeedsEmptyDisk = "start with empty directories";
 
 }  // namespace
 
-Mishaps::Mishaps(const Plan& plan, Hosts& hosts, Disk& store, std::set<int>& troubled)
-    : plan_(plan), hosts_(hosts), store_(store), troubled_(troubled) {}
+Mishaps::Mishaps(const Plan& plan, Hosts& hosts, Disk& store, History& history)
+    : plan_(plan), hosts_(hosts), store_(store), history_(history) {}
 
 std::vector<Mishaps::Kind> Mishaps::possible_kinds() const {
   std::vector<Kind> kinds;
@@ -88,8 +88,8 @@ void Mishaps::set_distance(Time distance) {
 }
 
 void Mishaps::begin(Kind kind, int node) {
-  troubled_.insert(node);
-  if (kind.reach == Reach::kCluster) troubled_.insert(plan_.nodes.begin(), plan_.nodes.end());
+  history_.troubled.insert(node);
+  if (kind.reach == Reach::kCluster) history_.troubled.insert(plan_.nodes.begin(), plan_.nodes.end());
   note_step(concat(kind.name, "(", node, ") begins"));
   reach(kind.name);
   of_episode_.push_back({kind, node});
@@ -381,7 +381,10 @@ Mishaps::Ending Mishaps::damage(Host& host) {
   has_damaged_ = true;
   host.excuse(kNeedsEmptyDisk);
   for (Disk& disk : host.disks())
-    for (const std::string& partition : damage_partitions(*disk.files, dice_)) host.expect_damage(partition);
+    for (const std::string& partition : damage_partitions(*disk.files, dice_)) {
+      host.expect_damage(partition);
+      history_.damaged[partition].insert(host.id());
+    }
   return end;
 }
 

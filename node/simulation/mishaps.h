@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "node/simulation/history.h"
 #include "node/simulation/host.h"
 
 namespace barnabas::node::simulation {
@@ -13,7 +14,7 @@ namespace barnabas::node::simulation {
 // each episode one node, the victim, may lose data. Only the round's own thread calls the methods.
 class Mishaps {
  public:
-  Mishaps(const Plan& plan, Hosts& hosts, Disk& store, std::set<int>& troubled);
+  Mishaps(const Plan& plan, Hosts& hosts, Disk& store, History& history);
 
   void begin_episode();
   // Any other node than the victim is killed instead of losing data.
@@ -93,7 +94,7 @@ class Mishaps {
   const Plan& plan_;
   Hosts& hosts_;
   Disk& store_;
-  std::set<int>& troubled_;
+  History& history_;
   Dice& dice_ = scheduler().dice();
   std::vector<Kind> kinds_;  // of this episode
   std::vector<Fault> lasting_;

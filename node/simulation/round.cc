@@ -297,7 +297,7 @@ class Round {
   Disk store_{"/store", 2ms};
   Hosts hosts_;
   Client client_{plan_};
-  Mishaps mishaps_{plan_, hosts_, store_, history_.troubled};
+  Mishaps mishaps_{plan_, hosts_, store_, history_};
   Inspector inspector_{scene_, hosts_, client_};
   std::list<Runner> runners_;  // The operator is the first, and the writer of kPlain the second.
 };

@@ -46,8 +46,6 @@ class TransactionalProducer final : public Workload {
     using enum protocol::ErrorCode;
     may_fence_itself_ |= safe_until_ == 0s && setback.code == kNetworkException;
     if (may_fence_itself_ || scheduler().now() >= safe_until_ || times_reached("jump_clock") > 0) return;
-    // A coordinator that has not learned of its replacement verifies writes by its old state.
-    if (plan_.brokers.size() > 1 && !history_.troubled.empty()) return;
     for (const ErrorCode fatal :
          {kProducerFenced, kInvalidProducerEpoch, kInvalidTxnState, kInvalidProducerIdMapping})
       if (setback.code == fatal) violate("producers_are_served", concat(name_, ": ", setback.text));
