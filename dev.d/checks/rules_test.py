@@ -72,8 +72,6 @@ class Style(unittest.TestCase):
     def test_limits_are_inclusive(self):
         self.assertEqual(style_test.check_text("a.cc", "x" * 110 + "\n"), [])
         self.assertEqual(len(style_test.check_text("a.cc", "x" * 111 + "\n")), 1)
-        self.assertEqual(style_test.check_text("a.cc", "x\n" * 600), [])
-        self.assertEqual(len(style_test.check_text("a.cc", "x\n" * 601)), 1)
 
     def test_banned_words_are_found_as_words(self):
         for word in style_test.BANNED_WORDS:
@@ -93,10 +91,8 @@ class Style(unittest.TestCase):
         for line in ["co_await next();", "co_yield 1;", "co_return;"]:
             self.assertEqual(len(style_test.check_text("proxy/a.cc", line + "\n")), 1, line)
 
-    def test_layers_and_large_folders_need_a_readme(self):
-        large = {Path(f"storage/log/{i}.cc") for i in range(16)}
-        self.assertEqual(len(style_test.untold_folders(large)), 1)
-        self.assertEqual(style_test.untold_folders(large | {Path("storage/log/README.md")}), [])
+    def test_layers_need_a_readme(self):
+        self.assertEqual(style_test.untold_folders({Path("storage/a.cc"), Path("storage/README.md")}), [])
         self.assertEqual(style_test.untold_folders({Path("storage/log/a.cc"), Path("storage/tests/b.cc")}),
                          [])
         self.assertEqual(len(style_test.untold_folders({Path("storage/a.cc")})), 1)

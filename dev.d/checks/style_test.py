@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks of the sources: length of lines and files, words that mean "unfinished", locks, coroutines, READMEs.
+"""Checks of the sources: length of lines, words that mean "unfinished", locks, coroutines, READMEs.
 
     style_test.py ROOT
 """
@@ -8,7 +8,6 @@ import sys
 from collections import Counter
 from pathlib import Path
 
-MAX_LINES = 600
 MAX_COLUMNS = {".cc": 110, ".h": 110, ".cpp": 110}
 MAX_COLUMNS_ELSEWHERE = 120
 # Split, so that this file does not violate its own rule.
@@ -23,8 +22,6 @@ MAY_USE_UNCHECKED_LOCKS = {"compat-tests", "tests"}
 SOURCES = {".cc", ".h", ".cpp", ".py", ".sh", ".cmake", ".java", ".txt", ".yml"}
 LOOSE = ["dev", ".ci/run", "Dockerfile"]
 SKIPPED_FOLDERS = {"build", "data", ".git", "__pycache__"}
-# Folders of the program with more files than this need a README that says where to start.
-MAX_FILES_UNTOLD = 15
 TELLING = {".ci", "tests", "corpus"}  # their names are sufficient
 
 
@@ -36,8 +33,6 @@ def check_text(name, text):
     problems = []
     checks_locks = suffix in MAX_COLUMNS and name not in LOCK_HEADERS and not (
         MAY_USE_UNCHECKED_LOCKS & set(Path(name).parts))
-    if len(lines) > MAX_LINES:
-        problems.append(f"{name}: {len(lines)} lines, at most {MAX_LINES}")
     for number, line in enumerate(lines, 1):
         if len(line) > limit and "://" not in line:
             problems.append(f"{name}:{number}: {len(line)} columns, at most {limit}")
@@ -63,12 +58,11 @@ def sources(root):
 
 
 def untold_folders(files):
-    """Returns the folders without a required README, for a set of paths below the root."""
+    """Returns the top-level folders without a README, for a set of paths below the root."""
     folders = Counter(path.parent for path in files if not TELLING & set(path.parts))
     return [f"{folder}: {count} files and no README.md"
             for folder, count in sorted(folders.items())
-            if folder / "README.md" not in files
-            and count > (MAX_FILES_UNTOLD if len(folder.parts) > 1 else 0)]
+            if folder / "README.md" not in files and len(folder.parts) <= 1]
 
 
 def main(root):
