@@ -52,11 +52,12 @@ std::int64_t examine_snapshots(storage::FileSystem& files, const std::string& pa
     if (!id) continue;
     const std::string file = storage::join_path(path, entry.name);
     const auto bytes = storage::read_file(files, file);
-    const auto content = bytes ? controller::read_snapshot(*bytes) : unexpected(bytes.error().to_string());
+    const auto content = bytes ? controller::read_snapshot(*bytes)
+                               : controller::error_of(controller::ErrorKind::kIo, bytes.error());
     if (content)
       intact_end = std::max(intact_end, id->end_offset);
     else
-      damaged.emplace_back(id->end_offset, FileFinding{FindingKind::kRebuilt, file, content.error(),
+      damaged.emplace_back(id->end_offset, FileFinding{FindingKind::kRebuilt, file, content.error().message,
                                                        "A start reads the log or another snapshot instead."});
   }
   for (auto& [end, finding] : damaged) {
@@ -98,7 +99,7 @@ FileFindings examine_metadata(storage::FileSystem& files, const std::string& pat
         {FindingKind::kUnusable, state_path, text.error().to_string(), "The node refuses to start."});
   if (text)
     if (const auto state = controller::parse_election_state(as_text(*text)); !state)
-      log.findings.push_back({FindingKind::kRebuilt, state_path, state.error(),
+      log.findings.push_back({FindingKind::kRebuilt, state_path, state.error().message,
                               "A start ignores the file and writes a new one."});
   return std::move(log.findings);
 }

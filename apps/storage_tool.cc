@@ -272,7 +272,7 @@ int format_storage(const Options& options) {
     request.features = features;
     request.now_ms = SystemClock().wall_ms();
     if (const auto done = controller::format_directories(*files, request); !done)
-      return fail_storage(done.error());
+      return fail_storage(done.error().message);
   }
   if (formatted == 0) std::printf("All of the log directories are already formatted.\n");
   return EXIT_SUCCESS;

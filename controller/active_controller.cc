@@ -68,8 +68,8 @@ void ActiveController::stop() {
   log_.reset();
 }
 
-ApiError ActiveController::fail(std::string_view what, const std::string& why) {
-  if (log_->take_shortage() && link_ != nullptr && !waits_for_space_.exchange(true)) {
+ApiError ActiveController::fail(std::string_view what, const MetadataError& why) {
+  if (why.kind == ErrorKind::kNoSpace && link_ != nullptr && !waits_for_space_.exchange(true)) {
     controller_logger.error(
         "Metadata log disk is full; this controller leaves the quorum until space is freed: ", why);
     check_space_ms_ = clock_.monotonic_ms() + kCheckSpaceMs;
@@ -143,8 +143,9 @@ ApiError ActiveController::write(ByteView batch) {
     last_batch_ = HistoryMark::of(records::BatchView(batch));
     return {};
   }
-  const std::string why = done.error().to_string();
-  return is_only_voter() && log_->take_shortage() ? refuse_for_space(why) : fail("Append", why);
+  const MetadataError& why = done.error();
+  return is_only_voter() && why.kind == ErrorKind::kNoSpace ? refuse_for_space(why.message)
+                                                            : fail("Append", why);
 }
 
 void ActiveController::written(std::size_t bytes) {
@@ -196,7 +197,7 @@ ApiError ActiveController::append_batch(const MetadataRecords& records) {
   const std::int64_t now_ms = clock_.wall_ms();
   for (const MetadataRecord& record : records) {
     const auto value = encode_record(record, level);
-    if (!value) return {ErrorCode::kInvalidRequest, value.error()};
+    if (!value) return {ErrorCode::kInvalidRequest, value.error().message};
     builder.add(now_ms, std::nullopt, ByteView(*value));
   }
   const std::int32_t count = builder.count();
@@ -232,9 +233,9 @@ ApiError ActiveController::commit() {
   return {};
 }
 
-Result<void, std::string> ActiveController::perform(QuorumActions actions) {
+MetadataResult<void> ActiveController::perform(QuorumActions actions) {
   for (const QuorumAction& action : actions) {
-    Result<void, std::string> done;
+    MetadataResult<void> done;
     if (const auto* store = std::get_if<StoreElectionState>(&action)) {
       done = log_->store_election_state(store->state, named_voters_.kraft_version(), core_->voters());
     } else if (const auto* change = std::get_if<AppendLeaderChange>(&action)) {
@@ -286,9 +287,9 @@ std::optional<std::int64_t> ActiveController::housekeep() {
     if (follows && !core_->is_leader() && !fetches_) until(fetch_again_ms_);
   }
   if (snapshot_due()) {
+    // The quorum works without a snapshot.
     if (auto done = write_snapshot(); !done)
       controller_logger.error("Writing a metadata snapshot failed: ", done.error());
-    log_->take_shortage();  // the quorum works without a snapshot
   }
   if (config_.snapshot_after_ms > 0 && bytes_since_snapshot_ > 0)
     until(last_snapshot_ms_ + config_.snapshot_after_ms);
@@ -326,9 +327,9 @@ bool ActiveController::snapshot_due() const {
          clock_.monotonic_ms() - last_snapshot_ms_ >= config_.snapshot_after_ms;
 }
 
-Result<void, std::string> ActiveController::write_snapshot() {
+MetadataResult<void> ActiveController::write_snapshot() {
   if (!is_settled()) {
-    return unexpected(std::string("a snapshot needs committed metadata"));
+    return error_of(ErrorKind::kRefused, "a snapshot needs committed metadata");
   }
   // Reset first, so that a failed attempt is only repeated when the next snapshot is due.
   bytes_since_snapshot_ = 0;

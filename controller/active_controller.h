@@ -57,7 +57,7 @@ class ActiveController {
 
   // When it returns, the only voter leads the quorum and the first records of the cluster are committed. With
   // other voters, the leader is elected later, by housekeep().
-  Result<void, std::string> start();
+  MetadataResult<void> start();
   // Gives up leadership and closes the log.
   void stop();
 
@@ -131,7 +131,7 @@ class ActiveController {
   // Call after the thread has waited, before any other function: the quorum's delays count from then on.
   void wake() { core_->set_time(clock_.monotonic_ms()); }
   // Writes a snapshot now, even if none is due.
-  Result<void, std::string> write_snapshot();
+  MetadataResult<void> write_snapshot();
 
   // Whether image() has once reached what the quorum had committed. Before, it may be old or empty.
   bool has_caught_up() const { return has_caught_up_; }
@@ -179,27 +179,27 @@ class ActiveController {
     Buffer bytes;
   };
 
-  Result<void, std::string> settle_loss();
-  Result<void, std::string> load(std::int64_t end);
-  Result<void, std::string> load_snapshot(const SnapshotId& id);
-  Result<void, std::string> replay_batch(const records::BatchView& batch);
+  MetadataResult<void> settle_loss();
+  MetadataResult<void> load(std::int64_t end);
+  MetadataResult<void> load_snapshot(const SnapshotId& id);
+  MetadataResult<void> replay_batch(const records::BatchView& batch);
   void learn(const QuorumFacts& facts, std::int64_t offset);
-  Result<VoterSet, std::string> choose_voters() const;
-  Result<void, std::string> open_history(ElectionState& stored);
-  Result<void, std::string> begin_work();
-  Result<void, std::string> join_quorum();
-  Result<void, std::string> write_first_records();
-  Result<MetadataRecords, std::string> bootstrap_records() const;
+  MetadataResult<VoterSet> choose_voters() const;
+  MetadataResult<void> open_history(ElectionState& stored);
+  MetadataResult<void> begin_work();
+  MetadataResult<void> join_quorum();
+  MetadataResult<void> write_first_records();
+  MetadataResult<MetadataRecords> bootstrap_records() const;
   ControllerRegistration own_registration() const;
-  Result<void, std::string> perform(QuorumActions actions);
-  Result<void, std::string> append_leader_change(const AppendLeaderChange& change);
+  MetadataResult<void> perform(QuorumActions actions);
+  MetadataResult<void> append_leader_change(const AppendLeaderChange& change);
   ApiError append_batch(const MetadataRecords& records);
   ApiError unwritable() const;
   // Appends to the log only. Call written() after the state machine has replayed the records.
   ApiError write(ByteView batch);
   void written(std::size_t bytes);
   ApiError refuse_for_space(const std::string& why);
-  ApiError fail(std::string_view what, const std::string& why);
+  ApiError fail(std::string_view what, const MetadataError& why);
   bool is_out() const { return failed_ || waits_for_space_; }
   void wait_for_space();
   // Everything in the log is committed and replayed.
@@ -225,7 +225,7 @@ class ActiveController {
   }
   // perform(), then takes up or gives up the work of the leader.
   void react(QuorumActions actions);
-  Result<void, std::string> take_over();
+  MetadataResult<void> take_over();
   void step_down();
   void measure_election(bool has_leader);
   void resign();
@@ -236,13 +236,13 @@ class ActiveController {
   void fetch_from_leader();
   void check_history(const FetchedMetadata& answer);
   void fetched(const LeaderNotice& asked, bool checks_history, std::optional<FetchedMetadata> answer);
-  Result<void, std::string> copy(const FetchedMetadata& answer);
-  Result<void, std::string> lost(std::int64_t offset) const;  // the error: the leader lacks committed records
-  Result<void, std::string> truncate(const OffsetAndEpoch& leader_end);
-  Result<void, std::string> apply_until(std::int64_t offset);
+  MetadataResult<void> copy(const FetchedMetadata& answer);
+  MetadataResult<void> lost(std::int64_t offset) const;  // the error: the leader lacks committed records
+  MetadataResult<void> truncate(const OffsetAndEpoch& leader_end);
+  MetadataResult<void> apply_until(std::int64_t offset);
   void download(const Voter& leader);
   void downloaded(const LeaderNotice& asked, std::optional<FetchedSnapshot> part);
-  Result<void, std::string> take_snapshot(const Download& snapshot);
+  MetadataResult<void> take_snapshot(const Download& snapshot);
   void register_with_leader();
   const Voter* node_to_fetch_from();
 
@@ -255,8 +255,8 @@ class ActiveController {
   ApiResult<VoterSet> named_static_voters() const;
   ApiError append_facts(const QuorumFacts& facts);
   // Copied records can name voters, which count before they are committed.
-  Result<void, std::string> learn_voters(ByteView records, std::int64_t offset);
-  Result<void, std::string> use_named_voters();
+  MetadataResult<void> learn_voters(ByteView records, std::int64_t offset);
+  MetadataResult<void> use_named_voters();
   void remember_voters(const VoterSet& voters);
   std::string other_voters_file() const;
   void keep_own_vote();

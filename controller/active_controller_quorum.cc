@@ -33,10 +33,10 @@ void ActiveController::react(QuorumActions actions) {
 }
 
 // The new leader's log counts, including records that were not committed before.
-Result<void, std::string> ActiveController::take_over() {
+MetadataResult<void> ActiveController::take_over() {
   if (auto done = apply_until(core_->epoch_start_offset()); !done) return done;
   if (const std::string why = unsupported_reason(loader_->latest()->features()); !why.empty())
-    return unexpected(why);
+    return error_of(ErrorKind::kUnsupported, why);
   is_active_ = true;
   refuses_leader_ = false;
   last_append_ms_ = last_balance_ms_ = clock_.monotonic_ms();
@@ -218,12 +218,12 @@ void ActiveController::check_history(const FetchedMetadata& answer) {
   fetch_again_ms_ = clock_.monotonic_ms() + kOtherHistoryRetryMs;
 }
 
-Result<void, std::string> ActiveController::lost(std::int64_t offset) const {
-  return unexpected(concat("the leader's log differs after offset ", offset, ", but records up to ",
-                           committed_end_, " were committed: it has lost its data"));
+MetadataResult<void> ActiveController::lost(std::int64_t offset) const {
+  return error_of(ErrorKind::kOtherHistory, "the leader's log differs after offset ", offset,
+                  ", but records up to ", committed_end_, " were committed: it has lost its data");
 }
 
-Result<void, std::string> ActiveController::copy(const FetchedMetadata& answer) {
+MetadataResult<void> ActiveController::copy(const FetchedMetadata& answer) {
   if (answer.snapshot) {
     if (answer.snapshot->offset < core_->high_watermark()) return lost(answer.snapshot->offset);
     download_ = Download{*answer.snapshot, {}};
@@ -232,7 +232,7 @@ Result<void, std::string> ActiveController::copy(const FetchedMetadata& answer) 
   if (answer.diverging) return truncate(*answer.diverging);
   if (!answer.records.empty()) {
     const std::int64_t from = log_->end().offset;
-    if (auto done = log_->copy(answer.records); !done) return unexpected(done.error().to_string());
+    if (auto done = log_->copy(answer.records); !done) return done;
     fetched_records_ += log_->end().offset - from;
     // The flush comes last, because a full disk repeats only that.
     core_->log_changed(log_->end());
@@ -247,7 +247,7 @@ Result<void, std::string> ActiveController::copy(const FetchedMetadata& answer) 
   return done;
 }
 
-Result<void, std::string> ActiveController::truncate(const OffsetAndEpoch& leader_end) {
+MetadataResult<void> ActiveController::truncate(const OffsetAndEpoch& leader_end) {
   const LogEnd own = log_->end_of_epoch(leader_end.epoch);
   std::int64_t target = std::min(leader_end.offset, log_->end().offset);
   // Without that epoch here, the logs part at the end of an earlier one, which the next fetch finds.
@@ -263,7 +263,7 @@ Result<void, std::string> ActiveController::truncate(const OffsetAndEpoch& leade
   return log_->flush();
 }
 
-Result<void, std::string> ActiveController::apply_until(std::int64_t offset) {
+MetadataResult<void> ActiveController::apply_until(std::int64_t offset) {
   if (offset <= applied_end_) return {};
   std::int64_t end = applied_end_;
   auto done = log_->for_each_batch(applied_end_, offset, [&](const records::BatchView& batch) {
@@ -307,7 +307,7 @@ void ActiveController::downloaded(const LeaderNotice& asked, std::optional<Fetch
   if (auto done = take_snapshot(whole); !done) fail("Taking the leader's snapshot", done.error());
 }
 
-Result<void, std::string> ActiveController::take_snapshot(const Download& snapshot) {
+MetadataResult<void> ActiveController::take_snapshot(const Download& snapshot) {
   auto content = read_snapshot(snapshot.bytes);
   if (!content) return unexpected(std::move(content.error()));
   MetadataLoader next(empty_image());

@@ -60,7 +60,7 @@ MetadataRecords raised_leader_epochs(const MetadataImage& image, std::int32_t le
 
 }  // namespace
 
-Result<void, std::string> ActiveController::start() {
+MetadataResult<void> ActiveController::start() {
   MetadataLogConfig log_config;
   log_config.metadata_directory = config_.metadata_directory;
   log_config.segment_bytes = config_.segment_bytes;
@@ -75,15 +75,15 @@ Result<void, std::string> ActiveController::start() {
     if (auto done = settle_loss(); !done) return done;
   if (auto done = load(log_->end().offset); !done) return done;
   if (const std::string why = unsupported_reason(loader_->latest()->features()); !why.empty()) {
-    return unexpected(why);
+    return error_of(ErrorKind::kUnsupported, why);
   }
   auto begun = begin_work();
   if (!begun && core_ && link_ != nullptr && !failed_) fail("Start", begun.error());
-  return waits_for_space_ ? Result<void, std::string>() : begun;
+  return waits_for_space_ ? MetadataResult<void>() : begun;
 }
 
 // Only another voter can replace lost metadata, so a sole voter leaves the decision to the operator.
-Result<void, std::string> ActiveController::settle_loss() {
+MetadataResult<void> ActiveController::settle_loss() {
   const MetadataLoss loss = *log_->loss();
   const bool is_readable = load(loss.offset) && loss.offset > 0;
   const auto voters = choose_voters();
@@ -98,13 +98,13 @@ Result<void, std::string> ActiveController::settle_loss() {
   last_leader_change_.reset();
   bytes_since_snapshot_ = 0;
   if (!has_others && (!is_readable || config_.cut_damaged_log_at != loss.offset)) {
-    return unexpected(concat(
-        "The metadata is damaged: ", loss.cause,
+    return error_of(
+        ErrorKind::kDamaged, "The metadata is damaged: ", loss.cause,
         ". Restore this node's directories from a backup. If the cluster ",
         "has other controllers, and other replicas of all partitions, start with empty directories instead",
         is_readable ? concat(". To go on without all changes from offset ", loss.offset,
                              " on, start once with ", "barnabas.metadata.log.cut.at=", loss.offset)
-                    : std::string()));
+                    : std::string());
   }
   start_logger.error("The metadata is damaged: ", loss.cause, ". The log is cut at offset ",
                      keeps_start ? loss.offset : 0,
@@ -120,7 +120,7 @@ Result<void, std::string> ActiveController::settle_loss() {
   return log_->cut_at_loss(keeps_start);
 }
 
-Result<void, std::string> ActiveController::begin_work() {
+MetadataResult<void> ActiveController::begin_work() {
   if (auto done = join_quorum(); !done) return done;
   // A follower's fetches say that its whole log is durable. After kill -9, its end may be in memory only.
   if (!core_->is_leader()) return log_->flush();
@@ -134,7 +134,7 @@ std::shared_ptr<const MetadataImage> ActiveController::empty_image() const {
   return builder.build(-1, -1, -1);
 }
 
-Result<void, std::string> ActiveController::load(std::int64_t end) {
+MetadataResult<void> ActiveController::load(std::int64_t end) {
   loader_ = std::make_unique<MetadataLoader>(empty_image());
   std::int64_t from = log_->start_offset();
   if (const auto id = log_->newest_snapshot()) {
@@ -148,33 +148,33 @@ Result<void, std::string> ActiveController::load(std::int64_t end) {
                               [this](const records::BatchView& batch) { return replay_batch(batch); });
 }
 
-Result<void, std::string> ActiveController::load_snapshot(const SnapshotId& id) {
+MetadataResult<void> ActiveController::load_snapshot(const SnapshotId& id) {
   auto content = log_->load_snapshot(id);
   if (!content) return unexpected(std::move(content.error()));
   learn(content->facts, id.end_offset - 1);
   if (id.end_offset == 0) return {};  // contains only the voters of a new cluster
   const BatchPosition position(id.end_offset - 1, id.epoch, content->last_contained_ms);
   if (auto done = loader_->replay(content->records, position); !done) {
-    return unexpected(concat(snapshot_name(id), ": ", done.error()));
+    return error_in(snapshot_name(id), done.error());
   }
   return {};
 }
 
-Result<void, std::string> ActiveController::replay_batch(const records::BatchView& batch) {
+MetadataResult<void> ActiveController::replay_batch(const records::BatchView& batch) {
   bytes_since_snapshot_ += static_cast<std::int64_t>(batch.size_in_bytes());
   last_batch_ = HistoryMark::of(batch);
   if (batch.is_control()) {
     const ControlContent content = read_control_batch(batch);
     if (content.malformed) {
-      return unexpected(
-          concat("a malformed control record in the metadata log at offset ", batch.base_offset()));
+      return error_of(ErrorKind::kDamaged, "a malformed control record in the metadata log at offset ",
+                      batch.base_offset());
     }
     learn(content.facts, batch.base_offset());
     if (content.leader_change_voters) last_leader_change_ = content.leader_change_voters;
     return {};
   }
   const auto records = read_records(batch);
-  if (!records) return unexpected(concat("the metadata log: ", records.error()));
+  if (!records) return error_in("the metadata log", records.error());
   const BatchPosition position(batch.last_offset(), batch.leader_epoch(), batch.max_timestamp());
   return loader_->replay(*records, position);
 }
@@ -186,11 +186,11 @@ void ActiveController::learn(const QuorumFacts& facts, std::int64_t offset) {
 
 // Returns the current voters: from the log with kraft.version 1, else from the configuration. None: this node
 // finds the leader through its bootstrap servers.
-Result<VoterSet, std::string> ActiveController::choose_voters() const {
+MetadataResult<VoterSet> ActiveController::choose_voters() const {
   const ReplicaKey self = own_key();
   if (named_voters_.kraft_version() > kMaxKraftVersion) {
-    return unexpected(concat("The cluster's kraft.version is ", named_voters_.kraft_version(),
-                             ", but this version of Barnabas supports at most ", kMaxKraftVersion));
+    return error_of(ErrorKind::kUnsupported, "The cluster's kraft.version is ", named_voters_.kraft_version(),
+                    ", but this version of Barnabas supports at most ", kMaxKraftVersion);
   }
   VoterSet voters =
       named_voters_.kraft_version() >= 1 ? named_voters_.voters() : VoterSet(config_.static_voters);
@@ -215,9 +215,9 @@ Result<VoterSet, std::string> ActiveController::choose_voters() const {
     const bool alone = last_leader_change_ ? *last_leader_change_ == std::vector<std::int32_t>{self.id}
                                            : log_->end().offset == 0 && !is_joining_;
     if (!alone) {
-      return unexpected(
-          std::string("controller.quorum.voters is not set, and the metadata log was written by a "
-                      "quorum of several nodes"));
+      return error_of(ErrorKind::kWrongSettings,
+                      "controller.quorum.voters is not set, and the metadata log was written by a "
+                      "quorum of several nodes");
     }
     Voter only;
     only.key.id = self.id;
@@ -233,16 +233,16 @@ Result<VoterSet, std::string> ActiveController::choose_voters() const {
                       ". This controller follows them without a vote");
     return voters;
   }
-  return unexpected(concat("The voters of this cluster are ", names, ", this node is ", self.id,
-                           " (directory ", config_.directory_id,
-                           link_ == nullptr ? "): a node that is also a broker finds other voters only with "
-                                              "controller.quorum.voters, or with "
-                                              "barnabas.controllers.may.join=true"
-                                            : "), which is not one of them"));
+  return error_of(ErrorKind::kWrongSettings, "The voters of this cluster are ", names, ", this node is ",
+                  self.id, " (directory ", config_.directory_id,
+                  link_ == nullptr ? "): a node that is also a broker finds other voters only with "
+                                     "controller.quorum.voters, or with "
+                                     "barnabas.controllers.may.join=true"
+                                   : "), which is not one of them");
 }
 
 // Call it while the loader has the whole log.
-Result<void, std::string> ActiveController::open_history(ElectionState& stored) {
+MetadataResult<void> ActiveController::open_history(ElectionState& stored) {
   history_.emplace(environment_.files, config_.metadata_directory, true);
   const HistoryMark mark = history_->mark();
   if (history_->was_copied() || mark.offset >= log_->end().offset) {
@@ -267,7 +267,7 @@ Result<void, std::string> ActiveController::open_history(ElectionState& stored) 
   return {};
 }
 
-Result<void, std::string> ActiveController::join_quorum() {
+MetadataResult<void> ActiveController::join_quorum() {
   is_joining_ = config_.joins_voters;
   auto voters = choose_voters();
   if (!voters) return unexpected(std::move(voters.error()));
@@ -312,7 +312,7 @@ Result<void, std::string> ActiveController::join_quorum() {
   return perform(core_->start(clock_.monotonic_ms()));
 }
 
-Result<void, std::string> ActiveController::append_leader_change(const AppendLeaderChange& change) {
+MetadataResult<void> ActiveController::append_leader_change(const AppendLeaderChange& change) {
   QuorumFacts facts;
   const bool has_fewer =
       named_voters_.kraft_version() >= 1 && core_->voters().size() < named_voters_.voters().size();
@@ -329,24 +329,24 @@ Result<void, std::string> ActiveController::append_leader_change(const AppendLea
   }
   const ControlBatchContext context{log_->end().offset, change.epoch, clock_.wall_ms()};
   const Buffer batch = leader_change_batch(context, config_.node_id, change.voters, change.granted_by, facts);
-  if (auto done = log_->append(batch, change.epoch); !done) return unexpected(done.error().to_string());
+  if (auto done = log_->append(batch, change.epoch); !done) return done;
   must_name_voters_ = false;
   named_voters_.add(context.base_offset, facts);
   core_->appended(log_->end().offset);
   bytes_since_snapshot_ += static_cast<std::int64_t>(batch.size());
   uncommitted_ = true;
-  return withdraws ? use_named_voters() : Result<void, std::string>();
+  return withdraws ? use_named_voters() : MetadataResult<void>();
 }
 
-Result<MetadataRecords, std::string> ActiveController::bootstrap_records() const {
+MetadataResult<MetadataRecords> ActiveController::bootstrap_records() const {
   const auto read = [this](std::string_view name,
-                           MetadataRecords if_missing) -> Result<MetadataRecords, std::string> {
+                           MetadataRecords if_missing) -> MetadataResult<MetadataRecords> {
     const std::string path = storage::join_path(config_.metadata_directory, name);
     const auto bytes = storage::read_file(environment_.files, path);
     if (!bytes && bytes.error().is_not_found()) return if_missing;
-    if (!bytes) return unexpected(bytes.error().to_string());
+    if (!bytes) return error_of(ErrorKind::kIo, bytes.error());
     auto content = read_snapshot(*bytes);
-    if (!content) return unexpected(concat(path, ": ", content.error()));
+    if (!content) return error_in(path, content.error());
     return std::move(content->records);
   };
   auto records = read("bootstrap.checkpoint", format_features());
@@ -366,11 +366,11 @@ ControllerRegistration ActiveController::own_registration() const {
   return registration;
 }
 
-Result<void, std::string> ActiveController::write_first_records() {
+MetadataResult<void> ActiveController::write_first_records() {
   if (loader_->in_transaction()) {
     protocol::AbortTransactionRecord abort;
     abort.reason = "Controller failover";
-    if (ApiError error = append({abort}); !error.ok()) return unexpected(error.message);
+    if (ApiError error = append({abort}); !error.ok()) return error_of(ErrorKind::kRefused, error.message);
   }
   if (loader_->latest()->features().empty()) {
     auto bootstrap = bootstrap_records();
@@ -378,12 +378,11 @@ Result<void, std::string> ActiveController::write_first_records() {
     // Checked before they are written: a cluster must not get feature levels that this version cannot read.
     ImageBuilder trial{MetadataImage()};
     for (const MetadataRecord& record : *bootstrap) {
-      if (auto done = trial.apply(record); !done)
-        return unexpected(concat("bootstrap.checkpoint: ", done.error()));
+      if (auto done = trial.apply(record); !done) return error_in("bootstrap.checkpoint", done.error());
     }
     const auto features = trial.build(0, 0, 0);
     if (const std::string why = unsupported_reason(features->features()); !why.empty())
-      return unexpected(why);
+      return error_of(ErrorKind::kUnsupported, why);
 
     MetadataRecords first;
     const bool in_transaction = features->metadata_version() >= kLevelMetadataTransactions;
@@ -394,7 +393,8 @@ Result<void, std::string> ActiveController::write_first_records() {
     if (features->elr_enabled() && features->metadata_version() != kFormatMetadataVersion)
       first.emplace_back(cluster_min_isr_record(config_.settings.default_min_isr));
     if (in_transaction) first.emplace_back(protocol::EndTransactionRecord());
-    if (ApiError error = append(std::move(first)); !error.ok()) return unexpected(error.message);
+    if (ApiError error = append(std::move(first)); !error.ok())
+      return error_of(ErrorKind::kRefused, error.message);
   }
   const bool is_moved =
       controller_has_moved(*loader_->latest(), config_.node_id, config_.controller_endpoints);
@@ -402,13 +402,15 @@ Result<void, std::string> ActiveController::write_first_records() {
     MetadataRecords nodes;
     if (is_moved) nodes = withdrawn_controllers(*loader_->latest(), config_.node_id, addresses_);
     nodes.emplace_back(to_record(own_registration()));
-    if (ApiError error = append(std::move(nodes)); !error.ok()) return unexpected(error.message);
+    if (ApiError error = append(std::move(nodes)); !error.ok())
+      return error_of(ErrorKind::kRefused, error.message);
   }
   if (auto raised = raised_leader_epochs(*loader_->latest(), config_.settings.min_leader_epoch);
       !raised.empty()) {
-    if (ApiError error = append(std::move(raised)); !error.ok()) return unexpected(error.message);
+    if (ApiError error = append(std::move(raised)); !error.ok())
+      return error_of(ErrorKind::kRefused, error.message);
   }
-  if (ApiError error = commit(); !error.ok()) return unexpected(error.message);
+  if (ApiError error = commit(); !error.ok()) return error_of(ErrorKind::kRefused, error.message);
   // A metadata log that is lost later must not begin with these records again. The next start tries again.
   if (const std::string path = storage::join_path(config_.metadata_directory, kImportFile);
       storage::exists(environment_.files, path))

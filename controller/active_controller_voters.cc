@@ -63,7 +63,7 @@ std::string ActiveController::other_voters_file() const {
 
 // --- the voters that count ---
 
-Result<void, std::string> ActiveController::learn_voters(ByteView records, std::int64_t offset) {
+MetadataResult<void> ActiveController::learn_voters(ByteView records, std::int64_t offset) {
   records::BatchSplitter batches(records);
   for (records::BatchView batch; batches.next(batch) == records::SplitOutcome::kBatch;)
     if (batch.is_control() && batch.base_offset() >= offset)
@@ -71,7 +71,7 @@ Result<void, std::string> ActiveController::learn_voters(ByteView records, std::
   return use_named_voters();
 }
 
-Result<void, std::string> ActiveController::use_named_voters() {
+MetadataResult<void> ActiveController::use_named_voters() {
   if (named_voters_.kraft_version() < 1 || core_->voters() == named_voters_.voters()) return {};
   must_name_voters_ = false;
   remember_voters(named_voters_.voters());

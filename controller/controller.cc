@@ -32,7 +32,7 @@ class Controller::Worker {
       : clock_(clock), active_(environment, clock, random, schema, config) {}
   ~Worker() { stop(); }
 
-  Result<void, std::string> start(Publisher publisher) {
+  MetadataResult<void> start(Publisher publisher) {
     publisher_ = std::move(publisher);
     if (auto done = active_.start(); !done) {
       active_.stop();
@@ -271,7 +271,7 @@ Controller::Controller(storage::LogEnvironment& environment, const Clock& clock,
 
 Controller::~Controller() = default;
 
-Result<void, std::string> Controller::start(Publisher publisher) {
+MetadataResult<void> Controller::start(Publisher publisher) {
   return worker_->start(std::move(publisher));
 }
 

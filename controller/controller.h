@@ -10,7 +10,6 @@
 
 #include "common/clock.h"
 #include "common/random.h"
-#include "common/result.h"
 #include "common/uuid.h"
 #include "controller/commands.h"
 #include "controller/config_schema.h"
@@ -18,6 +17,7 @@
 #include "controller/image/metadata_image.h"
 #include "controller/managers/settings.h"
 #include "controller/measurements.h"
+#include "controller/metadata_error.h"
 #include "controller/metadata_writer.h"
 #include "controller/node_commands.h"
 #include "controller/quorum/quorum_core.h"
@@ -85,7 +85,7 @@ class Controller final : public MetadataWriter {
   // image and starts the thread. The error says why this directory cannot be used. `publisher` is first
   // called from start(), then on the controller's thread, in log order. Each image is published before the
   // replies to the commands that it contains.
-  Result<void, std::string> start(Publisher publisher);
+  MetadataResult<void> start(Publisher publisher);
   // Completes the queued commands, writes a snapshot if one is due and closes the log. Idempotent.
   void stop();
 

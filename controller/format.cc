@@ -16,27 +16,27 @@ namespace {
 const Logger format_logger("controller.Format");
 constexpr std::string_view kBootstrap = "bootstrap.checkpoint";
 
-Result<bool, std::string> has_metadata(storage::FileSystem& files, const std::string& directory) {
+MetadataResult<bool> has_metadata(storage::FileSystem& files, const std::string& directory) {
   const auto entries = files.list(directory);
   if (!entries && entries.error().is_not_found()) return false;
-  if (!entries) return unexpected(entries.error().to_string());
+  if (!entries) return error_of(ErrorKind::kIo, entries.error());
   for (const auto& entry : *entries) {
     if (entry.name == "quorum-state") return true;
     const auto id = parse_snapshot_name(entry.name);
     if (id && id->end_offset > 0) return true;
     if (!entry.name.ends_with(".log")) continue;
     const auto info = files.info(storage::join_path(directory, entry.name));
-    if (!info) return unexpected(info.error().to_string());
+    if (!info) return error_of(ErrorKind::kIo, info.error());
     if (info->size > 0) return true;
   }
   return false;
 }
 
 // Whether the directory has held partitions.
-Result<bool, std::string> was_in_use(storage::FileSystem& files, const std::string& directory) {
+MetadataResult<bool> was_in_use(storage::FileSystem& files, const std::string& directory) {
   const auto entries = files.list(directory);
   if (!entries && entries.error().is_not_found()) return false;
-  if (!entries) return unexpected(entries.error().to_string());
+  if (!entries) return error_of(ErrorKind::kIo, entries.error());
   for (const auto& entry : *entries) {
     if (entry.name == storage::LogDirectory::kRecoveryPoints) return true;
     // An interrupted first start may have left it.
@@ -50,36 +50,36 @@ Result<bool, std::string> was_in_use(storage::FileSystem& files, const std::stri
 
 // Without metadata.log.dir, the first of log.dirs holds the metadata. If its order changes, or a new
 // directory is put first, the broker would otherwise start an empty cluster next to the old one's data.
-Result<void, std::string> find_misplaced_metadata(storage::FileSystem& files, const FormatRequest& request) {
+MetadataResult<void> find_misplaced_metadata(storage::FileSystem& files, const FormatRequest& request) {
   for (const std::string& directory : request.directories) {
     const std::string path = storage::join_path(directory, kMetadataPartitionDirectory);
     if (directory != request.metadata_directory && storage::exists(files, path))
-      return unexpected(concat("Found unexpected metadata location in data directory `", path,
-                               "` (the configured metadata directory is ", request.metadata_directory, ")."));
+      return error_of(ErrorKind::kWrongSettings, "Found unexpected metadata location in data directory `",
+                      path, "` (the configured metadata directory is ", request.metadata_directory, ").");
   }
   return {};
 }
 
-Result<void, std::string> find_orphaned_data(storage::FileSystem& files, const FormatRequest& request) {
+MetadataResult<void> find_orphaned_data(storage::FileSystem& files, const FormatRequest& request) {
   for (const std::string& directory : request.directories) {
     const auto used = was_in_use(files, directory);
     if (!used) return unexpected(used.error());
     if (*used)
-      return unexpected(
-          concat("There is no metadata log in ", request.metadata_directory, ", but ", directory,
-                 " holds partition data. Check that all disks are mounted and that log.dirs and "
-                 "metadata.log.dir are unchanged."));
+      return error_of(ErrorKind::kWrongSettings, "There is no metadata log in ", request.metadata_directory,
+                      ", but ", directory,
+                      " holds partition data. Check that all disks are mounted and that log.dirs and "
+                      "metadata.log.dir are unchanged.");
   }
   return {};
 }
 
-Result<void, std::string> write(storage::FileSystem& files, const std::string& path, const Buffer& content) {
+MetadataResult<void> write(storage::FileSystem& files, const std::string& path, const Buffer& content) {
   if (auto done = storage::replace_file(files, path, content); !done)
-    return unexpected(done.error().to_string());
+    return error_of(ErrorKind::kIo, done.error());
   return {};
 }
 
-Result<Buffer, std::string> bootstrap_content(const FormatRequest& request) {
+MetadataResult<Buffer> bootstrap_content(const FormatRequest& request) {
   SnapshotBuilder builder(0, request.now_ms, 0, {}, kFormatMetadataVersion);
   for (MetadataRecord& record : format_features()) {
     auto& feature = std::get<protocol::FeatureLevelRecord>(record);
@@ -91,10 +91,10 @@ Result<Buffer, std::string> bootstrap_content(const FormatRequest& request) {
   return builder.finish();
 }
 
-Result<void, std::string> write_voters(storage::FileSystem& files, const FormatRequest& request,
-                                       const std::string& directory) {
+MetadataResult<void> write_voters(storage::FileSystem& files, const FormatRequest& request,
+                                  const std::string& directory) {
   if (auto made = storage::make_directories(files, directory); !made)
-    return unexpected(made.error().to_string());
+    return error_of(ErrorKind::kIo, made.error());
   QuorumFacts facts;
   facts.kraft_version = 1;
   facts.voters = request.voters;
@@ -103,7 +103,7 @@ Result<void, std::string> write_voters(storage::FileSystem& files, const FormatR
   const auto content = builder.finish();
   if (!content) return unexpected(content.error());
   if (auto done = storage::write_final_file(files, path, *content); !done)
-    return unexpected(done.error().to_string());
+    return error_of(ErrorKind::kIo, done.error());
   return {};
 }
 
@@ -120,9 +120,9 @@ std::uint64_t fingerprint_of(const std::vector<Voter>& voters) {
   return xxh3_64(as_bytes(text));
 }
 
-Result<std::string, std::string> choose_cluster_id(storage::FileSystem& files,
-                                                   const std::vector<std::string>& directories,
-                                                   const std::string& wanted, Random& random) {
+MetadataResult<std::string> choose_cluster_id(storage::FileSystem& files,
+                                              const std::vector<std::string>& directories,
+                                              const std::string& wanted, Random& random) {
   std::string unreadable;
   for (const std::string& directory : directories) {
     const std::string path = storage::join_path(directory, "meta.properties");
@@ -137,23 +137,24 @@ Result<std::string, std::string> choose_cluster_id(storage::FileSystem& files,
     if (!wanted.empty() && wanted != *found) {
       const std::string* version = find_property(properties, "version");
       const bool has_zookeeper = version == nullptr || *version == "0";
-      return unexpected(concat("Invalid cluster.id in: ", path, ". Expected ", wanted, ", but read ", *found,
-                               has_zookeeper
-                                   ? ". The directory belongs to a cluster with ZooKeeper: to import it, set "
-                                     "zookeeper.connect and no settings of KRaft"
-                                   : ". The directory belongs to another cluster: start with its id or with "
-                                     "another directory"));
+      return error_of(ErrorKind::kWrongSettings, "Invalid cluster.id in: ", path, ". Expected ", wanted,
+                      ", but read ", *found,
+                      has_zookeeper
+                          ? ". The directory belongs to a cluster with ZooKeeper: to import it, set "
+                            "zookeeper.connect and no settings of KRaft"
+                          : ". The directory belongs to another cluster: start with its id or with "
+                            "another directory");
     }
     return *found;
   }
   if (!wanted.empty()) return wanted;
   // The unreadable directory may hold the cluster's id.
-  if (!unreadable.empty()) return unexpected(std::move(unreadable));
+  if (!unreadable.empty()) return error_of(ErrorKind::kIo, unreadable);
   return Uuid::random(random).to_string();
 }
 
-Result<void, std::string> write_import(storage::FileSystem& files, const std::string& metadata_directory,
-                                       const MetadataRecords& records) {
+MetadataResult<void> write_import(storage::FileSystem& files, const std::string& metadata_directory,
+                                  const MetadataRecords& records) {
   SnapshotBuilder builder(0, 0, 0, {}, kFormatMetadataVersion);
   for (const MetadataRecord& record : records) builder.add(record);
   const auto content = builder.finish();
@@ -166,12 +167,12 @@ std::int16_t metadata_version_of(const FeatureLevels& features) {
   return chosen == features.end() ? kFormatMetadataVersion : chosen->second;
 }
 
-Result<bool, std::string> is_formatted(storage::FileSystem& files, const std::string& metadata_directory) {
+MetadataResult<bool> is_formatted(storage::FileSystem& files, const std::string& metadata_directory) {
   if (storage::exists(files, storage::join_path(metadata_directory, kBootstrap))) return true;
   return has_metadata(files, storage::join_path(metadata_directory, kMetadataPartitionDirectory));
 }
 
-Result<void, std::string> format_directories(storage::FileSystem& files, const FormatRequest& request) {
+MetadataResult<void> format_directories(storage::FileSystem& files, const FormatRequest& request) {
   if (auto placed = find_misplaced_metadata(files, request); !placed) return placed;
   const std::string metadata = storage::join_path(request.metadata_directory, kMetadataPartitionDirectory);
   const auto started = has_metadata(files, metadata);
@@ -190,7 +191,7 @@ Result<void, std::string> format_directories(storage::FileSystem& files, const F
   if (!bootstrap) return unexpected(bootstrap.error());
   for (const std::string& directory : request.directories) {
     if (auto made = storage::make_directories(files, directory); !made) {
-      return unexpected(made.error().to_string());
+      return error_of(ErrorKind::kIo, made.error());
     }
     const std::string path = storage::join_path(directory, kBootstrap);
     if (path == last || storage::exists(files, path)) continue;

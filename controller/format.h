@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "common/random.h"
-#include "common/result.h"
 #include "controller/image/metadata_image.h"
+#include "controller/metadata_error.h"
 #include "controller/quorum/voter_set.h"
 #include "controller/record.h"
 #include "storage/file_system.h"
@@ -17,9 +17,9 @@ namespace barnabas::controller {
 // Returns the cluster id from the first meta.properties that has one, else `wanted`, else a random id.
 // Fails if the id found differs from `wanted`, or if no id is known and a meta.properties cannot be read. The
 // LogManager gets the result; it checks the other directories and takes unreadable ones offline.
-Result<std::string, std::string> choose_cluster_id(storage::FileSystem& files,
-                                                   const std::vector<std::string>& directories,
-                                                   const std::string& wanted, Random& random);
+MetadataResult<std::string> choose_cluster_id(storage::FileSystem& files,
+                                              const std::vector<std::string>& directories,
+                                              const std::string& wanted, Random& random);
 
 // Depends only on the ids and addresses of the voters, so that all of them get the same result.
 std::uint64_t fingerprint_of(const std::vector<Voter>& voters);
@@ -30,8 +30,8 @@ inline constexpr std::string_view kJoiningFile = "barnabas.joining";
 // Records that describe partitions which are in the log directories before the metadata log begins. The file
 // is in the metadata directory. The controller adds them to its first records, and then deletes the file.
 inline constexpr std::string_view kImportFile = "barnabas.import";
-Result<void, std::string> write_import(storage::FileSystem& files, const std::string& metadata_directory,
-                                       const MetadataRecords& records);
+MetadataResult<void> write_import(storage::FileSystem& files, const std::string& metadata_directory,
+                                  const MetadataRecords& records);
 
 // The level that a new cluster with these FormatRequest::features gets.
 std::int16_t metadata_version_of(const FeatureLevels& features);
@@ -49,7 +49,7 @@ struct FormatRequest {
 };
 
 // Whether the metadata directory has been formatted completely, or holds metadata. The error is a message.
-Result<bool, std::string> is_formatted(storage::FileSystem& files, const std::string& metadata_directory);
+MetadataResult<bool> is_formatted(storage::FileSystem& files, const std::string& metadata_directory);
 
 // Writes the missing files: the 0-0 snapshot with the voters, if there are any, then
 // bootstrap.checkpoint in every directory, last in the metadata directory. That last file marks a complete
@@ -59,6 +59,6 @@ Result<bool, std::string> is_formatted(storage::FileSystem& files, const std::st
 // Fails if the metadata log is in another directory, or is missing while directories hold partition data: a
 // new, empty metadata log would not know those partitions, unless it follows others or there is kImportFile.
 // Checked at every start.
-Result<void, std::string> format_directories(storage::FileSystem& files, const FormatRequest& request);
+MetadataResult<void> format_directories(storage::FileSystem& files, const FormatRequest& request);
 
 }  // namespace barnabas::controller

@@ -23,12 +23,12 @@ OffsetAndEpoch MetadataCopy::end() const {
   return {last.next_offset(), last.leader_epoch()};
 }
 
-Result<void, std::string> MetadataCopy::take(ByteView batches, std::int64_t high_watermark) {
+MetadataResult<void> MetadataCopy::take(ByteView batches, std::int64_t high_watermark) {
   records::BatchSplitter splitter(batches);
   BatchView batch;
   while (splitter.next(batch) == records::SplitOutcome::kBatch) {
     if (!batch.crc_is_valid())
-      return unexpected(concat("the batch at offset ", batch.base_offset(), " is damaged"));
+      return error_of(ErrorKind::kDamaged, "the batch at offset ", batch.base_offset(), " is damaged");
     // A fetch can begin in the middle of a batch.
     if (batch.last_offset() < end().offset) continue;
     const ByteView bytes = batch.bytes();
@@ -41,11 +41,11 @@ Result<void, std::string> MetadataCopy::take(ByteView batches, std::int64_t high
   return {};
 }
 
-Result<void, std::string> MetadataCopy::apply(const BatchView& batch) {
+MetadataResult<void> MetadataCopy::apply(const BatchView& batch) {
   if (batch.is_control()) {
     const ControlContent content = read_control_batch(batch);
     if (content.malformed)
-      return unexpected(concat("a malformed control record at offset ", batch.base_offset()));
+      return error_of(ErrorKind::kDamaged, "a malformed control record at offset ", batch.base_offset());
     learn(content.facts);
   } else {
     const auto records = read_records(batch);
@@ -63,7 +63,7 @@ void MetadataCopy::learn(const QuorumFacts& facts) {
   if (facts.voters) voters_ = *facts.voters;
 }
 
-Result<void, std::string> MetadataCopy::load(const OffsetAndEpoch& id, ByteView snapshot) {
+MetadataResult<void> MetadataCopy::load(const OffsetAndEpoch& id, ByteView snapshot) {
   auto content = read_snapshot(snapshot);
   if (!content) return unexpected(std::move(content.error()));
   const auto before = loader_.stable();

@@ -7,10 +7,10 @@
 #include <string>
 
 #include "common/bytes.h"
-#include "common/result.h"
 #include "controller/image/metadata_loader.h"
 #include "controller/log/control_records.h"
 #include "controller/log/history_file.h"
+#include "controller/metadata_error.h"
 #include "controller/node_commands.h"
 #include "records/batch.h"
 
@@ -27,11 +27,11 @@ class MetadataCopy {
   OffsetAndEpoch end() const;
   // Takes the batches that follow end(), and applies those below `high_watermark`, as well as earlier ones.
   // After an error this copy cannot follow the metadata any further, but a new copy may succeed.
-  Result<void, std::string> take(ByteView batches, std::int64_t high_watermark);
+  MetadataResult<void> take(ByteView batches, std::int64_t high_watermark);
   // The leader does not have the last records: drops those that are not applied.
   void truncate() { waiting_.clear(); }
   // Replaces the whole state.
-  Result<void, std::string> load(const OffsetAndEpoch& id, ByteView snapshot);
+  MetadataResult<void> load(const OffsetAndEpoch& id, ByteView snapshot);
   void set_controller_id(std::int32_t id) { loader_.set_controller_id(id); }
 
   // The offset after the last applied record.
@@ -44,7 +44,7 @@ class MetadataCopy {
 
  private:
   static std::shared_ptr<const MetadataImage> empty_image(const std::string& cluster_id);
-  Result<void, std::string> apply(const records::BatchView& batch);
+  MetadataResult<void> apply(const records::BatchView& batch);
   void learn(const QuorumFacts& facts);
 
   MetadataLoader loader_;

@@ -83,22 +83,24 @@ void encode(const Record& record, std::int16_t version, protocol::Writer& writer
 
 // Decodes the record as the variant alternative with this record type.
 template <std::size_t Index = 0>
-Result<MetadataRecord, std::string> decode_as(std::uint32_t type, std::uint32_t version, ByteView body) {
+MetadataResult<MetadataRecord> decode_as(std::uint32_t type, std::uint32_t version, ByteView body) {
   if constexpr (Index == std::variant_size_v<MetadataRecord>) {
-    return unexpected(concat("unknown metadata record type ", type));
+    return error_of(ErrorKind::kUnsupported, "unknown metadata record type ", type);
   } else {
     using Record = std::variant_alternative_t<Index, MetadataRecord>;
     if (Record::kRecordType != static_cast<std::int64_t>(type))
       return decode_as<Index + 1>(type, version, body);
     if (version > static_cast<std::uint32_t>(Record::kMaxVersion)) {
-      return unexpected(concat("unknown version ", version, " of metadata record ", Record::kName));
+      return error_of(ErrorKind::kUnsupported, "unknown version ", version, " of metadata record ",
+                      Record::kName);
     }
     Record record;
     protocol::Reader reader(body);
     if (!record.decode(reader, static_cast<std::int16_t>(version)) || reader.failed()) {
-      return unexpected(concat("malformed metadata record ", Record::kName));
+      return error_of(ErrorKind::kDamaged, "malformed metadata record ", Record::kName);
     }
-    if (reader.remaining() != 0) return unexpected(concat("bytes after metadata record ", Record::kName));
+    if (reader.remaining() != 0)
+      return error_of(ErrorKind::kDamaged, "bytes after metadata record ", Record::kName);
     return MetadataRecord(std::move(record));
   }
 }
@@ -119,7 +121,7 @@ std::int16_t record_version(const MetadataRecord& record, std::int16_t metadata_
   return std::visit([&](const auto& held) { return version_of(held, metadata_version); }, record);
 }
 
-Result<Buffer, std::string> encode_record(const MetadataRecord& record, std::int16_t metadata_version) {
+MetadataResult<Buffer> encode_record(const MetadataRecord& record, std::int16_t metadata_version) {
   const std::int16_t version = record_version(record, metadata_version);
   Buffer value;
   append_varint(value, kFrameVersion);
@@ -128,21 +130,21 @@ Result<Buffer, std::string> encode_record(const MetadataRecord& record, std::int
   protocol::Writer writer;
   std::visit([&](const auto& held) { encode(held, version, writer); }, record);
   if (writer.failed())
-    return unexpected(
-        concat("metadata record ", record_name(record), " cannot be written: ", writer.error()));
+    return error_of(ErrorKind::kInvalidRecord, "metadata record ", record_name(record),
+                    " cannot be written: ", writer.error());
   const Buffer body = writer.finish_buffer();
   value.insert(value.end(), body.begin(), body.end());
   return value;
 }
 
-Result<MetadataRecord, std::string> decode_record(ByteView value) {
+MetadataResult<MetadataRecord> decode_record(ByteView value) {
   const auto frame = take_varint(value);
-  if (!frame) return unexpected(std::string("metadata record without a frame"));
+  if (!frame) return error_of(ErrorKind::kDamaged, "metadata record without a frame");
   if (*frame != kFrameVersion)
-    return unexpected(concat("unknown frame version ", *frame, " of a metadata record"));
+    return error_of(ErrorKind::kUnsupported, "unknown frame version ", *frame, " of a metadata record");
   const auto type = take_varint(value);
   const auto version = take_varint(value);
-  if (!type || !version) return unexpected(std::string("metadata record without type and version"));
+  if (!type || !version) return error_of(ErrorKind::kDamaged, "metadata record without type and version");
   return decode_as(*type, *version, value);
 }
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "common/bytes.h"
-#include "common/result.h"
+#include "controller/metadata_error.h"
 #include "protocol/messages/abort_transaction_record.h"
 #include "protocol/messages/access_control_entry_record.h"
 #include "protocol/messages/begin_transaction_record.h"
@@ -63,8 +63,8 @@ std::int16_t record_version(const MetadataRecord& record, std::int16_t metadata_
 
 // Returns the record's value in the log: frame version 1, type, version, body. The error says why the record
 // cannot be encoded, for example because of a string longer than 32,767 bytes.
-Result<Buffer, std::string> encode_record(const MetadataRecord& record, std::int16_t metadata_version);
+MetadataResult<Buffer> encode_record(const MetadataRecord& record, std::int16_t metadata_version);
 // Decodes such a value; the error says what is malformed.
-Result<MetadataRecord, std::string> decode_record(ByteView value);
+MetadataResult<MetadataRecord> decode_record(ByteView value);
 
 }  // namespace barnabas::controller

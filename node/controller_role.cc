@@ -81,7 +81,7 @@ Result<void, std::string> ControllerRole::start(Publish to_broker) {
       to_broker(std::move(image), changes);
     published();
   });
-  if (!started) return started;
+  if (!started) return unexpected(std::move(started.error().message));
   if (!has_moved_) may_check_ports_ = true;
   published();
   return {};

@@ -46,7 +46,7 @@ Result<void, std::string> open_directories(broker::SharedParts& shared, const Qu
   auto cluster_id =
       controller::choose_cluster_id(environment.files, directories, shared.identity.cluster_id,
                                     place.static_voters.size() > 1 ? *agreed : environment.random);
-  if (!cluster_id) return unexpected(std::move(cluster_id.error()));
+  if (!cluster_id) return unexpected(std::move(cluster_id.error().message));
   shared.identity.cluster_id = std::move(*cluster_id);
   if (auto opened = logs.open_directories(shared.identity.cluster_id, shared.identity.node_id); !opened)
     return unexpected(std::move(opened.error().message));
@@ -69,7 +69,9 @@ Result<void, std::string> open_directories(broker::SharedParts& shared, const Qu
   auto users = broker::initial_users(*layers);
   if (!users) return unexpected(std::move(users.error()));
   format.initial_records = std::move(*users);
-  return controller::format_directories(environment.files, format);
+  if (auto done = controller::format_directories(environment.files, format); !done)
+    return unexpected(std::move(done.error().message));
+  return {};
 }
 
 }  // namespace barnabas::node

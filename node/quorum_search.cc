@@ -124,7 +124,7 @@ Result<void, std::string> find_founder(broker::SharedParts& shared, const Nodes&
   if (place.bootstrap_nodes.empty()) return {};
   place.may_have_peers = true;
   const auto formatted = controller::is_formatted(shared.environment.files, shared.logs.metadata_directory());
-  if (!formatted) return unexpected(formatted.error());
+  if (!formatted) return unexpected(formatted.error().message);
   if (*formatted || place.joins) return {};
   answer_surveys();
   broker::RemoteCluster others(shared.environment.scheduler, shared.metadata, other_nodes,
@@ -186,7 +186,7 @@ void name_new_cluster(broker::SharedParts& shared, const QuorumPlace& place,
 // If the metadata log names the voters, the setting does not make a new node one of them.
 Result<void, std::string> join_as_fixed_voter(const broker::SharedParts& shared, QuorumPlace& place) {
   const auto formatted = controller::is_formatted(shared.environment.files, shared.logs.metadata_directory());
-  if (!formatted) return unexpected(formatted.error());
+  if (!formatted) return unexpected(formatted.error().message);
   place.joins = !*formatted || is_joining(shared);
   return {};
 }

@@ -205,7 +205,7 @@ void MetadataFollower::take(const controller::FetchedMetadata& answer) {
     follower_logger.fatal("Cannot follow the metadata after offset ", copy_.applied_end() - 1, ": ",
                           taken.error(), ". This broker keeps the state that it has until the next start");
     stopped_ = true;
-    return give_up(taken.error());
+    return give_up(taken.error().message);
   }
   {
     const MutexLock state(state_);

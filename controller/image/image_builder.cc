@@ -8,8 +8,8 @@ namespace barnabas::controller {
 
 namespace {
 
-std::unexpected<std::string> refuse_record(auto&&... parts) {
-  return unexpected(concat(parts...));
+std::unexpected<MetadataError> refuse_record(auto&&... parts) {
+  return error_of(ErrorKind::kInvalidRecord, parts...);
 }
 
 // Replaces the map in `slot`, which other images share, by a copy and returns the copy for changes.
@@ -232,11 +232,10 @@ ReplayResult ImageBuilder::replay(const protocol::RegisterBrokerRecord& record) 
 
 ReplayResult ImageBuilder::replay(const protocol::UnregisterBrokerRecord& record) {
   const BrokerRegistration* broker = next_.broker(record.broker_id);
-  if (!broker) return unexpected(concat("no broker ", record.broker_id, " to unregister"));
+  if (!broker) return refuse_record("no broker ", record.broker_id, " to unregister");
   if (broker->epoch != record.broker_epoch) {
-    return unexpected(concat("broker ", record.broker_id, " has epoch ", broker->epoch,
-                             ", but the record that ends its ", "registration has epoch ",
-                             record.broker_epoch));
+    return refuse_record("broker ", record.broker_id, " has epoch ", broker->epoch,
+                         ", but the record that ends its ", "registration has epoch ", record.broker_epoch);
   }
   auto copy = std::make_shared<BrokerMap>(*next_.brokers_);
   copy->erase(record.broker_id);
@@ -264,11 +263,10 @@ ReplayResult ImageBuilder::replay(const protocol::UnfenceBrokerRecord& record) {
 ReplayResult ImageBuilder::replay(const protocol::BrokerRegistrationChangeRecord& record) {
   const BrokerRegistration* old = next_.broker(record.broker_id);
   if (!old)
-    return unexpected(
-        concat("registration change of broker ", record.broker_id, ", which is not registered"));
+    return refuse_record("registration change of broker ", record.broker_id, ", which is not registered");
   if (old->epoch != record.broker_epoch) {
-    return unexpected(concat("broker ", record.broker_id, " has epoch ", old->epoch,
-                             ", but the change of its ", "registration has epoch ", record.broker_epoch));
+    return refuse_record("broker ", record.broker_id, " has epoch ", old->epoch, ", but the change of its ",
+                         "registration has epoch ", record.broker_epoch);
   }
   BrokerRegistration broker = *old;
   if (record.fenced != 0) broker.fenced = record.fenced > 0;
@@ -295,7 +293,7 @@ ReplayResult ImageBuilder::replay(const protocol::RegisterControllerRecord& reco
 ReplayResult ImageBuilder::replay(const protocol::UnregisterControllerRecord& record) {
   auto copy = std::make_shared<ControllerMap>(*next_.controllers_);
   if (copy->erase(record.controller_id) == 0)
-    return unexpected(concat("no controller ", record.controller_id, " to unregister"));
+    return refuse_record("no controller ", record.controller_id, " to unregister");
   next_.controllers_ = std::move(copy);
   changes_.controllers.insert(record.controller_id);
   return {};
@@ -314,9 +312,8 @@ TopicImage* ImageBuilder::open_topic(const Uuid& id) {
 }
 
 ReplayResult ImageBuilder::replay(const protocol::TopicRecord& record) {
-  if (next_.topic(record.name)) return unexpected(concat("topic ", record.name, " exists already"));
-  if (next_.topic(record.topic_id))
-    return unexpected(concat("topic id ", record.topic_id, " exists already"));
+  if (next_.topic(record.name)) return refuse_record("topic ", record.name, " exists already");
+  if (next_.topic(record.topic_id)) return refuse_record("topic id ", record.topic_id, " exists already");
   auto topic = std::make_shared<TopicImage>();
   topic->name = record.name;
   topic->id = record.topic_id;
@@ -337,13 +334,13 @@ ReplayResult ImageBuilder::replay(const protocol::TopicRecord& record) {
 
 ReplayResult ImageBuilder::replay(const protocol::PartitionRecord& record) {
   if (record.partition_id < 0 || record.partition_id > kMaxPartitionNumber) {
-    return unexpected(concat("partition number ", record.partition_id, " is out of range"));
+    return refuse_record("partition number ", record.partition_id, " is out of range");
   }
   if (record.replicas.empty()) {
-    return unexpected(concat("partition ", record.partition_id, " has no replicas"));
+    return refuse_record("partition ", record.partition_id, " has no replicas");
   }
   TopicImage* topic = open_topic(record.topic_id);
-  if (!topic) return unexpected(concat("partition of an unknown topic ", record.topic_id));
+  if (!topic) return refuse_record("partition of an unknown topic ", record.topic_id);
   auto partition = std::make_shared<PartitionImage>();
   partition->replicas = record.replicas;
   partition->directories = record.directories;
@@ -370,14 +367,13 @@ ReplayResult ImageBuilder::replay(const protocol::PartitionRecord& record) {
 
 ReplayResult ImageBuilder::replay(const protocol::PartitionChangeRecord& record) {
   TopicImage* topic = open_topic(record.topic_id);
-  if (!topic) return unexpected(concat("change of a partition of an unknown topic ", record.topic_id));
+  if (!topic) return refuse_record("change of a partition of an unknown topic ", record.topic_id);
   const PartitionImage* old = topic->partition(record.partition_id);
-  if (!old)
-    return unexpected(concat("change of an unknown partition ", topic->name, '-', record.partition_id));
+  if (!old) return refuse_record("change of an unknown partition ", topic->name, '-', record.partition_id);
 
   auto partition = std::make_shared<PartitionImage>(*old);
   if (record.replicas && record.replicas->empty()) {
-    return unexpected(concat("a change leaves ", topic->name, '-', record.partition_id, " without replicas"));
+    return refuse_record("a change leaves ", topic->name, '-', record.partition_id, " without replicas");
   }
   if (record.replicas) {
     // Replicas keep their directories unless the record sets directories.
@@ -389,9 +385,9 @@ ReplayResult ImageBuilder::replay(const protocol::PartitionChangeRecord& record)
   }
   if (record.directories) {
     if (record.directories->size() != partition->replicas.size()) {
-      return unexpected(concat("a change of ", topic->name, '-', record.partition_id, " names ",
-                               record.directories->size(), " directories for ", partition->replicas.size(),
-                               " replicas"));
+      return refuse_record("a change of ", topic->name, '-', record.partition_id, " names ",
+                           record.directories->size(), " directories for ", partition->replicas.size(),
+                           " replicas");
     }
     partition->directories = *record.directories;
   }
@@ -418,7 +414,7 @@ ReplayResult ImageBuilder::replay(const protocol::PartitionChangeRecord& record)
 
 ReplayResult ImageBuilder::replay(const protocol::RemoveTopicRecord& record) {
   const TopicImage* topic = open_topic(record.topic_id);
-  if (!topic) return unexpected(concat("no topic ", record.topic_id, " to remove"));
+  if (!topic) return refuse_record("no topic ", record.topic_id, " to remove");
   const std::string name = topic->name;
   for (const auto& partition : topic->partitions) {
     if (partition) --next_.partition_count_;
@@ -467,8 +463,7 @@ void ImageBuilder::clear_elr(const Uuid& topic_id) {
 ReplayResult ImageBuilder::replay(const protocol::ClearElrRecord& record) {
   if (!record.topic_name.empty()) {
     const auto topic = next_.topic(record.topic_name);
-    if (!topic)
-      return unexpected(concat("no topic ", record.topic_name, " to clear the eligible replicas of"));
+    if (!topic) return refuse_record("no topic ", record.topic_name, " to clear the eligible replicas of");
     clear_elr(topic->id);
     return {};
   }

@@ -6,14 +6,14 @@
 #include <string>
 #include <unordered_map>
 
-#include "common/result.h"
 #include "controller/image/image_changes.h"
 #include "controller/image/metadata_image.h"
+#include "controller/metadata_error.h"
 #include "controller/record.h"
 
 namespace barnabas::controller {
 
-using ReplayResult = Result<void, std::string>;
+using ReplayResult = MetadataResult<void>;
 
 // Starts from an image, applies records in log order, and builds the next image and the list of changes. Not
 // thread-safe. A topic is copied once, for its first record, and written back by build(), so that many

@@ -24,15 +24,17 @@ struct Attempt : MetadataLoader::Next {
   }
 };
 
-Result<void, std::string> begin(Attempt& attempt, const BatchPosition& at) {
-  if (attempt.before) return unexpected(std::string("a metadata transaction begins inside another"));
+MetadataResult<void> begin(Attempt& attempt, const BatchPosition& at) {
+  if (attempt.before)
+    return error_of(ErrorKind::kInvalidRecord, "a metadata transaction begins inside another");
   attempt.close(at);
   attempt.before = attempt.latest;
   return {};
 }
 
-Result<void, std::string> end(Attempt& attempt, const BatchPosition& at, bool keep) {
-  if (!attempt.before) return unexpected(std::string("the end of a metadata transaction without its begin"));
+MetadataResult<void> end(Attempt& attempt, const BatchPosition& at, bool keep) {
+  if (!attempt.before)
+    return error_of(ErrorKind::kInvalidRecord, "the end of a metadata transaction without its begin");
   attempt.close(at);
   if (keep) {
     attempt.changes.merge(attempt.held_back);
@@ -49,11 +51,11 @@ Result<void, std::string> end(Attempt& attempt, const BatchPosition& at, bool ke
 
 MetadataLoader::MetadataLoader(std::shared_ptr<const MetadataImage> start) : latest_(std::move(start)) {}
 
-Result<MetadataLoader::Next, std::string> MetadataLoader::prepare(const MetadataRecords& records,
-                                                                  const BatchPosition& position) const {
+MetadataResult<MetadataLoader::Next> MetadataLoader::prepare(const MetadataRecords& records,
+                                                             const BatchPosition& position) const {
   Attempt attempt{{latest_, before_, {}, held_back_}, nullptr};
   for (const MetadataRecord& record : records) {
-    Result<void, std::string> done;
+    MetadataResult<void> done;
     if (std::holds_alternative<protocol::BeginTransactionRecord>(record)) {
       done = begin(attempt, position);
     } else if (std::holds_alternative<protocol::EndTransactionRecord>(record)) {
@@ -64,8 +66,8 @@ Result<MetadataLoader::Next, std::string> MetadataLoader::prepare(const Metadata
       done = attempt.open().apply(record);
     }
     if (!done) {
-      return unexpected(concat(record_name(record), " in the batch that ends at offset ",
-                               position.last_offset, ": ", done.error()));
+      return error_in(concat(record_name(record), " in the batch that ends at offset ", position.last_offset),
+                      done.error());
     }
   }
   attempt.close(position);
@@ -79,8 +81,7 @@ void MetadataLoader::take(Next next) {
   changes_.merge(next.changes);
 }
 
-Result<void, std::string> MetadataLoader::replay(const MetadataRecords& records,
-                                                 const BatchPosition& position) {
+MetadataResult<void> MetadataLoader::replay(const MetadataRecords& records, const BatchPosition& position) {
   auto next = prepare(records, position);
   if (!next) return unexpected(std::move(next.error()));
   take(std::move(*next));

@@ -36,10 +36,10 @@ class MetadataLoader {
   };
   // Replays the records of one batch, all or none, without changing the loader. take() applies the result;
   // the loader must not change in between.
-  Result<Next, std::string> prepare(const MetadataRecords& records, const BatchPosition& position) const;
+  MetadataResult<Next> prepare(const MetadataRecords& records, const BatchPosition& position) const;
   void take(Next next);
   // prepare() and take().
-  Result<void, std::string> replay(const MetadataRecords& records, const BatchPosition& position);
+  MetadataResult<void> replay(const MetadataRecords& records, const BatchPosition& position);
   // State that is in no metadata record; each call makes a new image at the same offset.
   void set_controller_id(std::int32_t controller_id);
   void set_kraft_version(std::int16_t version);

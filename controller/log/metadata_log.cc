@@ -18,8 +18,14 @@ const Logger metadata_log_logger("controller.MetadataLog");
 constexpr std::string_view kQuorumState = "quorum-state";
 constexpr std::int64_t kReadBytes = 4 << 20;
 
-std::unexpected<std::string> failed(std::string_view what, const auto& error) {
-  return unexpected(concat(what, ": ", error.to_string()));
+std::unexpected<MetadataError> failed(std::string_view what, const auto& error) {
+  return error_of(ErrorKind::kIo, what, ": ", error);
+}
+
+// Only for writes that can be repeated after a full disk.
+MetadataError write_error(const storage::StorageError& error) {
+  const bool is_full = error.code == storage::StorageErrorCode::kNoSpace;
+  return {is_full ? ErrorKind::kNoSpace : ErrorKind::kIo, error.to_string()};
 }
 
 storage::IoResult<void> copy_log_file(storage::FileSystem& files, const std::string& from,
@@ -56,8 +62,8 @@ MetadataLog::~MetadataLog() {
   (void)storage::remove_tree(environment_.files, trial_directory_);  // otherwise the next start does
 }
 
-Result<std::unique_ptr<MetadataLog>, std::string> MetadataLog::open(storage::LogEnvironment& environment,
-                                                                    MetadataLogConfig config) {
+MetadataResult<std::unique_ptr<MetadataLog>> MetadataLog::open(storage::LogEnvironment& environment,
+                                                               MetadataLogConfig config) {
   std::unique_ptr<MetadataLog> log(new MetadataLog(environment, std::move(config)));
   if (auto done = log->prepare_directory(); !done) return unexpected(std::move(done.error()));
   if (const auto opened = log->open_log(log->directory_, true); !opened) {
@@ -76,7 +82,7 @@ Result<std::unique_ptr<MetadataLog>, std::string> MetadataLog::open(storage::Log
   return log;
 }
 
-Result<void, std::string> MetadataLog::prepare_directory() {
+MetadataResult<void> MetadataLog::prepare_directory() {
   auto& files = environment_.files;
   if (auto made = storage::make_directories(files, directory_); !made)
     return failed("metadata log", made.error());
@@ -120,7 +126,7 @@ storage::StorageResult<void> MetadataLog::open_log(const std::string& directory,
   return log_->sync_metadata();
 }
 
-Result<void, std::string> MetadataLog::open_trial() {
+MetadataResult<void> MetadataLog::open_trial() {
   constexpr std::string_view kWhat = "the metadata log is damaged, and a copy of it cannot be examined";
   auto& files = environment_.files;
   is_trial_ = true;
@@ -138,7 +144,7 @@ Result<void, std::string> MetadataLog::open_trial() {
   return {};
 }
 
-Result<void, std::string> MetadataLog::end_trial() {
+MetadataResult<void> MetadataLog::end_trial() {
   is_trial_ = false;
   log_.reset();
   if (auto gone = storage::remove_tree(environment_.files, trial_directory_); !gone)
@@ -155,7 +161,7 @@ std::int64_t MetadataLog::time_of_records_before(std::int64_t offset) const {
   return is_found && !batch.is_control() && batch.next_offset() == offset ? batch.max_timestamp() : -1;
 }
 
-Result<void, std::string> MetadataLog::find_loss() {
+MetadataResult<void> MetadataLog::find_loss() {
   const auto damage = log_->damage();
   const bool is_damaged = log_->is_damaged();
   // An older snapshot, or the log from its first record, replaces a damaged snapshot.
@@ -168,7 +174,7 @@ Result<void, std::string> MetadataLog::find_loss() {
     const bool is_replaceable = !is_damaged && log_replaces_snapshot(log_->log_start_offset(),
                                                                      log_->log_end_offset(), older_end, end);
     if (content && is_replaceable && content->last_contained_ms < time_of_records_before(end))
-      content = unexpected(std::string("it is older than its name says"));
+      content = error_of(ErrorKind::kDamaged, "it is older than its name says");
     if (content) {
       read_at_start_.emplace(snapshots_.back(), std::move(*content));
       break;
@@ -194,11 +200,11 @@ Result<void, std::string> MetadataLog::find_loss() {
     std::int64_t next = std::max(snapshot_end, log_->log_start_offset());
     const auto whole = for_each_batch(next, log_->log_end_offset(), [&next](const records::BatchView& batch) {
       if (batch.base_offset() > next || storage::is_filler(batch))
-        return Result<void, std::string>(unexpected(""));
+        return MetadataResult<void>(error_of(ErrorKind::kDamaged, ""));
       next = batch.next_offset();
-      return Result<void, std::string>();
+      return MetadataResult<void>();
     });
-    if (!whole && !whole.error().empty()) return whole;
+    if (!whole && !whole.error().message.empty()) return whole;
     if (next < log_->log_end_offset())
       loss_ = {next, concat(directory_, " lacks the record at offset ", next)};
     return {};
@@ -217,7 +223,7 @@ Result<void, std::string> MetadataLog::find_loss() {
   return {};
 }
 
-Result<void, std::string> MetadataLog::cut_at_loss(bool keeps_start) {
+MetadataResult<void> MetadataLog::cut_at_loss(bool keeps_start) {
   const std::int64_t offset = keeps_start ? loss_->offset : 0;
   loss_.reset();
   if (is_trial_)
@@ -254,7 +260,7 @@ bool MetadataLog::is_behind(const SnapshotId& snapshot) const {
          (has_records && snapshot.epoch > log_->latest_epoch());
 }
 
-Result<void, std::string> MetadataLog::check_snapshots() {
+MetadataResult<void> MetadataLog::check_snapshots() {
   if (!snapshots_.empty() && is_behind(snapshots_.back())) {
     metadata_log_logger.info("Snapshot ", snapshot_name(snapshots_.back()),
                              " is ahead of the metadata log; the log restarts at the end of the snapshot");
@@ -269,7 +275,7 @@ Result<void, std::string> MetadataLog::check_snapshots() {
   return {};
 }
 
-Result<std::optional<ElectionState>, std::string> MetadataLog::load_election_state() const {
+MetadataResult<std::optional<ElectionState>> MetadataLog::load_election_state() const {
   const auto bytes = storage::read_file(environment_.files, storage::join_path(directory_, kQuorumState));
   if (!bytes && bytes.error().is_not_found()) return std::nullopt;
   if (!bytes) return failed(kQuorumState, bytes.error());
@@ -280,35 +286,30 @@ Result<std::optional<ElectionState>, std::string> MetadataLog::load_election_sta
   return std::nullopt;
 }
 
-Result<void, std::string> MetadataLog::store_election_state(const ElectionState& state,
-                                                            std::int16_t kraft_version,
-                                                            const VoterSet& voters) {
+MetadataResult<void> MetadataLog::store_election_state(const ElectionState& state, std::int16_t kraft_version,
+                                                       const VoterSet& voters) {
   const std::string text = election_state_text(state, kraft_version, voters);
   const auto done =
       storage::replace_file(environment_.files, storage::join_path(directory_, kQuorumState), as_bytes(text));
-  if (!done) return failed(kQuorumState, noted(storage::to_storage_error(done.error())));
+  if (!done) return error_in(kQuorumState, write_error(storage::to_storage_error(done.error())));
   return {};
 }
 
-storage::StorageResult<void> MetadataLog::append(ByteView bytes, std::int32_t epoch) {
+MetadataResult<void> MetadataLog::append(ByteView bytes, std::int32_t epoch) {
   const records::BatchView batch(bytes);
   storage::AppendOptions options;
   options.origin = storage::AppendOrigin::kRaftLeader;
   auto done = log_->append_as_leader(std::span(&batch, 1), epoch, options);
-  if (!done) return unexpected(noted(std::move(done.error())));
+  if (!done) return unexpected(write_error(done.error()));
   return {};
 }
 
-Result<void, std::string> MetadataLog::flush() {
-  if (auto done = log_->flush(); !done) return failed("flush of the metadata log", noted(done.error()));
+MetadataResult<void> MetadataLog::flush() {
+  if (auto done = log_->flush(); !done)
+    return error_in("flush of the metadata log", write_error(done.error()));
   // Lets the next start tell damage from a torn end. The records are durable even if this fails.
   (void)log_->store_inventory();
   return {};
-}
-
-storage::StorageError MetadataLog::noted(storage::StorageError error) {
-  has_shortage_ = error.code == storage::StorageErrorCode::kNoSpace;
-  return error;
 }
 
 bool MetadataLog::has_space() const {
@@ -330,31 +331,31 @@ void MetadataLog::set_high_watermark(std::int64_t offset) {
   log_->set_high_watermark(offset);
 }
 
-storage::StorageResult<void> MetadataLog::copy(ByteView bytes) {
+MetadataResult<void> MetadataLog::copy(ByteView bytes) {
   records::BatchSplitter splitter(bytes);
   records::BatchView batch;
   std::vector<records::BatchView> batches;
   while (splitter.next(batch) == records::SplitOutcome::kBatch) {
     if (batch.base_offset() < log_->log_end_offset()) continue;
     if (!batch.crc_is_valid())
-      return storage::fail(storage::StorageErrorCode::kIo, "the leader has sent a damaged batch");
+      return error_of(ErrorKind::kDamaged, "I/O error: the leader has sent a damaged batch");
     batches.push_back(batch);
   }
   if (batches.empty()) return {};
   auto done = log_->append_as_follower(batches);
-  if (!done) return unexpected(noted(std::move(done.error())));
+  if (!done) return unexpected(write_error(done.error()));
   return {};
 }
 
-Result<void, std::string> MetadataLog::truncate(std::int64_t offset) {
+MetadataResult<void> MetadataLog::truncate(std::int64_t offset) {
   if (auto done = log_->truncate_to(offset); !done)
     return failed("truncation of the metadata log", done.error());
   return {};
 }
 
-Result<void, std::string> MetadataLog::restart(const SnapshotId& id, ByteView content) {
+MetadataResult<void> MetadataLog::restart(const SnapshotId& id, ByteView content) {
   if (has_stray_segments_)
-    return unexpected(std::string("old segments of the metadata log could not be deleted"));
+    return error_of(ErrorKind::kIo, "old segments of the metadata log could not be deleted");
   if (auto done = write_snapshot(id, content); !done) return done;
   if (auto moved = log_->truncate_fully_and_start_at(id.end_offset); !moved)
     return failed("metadata log", moved.error());
@@ -363,8 +364,8 @@ Result<void, std::string> MetadataLog::restart(const SnapshotId& id, ByteView co
   return {};
 }
 
-Result<void, std::string> MetadataLog::for_each_batch(std::int64_t offset, std::int64_t end,
-                                                      const See& see) const {
+MetadataResult<void> MetadataLog::for_each_batch(std::int64_t offset, std::int64_t end,
+                                                 const See& see) const {
   while (offset < end) {
     auto read = log_->read(offset, kReadBytes, true, storage::ReadBound::kLogEnd);
     if (!read) return failed("metadata log", read.error());
@@ -378,13 +379,14 @@ Result<void, std::string> MetadataLog::for_each_batch(std::int64_t offset, std::
       if (next > end) return {};
       if (auto seen = see(batch); !seen) return seen;
     }
-    if (next <= offset) return unexpected(concat("the metadata log cannot be read at offset ", offset));
+    if (next <= offset)
+      return error_of(ErrorKind::kDamaged, "the metadata log cannot be read at offset ", offset);
     offset = next;
   }
   return {};
 }
 
-Result<Buffer, std::string> MetadataLog::read(std::int64_t offset, std::int64_t bytes_max) const {
+MetadataResult<Buffer> MetadataLog::read(std::int64_t offset, std::int64_t bytes_max) const {
   const auto read = log_->read(offset, bytes_max, true, storage::ReadBound::kLogEnd);
   if (!read) return failed("metadata log", read.error());
   return read->records.to_buffer();
@@ -409,26 +411,26 @@ std::string MetadataLog::path_of(const SnapshotId& id) const {
   return storage::join_path(directory_, snapshot_name(id));
 }
 
-Result<Buffer, std::string> MetadataLog::snapshot_bytes(const SnapshotId& id) const {
+MetadataResult<Buffer> MetadataLog::snapshot_bytes(const SnapshotId& id) const {
   auto bytes = storage::read_file(environment_.files, path_of(id));
   if (!bytes) return failed("snapshot", bytes.error());
   return std::move(*bytes);
 }
 
-Result<SnapshotContent, std::string> MetadataLog::load_snapshot(const SnapshotId& id) const {
+MetadataResult<SnapshotContent> MetadataLog::load_snapshot(const SnapshotId& id) const {
   if (auto known = std::exchange(read_at_start_, std::nullopt); known && known->first == id)
     return std::move(known->second);
   const auto bytes = snapshot_bytes(id);
   if (!bytes) return unexpected(bytes.error());
   auto content = read_snapshot(*bytes);
-  if (!content) return unexpected(concat(path_of(id), ": ", content.error()));
+  if (!content) return error_in(path_of(id), content.error());
   return content;
 }
 
-Result<void, std::string> MetadataLog::write_snapshot(const SnapshotId& id, ByteView content) {
+MetadataResult<void> MetadataLog::write_snapshot(const SnapshotId& id, ByteView content) {
   // Written under a temporary name first, so that a file with the final name is always complete.
   if (auto done = storage::write_final_file(environment_.files, path_of(id), content); !done) {
-    return failed("snapshot", noted(storage::to_storage_error(done.error())));
+    return error_in("snapshot", write_error(storage::to_storage_error(done.error())));
   }
   if (snapshots_.empty() || snapshots_.back() < id) snapshots_.push_back(id);
   metadata_log_logger.info("Wrote the metadata snapshot ", snapshot_name(id), " (", content.size(),
@@ -436,7 +438,7 @@ Result<void, std::string> MetadataLog::write_snapshot(const SnapshotId& id, Byte
   return {};
 }
 
-Result<void, std::string> MetadataLog::remove_snapshot(const SnapshotId& id) {
+MetadataResult<void> MetadataLog::remove_snapshot(const SnapshotId& id) {
   const auto done = environment_.files.remove_file(path_of(id));
   if (!done && !done.error().is_not_found()) return failed("snapshot", done.error());
   std::erase(snapshots_, id);
@@ -451,7 +453,7 @@ std::int64_t MetadataLog::size_bytes() const {
   return bytes;
 }
 
-Result<bool, std::string> MetadataLog::is_expired(const SnapshotId& oldest, std::int64_t now_ms) const {
+MetadataResult<bool> MetadataLog::is_expired(const SnapshotId& oldest, std::int64_t now_ms) const {
   if (config_.retention_bytes >= 0 && size_bytes() > config_.retention_bytes) return true;
   if (config_.retention_ms < 0) return false;
   const auto bytes = snapshot_bytes(oldest);
@@ -464,7 +466,7 @@ Result<bool, std::string> MetadataLog::is_expired(const SnapshotId& oldest, std:
   return true;
 }
 
-Result<void, std::string> MetadataLog::clean(std::int64_t now_ms) {
+MetadataResult<void> MetadataLog::clean(std::int64_t now_ms) {
   while (snapshots_.size() > 1 && !has_stray_segments_) {
     const SnapshotId oldest = snapshots_.front();
     const auto expired = is_expired(oldest, now_ms);
@@ -481,7 +483,7 @@ Result<void, std::string> MetadataLog::clean(std::int64_t now_ms) {
   return {};
 }
 
-Result<void, std::string> MetadataLog::close() {
+MetadataResult<void> MetadataLog::close() {
   if (auto done = log_->close(); !done) return failed("metadata log", done.error());
   return {};
 }

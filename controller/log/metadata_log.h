@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "common/bytes.h"
-#include "common/result.h"
 #include "controller/log/snapshot_file.h"
+#include "controller/metadata_error.h"
 #include "controller/quorum/election_state.h"
 #include "controller/quorum/quorum_core.h"
 #include "records/batch.h"
@@ -45,13 +45,13 @@ struct MetadataLoss {
 bool log_replaces_snapshot(std::int64_t log_start, std::int64_t log_end, std::int64_t older_end,
                            std::int64_t snapshot_end);
 
-// Used only on the controller's thread. Errors are messages, except those of append(). After a failed write
-// the log's end is unknown and nothing more may be written. The environment must outlive the log.
+// Used only on the controller's thread. After a write has failed with another kind than kNoSpace, the log's
+// end is unknown and nothing more may be written. The environment must outlive the log.
 class MetadataLog {
  public:
   // Creates missing files, recovers the log from its first byte and removes partly written snapshots.
-  static Result<std::unique_ptr<MetadataLog>, std::string> open(storage::LogEnvironment& environment,
-                                                                MetadataLogConfig config);
+  static MetadataResult<std::unique_ptr<MetadataLog>> open(storage::LogEnvironment& environment,
+                                                           MetadataLogConfig config);
   ~MetadataLog();
   MetadataLog(const MetadataLog&) = delete;
   MetadataLog& operator=(const MetadataLog&) = delete;
@@ -60,66 +60,63 @@ class MetadataLog {
   // nothing may be written before cut_at_loss(). Until then, damaged segments stay as they are.
   const std::optional<MetadataLoss>& loss() const { return loss_; }
   // Without `keeps_start`, all records and snapshots go. Their files stay as *.damaged.
-  Result<void, std::string> cut_at_loss(bool keeps_start);
+  MetadataResult<void> cut_at_loss(bool keeps_start);
 
   // nullopt if quorum-state does not exist, or is damaged.
-  Result<std::optional<ElectionState>, std::string> load_election_state() const;
-  Result<void, std::string> store_election_state(const ElectionState& state, std::int16_t kraft_version,
-                                                 const VoterSet& voters);
+  MetadataResult<std::optional<ElectionState>> load_election_state() const;
+  MetadataResult<void> store_election_state(const ElectionState& state, std::int16_t kraft_version,
+                                            const VoterSet& voters);
 
   // Appends one batch at the log's end; durable after flush(). A kNoSpace error leaves the log unchanged.
-  storage::StorageResult<void> append(ByteView batch, std::int32_t epoch);
-  Result<void, std::string> flush();
-  // Whether the last failure was a full disk, which damages nothing: the call can be repeated. Resets that.
-  bool take_shortage() { return std::exchange(has_shortage_, false); }
+  MetadataResult<void> append(ByteView batch, std::int32_t epoch);
+  MetadataResult<void> flush();
   bool has_space() const;
 
   // --- on followers ---
   // Appends the leader's batches, with their offsets and epochs. Those that the log has already are skipped.
-  storage::StorageResult<void> copy(ByteView batches);
-  Result<void, std::string> truncate(std::int64_t offset);  // durable after flush()
+  MetadataResult<void> copy(ByteView batches);
+  MetadataResult<void> truncate(std::int64_t offset);  // durable after flush()
   // Stores the leader's snapshot, and continues the log after it.
-  Result<void, std::string> restart(const SnapshotId& id, ByteView content);
+  MetadataResult<void> restart(const SnapshotId& id, ByteView content);
 
   std::int64_t start_offset() const;
   LogEnd end() const;  // of an empty log, the epoch is that of the newest snapshot
   void set_high_watermark(std::int64_t offset);
   // Calls see(batch) for every batch from `offset` on that ends at or below `end`; stops at the first error
   // of `see`.
-  using See = std::function<Result<void, std::string>(const records::BatchView&)>;
-  Result<void, std::string> for_each_batch(std::int64_t offset, std::int64_t end, const See& see) const;
+  using See = std::function<MetadataResult<void>(const records::BatchView&)>;
+  MetadataResult<void> for_each_batch(std::int64_t offset, std::int64_t end, const See& see) const;
 
   // Batches from the one with `offset` on: about `bytes_max` bytes, but at least one batch.
-  Result<Buffer, std::string> read(std::int64_t offset, std::int64_t bytes_max) const;
+  MetadataResult<Buffer> read(std::int64_t offset, std::int64_t bytes_max) const;
   // The end of `epoch`, or of the last one before it; epoch -1 if there is none.
   LogEnd end_of_epoch(std::int32_t epoch) const;
 
   // Includes the 0-0 snapshot of a new cluster; nullopt if there is no snapshot.
   std::optional<SnapshotId> newest_snapshot() const;
   std::optional<SnapshotId> oldest_snapshot() const;
-  Result<SnapshotContent, std::string> load_snapshot(const SnapshotId& id) const;
-  Result<Buffer, std::string> snapshot_bytes(const SnapshotId& id) const;
-  Result<void, std::string> write_snapshot(const SnapshotId& id, ByteView content);
+  MetadataResult<SnapshotContent> load_snapshot(const SnapshotId& id) const;
+  MetadataResult<Buffer> snapshot_bytes(const SnapshotId& id) const;
+  MetadataResult<void> write_snapshot(const SnapshotId& id, ByteView content);
   // Deletes the oldest snapshot, and the log before the next one, for as long as retention_bytes or
   // retention_ms is exceeded. Always keeps the newest snapshot.
-  Result<void, std::string> clean(std::int64_t now_ms);
+  MetadataResult<void> clean(std::int64_t now_ms);
   std::int64_t size_bytes() const;
 
-  Result<void, std::string> close();
+  MetadataResult<void> close();
 
  private:
   MetadataLog(storage::LogEnvironment& environment, MetadataLogConfig config);
-  Result<void, std::string> prepare_directory();
+  MetadataResult<void> prepare_directory();
   storage::StorageResult<void> open_log(const std::string& directory, bool refuses_damage);
-  Result<void, std::string> open_trial();
-  Result<void, std::string> end_trial();
-  storage::StorageError noted(storage::StorageError error);
+  MetadataResult<void> open_trial();
+  MetadataResult<void> end_trial();
   bool is_behind(const SnapshotId& snapshot) const;
-  Result<void, std::string> check_snapshots();
-  Result<void, std::string> find_loss();
+  MetadataResult<void> check_snapshots();
+  MetadataResult<void> find_loss();
   std::int64_t time_of_records_before(std::int64_t offset) const;
-  Result<void, std::string> remove_snapshot(const SnapshotId& id);
-  Result<bool, std::string> is_expired(const SnapshotId& oldest, std::int64_t now_ms) const;
+  MetadataResult<void> remove_snapshot(const SnapshotId& id);
+  MetadataResult<bool> is_expired(const SnapshotId& oldest, std::int64_t now_ms) const;
   std::string path_of(const SnapshotId& id) const;
 
   storage::LogEnvironment& environment_;
@@ -134,7 +131,6 @@ class MetadataLog {
   // A deletion has failed, and may have left files that log_ has forgotten. No later segment is deleted until
   // the next start, whose recovery would end the log at the gap.
   bool has_stray_segments_ = false;
-  bool has_shortage_ = false;
   std::optional<MetadataLoss> loss_;
   mutable std::optional<std::pair<SnapshotId, SnapshotContent>> read_at_start_;  // until load_snapshot()
 };

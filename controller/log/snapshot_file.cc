@@ -62,7 +62,7 @@ void SnapshotBuilder::add(const MetadataRecord& record) {
   }
   const auto value = encode_record(record, metadata_version_);
   if (!value) {
-    if (error_.empty()) error_ = value.error();
+    if (!error_) error_ = value.error();
     return;
   }
   batch_->add(now_ms_, std::nullopt, ByteView(*value));
@@ -76,37 +76,39 @@ void SnapshotBuilder::close_batch() {
   batch_.reset();
 }
 
-Result<Buffer, std::string> SnapshotBuilder::finish() {
-  if (!error_.empty()) return unexpected(std::move(error_));
+MetadataResult<Buffer> SnapshotBuilder::finish() {
+  if (error_) return unexpected(std::move(*error_));
   close_batch();
   append(snapshot_footer_batch(context()), 1);
   return std::move(bytes_);
 }
 
-Result<MetadataRecords, std::string> read_records(const records::BatchView& batch) {
+MetadataResult<MetadataRecords> read_records(const records::BatchView& batch) {
   MetadataRecords records;
   records::BatchRecords walk(batch);
   while (const records::RecordView* record = walk.next()) {
-    if (!record->value) return unexpected(concat("the record at offset ", walk.offset(), " has no value"));
+    if (!record->value)
+      return error_of(ErrorKind::kDamaged, "the record at offset ", walk.offset(), " has no value");
     auto decoded = decode_record(*record->value);
-    if (!decoded) return unexpected(concat("the record at offset ", walk.offset(), ": ", decoded.error()));
+    if (!decoded) return error_in(concat("the record at offset ", walk.offset()), decoded.error());
     records.push_back(std::move(*decoded));
   }
   if (walk.fault() != records::RecordFault::kNone) {
-    return unexpected(concat("the batch at offset ", batch.base_offset(), " is damaged"));
+    return error_of(ErrorKind::kDamaged, "the batch at offset ", batch.base_offset(), " is damaged");
   }
   return records;
 }
 
-Result<SnapshotContent, std::string> read_snapshot(ByteView bytes) {
+MetadataResult<SnapshotContent> read_snapshot(ByteView bytes) {
   SnapshotContent content;
   bool has_header = false, has_footer = false;
   records::BatchSplitter splitter(bytes);
   records::BatchView batch;
   records::SplitOutcome outcome;
   while ((outcome = splitter.next(batch)) == records::SplitOutcome::kBatch) {
-    if (!batch.crc_is_valid()) return unexpected(concat("a damaged batch at byte ", splitter.position()));
-    if (has_footer) return unexpected(std::string("batches after the footer"));
+    if (!batch.crc_is_valid())
+      return error_of(ErrorKind::kDamaged, "a damaged batch at byte ", splitter.position());
+    if (has_footer) return error_of(ErrorKind::kDamaged, "batches after the footer");
     if (!batch.is_control()) {
       auto records = read_records(batch);
       if (!records) return unexpected(std::move(records.error()));
@@ -114,7 +116,7 @@ Result<SnapshotContent, std::string> read_snapshot(ByteView bytes) {
       continue;
     }
     ControlContent control = read_control_batch(batch);
-    if (control.malformed) return unexpected(std::string("a malformed control record"));
+    if (control.malformed) return error_of(ErrorKind::kDamaged, "a malformed control record");
     if (control.snapshot_last_contained_ms) {
       has_header = true;
       content.last_contained_ms = *control.snapshot_last_contained_ms;
@@ -124,10 +126,10 @@ Result<SnapshotContent, std::string> read_snapshot(ByteView bytes) {
     has_footer |= control.snapshot_footer;
   }
   if (outcome != records::SplitOutcome::kEnd) {
-    return unexpected(concat("no valid batch at byte ", splitter.position()));
+    return error_of(ErrorKind::kDamaged, "no valid batch at byte ", splitter.position());
   }
   if (!has_header || !has_footer)
-    return unexpected(std::string("no header or no footer: the file is incomplete"));
+    return error_of(ErrorKind::kDamaged, "no header or no footer: the file is incomplete");
   return content;
 }
 

@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "common/bytes.h"
-#include "common/result.h"
 #include "controller/log/control_records.h"
+#include "controller/metadata_error.h"
 #include "controller/record.h"
 #include "records/batch_builder.h"
 
@@ -41,7 +41,7 @@ class SnapshotBuilder {
                   const QuorumFacts& facts, std::int16_t metadata_version);
   void add(const MetadataRecord& record);
   // Fails with the error of the first record that could not be encoded.
-  Result<Buffer, std::string> finish();
+  MetadataResult<Buffer> finish();
 
  private:
   ControlBatchContext context() const;
@@ -54,13 +54,13 @@ class SnapshotBuilder {
   Buffer bytes_;
   std::int64_t next_offset_ = 0;
   std::optional<records::BatchBuilder> batch_;
-  std::string error_;
+  std::optional<MetadataError> error_;
 };
 
 // The error says what is wrong. A file without a footer is incomplete and rejected.
-Result<SnapshotContent, std::string> read_snapshot(ByteView bytes);
+MetadataResult<SnapshotContent> read_snapshot(ByteView bytes);
 
 // The metadata records of a data batch.
-Result<MetadataRecords, std::string> read_records(const records::BatchView& batch);
+MetadataResult<MetadataRecords> read_records(const records::BatchView& batch);
 
 }  // namespace barnabas::controller

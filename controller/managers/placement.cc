@@ -88,21 +88,24 @@ class Racks {
 
 }  // namespace
 
-Result<std::vector<std::vector<std::int32_t>>, std::string> place_replicas(const PlacementRequest& request,
-                                                                           std::vector<UsableBroker> brokers,
-                                                                           Random& random) {
+ApiResult<std::vector<std::vector<std::int32_t>>> place_replicas(const PlacementRequest& request,
+                                                                 std::vector<UsableBroker> brokers,
+                                                                 Random& random) {
   if (request.replication_factor <= 0) {
-    return unexpected(concat("Invalid replication factor ", request.replication_factor,
-                             ": the replication factor must be positive."));
+    return refuse(protocol::ErrorCode::kInvalidReplicationFactor,
+                  concat("Invalid replication factor ", request.replication_factor,
+                         ": the replication factor must be positive."));
   }
   const bool any_unfenced =
       std::any_of(brokers.begin(), brokers.end(), [](const UsableBroker& broker) { return !broker.fenced; });
   if (!any_unfenced)
-    return unexpected(
+    return refuse(
+        protocol::ErrorCode::kInvalidReplicationFactor,
         std::string("All brokers are currently fenced, or have all their log directories cordoned."));
   const auto count = static_cast<std::size_t>(request.replication_factor);
   if (brokers.size() < count) {
-    return unexpected(
+    return refuse(
+        protocol::ErrorCode::kInvalidReplicationFactor,
         concat("The target replication factor of ", request.replication_factor,
                " cannot be reached because only ", brokers.size(),
                " broker(s) are registered or some brokers have all their log directories cordoned."));

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/random.h"
-#include "common/result.h"
+#include "controller/api_error.h"
 
 namespace barnabas::controller {
 
@@ -26,8 +26,8 @@ struct PlacementRequest {
 // over the racks (sorted by name) and over the brokers of each rack. Both start at a random position, which
 // advances by one with each partition. The first replica is always an unfenced broker; within a rack, fenced
 // brokers come last. The error is a message for the user.
-Result<std::vector<std::vector<std::int32_t>>, std::string> place_replicas(const PlacementRequest& request,
-                                                                           std::vector<UsableBroker> brokers,
-                                                                           Random& random);
+ApiResult<std::vector<std::vector<std::int32_t>>> place_replicas(const PlacementRequest& request,
+                                                                 std::vector<UsableBroker> brokers,
+                                                                 Random& random);
 
 }  // namespace barnabas::controller

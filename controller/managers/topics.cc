@@ -171,7 +171,7 @@ ApiError TopicManager::plan_placed(const MetadataImage& image, const CreateTopic
   if (!placed) {
     return {ErrorCode::kInvalidReplicationFactor,
             concat("Unable to replicate the partition ", request.replication_factor,
-                   " time(s): ", placed.error())};
+                   " time(s): ", placed.error().message)};
   }
   const ClusterView view(image, settings_);
   for (const auto& replicas : *placed) {
@@ -342,9 +342,7 @@ ApiError TopicManager::plan_growth(const MetadataImage& image, const GrowTopic& 
   } else {
     auto placed = place_replicas({added, static_cast<std::int16_t>(factor)},
                                  brokers_for_new_partitions(image), random_);
-    if (!placed) {
-      return {ErrorCode::kInvalidReplicationFactor, placed.error()};
-    }
+    if (!placed) return placed.error();
     replicas = std::move(*placed);
   }
   const ClusterView view(image, settings_);

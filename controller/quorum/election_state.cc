@@ -25,9 +25,9 @@ std::string election_state_text(const ElectionState& state, std::int16_t kraft_v
                 "],\"data_version\":0", end);
 }
 
-Result<ElectionState, std::string> parse_election_state(std::string_view text) {
+MetadataResult<ElectionState> parse_election_state(std::string_view text) {
   const auto json = json::parse_or_null(text);
-  if (!json.is_object()) return unexpected(std::string("quorum-state is not a JSON object"));
+  if (!json.is_object()) return error_of(ErrorKind::kDamaged, "quorum-state is not a JSON object");
   const auto number = [&](const char* name) -> std::optional<std::int32_t> {
     const auto found = json.find(name);
     if (found == json.end() || !found->is_number_integer()) return std::nullopt;
@@ -35,11 +35,11 @@ Result<ElectionState, std::string> parse_election_state(std::string_view text) {
   };
   const auto version = number("data_version");
   if (!version || *version < 0 || *version > 1) {
-    return unexpected(std::string("quorum-state has a data_version other than 0 and 1"));
+    return error_of(ErrorKind::kUnsupported, "quorum-state has a data_version other than 0 and 1");
   }
   const auto leader = number("leaderId"), epoch = number("leaderEpoch"), voted = number("votedId");
   if (!leader || !epoch || *epoch < 0)
-    return unexpected(std::string("quorum-state lacks leaderId or leaderEpoch"));
+    return error_of(ErrorKind::kDamaged, "quorum-state lacks leaderId or leaderEpoch");
   ElectionState state;
   state.epoch = *epoch;
   state.is_catching_up = json.contains("catchingUp");
@@ -47,13 +47,13 @@ Result<ElectionState, std::string> parse_election_state(std::string_view text) {
   Uuid directory;
   if (const auto found = json.find("votedDirectoryId"); found != json.end() && found->is_string()) {
     const auto parsed = Uuid::parse(found->get<std::string>());
-    if (!parsed) return unexpected(std::string("quorum-state has an invalid votedDirectoryId"));
+    if (!parsed) return error_of(ErrorKind::kDamaged, "quorum-state has an invalid votedDirectoryId");
     directory = *parsed;
   }
   if (voted.value_or(-1) >= 0) {
     state.voted = ReplicaKey{*voted, directory};
   } else if (!directory.is_zero()) {
-    return unexpected(std::string("quorum-state has a votedDirectoryId without a votedId"));
+    return error_of(ErrorKind::kDamaged, "quorum-state has a votedDirectoryId without a votedId");
   }
   return state;
 }

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/result.h"
+#include "controller/metadata_error.h"
 #include "controller/quorum/voter_set.h"
 
 namespace barnabas::controller {
@@ -27,7 +27,7 @@ struct ElectionState {
 // and has no directory ids; kraft.version 1 uses data_version 1.
 std::string election_state_text(const ElectionState& state, std::int16_t kraft_version,
                                 const VoterSet& voters);
-// The error is a message. A voted directory id without a voted node id is an error.
-Result<ElectionState, std::string> parse_election_state(std::string_view text);
+// A voted directory id without a voted node id is an error.
+MetadataResult<ElectionState> parse_election_state(std::string_view text);
 
 }  // namespace barnabas::controller

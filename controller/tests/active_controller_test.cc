@@ -49,7 +49,7 @@ TEST_F(CleanedMetadataLog, KeepsItsEpochWithoutRecords) {
   const std::int64_t end = node.active->next_offset();
 
   const auto log = reopen();
-  ASSERT_TRUE(log) << log.error();
+  ASSERT_TRUE(log) << log.error().message;
   EXPECT_EQ((*log)->end().offset, end);
   EXPECT_EQ((*log)->end().epoch, 1);
 }
@@ -60,7 +60,7 @@ TEST_F(CleanedMetadataLog, KeepsItsEpochWhenTruncatedToItsSnapshot) {
   node.join();
 
   const auto log = reopen();
-  ASSERT_TRUE(log) << log.error();
+  ASSERT_TRUE(log) << log.error().message;
   ASSERT_TRUE((*log)->truncate(end));
   EXPECT_EQ((*log)->end().epoch, 1);
 }
@@ -92,7 +92,7 @@ TEST(ActiveControllerTest, FirstStartWritesKafkasFirstRecords) {
   Node node(files);
   ASSERT_TRUE(node.format());
   const auto started = node.start();
-  ASSERT_TRUE(started) << started.error();
+  ASSERT_TRUE(started) << started.error().message;
   EXPECT_EQ(node.image().metadata_version(), 25);
   EXPECT_EQ(node.image().feature("transaction.version"), 2);
   EXPECT_EQ(node.image().feature("group.version"), 1);
@@ -200,7 +200,7 @@ TEST(ActiveControllerTest, RestartFromSnapshotGivesTheSameImage) {
   node.join();
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(node.create_topic("topic" + std::to_string(i), 2).ok());
   const auto written = node.active->write_snapshot();
-  ASSERT_TRUE(written) << written.error();
+  ASSERT_TRUE(written) << written.error().message;
   ASSERT_TRUE(node.create_topic("after").ok());
   const auto before = node.active->image();
   const std::int64_t end = node.active->next_offset();
@@ -240,7 +240,7 @@ TEST(ActiveControllerTest, DeletesOldSnapshotsAndSegmentsBeyondRetentionBytes) {
   node.active->stop();
   Node again(files);
   const auto started = again.start();
-  ASSERT_TRUE(started) << started.error();
+  ASSERT_TRUE(started) << started.error().message;
   EXPECT_EQ(again.image().topic_count(), 100u);
   EXPECT_EQ(*again.image().topic("topic151"), *before->topic("topic151"));
   EXPECT_EQ(again.image().kraft_version(), 1);
@@ -386,7 +386,8 @@ TEST(ActiveControllerTest, RejectsUnsupportedMetadataVersion) {
   node.active->stop();
   const auto started = node.start();
   ASSERT_FALSE(started);
-  EXPECT_NE(started.error().find("metadata.version is 34"), std::string::npos) << started.error();
+  EXPECT_NE(started.error().message.find("metadata.version is 34"), std::string::npos)
+      << started.error().message;
 }
 
 TEST(ActiveControllerTest, VotersOfOtherNodesAreRefused) {
@@ -398,7 +399,7 @@ TEST(ActiveControllerTest, VotersOfOtherNodesAreRefused) {
   node.config.directory_id = Uuid::reserved(201);
   const auto started = node.start();
   ASSERT_FALSE(started);
-  EXPECT_NE(started.error().find("The voters of this cluster are 1 (directory"), std::string::npos);
+  EXPECT_NE(started.error().message.find("The voters of this cluster are 1 (directory"), std::string::npos);
 }
 
 TEST(ActiveControllerTest, NextLeaderChangeRecordsChangedListener) {
@@ -539,7 +540,7 @@ TEST(ActiveControllerTest, CrashKeepsAcknowledgedChanges) {
       Node again(files, stop + 1000);
       ASSERT_TRUE(again.format()) << "stopped at " << stop;
       const auto started = again.start();
-      ASSERT_TRUE(started) << "stopped at " << stop << ": " << started.error();
+      ASSERT_TRUE(started) << "stopped at " << stop << ": " << started.error().message;
       EXPECT_EQ(again.image().metadata_version(), 25) << "stopped at " << stop;
       for (const std::string& name : answered) {
         EXPECT_TRUE(again.image().topic(name)) << name << " is gone, stopped at " << stop;

@@ -14,7 +14,7 @@ inline void apply_to(std::shared_ptr<const MetadataImage>& image, const Metadata
   ImageBuilder builder(*image);
   for (const MetadataRecord& record : records) {
     const auto done = builder.apply(record);
-    ASSERT_TRUE(done) << record_name(record) << ": " << done.error();
+    ASSERT_TRUE(done) << record_name(record) << ": " << done.error().message;
   }
   image = builder.build(image->offset() + static_cast<std::int64_t>(records.size()), 1, 1);
 }

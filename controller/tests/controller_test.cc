@@ -27,7 +27,7 @@ class ControllerTest : public ::testing::Test {
       ++publications;
       last_changes = changes;
     });
-    ASSERT_TRUE(started) << started.error();
+    ASSERT_TRUE(started) << started.error().message;
   }
 
   template <class Reply, class Call>
@@ -192,7 +192,7 @@ TEST_F(ControllerTest, StartReportsUnreadableDirectory) {
   Controller broken(node.environment, node.clock, *node.random, node.schema, node.config);
   const auto started = broken.start({});
   ASSERT_FALSE(started);
-  EXPECT_NE(started.error().find("quorum-state"), std::string::npos);
+  EXPECT_NE(started.error().message.find("quorum-state"), std::string::npos);
 }
 
 }  // namespace

@@ -49,7 +49,7 @@ TEST_F(DamagedMetadata, RefusesEveryStartUntilTheLossIsAccepted) {
     node->config.cut_damaged_log_at = offset;
     const auto started = node->start();
     ASSERT_FALSE(started);
-    EXPECT_THAT(started.error(), HasSubstr(concat("barnabas.metadata.log.cut.at=", second_offset)));
+    EXPECT_THAT(started.error().message, HasSubstr(concat("barnabas.metadata.log.cut.at=", second_offset)));
     kill();
   }
   node->config.cut_damaged_log_at = second_offset;
@@ -72,7 +72,7 @@ TEST_F(DamagedMetadata, RefusesWithoutAnInventoryToo) {
     ASSERT_TRUE(files.remove_file(directory + "barnabas.inventory.deleted"));
     const auto started = node->start();
     ASSERT_FALSE(started);
-    EXPECT_THAT(started.error(), HasSubstr(concat("barnabas.metadata.log.cut.at=", second_offset)));
+    EXPECT_THAT(started.error().message, HasSubstr(concat("barnabas.metadata.log.cut.at=", second_offset)));
     kill();
   }
   node->config.cut_damaged_log_at = second_offset;
@@ -82,12 +82,12 @@ TEST_F(DamagedMetadata, RefusesWithoutAnInventoryToo) {
 
 TEST_F(DamagedMetadata, RefusesALogThatLacksItsSyncedEnd) {
   change(segment, [this](Buffer& bytes) { bytes.resize(second_position); });
-  EXPECT_THAT(node->start().error(), HasSubstr("The metadata is damaged"));
+  EXPECT_THAT(node->start().error().message, HasSubstr("The metadata is damaged"));
 }
 
 TEST_F(DamagedMetadata, RefusesADeletedLog) {
   ASSERT_TRUE(files.remove_file(segment));
-  EXPECT_THAT(node->start().error(), HasSubstr("The metadata is damaged"));
+  EXPECT_THAT(node->start().error().message, HasSubstr("The metadata is damaged"));
 }
 
 TEST_F(DamagedMetadata, CutsATornEnd) {
@@ -115,7 +115,7 @@ TEST_F(DamagedMetadata, ARefusalChangesNoFile) {
   for (const bool is_deleted : {false, true}) {
     if (is_deleted) ASSERT_TRUE(files.remove_file(segment));
     const auto before = contents();
-    EXPECT_THAT(node->start().error(), HasSubstr("The metadata is damaged"));
+    EXPECT_THAT(node->start().error().message, HasSubstr("The metadata is damaged"));
     node->active.reset();
     EXPECT_TRUE(contents() == before) << is_deleted;
   }
@@ -138,7 +138,7 @@ class SilentLink final : public QuorumLink {
 class DamagedFounder : public DamagedMetadata {
  protected:
   ~DamagedFounder() override { node.reset(); }
-  Result<void, std::string> start() {
+  MetadataResult<void> start() {
     node->config.bootstrap_nodes.resize(1);
     node->active = std::make_unique<ActiveController>(node->environment, node->clock, *node->random,
                                                       node->schema, node->config);
@@ -153,7 +153,7 @@ TEST_F(DamagedFounder, KeepsItsLogIfTheBootstrapServersHaveNeverJoined) {
   flip_second();
   const auto started = start();
   ASSERT_FALSE(started);
-  EXPECT_THAT(started.error(), HasSubstr(concat("barnabas.metadata.log.cut.at=", second_offset)));
+  EXPECT_THAT(started.error().message, HasSubstr(concat("barnabas.metadata.log.cut.at=", second_offset)));
 }
 
 TEST_F(DamagedFounder, AsksTheBootstrapServersIfItHasHadOtherVoters) {

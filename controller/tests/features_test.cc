@@ -144,7 +144,7 @@ TEST(FeaturesTest, UpgradeToAReleaseMakesAStaticQuorumDynamic) {
   for (int start = 0; start < 2; ++start) {
     node.active->stop();
     const auto started = node.start();
-    ASSERT_TRUE(started) << started.error();
+    ASSERT_TRUE(started) << started.error().message;
     EXPECT_EQ(node.image().kraft_version(), 1);
     EXPECT_EQ(voter_directory(), node.config.directory_id);
     ASSERT_TRUE(node.active->write_snapshot());

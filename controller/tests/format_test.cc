@@ -9,7 +9,7 @@ namespace {
 
 class Format : public ::testing::Test {
  protected:
-  Result<void, std::string> format(std::vector<std::string> directories) {
+  MetadataResult<void> format(std::vector<std::string> directories) {
     FormatRequest request;
     request.metadata_directory = directories.front();
     request.directories = std::move(directories);
@@ -19,7 +19,7 @@ class Format : public ::testing::Test {
     return format_directories(files, request);
   }
   void put(const std::string& path, std::string_view text) { files.put(path, as_bytes(text)); }
-  Result<std::string, std::string> cluster_id(const std::string& wanted = "") {
+  MetadataResult<std::string> cluster_id(const std::string& wanted = "") {
     return choose_cluster_id(files, {"/d1", "/d2"}, wanted, *random);
   }
 
@@ -34,7 +34,7 @@ TEST_F(Format, RejectsMetadataInAnotherDirectory) {
     const auto refused = format({"/d2", "/d1"});
     ASSERT_FALSE(refused);
     EXPECT_EQ(
-        refused.error(),
+        refused.error().message,
         "Found unexpected metadata location in data directory `/d1/__cluster_metadata-0` (the configured "
         "metadata directory is /d2).");
   }

@@ -61,7 +61,7 @@ class Node {
   // Where the voters are named: in the metadata log, which begins with this node, in the configuration, or in
   // the log of a quorum that this node joins.
   enum class Voters : std::uint8_t { kNamed, kConfigured, kOfOthers };
-  Result<void, std::string> format(Voters voters = Voters::kNamed) {
+  MetadataResult<void> format(Voters voters = Voters::kNamed) {
     FormatRequest request;
     request.directories = {"/data"};
     request.metadata_directory = "/data";
@@ -79,7 +79,7 @@ class Node {
     return format_directories(environment.files, request);
   }
 
-  Result<void, std::string> start() {
+  MetadataResult<void> start() {
     active = std::make_unique<ActiveController>(environment, clock, *random, schema, config);
     return active->start();
   }

@@ -138,16 +138,16 @@ std::shared_ptr<const MetadataImage> build(const MetadataRecords& records, const
   ImageBuilder builder(base);
   for (const MetadataRecord& record : records) {
     const auto done = builder.apply(record);
-    EXPECT_TRUE(done) << record_name(record) << ": " << done.error();
+    EXPECT_TRUE(done) << record_name(record) << ": " << done.error().message;
   }
   return builder.build(100, 1, 1000);
 }
 
-std::string error_of(const MetadataRecords& before, const MetadataRecord& record) {
+std::string replay_error(const MetadataRecords& before, const MetadataRecord& record) {
   ImageBuilder builder{MetadataImage()};
   for (const MetadataRecord& first : before) EXPECT_TRUE(builder.apply(first));
   const auto done = builder.apply(record);
-  return done ? "applied" : done.error();
+  return done ? "applied" : done.error().message;
 }
 
 TEST(PersistentMapTest, CopiesDoNotSeeEachOthersChanges) {
@@ -203,7 +203,7 @@ TEST(ImageTest, SnapshotOfAnImageMakesTheSameImage) {
   MetadataRecords decoded;
   for (const MetadataRecord& record : records) {
     auto again = decode_record(encode_record(record, 25).value());
-    ASSERT_TRUE(again) << again.error();
+    ASSERT_TRUE(again) << again.error().message;
     decoded.push_back(std::move(*again));
   }
   EXPECT_TRUE(build(decoded)->same_content(*image));
@@ -337,27 +337,27 @@ TEST(ImageTest, AControllerIsUnregisteredOnce) {
   protocol::UnregisterControllerRecord left;
   joined.controller_id = left.controller_id = 7;
   EXPECT_TRUE(build({joined, left})->controllers().empty());
-  EXPECT_EQ(error_of({joined, left}, left), "no controller 7 to unregister");
+  EXPECT_EQ(replay_error({joined, left}, left), "no controller 7 to unregister");
 }
 
 TEST(ImageTest, RejectsRecordsThatContradictTheImage) {
   const MetadataRecords base{topic_record("t", kTopicId), partition_record(kTopicId, 0), broker_record(1, 5)};
-  EXPECT_EQ(error_of(base, topic_record("t", kDirectory)), "topic t exists already");
-  EXPECT_NE(error_of(base, topic_record("u", kTopicId)), "applied");
-  EXPECT_NE(error_of(base, partition_record(kDirectory, 0)), "applied");
-  EXPECT_NE(error_of(base, partition_record(kTopicId, -1)), "applied");
-  EXPECT_NE(error_of(base, partition_record(kTopicId, INT32_MAX)), "applied");
-  EXPECT_EQ(error_of(base, change_record(kTopicId, 7)), "change of an unknown partition t-7");
+  EXPECT_EQ(replay_error(base, topic_record("t", kDirectory)), "topic t exists already");
+  EXPECT_NE(replay_error(base, topic_record("u", kTopicId)), "applied");
+  EXPECT_NE(replay_error(base, partition_record(kDirectory, 0)), "applied");
+  EXPECT_NE(replay_error(base, partition_record(kTopicId, -1)), "applied");
+  EXPECT_NE(replay_error(base, partition_record(kTopicId, INT32_MAX)), "applied");
+  EXPECT_EQ(replay_error(base, change_record(kTopicId, 7)), "change of an unknown partition t-7");
   protocol::UnregisterBrokerRecord gone;
   gone.broker_id = 1;
   gone.broker_epoch = 4;
-  EXPECT_NE(error_of(base, gone), "applied");
+  EXPECT_NE(replay_error(base, gone), "applied");
   protocol::ProducerIdsRecord ids;
   ids.next_producer_id = 1000;
   MetadataRecords with_ids = base;
   with_ids.emplace_back(ids);
-  EXPECT_EQ(error_of(with_ids, ids), "next producer id 1000 does not rise above 1000");
-  EXPECT_NE(error_of(base, protocol::EndTransactionRecord()), "applied");
+  EXPECT_EQ(replay_error(with_ids, ids), "next producer id 1000 does not rise above 1000");
+  EXPECT_NE(replay_error(base, protocol::EndTransactionRecord()), "applied");
 }
 
 // --- the loader ---
@@ -411,7 +411,7 @@ TEST(MetadataLoaderTest, BatchWithOneBadRecordChangesNothing) {
   const auto before = loader.latest();
   const auto done = loader.replay({topic_record("u", kDirectory), topic_record("t", kDirectory)}, {3, 1, 2});
   ASSERT_FALSE(done);
-  EXPECT_EQ(done.error(), "Topic in the batch that ends at offset 3: topic t exists already");
+  EXPECT_EQ(done.error().message, "Topic in the batch that ends at offset 3: topic t exists already");
   EXPECT_EQ(loader.latest(), before);
   EXPECT_TRUE(loader.take_changes().empty());
   EXPECT_FALSE(loader.replay({protocol::EndTransactionRecord()}, {3, 1, 2}));

@@ -40,11 +40,11 @@ class MetadataCopyTest : public ::testing::Test {
         const FetchedSnapshot snapshot = fetch_snapshot(*shown.snapshot);
         ASSERT_EQ(snapshot.size, static_cast<std::int64_t>(snapshot.bytes.size()));
         const auto loaded = copy.load(*shown.snapshot, snapshot.bytes);
-        ASSERT_TRUE(loaded) << loaded.error();
+        ASSERT_TRUE(loaded) << loaded.error().message;
         continue;
       }
       const auto taken = copy.take(shown.records, shown.high_watermark);
-      ASSERT_TRUE(taken) << taken.error();
+      ASSERT_TRUE(taken) << taken.error().message;
       if (shown.records.empty()) return;
     }
     FAIL() << "the copy does not come to an end";

@@ -15,10 +15,10 @@ using testing::kTopicId;
 void expect_bytes(const MetadataRecord& record, std::string_view hex, std::int16_t level = 25) {
   const Buffer expected = bytes_of(hex);
   const auto encoded = encode_record(record, level);
-  ASSERT_TRUE(encoded) << encoded.error();
+  ASSERT_TRUE(encoded) << encoded.error().message;
   EXPECT_EQ(*encoded, expected) << record_name(record);
   const auto decoded = decode_record(expected);
-  ASSERT_TRUE(decoded) << decoded.error();
+  ASSERT_TRUE(decoded) << decoded.error().message;
   EXPECT_EQ(*decoded, record) << record_name(record);
 }
 
@@ -170,7 +170,7 @@ TEST(RecordTest, RejectsStringsLongerThanTheirLengthField) {
   entry.principal = std::string(32'768, 'x');
   const auto encoded = encode_record(entry, 25);
   ASSERT_FALSE(encoded);
-  EXPECT_EQ(encoded.error(),
+  EXPECT_EQ(encoded.error().message,
             "metadata record AccessControlEntry cannot be written: a text is longer than 32767 bytes");
 }
 
@@ -178,7 +178,7 @@ TEST(RecordTest, RejectsMalformedBytes) {
   const auto error_of = [](std::string_view hex) {
     const Buffer bytes = bytes_of(hex);
     const auto decoded = decode_record(bytes);
-    return decoded ? std::string("decoded") : decoded.error();
+    return decoded ? std::string("decoded") : decoded.error().message;
   };
   EXPECT_EQ(error_of(""), "metadata record without a frame");
   EXPECT_EQ(error_of("00 14 00 00"), "unknown frame version 0 of a metadata record");
@@ -202,9 +202,9 @@ TEST(Records, LogDirectoriesAreLeftOutWhereTheClusterDoesNotKnowThem) {
        {MetadataRecord(partition), MetadataRecord(change), MetadataRecord(registration)}) {
     for (const std::int16_t level : {7, 16, 17, 25}) {
       const auto bytes = encode_record(record, level);
-      ASSERT_TRUE(bytes) << bytes.error();
+      ASSERT_TRUE(bytes) << bytes.error().message;
       const auto read = decode_record(*bytes);
-      ASSERT_TRUE(read) << read.error();
+      ASSERT_TRUE(read) << read.error().message;
       EXPECT_EQ(*read == record, level >= 17) << record_name(record) << " at level " << level;
     }
   }

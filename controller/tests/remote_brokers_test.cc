@@ -231,7 +231,7 @@ TEST_F(RemoteBrokersTest, FollowTheMetadata) {
     whole.insert(whole.end(), piece.bytes.begin(), piece.bytes.end());
   } while (static_cast<std::int64_t>(whole.size()) < piece.size);
   const auto content = read_snapshot(whole);
-  ASSERT_TRUE(content) << content.error();
+  ASSERT_TRUE(content) << content.error().message;
   fetch.offset = snapshot->offset;
   fetch.last_epoch = snapshot->epoch;
   EXPECT_EQ(node.active->fetch(fetch).error, ErrorCode::kNone);

@@ -335,7 +335,7 @@ class Quorum : Arbiter {
     node.active->connect(*member.link, [](std::move_only_function<void()> task) { task(); });
     member.replies = std::make_unique<WaitingReplies>(*node.active);
     const auto started = node.active->start();
-    ASSERT_TRUE(started) << started.error();
+    ASSERT_TRUE(started) << started.error().message;
   }
 
   // Notes a call, and later its reply. `error` is that of its records.

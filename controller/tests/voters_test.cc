@@ -51,7 +51,7 @@ class Controllers {
       });
     });
     const auto started = node.active->start();
-    ASSERT_TRUE(started) << started.error();
+    ASSERT_TRUE(started) << started.error().message;
   }
   // Starts one controller, which the others join.
   void start_three() {

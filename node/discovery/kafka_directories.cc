@@ -177,7 +177,7 @@ Result<void, std::string> KafkaDirectories::convert(const std::string& metadata_
   if (!removed && !removed.error().is_not_found()) return unexpected(removed.error().to_string());
   if (founds)
     if (auto done = controller::write_import(files_, metadata_directory, metadata_.records); !done)
-      return done;
+      return unexpected(std::move(done.error().message));
   std::map<std::string, Buffer> written;
   for (const auto& [folder, id] : missing_ids_) {
     const std::string text = storage::partition_metadata_text(id);

@@ -167,7 +167,7 @@ class Translation {
   }
 
   void add(controller::MetadataRecord record) {
-    if (const auto done = builder_.apply(record); !done) refuse(done.error());
+    if (const auto done = builder_.apply(record); !done) refuse(done.error().message);
     result_.records.push_back(std::move(record));
   }
 

@@ -99,7 +99,7 @@ class MetadataWorld final : public TopicCreator {
     controller::ImageBuilder builder(*cache.get());
     for (const auto& record : records) {
       const auto applied = builder.apply(record);
-      EXPECT_TRUE(applied) << applied.error();
+      EXPECT_TRUE(applied) << applied.error().message;
     }
     cache.set(builder.build(++offset_, 1, 1));
   }

@@ -54,7 +54,7 @@ void PartitionWorld::apply(const std::vector<controller::MetadataRecord>& record
   controller::ImageBuilder builder(*image_);
   for (const auto& record : records) {
     const auto applied = builder.apply(record);
-    EXPECT_TRUE(applied) << applied.error();
+    EXPECT_TRUE(applied) << applied.error().message;
   }
   image_ = builder.build(image_->offset() + static_cast<std::int64_t>(records.size()), 1, clock.wall_ms());
 }
