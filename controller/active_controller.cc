@@ -1,11 +1,16 @@
 #include "controller/active_controller.h"
 
 #include <algorithm>
-#include <utility>
+#include <iterator>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "controller/driver/fetch_answers.h"
+#include "controller/features.h"
+#include "controller/format.h"
 #include "controller/image/image_records.h"
+#include "controller/managers/cluster_view.h"
+#include "controller/managers/registration_rules.h"
+#include "controller/moved_nodes.h"
 #include "records/batch_builder.h"
 
 namespace barnabas::controller {
@@ -15,8 +20,34 @@ using protocol::ErrorCode;
 namespace {
 
 const Logger controller_logger("controller.Controller");
+const Logger nodes_logger("controller.Brokers");
 constexpr std::size_t kMaxBatchBytes = 8 << 20;
-constexpr std::int64_t kCheckSpaceMs = 500;
+
+ControllerRegistration own_registration(const ControllerConfig& config, Random& random) {
+  ControllerRegistration registration;
+  registration.id = config.node_id;
+  registration.incarnation_id = Uuid::random(random);
+  registration.endpoints = config.controller_endpoints;
+  registration.features = supported_features();
+  return registration;
+}
+
+// A PartitionChangeRecord raises an epoch only by one, so these records replace the partitions.
+MetadataRecords raised_leader_epochs(const MetadataImage& image, std::int32_t least) {
+  MetadataRecords records;
+  if (least == 0) return records;
+  image.for_each_topic([&](const auto& topic) {
+    for (std::int32_t number = 0; number < topic->partition_count(); ++number) {
+      const PartitionImage* partition = topic->partition(number);
+      if (partition == nullptr || partition->leader_epoch >= least) continue;
+      protocol::PartitionRecord record = to_record(topic->id, number, *partition);
+      record.leader_epoch = least;
+      ++record.partition_epoch;
+      records.emplace_back(std::move(record));
+    }
+  });
+  return records;
+}
 
 // Leaders that may lack records are marked as recovering.
 std::int64_t count_unclean_elections(const MetadataRecords& records) {
@@ -32,6 +63,19 @@ bool concerns_unclean_elections(const MetadataRecord& record) {
   return config != nullptr && config->name == "unclean.leader.election.enable";
 }
 
+bool leads_partitions(const MetadataImage& image, std::int32_t broker) {
+  bool leads = false;
+  image.for_each_topic([&](const std::shared_ptr<const TopicImage>& topic) {
+    for (const auto& partition : topic->partitions) leads |= partition && partition->leader == broker;
+  });
+  return leads;
+}
+
+bool all_among(const std::vector<Uuid>& directories, const std::vector<Uuid>& others) {
+  return std::ranges::all_of(directories,
+                             [&](const Uuid& id) { return std::ranges::find(others, id) != others.end(); });
+}
+
 }  // namespace
 
 IsCordoned ActiveController::cordons(const ConfigSchema& schema) const {
@@ -45,7 +89,7 @@ ActiveController::ActiveController(storage::LogEnvironment& environment, const C
     : clock_(clock),
       random_(random),
       config_(config),
-      environment_(environment),
+      files_(environment.files),
       topics_(config_.settings, schema, random, cordons(schema)),
       configs_(schema),
       features_(config_.settings),
@@ -56,66 +100,144 @@ ActiveController::ActiveController(storage::LogEnvironment& environment, const C
       scram_(),
       tokens_(config_.settings.tokens, clock, random),
       sessions_(config_.settings.session_timeout_ms),
-      incarnation_id_(Uuid::random(random)) {}
+      registration_(own_registration(config_, random)),
+      replica_(environment, clock, config_) {}
 
-ActiveController::~ActiveController() = default;
+MetadataResult<void> ActiveController::start() {
+  if (auto done = replica_.open(); !done) return done;
+  last_balance_ms_ = clock_.monotonic_ms();
+  const auto from = recover(replica_, files_, config_, quorum_.has_link());
+  if (!from) return unexpected(from.error());
+  enrollment_.start(from->voters);
+  auto begun = quorum_.start(*from, random_);
+  if (begun && quorum_.core().is_leader()) begun = write_first_records();
+  if (!begun && quorum_.has_link() && !quorum_.failed()) quorum_.fail("Start", begun.error());
+  return quorum_.waits_for_space() ? MetadataResult<void>() : begun;
+}
 
 void ActiveController::stop() {
-  if (core_ && !failed_) resign();
-  if (!log_) return;
-  if (auto done = log_->close(); !done)
-    controller_logger.error("Closing the metadata log failed: ", done.error());
-  log_.reset();
-}
-
-ApiError ActiveController::fail(std::string_view what, const MetadataError& why) {
-  if (why.kind == ErrorKind::kNoSpace && link_ != nullptr && !waits_for_space_.exchange(true)) {
-    controller_logger.error(
-        "Metadata log disk is full; this controller leaves the quorum until space is freed: ", why);
-    check_space_ms_ = clock_.monotonic_ms() + kCheckSpaceMs;
-  }
-  if (waits_for_space_) return ApiError(ErrorCode::kNotController);
-  failed_ = true;
-  measurements_.errors.add();
-  uncommitted_ = true;  // what memory holds is no longer what the log holds: never to be shown
-  controller_logger.fatal(what, ": ", why,
-                          ". No change of metadata is possible any more; restart when this is solved");
-  return {ErrorCode::kKafkaStorageError, "The metadata log cannot be written."};
-}
-
-// The election state in memory may be ahead of the disk. Nothing was sent that depends on it.
-void ActiveController::wait_for_space() {
-  resign();
-  if (is_active_) {
-    step_down();
-    committed_->set_controller_id(-1);
-  }
-  if (clock_.monotonic_ms() < check_space_ms_) return;
-  check_space_ms_ = clock_.monotonic_ms() + kCheckSpaceMs;
-  if (!log_->has_space()) return;
-  controller_logger.info("Metadata log disk has free space again; this controller returns to the quorum");
-  waits_for_space_ = false;
-  auto done = log_->flush();
-  if (done) done = use_named_voters();
-  if (done) done = perform(core_->restate());
-  if (!done) fail("The return to the quorum", done.error());
+  if (!quorum_.failed()) quorum_.resign();
+  replica_.close();
 }
 
 std::string_view ActiveController::trouble() const {
-  if (failed_)
+  if (quorum_.failed())
     return "The metadata log could not be written: nothing can be created or changed until a restart.";
-  if (waits_for_space_) return "The disk that holds the metadata log is full.";
-  if (refuses_leader_) return "The metadata log of the active controller has another history.";
+  if (quorum_.waits_for_space()) return "The disk that holds the metadata log is full.";
+  if (follower_.refuses_leader()) return "The metadata log of the active controller has another history.";
   return {};
 }
 
-// Logs once per full disk, not per rejected request.
-ApiError ActiveController::refuse_for_space(const std::string& why) {
-  if (!std::exchange(is_full_, true)) {
-    controller_logger.error("Metadata log disk is full; rejecting changes until space is freed: ", why);
-  }
-  return {ErrorCode::kKafkaStorageError, "The disk that holds the metadata log is full."};
+void ActiveController::measure_quorum() {
+  if (quorum_.leads()) last_led_ms_ = clock_.monotonic_ms();
+  const QuorumCore& core = quorum_.core();
+  const MutexLock lock(measurements_.mutex);
+  measurements_.quorum = {core.state_name(),
+                          core.leader_id(),
+                          core.epoch(),
+                          core.is_leader() ? config_.node_id : core.voted_id(),
+                          core.high_watermark(),
+                          replica_.end().offset,
+                          follower_.fetched_records(),
+                          std::max(last_led_ms_, follower_.current_at_ms())};
 }
+
+// --- the begin and the end of a leadership ---
+
+MetadataResult<void> ActiveController::on_elected() {
+  follower_.forget_refusal();
+  elected_ms_ = last_balance_ms_ = clock_.monotonic_ms();
+  return write_first_records();
+}
+
+void ActiveController::on_stepped_down() {
+  sessions_ = BrokerSessions(config_.settings.session_timeout_ms);
+  cordoned_.clear();
+}
+
+MetadataResult<MetadataRecords> ActiveController::bootstrap_records() const {
+  const auto read = [this](std::string_view name,
+                           MetadataRecords if_missing) -> MetadataResult<MetadataRecords> {
+    const std::string path = storage::join_path(config_.metadata_directory, name);
+    const auto bytes = storage::read_file(files_, path);
+    if (!bytes && bytes.error().is_not_found()) return if_missing;
+    if (!bytes) return error_of(ErrorKind::kIo, bytes.error());
+    auto content = read_snapshot(*bytes);
+    if (!content) return error_in(path, content.error());
+    return std::move(content->records);
+  };
+  auto records = read("bootstrap.checkpoint", format_features());
+  if (!records) return records;
+  auto imported = read(kImportFile, {});
+  if (!imported) return imported;
+  std::ranges::move(*imported, std::back_inserter(*records));
+  return records;
+}
+
+MetadataResult<void> ActiveController::write_first_records() {
+  if (replica_.loader().in_transaction()) {
+    protocol::AbortTransactionRecord abort;
+    abort.reason = "Controller failover";
+    if (ApiError error = append({abort}); !error.ok()) return error_of(ErrorKind::kRefused, error.message);
+  }
+  if (replica_.latest()->features().empty()) {
+    auto bootstrap = bootstrap_records();
+    if (!bootstrap) return unexpected(std::move(bootstrap.error()));
+    // Checked before they are written: a cluster must not get feature levels that this version cannot read.
+    ImageBuilder trial{MetadataImage()};
+    for (const MetadataRecord& record : *bootstrap) {
+      if (auto done = trial.apply(record); !done) return error_in("bootstrap.checkpoint", done.error());
+    }
+    const auto features = trial.build(0, 0, 0);
+    if (auto done = check_features(*features); !done) return done;
+
+    MetadataRecords first;
+    const bool in_transaction = features->metadata_version() >= kLevelMetadataTransactions;
+    if (in_transaction)
+      first.emplace_back().emplace<protocol::BeginTransactionRecord>().name = "Bootstrap records";
+    std::move(bootstrap->begin(), bootstrap->end(), std::back_inserter(first));
+    // A directory that Apache Kafka has formatted begins as it would there.
+    if (features->elr_enabled() && features->metadata_version() != kFormatMetadataVersion)
+      first.emplace_back(cluster_min_isr_record(config_.settings.default_min_isr));
+    if (in_transaction) first.emplace_back(protocol::EndTransactionRecord());
+    if (ApiError error = append(std::move(first)); !error.ok())
+      return error_of(ErrorKind::kRefused, error.message);
+  }
+  const bool is_moved =
+      controller_has_moved(*replica_.latest(), config_.node_id, config_.controller_endpoints);
+  if (replica_.latest()->metadata_version() >= kLevelControllerRegistration) {
+    MetadataRecords nodes;
+    if (is_moved) nodes = withdrawn_controllers(*replica_.latest(), config_.node_id, quorum_.addresses());
+    nodes.emplace_back(to_record(registration_));
+    if (ApiError error = append(std::move(nodes)); !error.ok())
+      return error_of(ErrorKind::kRefused, error.message);
+  }
+  if (auto raised = raised_leader_epochs(*replica_.latest(), config_.settings.min_leader_epoch);
+      !raised.empty()) {
+    if (ApiError error = append(std::move(raised)); !error.ok())
+      return error_of(ErrorKind::kRefused, error.message);
+  }
+  if (ApiError error = quorum_.commit(); !error.ok()) return error_of(ErrorKind::kRefused, error.message);
+  // A metadata log that is lost later must not begin with these records again. The next start tries again.
+  if (const std::string path = storage::join_path(config_.metadata_directory, kImportFile);
+      storage::exists(files_, path))
+    (void)files_.remove_file(path);
+  begin_sessions();
+  if (is_moved) sessions_.doubt_all();
+  has_new_settings_ = true;
+  controller_logger.info("Active controller of cluster ", config_.cluster_id, ", metadata up to offset ",
+                         replica_.latest()->offset(), ", metadata.version ",
+                         metadata_version_name(replica_.latest()->metadata_version()));
+  return {};
+}
+
+// Brokers that were unfenced before a restart of this process have a session's time to send a heartbeat.
+void ActiveController::begin_sessions() {
+  for (const auto& [id, broker] : replica_.latest()->brokers())
+    if (is_remote(id) && !broker->fenced) sessions_.touch(id, -1, clock_.monotonic_ms());
+}
+
+// --- records ---
 
 // The records of a decision are one batch, and so atomic. Only decisions above the batch limit are split:
 // those for the partitions of a very large broker that starts or stops, where a crash in between is harmless.
@@ -131,68 +253,18 @@ ApiError ActiveController::append(MetadataRecords records) {
   return {};
 }
 
-ApiError ActiveController::unwritable() const {
-  if (failed_) return {ErrorCode::kKafkaStorageError, "The metadata log cannot be written."};
-  if (!leads()) return ApiError(ErrorCode::kNotController);
-  return {};
-}
-
-ApiError ActiveController::write(ByteView batch) {
-  auto done = log_->append(batch, core_->epoch());
-  if (done) {
-    last_batch_ = HistoryMark::of(records::BatchView(batch));
-    return {};
-  }
-  const MetadataError& why = done.error();
-  return is_only_voter() && why.kind == ErrorKind::kNoSpace ? refuse_for_space(why.message)
-                                                            : fail("Append", why);
-}
-
-void ActiveController::written(std::size_t bytes) {
-  if (std::exchange(is_full_, false))
-    controller_logger.info("Metadata log disk has free space again; accepting changes");
-  core_->appended(log_->end().offset);
-  uncommitted_ = true;
-  uncommitted_bytes_ += static_cast<std::int64_t>(bytes);
-  bytes_since_snapshot_ += static_cast<std::int64_t>(bytes);
-  last_append_ms_ = clock_.monotonic_ms();
-  remember(log_->end().offset);
-}
-
-void ActiveController::remember(std::int64_t end_offset) {
-  ImageChanges changes = loader_->take_changes();
-  PendingState& state = pending_.emplace_back(end_offset, *loader_, last_batch_, clock_.monotonic_ns());
-  state.state.replace_changes(std::move(changes));
-  applied_end_ = end_offset;
-}
-
-void ActiveController::show_committed(std::int64_t high_watermark) {
-  while (!pending_.empty() && pending_.front().end_offset <= high_watermark) {
-    ImageChanges changes = committed_->take_changes();
-    MetadataLoader& next = pending_.front().state;
-    changes.merge(next.take_changes());
-    *committed_ = std::move(next);
-    committed_->replace_changes(std::move(changes));
-    committed_end_ = pending_.front().end_offset;
-    if (history_) history_->note(pending_.front().mark);
-    if (is_active_)
-      measurements_.commit_time.record((clock_.monotonic_ns() - pending_.front().since_ns) / 1000);
-    pending_.pop_front();
-  }
-}
-
 ApiError ActiveController::append_batch(const MetadataRecords& records) {
   if (records.empty()) return {};
-  if (ApiError error = unwritable(); !error.ok()) return error;
-  std::int16_t level = loader_->latest()->metadata_version();
+  if (ApiError error = quorum_.unwritable(); !error.ok()) return error;
+  std::int16_t level = replica_.latest()->metadata_version();
   for (const MetadataRecord& record : records) {
     // The first records of a cluster are encoded for the metadata.version that they set.
     const auto* feature = std::get_if<protocol::FeatureLevelRecord>(&record);
     if (level == 0 && feature && feature->name == kMetadataVersionFeature) level = feature->feature_level;
   }
   records::BatchOptions options;
-  options.base_offset = log_->end().offset;
-  options.leader_epoch = core_->epoch();
+  options.base_offset = replica_.end().offset;
+  options.leader_epoch = quorum_.core().epoch();
   records::BatchBuilder builder(options);
   const std::int64_t now_ms = clock_.wall_ms();
   for (const MetadataRecord& record : records) {
@@ -207,70 +279,161 @@ ApiError ActiveController::append_batch(const MetadataRecords& records) {
   }
   // Replayed in memory first: records that the state machine rejects must never reach the log. The new image
   // is not visible yet.
-  const BatchPosition position(options.base_offset + count - 1, core_->epoch(), now_ms);
-  auto next = loader_->prepare(records, position);
+  const BatchPosition position(options.base_offset + count - 1, quorum_.core().epoch(), now_ms);
+  auto next = replica_.loader().prepare(records, position);
   if (!next) {
     measurements_.errors.add();
     controller_logger.error("Refused to write records that do not fit the metadata: ", next.error());
     return {ErrorCode::kUnknownServerError, "The change does not fit the metadata."};
   }
-  if (ApiError error = write(batch); !error.ok()) return error;
-  loader_->take(std::move(*next));
+  if (ApiError error = quorum_.append(batch, std::move(*next)); !error.ok()) return error;
   measurements_.appended_records.add(count);
   measurements_.unclean_elections.add(count_unclean_elections(records));
   has_new_settings_ |= std::ranges::any_of(records, concerns_unclean_elections);
-  written(batch.size());
   return {};
 }
 
-ApiError ActiveController::commit() {
-  if (!uncommitted_) return {};
-  if (failed_) return {ErrorCode::kKafkaStorageError, "The metadata log cannot be written."};
-  if (auto done = log_->flush(); !done) return fail("Flush of the metadata log failed", done.error());
-  uncommitted_ = false;
-  uncommitted_bytes_ = 0;
-  if (auto done = perform(core_->flushed(log_->end().offset)); !done) return fail("Commit", done.error());
-  return {};
-}
-
-MetadataResult<void> ActiveController::perform(QuorumActions actions) {
-  for (const QuorumAction& action : actions) {
-    MetadataResult<void> done;
-    if (const auto* store = std::get_if<StoreElectionState>(&action)) {
-      done = log_->store_election_state(store->state, named_voters_.kraft_version(), core_->voters());
-    } else if (const auto* change = std::get_if<AppendLeaderChange>(&action)) {
-      done = append_leader_change(*change);
-    } else if (const auto* advance = std::get_if<AdvanceHighWatermark>(&action)) {
-      log_->set_high_watermark(advance->offset);
-      if (!core_->is_leader()) done = apply_until(advance->offset);
-      show_committed(advance->offset);
-      has_caught_up_ |= core_->is_leader();
-    } else if (const auto* leader = std::get_if<ChangeLeader>(&action)) {
-      if (is_active_ && leader->leader_id != config_.node_id) step_down();
-      loader_->set_controller_id(leader->leader_id);
-      loader_->take_changes();
-      committed_->set_controller_id(leader->leader_id);
-      measure_election(leader->leader_id >= 0);
-      ask_to_vote_ms_ = 0;  // the next leader may have other settings
-      controller_logger.info("Quorum epoch ", leader->epoch, ", leader ", leader->leader_id);
-    } else if (const auto* ask = std::get_if<AskForVotes>(&action)) {
-      send(*ask);
-    } else if (const auto* news = std::get_if<AnnounceLeader>(&action)) {
-      send(*news);
-    } else if (const auto* leaving = std::get_if<AnnounceResignation>(&action)) {
-      send(*leaving);
-    }
-    if (!done) return done;
+MetadataResult<void> ActiveController::write_snapshot() {
+  if (!quorum_.is_settled()) {
+    return error_of(ErrorKind::kRefused, "a snapshot needs committed metadata");
   }
-  return {};
+  return replica_.write_snapshot(quorum_.core().voters());
 }
+
+// --- other nodes ---
+
+ActiveController::Decided<std::int64_t> ActiveController::register_broker(const BrokerDescription& broker) {
+  const std::int64_t now_ms = clock_.monotonic_ms();
+  // If the controller and a broker are both at new addresses, the others' addresses may be those of
+  // originals. No replica or client may be sent there. Brokers that run get half a session to show it.
+  if (const auto before = replica_.latest();
+      before->broker(broker.id) != nullptr &&
+      has_moved(before->broker(broker.id)->endpoints, broker.endpoints)) {
+    const std::vector<std::int32_t> doubted = sessions_.doubted();
+    const auto may_run = [&](std::int32_t id) {
+      return id != config_.node_id &&
+             sessions_.is_alive(id, now_ms + config_.settings.session_timeout_ms / 2);
+    };
+    if (std::ranges::any_of(doubted, may_run))
+      return {unexpected(ApiError(ErrorCode::kDuplicateBrokerRegistration,
+                                  "It has a new address, and waits for the heartbeats of the others.")),
+              {}};
+    for (const std::int32_t id : doubted)
+      if (const BrokerRegistration* other = before->broker(id))
+        if (ApiError error = fence_broker(id, other->epoch).second; !error.ok())
+          return {unexpected(error), error};
+  }
+  const bool remote = is_remote(broker.id);
+  auto decided = decide([&](const MetadataImage& image) {
+    if (remote) {
+      if (ApiError error = check_registration(image, broker, sessions_.is_alive(broker.id, now_ms));
+          !error.ok())
+        return Decision<ApiResult<std::int64_t>>{.records = {}, .reply = unexpected(std::move(error))};
+    }
+    return brokers_.register_broker(image, broker, next_offset());
+  });
+  if (remote && decided.first && decided.second.ok()) {
+    sessions_.forget(broker.id);
+    sessions_.touch(broker.id, -1, now_ms);
+  }
+  return decided;
+}
+
+// A broker begins fenced, serves when it has read the metadata up to its own registration, and stops when
+// others lead its partitions and know it.
+ActiveController::Decided<HeartbeatReply> ActiveController::heartbeat(const BrokerHeartbeat& beat) {
+  if (ApiError stale = brokers_.check_epoch(*replica_.latest(), beat.broker, beat.epoch); !stale.ok())
+    return {unexpected(std::move(stale)), {}};
+  sessions_.touch(beat.broker, beat.metadata_offset, clock_.monotonic_ms());
+  HeartbeatReply reply;
+  reply.is_caught_up = beat.metadata_offset >= beat.epoch;
+  const std::shared_ptr<const MetadataImage> before = replica_.latest();
+  const BrokerRegistration& known = *before->broker(beat.broker);
+  if (!beat.offline_directories.empty() && !all_among(known.directories, beat.offline_directories)) {
+    std::vector<Uuid> online = known.directories;
+    std::erase_if(online, [&](const Uuid& id) {
+      return std::ranges::find(beat.offline_directories, id) != beat.offline_directories.end();
+    });
+    const auto changed = decide([&](const MetadataImage& image) {
+      return brokers_.change_directories(image, beat.broker, beat.epoch, online);
+    });
+    if (!changed.second.ok()) return {reply, changed.second};
+  }
+  cordoned_.erase(beat.broker);
+  if (!known.directories.empty() &&
+      all_among(replica_.latest()->broker(beat.broker)->directories, beat.cordoned_directories))
+    cordoned_.insert(beat.broker);
+  const auto change = [&](auto decision) {
+    return decide([&](const MetadataImage& image) {
+             return (brokers_.*decision)(image, beat.broker, beat.epoch);
+           })
+        .second;
+  };
+  ApiError error;
+  if (beat.wants_shutdown && !known.fenced && !beat.wants_fence) {
+    if (!known.in_controlled_shutdown) {
+      error = change(&BrokerManager::begin_shutdown);
+      sessions_.begin_stop(beat.broker, next_offset() - 1);
+    }
+    const auto image = replica_.latest();
+    const auto serves = [&](std::int32_t broker) { return image->broker_active(broker); };
+    reply.may_shut_down = !leads_partitions(*image, beat.broker) &&
+                          sessions_.stop_offset(beat.broker).value_or(0) <= sessions_.lowest_offset(serves);
+  } else {
+    reply.may_shut_down = beat.wants_shutdown;
+  }
+  if (reply.may_shut_down || beat.wants_fence) {
+    if (error.ok() && !known.fenced) {
+      nodes_logger.info("Broker ", beat.broker, reply.may_shut_down ? " stops" : " asks to be fenced");
+      error = change(&BrokerManager::fence);
+    }
+    if (reply.may_shut_down) sessions_.forget(beat.broker);
+  } else if (known.fenced && reply.is_caught_up) {
+    nodes_logger.info("Broker ", beat.broker, " has caught up and serves from now on");
+    error = change(&BrokerManager::unfence);
+  }
+  if (error.ok()) error = report_replicas(beat.broker, beat.replicas);
+  const BrokerRegistration* after = replica_.latest()->broker(beat.broker);
+  reply.is_fenced = after == nullptr || after->fenced;
+  return {reply, error};
+}
+
+ApiError ActiveController::report_replicas(std::int32_t broker, const ReplicaReport& report) {
+  if (replica_.latest()->broker(broker) == nullptr) return ApiError(ErrorCode::kBrokerIdNotRegistered);
+  MetadataRecords relieved = brokers_.relieve(*replica_.latest(), broker, report.full_directories);
+  if (!relieved.empty())
+    nodes_logger.warn("Broker ", broker, " has a full disk; ", relieved.size(),
+                      " partitions go on without it");
+  if (ApiError error = append(std::move(relieved)); !error.ok()) return error;
+  return append(log_elections_.report(*replica_.latest(), broker, report.leaderless, clock_.monotonic_ms()));
+}
+
+std::pair<ApiError, ApiError> ActiveController::fence_broker(std::int32_t broker, std::int64_t epoch) {
+  auto decided = decide([&](const MetadataImage& image) { return brokers_.fence(image, broker, epoch); });
+  if (decided.first.ok()) sessions_.forget(broker);
+  return decided;
+}
+
+ApiError ActiveController::register_controller(const ControllerRegistration& registration) {
+  return append({to_record(registration)});
+}
+
+FetchedMetadata ActiveController::fetch(const MetadataFetch& fetch) {
+  return answer_fetch(quorum_, replica_, fetch, clock_.wall_ms());
+}
+
+FetchedSnapshot ActiveController::fetch(const SnapshotFetch& fetch) {
+  return answer_fetch(quorum_, replica_, fetch);
+}
+
+// --- periodic work ---
 
 std::optional<std::int64_t> ActiveController::housekeep() {
-  if (waits_for_space_) wait_for_space();
-  if (waits_for_space_) return kCheckSpaceMs;
-  if (failed_) {
+  if (quorum_.waits_for_space()) quorum_.check_space();
+  if (quorum_.waits_for_space()) return QuorumDriver::kCheckSpaceMs;
+  if (quorum_.failed()) {
     // Brokers would go on asking this node, until the next leader fences them all.
-    if (!is_only_voter()) resign();
+    if (!quorum_.is_only_voter()) quorum_.resign();
     return std::nullopt;
   }
   std::optional<std::int64_t> wait;
@@ -278,24 +441,22 @@ std::optional<std::int64_t> ActiveController::housekeep() {
     const std::int64_t left = std::max<std::int64_t>(due_ms - now, 1);
     wait = std::min(wait.value_or(left), left);
   };
-  if (link_ != nullptr && !(core_->is_leader() && is_only_voter())) {
-    react(core_->tick(clock_.monotonic_ms()));
-    fetch_from_leader();
-    ask_to_vote();
-    if (core_->next_tick_ms() != INT64_MAX) until(core_->next_tick_ms());
-    const bool follows = core_->role() == QuorumCore::Role::kFollower || !core_->is_voter();
-    if (follows && !core_->is_leader() && !fetches_) until(fetch_again_ms_);
+  if (quorum_.has_link() && !(quorum_.core().is_leader() && quorum_.is_only_voter())) {
+    quorum_.react(quorum_.core().tick(clock_.monotonic_ms()));
+    follower_.fetch_from_leader();
+    enrollment_.ask_to_vote(follower_.trusts_leader());
+    if (quorum_.core().next_tick_ms() != INT64_MAX) until(quorum_.core().next_tick_ms());
+    if (const auto due_ms = follower_.next_fetch_ms()) until(*due_ms);
   }
-  if (snapshot_due()) {
+  if (replica_.is_snapshot_due() && quorum_.is_settled()) {
     // The quorum works without a snapshot.
     if (auto done = write_snapshot(); !done)
       controller_logger.error("Writing a metadata snapshot failed: ", done.error());
   }
-  if (config_.snapshot_after_ms > 0 && bytes_since_snapshot_ > 0)
-    until(last_snapshot_ms_ + config_.snapshot_after_ms);
-  if (!leads()) return waits_for_space_ ? 1 : wait;
-  keep_own_vote();
-  inform_arbiter();
+  if (const auto due_ms = replica_.next_snapshot_ms()) until(*due_ms);
+  if (!quorum_.leads()) return quorum_.waits_for_space() ? 1 : wait;
+  voters_.keep_own_vote();
+  arbitration_.inform_arbiter();
   fence_silent_brokers();
   balance_leaders();
   elect_unclean_leaders();
@@ -305,56 +466,65 @@ std::optional<std::int64_t> ActiveController::housekeep() {
   }
   if (const auto left = remove_expired_tokens()) until(clock_.monotonic_ms() + *left);
   if (config_.no_op_after_ms > 0) {
-    const std::int64_t due = last_append_ms_ + config_.no_op_after_ms;
-    if (clock_.monotonic_ms() >= due) {
+    const auto due_ms = [this] {
+      return std::max(replica_.last_append_ms(), elected_ms_) + config_.no_op_after_ms;
+    };
+    if (clock_.monotonic_ms() >= due_ms()) {
       append({protocol::NoOpRecord()});
-      commit();
+      quorum_.commit();
     }
-    until(last_append_ms_ + config_.no_op_after_ms);
+    until(due_ms());
   }
-  return waits_for_space_ ? 1 : wait;
+  return quorum_.waits_for_space() ? 1 : wait;
 }
 
-bool ActiveController::is_settled() const {
-  return !uncommitted_ && pending_.empty() && !loader_->in_transaction() &&
-         core_->high_watermark() == log_->end().offset;
-}
-
-bool ActiveController::snapshot_due() const {
-  if (bytes_since_snapshot_ == 0 || !is_settled()) return false;
-  if (bytes_since_snapshot_ >= config_.snapshot_after_bytes) return true;
-  return config_.snapshot_after_ms > 0 &&
-         clock_.monotonic_ms() - last_snapshot_ms_ >= config_.snapshot_after_ms;
-}
-
-MetadataResult<void> ActiveController::write_snapshot() {
-  if (!is_settled()) {
-    return error_of(ErrorKind::kRefused, "a snapshot needs committed metadata");
+void ActiveController::fence_silent_brokers() {
+  const std::int64_t now_ms = clock_.monotonic_ms();
+  sessions_.watch(now_ms);
+  const std::vector<std::int32_t> silent = sessions_.expired(now_ms);
+  for (const std::int32_t id : silent) {
+    sessions_.forget(id);
+    const BrokerRegistration* broker = replica_.latest()->broker(id);
+    if (broker == nullptr || broker->fenced) continue;
+    nodes_logger.warn("Fencing broker ", id, ": no heartbeat for ", config_.settings.session_timeout_ms,
+                      " ms");
+    decide([this, id, epoch = broker->epoch](const MetadataImage& image) {
+      return brokers_.fence(image, id, epoch);
+    });
   }
-  // Reset first, so that a failed attempt is only repeated when the next snapshot is due.
-  bytes_since_snapshot_ = 0;
-  last_snapshot_ms_ = clock_.monotonic_ms();
-  const MetadataImage& image = *loader_->latest();
-  const SnapshotId id{log_->end().offset, log_->end().epoch};
-  QuorumFacts facts;
-  if (named_voters_.kraft_version() >= 1) {
-    facts.kraft_version = named_voters_.kraft_version();
-    facts.voters = core_->voters();
-  }
-  SnapshotBuilder builder(id.epoch, clock_.wall_ms(), std::max<std::int64_t>(image.timestamp_ms(), 0), facts,
-                          image.metadata_version());
-  write_image(image, [&](const MetadataRecord& record) { builder.add(record); });
-  const auto bytes = builder.finish();
-  if (!bytes) return unexpected(bytes.error());
-  if (auto done = log_->write_snapshot(id, *bytes); !done) return done;
-  return log_->clean(clock_.wall_ms());
+  if (!silent.empty()) quorum_.commit();
 }
 
-QuorumDescription ActiveController::describe_quorum() const {
-  QuorumDescription description = core_->describe(clock_.wall_ms());
-  if (addresses_.doubts_log())
-    for (Voter& node : description.nodes) node.endpoints.clear();
-  return description;
+// A broker that returns leads nothing until then.
+void ActiveController::balance_leaders() {
+  const std::int64_t interval_ms = config_.settings.balance_after_ms;
+  if (interval_ms <= 0 || !sessions_.next_expiry_ms()) return;
+  if (clock_.monotonic_ms() < last_balance_ms_ + interval_ms) return;
+  last_balance_ms_ = clock_.monotonic_ms();
+  decide([this](const MetadataImage& image) { return brokers_.elect(image, {}); });
+  quorum_.commit();
+}
+
+// Other events that can give a partition a leader, such as the return of a broker, elect it themselves.
+void ActiveController::elect_unclean_leaders() {
+  if (!has_new_settings_) return;
+  has_new_settings_ = !append(brokers_.elect_where_unclean(*replica_.latest())).ok();
+  quorum_.commit();
+}
+
+std::optional<std::int64_t> ActiveController::remove_expired_tokens() {
+  if (config_.settings.tokens.secret.empty() || replica_.latest()->delegation_tokens().empty())
+    return std::nullopt;
+  const std::int64_t interval_ms = config_.settings.tokens.check_after_ms;
+  const std::int64_t since_ms = clock_.monotonic_ms() - last_token_check_ms_;
+  if (since_ms < interval_ms) return interval_ms - since_ms;
+  last_token_check_ms_ = clock_.monotonic_ms();
+  if (MetadataRecords expired = tokens_.remove_expired(*replica_.latest()); !expired.empty()) {
+    nodes_logger.info("Deleting ", expired.size(), " expired delegation tokens");
+    append(std::move(expired));
+    quorum_.commit();
+  }
+  return interval_ms;
 }
 
 }  // namespace barnabas::controller

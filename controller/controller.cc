@@ -38,13 +38,13 @@ class Controller::Worker {
       active_.stop();
       return done;
     }
-    stored_image_ = active_.take_stored_image();
+    stored_image_ = active_.replica().take_stored_image();
     publish(true);
     {
       const MutexLock lock(mutex_);
       accepting_ = true;
     }
-    is_active_ = active_.leads();
+    is_active_ = active_.quorum().leads();
     active_.measure_quorum();
     thread_ = std::thread([this] { run(); });
     return {};
@@ -65,7 +65,7 @@ class Controller::Worker {
   }
 
   void connect(QuorumLink& link) {
-    active_.connect(link, [this](std::move_only_function<void()> task) {
+    active_.quorum().connect(link, [this](std::move_only_function<void()> task) {
       post([task = std::move(task)](bool stopped) mutable {
         if (!stopped) task();
       });
@@ -93,7 +93,7 @@ class Controller::Worker {
   template <class Reply, class Change, class Refuse>
   void act(Change change, Refuse refuse, Done<Reply> done) {
     Task task = [this, change = std::move(change), refuse, done = std::move(done)](bool stopped) mutable {
-      if (stopped || !active_.leads()) return done(refuse(ApiError(ErrorCode::kNotController)));
+      if (stopped || !active_.quorum().leads()) return done(refuse(ApiError(ErrorCode::kNotController)));
       auto [decided, error] = change(active_);
       auto send = [reply = error.ok() ? Reply(std::move(decided)) : Reply(refuse(error)), refuse,
                    done = std::move(done)](const ApiError& failure) mutable {
@@ -123,17 +123,18 @@ class Controller::Worker {
   // The new voter must say first which versions it supports.
   void add_voter(Voter voter, bool waits, Done<ApiError> done) {
     post([this, voter = std::move(voter), waits, done = std::move(done)](bool stopped) mutable {
-      ApiError error = stopped ? ApiError(ErrorCode::kNotController) : active_.check_new_voter(voter.key);
+      ApiError error =
+          stopped ? ApiError(ErrorCode::kNotController) : active_.voters().check_new_voter(voter.key);
       if (!error.ok()) return done(std::move(error));
-      active_.ask_for_versions(voter, [this, voter, waits,
-                                       done = std::move(done)](std::optional<VersionRange> versions) mutable {
+      active_.voters().ask_for_versions(voter, [this, voter, waits, done = std::move(done)](
+                                                   std::optional<VersionRange> versions) mutable {
         if (!versions)
           return done({ErrorCode::kRequestTimedOut, "The new voter does not answer at its first endpoint."});
         voter.kraft_version = *versions;
-        if (!waits) return done(active_.add_voter(voter));
+        if (!waits) return done(active_.voters().add_voter(voter));
         act<ApiError>(
             [voter = std::move(voter)](ActiveController& active) {
-              return std::pair(ApiError(), active.add_voter(voter));
+              return std::pair(ApiError(), active.voters().add_voter(voter));
             },
             kSameError, std::move(done));
       });
@@ -188,20 +189,20 @@ class Controller::Worker {
         if (tasks_.empty() && !accepting_) break;
         tasks.swap(tasks_);
       }
-      active_.wake();
+      active_.quorum().wake();
       for (Queued& queued : tasks) {
         const std::int64_t begun_ns = clock_.monotonic_ns();
         queued.task(false);
         ControllerMeasurements& measured = active_.measurements();
         measured.queue_time.record((begun_ns - queued.since_ns) / 1000);
         measured.processing_time.record((clock_.monotonic_ns() - begun_ns) / 1000);
-        if (active_.uncommitted_bytes() >= kCommitBytes) finish();
+        if (active_.quorum().unflushed_bytes() >= kCommitBytes) finish();
       }
       finish();
       wait_ms = active_.housekeep();
       settle({});
       while (answer_fetches()) settle({});
-      is_active_ = active_.leads();
+      is_active_ = active_.quorum().leads();
       active_.measure_quorum();
       for (const WaitingFetch& fetch : fetches_) {
         const std::int64_t left = std::max<std::int64_t>(fetch.until_ms() - clock_.monotonic_ms(), 1);
@@ -215,7 +216,7 @@ class Controller::Worker {
   // Answers the fetches that have waited long enough, or that something new can be shown to. True if they
   // have committed records.
   bool answer_fetches() {
-    const std::int64_t committed = active_.high_watermark();
+    const std::int64_t committed = active_.quorum().core().high_watermark();
     for (WaitingFetch& fetch : std::exchange(fetches_, {})) {
       FetchedMetadata shown = active_.fetch(fetch.wanted);
       const bool waits = shown.error == ErrorCode::kNone && !shown.snapshot && !shown.diverging &&
@@ -226,11 +227,11 @@ class Controller::Worker {
         fetch.done(std::move(shown));
       }
     }
-    return active_.high_watermark() > committed;
+    return active_.quorum().core().high_watermark() > committed;
   }
 
   // One fsync for all pending commands, then the new image is published, then the replies are sent.
-  void finish() { settle(active_.commit()); }
+  void finish() { settle(active_.quorum().commit()); }
 
   // Publishes what is committed and sends the replies that waited for it. After a failure, none is committed.
   void settle(const ApiError& failure) {
@@ -241,10 +242,10 @@ class Controller::Worker {
   void publish(bool first) {
     auto image = active_.image();
     const auto shown = image_.load();
-    const bool has_caught_up = active_.has_caught_up() && !has_caught_up_.exchange(true);
+    const bool has_caught_up = active_.quorum().has_caught_up() && !has_caught_up_.exchange(true);
     if (!first && !has_caught_up && shown == image) return;
     image_.store(image);
-    ImageChanges changes = active_.take_changes();
+    ImageChanges changes = active_.replica().take_changes();
     if (!publisher_ || (!first && !has_caught_up && changes.empty())) return;
     publisher_(std::move(image), first ? all_of(*image_.load()) : changes);
   }
@@ -351,19 +352,19 @@ void Controller::fetch_snapshot(SnapshotFetch fetch, Done<FetchedSnapshot> done)
 }
 
 void Controller::vote(VoteRequest request, Done<VoteAnswer> done) {
-  worker_->run_on_quorum<VoteAnswer>([request](ActiveController& active) { return active.vote(request); },
-                                     std::move(done));
+  worker_->run_on_quorum<VoteAnswer>(
+      [request](ActiveController& active) { return active.quorum().vote(request); }, std::move(done));
 }
 
 void Controller::note_leader(LeaderNotice leader, Done<LeaderNotice> done) {
   worker_->run_on_quorum<LeaderNotice>(
-      [leader](ActiveController& active) { return active.note_leader(leader); }, std::move(done));
+      [leader](ActiveController& active) { return active.quorum().note_leader(leader); }, std::move(done));
 }
 
 void Controller::note_resignation(LeaderNotice leader, std::vector<ReplicaKey> successors) {
   worker_->run_on_quorum<LeaderNotice>(
       [leader, successors = std::move(successors)](ActiveController& active) {
-        active.note_resignation(leader, successors);
+        active.quorum().note_resignation(leader, successors);
         return leader;
       },
       [](const LeaderNotice&) {});
@@ -383,14 +384,16 @@ void Controller::add_voter(Voter voter, bool waits, Done<ApiError> done) {
 
 void Controller::remove_voter(ReplicaKey voter, Done<ApiError> done) {
   worker_->act<ApiError>(
-      [voter](ActiveController& active) { return std::pair(ApiError(), active.remove_voter(voter)); },
+      [voter](ActiveController& active) {
+        return std::pair(ApiError(), active.voters().remove_voter(voter));
+      },
       kSameError, std::move(done));
 }
 
 void Controller::update_voter(std::int32_t leader_epoch, Voter voter, Done<ApiError> done) {
   worker_->run_on_quorum<ApiError>(
       [leader_epoch, voter = std::move(voter)](ActiveController& active) {
-        return active.update_voter(leader_epoch, voter);
+        return active.voters().update_voter(leader_epoch, voter);
       },
       std::move(done));
 }
@@ -593,7 +596,7 @@ void Controller::allocate_producer_ids(std::int32_t broker, std::int64_t broker_
 }
 
 void Controller::describe_quorum(Done<QuorumDescription> done) {
-  worker_->ask<QuorumDescription>([](const ActiveController& active) { return active.describe_quorum(); },
+  worker_->ask<QuorumDescription>([](const ActiveController& active) { return active.quorum().describe(); },
                                   std::move(done));
 }
 

@@ -5,14 +5,14 @@
 namespace barnabas::controller {
 
 void WaitingReplies::add(Send send) {
-  replies_.push_back({active_.next_offset(), active_.epoch(), std::move(send)});
+  replies_.push_back({active_.next_offset(), active_.quorum().core().epoch(), std::move(send)});
 }
 
 void WaitingReplies::settle(const ApiError& failure) {
   while (!replies_.empty()) {
     Reply& reply = replies_.front();
-    const bool still_leads = active_.leads() && reply.epoch == active_.epoch();
-    if (failure.ok() && still_leads && reply.end_offset > active_.high_watermark()) return;
+    const bool still_leads = active_.quorum().leads() && reply.epoch == active_.quorum().core().epoch();
+    if (failure.ok() && still_leads && reply.end_offset > active_.quorum().core().high_watermark()) return;
     Send send = std::move(reply.send);
     replies_.pop_front();
     send(!failure.ok() || still_leads ? failure : ApiError(protocol::ErrorCode::kNotController));

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/text.h"
+
 namespace barnabas::controller {
 
 bool VoterSet::contains(const ReplicaKey& key) const {
@@ -29,6 +31,12 @@ VoterSet VoterSet::without(std::int32_t id) const {
   std::vector<Voter> voters = voters_;
   std::erase_if(voters, [id](const Voter& voter) { return voter.key.id == id; });
   return VoterSet(std::move(voters));
+}
+
+std::string VoterSet::ids() const {
+  std::string text;
+  for (const Voter& voter : voters_) text += concat(text.empty() ? "" : ", ", voter.key.id);
+  return text;
 }
 
 }  // namespace barnabas::controller

@@ -51,6 +51,7 @@ class VoterSet {
   VoterSet with(Voter voter) const;
   VoterSet without(std::int32_t id) const;
   std::size_t majority() const { return voters_.size() / 2 + 1; }
+  std::string ids() const;  // such as "1, 2, 3"
   bool operator==(const VoterSet&) const = default;
 
  private:

@@ -149,8 +149,8 @@ TEST(ActiveControllerTest, EveryStartIsANewEpoch) {
   ASSERT_TRUE(node.format());
   for (std::int32_t epoch = 1; epoch <= 4; ++epoch) {
     ASSERT_TRUE(node.start());
-    EXPECT_EQ(node.active->describe_quorum().leader_epoch, epoch);
-    EXPECT_EQ(node.active->describe_quorum().high_watermark, node.active->next_offset());
+    EXPECT_EQ(node.active->quorum().describe().leader_epoch, epoch);
+    EXPECT_EQ(node.active->quorum().describe().high_watermark, node.active->next_offset());
     node.active->stop();
   }
 }
@@ -382,7 +382,7 @@ TEST(ActiveControllerTest, RejectsUnsupportedMetadataVersion) {
   level.name = "metadata.version";
   level.feature_level = 34;
   ASSERT_TRUE(node.active->append({level}).ok());
-  ASSERT_TRUE(node.active->commit().ok());
+  ASSERT_TRUE(node.active->quorum().commit().ok());
   node.active->stop();
   const auto started = node.start();
   ASSERT_FALSE(started);
@@ -413,7 +413,7 @@ TEST(ActiveControllerTest, NextLeaderChangeRecordsChangedListener) {
   node.active->stop();
   node.config.controller_endpoints.clear();
   ASSERT_TRUE(node.start());
-  EXPECT_EQ(node.active->describe_quorum().nodes.front().endpoints.front().port, 19093);
+  EXPECT_EQ(node.active->quorum().describe().nodes.front().endpoints.front().port, 19093);
 }
 
 TEST(ActiveControllerTest, AbortsTransactionInterruptedByCrash) {
@@ -426,7 +426,7 @@ TEST(ActiveControllerTest, AbortsTransactionInterruptedByCrash) {
   topic.name = "half";
   topic.topic_id = testing::kTopicId;
   ASSERT_TRUE(node.active->append({protocol::BeginTransactionRecord(), topic}).ok());
-  ASSERT_TRUE(node.active->commit().ok());
+  ASSERT_TRUE(node.active->quorum().commit().ok());
   EXPECT_FALSE(node.image().topic("half"));
   node.active->stop();
   ASSERT_TRUE(node.start());
@@ -464,7 +464,7 @@ TEST(ActiveControllerTest, FullDiskRefusesWhatDoesNotFitAndNothingAfterIt) {
   files.fail_at(files.operations() + 1, ENOSPC);
   EXPECT_EQ(node.create_topic("lost").code, protocol::ErrorCode::kKafkaStorageError);
   EXPECT_EQ(node.image().topic_count(), 0u);
-  EXPECT_FALSE(node.active->failed());
+  EXPECT_FALSE(node.active->quorum().failed());
   EXPECT_EQ(node.active->measurements().errors.value(), 0);
   EXPECT_TRUE(node.create_topic("later").ok());
   EXPECT_TRUE(node.create_topic("lost").ok());
@@ -504,7 +504,7 @@ TEST(ActiveControllerTest, FailedWriteRejectsAllLaterChanges) {
   node.join();
   files.fail_at(files.operations() + 1, EIO);
   EXPECT_EQ(node.create_topic("lost").code, protocol::ErrorCode::kKafkaStorageError);
-  EXPECT_TRUE(node.active->failed());
+  EXPECT_TRUE(node.active->quorum().failed());
   EXPECT_EQ(node.active->measurements().errors.value(), 1);
   EXPECT_EQ(node.create_topic("too").code, protocol::ErrorCode::kKafkaStorageError);
   node.active->stop();

@@ -142,7 +142,7 @@ class DamagedFounder : public DamagedMetadata {
     node->config.bootstrap_nodes.resize(1);
     node->active = std::make_unique<ActiveController>(node->environment, node->clock, *node->random,
                                                       node->schema, node->config);
-    node->active->connect(link, [](auto) {});
+    node->active->quorum().connect(link, [](auto) {});
     return node->active->start();
   }
 
@@ -160,7 +160,7 @@ TEST_F(DamagedFounder, AsksTheBootstrapServersIfItHasHadOtherVoters) {
   flip_second();
   files.put("/data/barnabas.other-voters", {});
   ASSERT_TRUE(start());
-  EXPECT_FALSE(node->active->leads());
+  EXPECT_FALSE(node->active->quorum().leads());
 }
 
 TEST_F(DamagedFounder, DoesNotLeadWithTheFirstPartOfItsCopy) {
@@ -169,7 +169,7 @@ TEST_F(DamagedFounder, DoesNotLeadWithTheFirstPartOfItsCopy) {
   election.is_catching_up = true;
   files.put(directory + "quorum-state", as_bytes(election_state_text(election, 1, {})));
   ASSERT_TRUE(start());
-  EXPECT_FALSE(node->active->leads());
+  EXPECT_FALSE(node->active->quorum().leads());
 }
 
 }  // namespace

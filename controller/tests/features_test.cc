@@ -136,9 +136,9 @@ TEST(FeaturesTest, UpgradeToAReleaseMakesAStaticQuorumDynamic) {
   EXPECT_TRUE(update(command).ok());
   EXPECT_EQ(node.image().kraft_version(), 1);
   EXPECT_EQ(node.image().metadata_version(), 30);
-  const auto voter_directory = [&] { return node.active->describe_quorum().voters.at(0).key.directory_id; };
+  const auto voter_directory = [&] { return node.active->quorum().describe().voters.at(0).key.directory_id; };
   EXPECT_EQ(voter_directory(), node.config.directory_id);
-  EXPECT_EQ(node.active->describe_quorum().high_watermark, node.active->next_offset());
+  EXPECT_EQ(node.active->quorum().describe().high_watermark, node.active->next_offset());
 
   // From the log, then from a snapshot; controller.quorum.voters may stay configured.
   for (int start = 0; start < 2; ++start) {

@@ -88,7 +88,7 @@ class Node {
   template <class Decide>
   auto run(Decide decide) {
     auto [reply, error] = active->decide(decide);
-    last_error = error.ok() ? active->commit() : error;
+    last_error = error.ok() ? active->quorum().commit() : error;
     return reply;
   }
   const MetadataImage& image() const { return *active->image(); }

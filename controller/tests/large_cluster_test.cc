@@ -80,7 +80,7 @@ TEST(LargeClusterTest, SurvivesTheLossOfItsControllerAndOfABroker) {
   constexpr std::int32_t kLost = 7;
   seconds += timed("others lead the partitions of a broker", [&] {
     EXPECT_TRUE(node.active->fence_broker(kLost, node.image().broker(kLost)->epoch).second.ok());
-    EXPECT_TRUE(node.active->commit().ok());
+    EXPECT_TRUE(node.active->quorum().commit().ok());
   });
   EXPECT_LT(seconds, 5);
   std::size_t with_leader = 0;

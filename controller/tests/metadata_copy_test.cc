@@ -20,7 +20,7 @@ class MetadataCopyTest : public ::testing::Test {
 
   FetchedSnapshot fetch_snapshot(const OffsetAndEpoch& id) const {
     SnapshotFetch fetch;
-    fetch.leader_epoch = node.active->describe_quorum().leader_epoch;
+    fetch.leader_epoch = node.active->quorum().describe().leader_epoch;
     fetch.snapshot = id;
     fetch.bytes_max = 1 << 20;
     return node.active->fetch(fetch);
@@ -30,7 +30,7 @@ class MetadataCopyTest : public ::testing::Test {
     for (int i = 0; i < 1000; ++i) {
       MetadataFetch fetch;
       fetch.replica.id = 7;
-      fetch.leader_epoch = node.active->describe_quorum().leader_epoch;
+      fetch.leader_epoch = node.active->quorum().describe().leader_epoch;
       fetch.offset = copy.end().offset;
       fetch.last_epoch = copy.end().epoch;
       fetch.bytes_max = bytes_max;
@@ -74,7 +74,7 @@ TEST_F(MetadataCopyTest, RecordsApplyWhenTheyAreCommitted) {
   const std::int64_t before = copy.applied_end();
   ASSERT_TRUE(node.create_topic("a").ok());
   MetadataFetch fetch;
-  fetch.leader_epoch = node.active->describe_quorum().leader_epoch;
+  fetch.leader_epoch = node.active->quorum().describe().leader_epoch;
   fetch.offset = before;
   fetch.last_epoch = copy.end().epoch;
   fetch.bytes_max = 1 << 20;
@@ -104,7 +104,7 @@ TEST_F(MetadataCopyTest, ASnapshotReplacesTheState) {
   node.run([&](const MetadataImage& now) { return node.active->topics().remove(now, gone); });
   ASSERT_TRUE(node.create_topic("new").ok());
   ASSERT_TRUE(node.active->write_snapshot());
-  const auto id = OffsetAndEpoch{node.active->next_offset(), node.active->describe_quorum().leader_epoch};
+  const auto id = OffsetAndEpoch{node.active->next_offset(), node.active->quorum().describe().leader_epoch};
   const FetchedSnapshot snapshot = fetch_snapshot(id);
   ASSERT_TRUE(copy.load(id, snapshot.bytes));
   EXPECT_TRUE(copy.image()->same_content(node.image()));

@@ -34,7 +34,7 @@ class RemoteBrokersTest : public ::testing::Test {
   }
   ApiResult<std::int64_t> enrol(const BrokerDescription& broker) {
     auto [epoch, error] = node.active->register_broker(broker);
-    EXPECT_TRUE(error.ok() && node.active->commit().ok());
+    EXPECT_TRUE(error.ok() && node.active->quorum().commit().ok());
     return epoch;
   }
   BrokerHeartbeat beat(std::int32_t id) const {
@@ -46,7 +46,7 @@ class RemoteBrokersTest : public ::testing::Test {
   }
   HeartbeatReply send(const BrokerHeartbeat& beat) {
     auto [reply, error] = node.active->heartbeat(beat);
-    EXPECT_TRUE(reply && error.ok() && node.active->commit().ok());
+    EXPECT_TRUE(reply && error.ok() && node.active->quorum().commit().ok());
     return reply.value_or(HeartbeatReply());
   }
   void join(std::int32_t id, std::uint8_t incarnation = 0) {
@@ -204,13 +204,13 @@ TEST_F(RemoteBrokersTest, FollowTheMetadata) {
   EXPECT_EQ(*loader.stable()->topic("t"), *node.image().topic("t"));
   EXPECT_EQ(*loader.stable()->broker(1), *node.image().broker(1));
   EXPECT_EQ(loader.stable()->features(), node.image().features());
-  EXPECT_EQ(node.active->describe_quorum().observers.size(), 1u);
+  EXPECT_EQ(node.active->quorum().describe().observers.size(), 1u);
 
   node.clock.advance_ms(300'001);  // observers that are silent are forgotten
   fetch.replica.id = 2;
   EXPECT_EQ(node.active->fetch(fetch).error, ErrorCode::kNone);
-  ASSERT_EQ(node.active->describe_quorum().observers.size(), 1u);
-  EXPECT_EQ(node.active->describe_quorum().observers.front().key.id, 2);
+  ASSERT_EQ(node.active->quorum().describe().observers.size(), 1u);
+  EXPECT_EQ(node.active->quorum().describe().observers.front().key.id, 2);
 
   fetch.last_epoch = 7;
   EXPECT_TRUE(node.active->fetch(fetch).diverging.has_value());

@@ -12,6 +12,7 @@
 #include "common/crc32c.h"
 #include "common/text.h"
 #include "controller/image/image_records.h"
+#include "controller/quorum/arbiter.h"
 #include "controller/quorum/quorum_link.h"
 #include "controller/tests/harness.h"
 #include "controller/tests/history.h"
@@ -84,7 +85,7 @@ class Quorum : Arbiter {
     const auto id = static_cast<std::int32_t>(random_->below(static_cast<std::uint64_t>(size_))) + 1;
     Member& member = at(id);
     if (!member.node) return start(id);
-    if (member.node->active->failed()) return crash(id);
+    if (member.node->active->quorum().failed()) return crash(id);
     switch (random_->below(5)) {
       case 0:
         return crash(id);
@@ -154,7 +155,7 @@ class Quorum : Arbiter {
   std::vector<std::int32_t> leaders() {
     std::vector<std::int32_t> ids;
     for (std::int32_t id = 1; id <= size_; ++id)
-      if (at(id).node && at(id).node->active->leads()) ids.push_back(id);
+      if (at(id).node && at(id).node->active->quorum().leads()) ids.push_back(id);
     return ids;
   }
   void check_replies() const {
@@ -197,18 +198,18 @@ class Quorum : Arbiter {
     Link(Quorum& quorum, std::int32_t from) : quorum_(quorum), from_(from) {}
     void ask_for_vote(const Voter& to, const VoteRequest& request, Done<VoteAnswer> done) override {
       quorum_.send<VoteAnswer>(
-          from_, to.key.id, [request](ActiveController& other) { return other.vote(request); },
+          from_, to.key.id, [request](ActiveController& other) { return other.quorum().vote(request); },
           std::move(done));
     }
     void announce_leader(const Voter& to, const LeaderNotice& leader, Done<LeaderNotice> done) override {
       quorum_.send<LeaderNotice>(
-          from_, to.key.id, [leader](ActiveController& other) { return other.note_leader(leader); },
+          from_, to.key.id, [leader](ActiveController& other) { return other.quorum().note_leader(leader); },
           std::move(done));
     }
     void announce_resignation(const Voter& to, const LeaderNotice& leader,
                               const std::vector<ReplicaKey>& successors) override {
       const auto note = [leader, successors](ActiveController& other) {
-        other.note_resignation(leader, successors);
+        other.quorum().note_resignation(leader, successors);
         return leader;
       };
       quorum_.send<LeaderNotice>(from_, to.key.id, note, [](const std::optional<LeaderNotice>&) {});
@@ -234,18 +235,18 @@ class Quorum : Arbiter {
     }
     void add_voter(const Voter& to, const Voter& voter, Done<ApiError> done) override {
       quorum_.send<ApiError>(
-          from_, to.key.id, [voter](ActiveController& other) { return other.add_voter(voter); },
+          from_, to.key.id, [voter](ActiveController& other) { return other.voters().add_voter(voter); },
           std::move(done));
     }
     void remove_voter(const Voter& to, const ReplicaKey& voter, Done<ApiError> done) override {
       quorum_.send<ApiError>(
-          from_, to.key.id, [voter](ActiveController& other) { return other.remove_voter(voter); },
+          from_, to.key.id, [voter](ActiveController& other) { return other.voters().remove_voter(voter); },
           std::move(done));
     }
     void update_voter(const Voter& to, std::int32_t epoch, const Voter& voter, Done<ApiError> done) override {
       quorum_.send<ApiError>(
           from_, to.key.id,
-          [epoch, voter](ActiveController& other) { return other.update_voter(epoch, voter); },
+          [epoch, voter](ActiveController& other) { return other.voters().update_voter(epoch, voter); },
           std::move(done));
     }
 
@@ -332,7 +333,7 @@ class Quorum : Arbiter {
     }
     node.active = std::make_unique<ActiveController>(node.environment, node.clock, *node.random, node.schema,
                                                      node.config);
-    node.active->connect(*member.link, [](std::move_only_function<void()> task) { task(); });
+    node.active->quorum().connect(*member.link, [](std::move_only_function<void()> task) { task(); });
     member.replies = std::make_unique<WaitingReplies>(*node.active);
     const auto started = node.active->start();
     ASSERT_TRUE(started) << started.error().message;
@@ -358,17 +359,17 @@ class Quorum : Arbiter {
     if (!member.node) return;
     member.node->clock.advance_ms(1);
     ActiveController& active = *member.node->active;
-    member.replies->settle(active.commit());
+    member.replies->settle(active.quorum().commit());
     active.housekeep();
     member.replies->settle({});
-    if (active.failed()) {
+    if (active.quorum().failed()) {
       ASSERT_TRUE(member.has_bad_disk) << "node " << id << " has failed without a fault";
-      ASSERT_FALSE(active.leads() && active.describe_quorum().voters.size() > 1)
+      ASSERT_FALSE(active.quorum().leads() && active.quorum().describe().voters.size() > 1)
           << "AFailedNodeDoesNotLead: node " << id;
     }
-    if (active.leads()) {
-      const auto [leader, is_new] = leaders_.emplace(active.epoch(), id);
-      ASSERT_EQ(leader->second, id) << "OneLeaderPerEpoch: " << active.epoch();
+    if (active.quorum().leads()) {
+      const auto [leader, is_new] = leaders_.emplace(active.quorum().core().epoch(), id);
+      ASSERT_EQ(leader->second, id) << "OneLeaderPerEpoch: " << active.quorum().core().epoch();
     }
     const MetadataImage& image = member.node->image();
     if (std::exchange(member.checked_offset, image.offset()) != image.offset()) check_image(image);

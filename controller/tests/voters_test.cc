@@ -45,11 +45,12 @@ class Controllers {
     node.active = std::make_unique<ActiveController>(node.environment, node.clock, *node.random, node.schema,
                                                      node.config);
     ++member.life;
-    node.active->connect(*member.link, [this, id, life = member.life](std::move_only_function<void()> task) {
-      events_.push_back([this, id, life, task = std::move(task)]() mutable {
-        if (members_[id].node && members_[id].life == life) task();
-      });
-    });
+    node.active->quorum().connect(*member.link,
+                                  [this, id, life = member.life](std::move_only_function<void()> task) {
+                                    events_.push_back([this, id, life, task = std::move(task)]() mutable {
+                                      if (members_[id].node && members_[id].life == life) task();
+                                    });
+                                  });
     const auto started = node.active->start();
     ASSERT_TRUE(started) << started.error().message;
   }
@@ -74,9 +75,9 @@ class Controllers {
       for (auto& [id, member] : members_) {
         if (!member.node) continue;
         member.node->clock.advance_ms(1);
-        member.node->active->commit();
+        member.node->active->quorum().commit();
         member.node->active->housekeep();
-        ASSERT_FALSE(member.node->active->failed()) << "node " << id;
+        ASSERT_FALSE(member.node->active->quorum().failed()) << "node " << id;
       }
     }
   }
@@ -84,13 +85,13 @@ class Controllers {
   ActiveController& at(std::int32_t id) { return *members_[id].node->active; }
   std::int32_t leader() {
     for (auto& [id, member] : members_)
-      if (member.node && member.node->active->leads()) return id;
+      if (member.node && member.node->active->quorum().leads()) return id;
     return -1;
   }
   // "1, 2, 3", as the node knows them.
   std::string voters(std::int32_t id) {
     std::string text;
-    for (const Voter& one : at(id).describe_quorum().nodes)
+    for (const Voter& one : at(id).quorum().describe().nodes)
       text += concat(text.empty() ? "" : ", ", one.key.id);
     return text;
   }
@@ -114,18 +115,19 @@ class Controllers {
     Link(Controllers& all, std::int32_t from) : all_(all), from_(from) {}
     void ask_for_vote(const Voter& to, const VoteRequest& request, Done<VoteAnswer> done) override {
       all_.send<VoteAnswer>(
-          from_, to, [request](ActiveController& it) { return it.vote(request); }, std::move(done));
+          from_, to, [request](ActiveController& it) { return it.quorum().vote(request); }, std::move(done));
     }
     void announce_leader(const Voter& to, const LeaderNotice& leader, Done<LeaderNotice> done) override {
       all_.send<LeaderNotice>(
-          from_, to, [leader](ActiveController& it) { return it.note_leader(leader); }, std::move(done));
+          from_, to, [leader](ActiveController& it) { return it.quorum().note_leader(leader); },
+          std::move(done));
     }
     void announce_resignation(const Voter& to, const LeaderNotice& leader,
                               const std::vector<ReplicaKey>& successors) override {
       all_.send<bool>(
           from_, to,
           [leader, successors](ActiveController& it) {
-            it.note_resignation(leader, successors);
+            it.quorum().note_resignation(leader, successors);
             return true;
           },
           [](std::optional<bool>) {});
@@ -149,15 +151,16 @@ class Controllers {
     }
     void add_voter(const Voter& to, const Voter& voter, Done<ApiError> done) override {
       all_.send<ApiError>(
-          from_, to, [voter](ActiveController& it) { return it.add_voter(voter); }, std::move(done));
+          from_, to, [voter](ActiveController& it) { return it.voters().add_voter(voter); }, std::move(done));
     }
     void remove_voter(const Voter& to, const ReplicaKey& voter, Done<ApiError> done) override {
       all_.send<ApiError>(
-          from_, to, [voter](ActiveController& it) { return it.remove_voter(voter); }, std::move(done));
+          from_, to, [voter](ActiveController& it) { return it.voters().remove_voter(voter); },
+          std::move(done));
     }
     void update_voter(const Voter& to, std::int32_t epoch, const Voter& voter, Done<ApiError> done) override {
       all_.send<ApiError>(
-          from_, to, [epoch, voter](ActiveController& it) { return it.update_voter(epoch, voter); },
+          from_, to, [epoch, voter](ActiveController& it) { return it.voters().update_voter(epoch, voter); },
           std::move(done));
     }
 
@@ -224,7 +227,7 @@ TEST(VotersTest, ALeaderThatIsRemovedHandsOver) {
   Controllers all;
   all.start_three();
   ASSERT_EQ(all.leader(), 1);
-  EXPECT_EQ(all.at(1).remove_voter(all.key(1)), ApiError());
+  EXPECT_EQ(all.at(1).voters().remove_voter(all.key(1)), ApiError());
   all.run(4'000);
   ASSERT_GT(all.leader(), 1);
   EXPECT_EQ(all.voters(all.leader()), "2, 3");
@@ -234,7 +237,7 @@ TEST(VotersTest, ALeaderThatIsRemovedHandsOver) {
 
   // The last of them can lead alone, too.
   const std::int32_t last = all.leader() == 2 ? 3 : 2;
-  EXPECT_EQ(all.at(all.leader()).remove_voter(all.key(all.leader())), ApiError());
+  EXPECT_EQ(all.at(all.leader()).voters().remove_voter(all.key(all.leader())), ApiError());
   all.run(4'000);
   EXPECT_EQ(all.leader(), last);
   EXPECT_EQ(all.voters(last), concat(last));
@@ -250,7 +253,7 @@ TEST(VotersTest, AVoterThatLostItsDiskIsReplacedByItself) {
   all.run(3'000);
   ASSERT_NE(all.key(3), before);
   EXPECT_EQ(all.voters(1), "1, 2, 3");
-  EXPECT_EQ(all.at(1).describe_quorum().nodes.back().key, all.key(3));
+  EXPECT_EQ(all.at(1).quorum().describe().nodes.back().key, all.key(3));
   EXPECT_EQ(all.at(3).image()->offset(), all.at(1).image()->offset());
 }
 
@@ -261,14 +264,14 @@ TEST(VotersTest, AVoterThatMovesTellsTheLeader) {
   all.move(2, 9999);
   all.start(2, Node::Voters::kOfOthers, {1});
   all.run(3'000);
-  EXPECT_EQ(all.at(3).describe_quorum().nodes[1].endpoints.front().port, 9999);
+  EXPECT_EQ(all.at(3).quorum().describe().nodes[1].endpoints.front().port, 9999);
   all.stop(1);
   all.move(1, 9998);
   all.run(6'000);
   ASSERT_GT(all.leader(), 1) << "both can be reached";
   all.start(1, Node::Voters::kNamed, {3});
   all.run(3'000);
-  EXPECT_EQ(all.at(3).describe_quorum().nodes[0].endpoints.front().port, 9998);
+  EXPECT_EQ(all.at(3).quorum().describe().nodes[0].endpoints.front().port, 9998);
 }
 
 TEST(VotersTest, VotersThatAllMoveFindEachOtherThroughTheirSettings) {
@@ -284,11 +287,11 @@ TEST(VotersTest, VotersThatAllMoveFindEachOtherThroughTheirSettings) {
   all.start(2, Node::Voters::kNamed, {1, 3});
   all.run(5'000);
   ASSERT_GT(all.leader(), 0);
-  EXPECT_EQ(all.at(1).describe_quorum().nodes[2].endpoints.front().port, kUnknownPort);
+  EXPECT_EQ(all.at(1).quorum().describe().nodes[2].endpoints.front().port, kUnknownPort);
   EXPECT_EQ(all.at(1).image()->controllers().at(3)->endpoints.front().port, kUnknownPort);
   all.start(3, Node::Voters::kNamed, {1, 2});
   all.run(3'000);
-  for (const Voter& voter : all.at(3).describe_quorum().nodes) {
+  for (const Voter& voter : all.at(3).quorum().describe().nodes) {
     EXPECT_EQ(voter.endpoints.front().port, 9990 + voter.key.id);
     EXPECT_EQ(all.at(3).image()->controllers().at(voter.key.id)->endpoints.front().port, 9990 + voter.key.id);
   }
@@ -301,18 +304,19 @@ TEST(VotersTest, RefusesChangesThatWouldHarmTheQuorum) {
   ActiveController& leader = all.at(1);
   Voter newcomer = all.voter(4);
   newcomer.key.directory_id = Uuid::reserved(44);
-  EXPECT_EQ(leader.add_voter(newcomer).code, ErrorCode::kRequestTimedOut) << "it has not caught up";
+  EXPECT_EQ(leader.voters().add_voter(newcomer).code, ErrorCode::kRequestTimedOut) << "it has not caught up";
   newcomer.kraft_version = {0, 0};
-  EXPECT_EQ(leader.add_voter(newcomer).code, ErrorCode::kInvalidRequest);
-  EXPECT_EQ(leader.add_voter(all.voter(2)).code, ErrorCode::kDuplicateVoter);
-  EXPECT_EQ(leader.remove_voter({2, Uuid::reserved(44)}).code, ErrorCode::kVoterNotFound);
-  EXPECT_EQ(all.at(2).remove_voter(all.key(3)).code, ErrorCode::kNotLeaderOrFollower);
-  EXPECT_EQ(leader.remove_voter(all.key(3)), ApiError());
-  EXPECT_EQ(leader.remove_voter(all.key(2)).code, ErrorCode::kRequestTimedOut) << "one change at a time";
+  EXPECT_EQ(leader.voters().add_voter(newcomer).code, ErrorCode::kInvalidRequest);
+  EXPECT_EQ(leader.voters().add_voter(all.voter(2)).code, ErrorCode::kDuplicateVoter);
+  EXPECT_EQ(leader.voters().remove_voter({2, Uuid::reserved(44)}).code, ErrorCode::kVoterNotFound);
+  EXPECT_EQ(all.at(2).voters().remove_voter(all.key(3)).code, ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(leader.voters().remove_voter(all.key(3)), ApiError());
+  EXPECT_EQ(leader.voters().remove_voter(all.key(2)).code, ErrorCode::kRequestTimedOut)
+      << "one change at a time";
   all.run(1'000);
-  EXPECT_EQ(leader.remove_voter(all.key(2)), ApiError());
+  EXPECT_EQ(leader.voters().remove_voter(all.key(2)), ApiError());
   all.run(1'000);
-  EXPECT_EQ(leader.remove_voter(all.key(1)).code, ErrorCode::kInvalidRequest) << "the only one";
+  EXPECT_EQ(leader.voters().remove_voter(all.key(1)).code, ErrorCode::kInvalidRequest) << "the only one";
 }
 
 TEST(VotersTest, ConfiguredVotersMoveIntoTheLog) {
@@ -325,7 +329,8 @@ TEST(VotersTest, ConfiguredVotersMoveIntoTheLog) {
   all.run(3'000);
   ASSERT_GT(all.leader(), 0);
   const std::int32_t follower = all.leader() == 1 ? 2 : 1;
-  EXPECT_EQ(all.at(all.leader()).remove_voter(all.key(follower)).code, ErrorCode::kUnsupportedVersion);
+  EXPECT_EQ(all.at(all.leader()).voters().remove_voter(all.key(follower)).code,
+            ErrorCode::kUnsupportedVersion);
   UpdateFeaturesCommand command;
   command.updates.emplace_back();
   command.updates.back().name = "kraft.version";
@@ -335,10 +340,10 @@ TEST(VotersTest, ConfiguredVotersMoveIntoTheLog) {
   });
   EXPECT_EQ(error, ApiError());
   all.run(1'000);
-  EXPECT_EQ(all.at(follower).describe_quorum().nodes.front().key, all.key(1));
-  EXPECT_EQ(all.at(all.leader()).remove_voter(all.key(follower)), ApiError());
+  EXPECT_EQ(all.at(follower).quorum().describe().nodes.front().key, all.key(1));
+  EXPECT_EQ(all.at(all.leader()).voters().remove_voter(all.key(follower)), ApiError());
   all.run(1'000);
-  EXPECT_EQ(all.at(all.leader()).describe_quorum().nodes.size(), 2u);
+  EXPECT_EQ(all.at(all.leader()).quorum().describe().nodes.size(), 2u);
 }
 
 TEST(VotersTest, ATruncationBringsBackTheVotersBefore) {
