@@ -42,7 +42,7 @@ RepairStep next_repair_step(const controller::PartitionImage& partition, const D
         std::ranges::any_of(partition.isr, can_lead) || std::ranges::any_of(partition.elr, can_lead);
     if (is_trusted && (replica.is_cut || has_rival)) return is_in_sync && replica.can_yield ? kYield : yield;
     // An unclean election would take a log that is behind while the intact replica only restarts.
-    return !is_trusted && replica.fears_election ? kWait : reclaim;
+    return !is_trusted && replica.risks_unclean_election ? kWait : reclaim;
   }
   // A fetch that was under way can bring the replica back among the in-sync ones.
   if (yield == kYield || (is_in_sync && replica.can_yield)) return kYield;

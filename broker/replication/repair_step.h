@@ -27,7 +27,7 @@ struct DamagedReplica {
   bool is_only_copy =
       false;  // it leads, and has heard from all followers that they end before the damage does
   // An unclean election is possible, and the intact leader has been away only briefly.
-  bool fears_election = false;
+  bool risks_unclean_election = false;
   bool can_patch = true;  // see LogRepair::can_patch and ReplicaPatch::needs_cut
   bool lacks_only_oldest = false;
   std::int32_t source = -1;  // a replica that has records which this one lacks

@@ -278,7 +278,7 @@ DamagedReplica ReplicaRepairs::describe(const controller::MetadataImage& image,
           .is_cut = damage.is_cut,
           .has_caught_up = partition.has_caught_up(),
           .is_only_copy = is_only_copy,
-          .fears_election =
+          .risks_unclean_election =
               may_be_unclean && environment_.clock.monotonic_ms() - repair.led_ms < kLeaderlessMaxMs,
           .can_patch = !needs_cut && !awaits_follower && storage::LogRepair(partition.log()).can_patch(),
           .lacks_only_oldest = storage::lacks_only_oldest(partition.log()),

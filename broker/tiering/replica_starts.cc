@@ -63,14 +63,14 @@ storage::StoreResult<void> start_leader(TieringParts& parts, Partition& partitio
                                         std::int32_t leader_epoch) {
   const storage::RemotePartition name = remote_name(partition.log());
   if (auto done = parts.segments.catch_up(name); !done) return done;
-  const bool is_latecomer = !partition.log().is_original();
+  const bool replaces_lost_replica = !partition.log().is_original();
   // The lost disk may have had the metadata, too.
-  if (is_latecomer)
+  if (replaces_lost_replica)
     if (auto done = adopt_stored(parts, name); !done) return done;
   const auto remote = parts.segments.log_of(name);
   const std::int64_t end = partition.log().log_end_offset();
   storage::StoreResult<std::optional<storage::LogPast>> past;
-  if (const auto newest = remote->newest(); newest ? newest->end > end : is_latecomer)
+  if (const auto newest = remote->newest(); newest ? newest->end > end : replaces_lost_replica)
     past = storage::newest_past(parts.store, *remote);
   if (!past) return unexpected(past.error());
   if (*past) (*past)->start = std::max((*past)->start, end);

@@ -83,11 +83,12 @@ TEST(RepairStep, APartitionWithoutALeaderCanFallBackOnTheDamagedReplica) {
 }
 
 TEST(RepairStep, ALogUnderRepairCompetesButAvoidsAnUncleanElection) {
-  EXPECT_EQ(next_repair_step(damaged_partition(-1, {}, {1}), {.broker = 1, .fears_election = true}), kWait);
+  EXPECT_EQ(next_repair_step(damaged_partition(-1, {}, {1}), {.broker = 1, .risks_unclean_election = true}),
+            kWait);
   EXPECT_EQ(next_repair_step(damaged_partition(-1, {}, {1}), kCutReplica), kReclaim);
-  EXPECT_EQ(
-      next_repair_step(damaged_partition(-1, {}, {1}), {.broker = 1, .is_cut = true, .fears_election = true}),
-      kWait);
+  EXPECT_EQ(next_repair_step(damaged_partition(-1, {}, {1}),
+                             {.broker = 1, .is_cut = true, .risks_unclean_election = true}),
+            kWait);
 }
 
 }  // namespace
