@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,8 @@ struct ControllerConfig {
   std::vector<Endpoint> controller_endpoints;  // of this node's controller listeners
   QuorumTimes quorum_times;
   Arbiter* arbiter = nullptr;  // optional; must not call back after the end of the controller
+  // Called on the controller's thread when an I/O error has ended its work. May be empty.
+  std::function<void(const std::string& reason)> on_disk_failure;
   ControllerSettings settings;
   std::int64_t segment_bytes = 1 << 30;                // metadata.log.segment.bytes
   std::int64_t segment_ms = 7LL * 24 * 3600 * 1000;    // metadata.log.segment.ms

@@ -12,13 +12,13 @@ namespace barnabas::controller {
 
 enum class ErrorKind : std::uint8_t {
   kNoSpace,        // a write found no space or descriptor, has damaged nothing, and can be repeated
-  kIo,             // any other failure of a file operation
+  kIo,             // a file operation has failed
   kDamaged,        // bytes are missing, or cannot be decoded
   kInvalidRecord,  // a record cannot be encoded, or contradicts the metadata
   kUnsupported,    // the metadata needs another version of Barnabas
   kWrongSettings,  // the settings do not fit the directories
   kOtherHistory,   // the leader lacks committed records
-  kRefused,        // the controller's present state does not allow the operation
+  kRefused,        // the present state of the controller or of its log does not allow the operation
 };
 
 struct MetadataError {

@@ -17,7 +17,7 @@ std::vector<controller::Endpoint> controller_endpoints_of(const broker::SharedPa
   return endpoints;
 }
 
-controller::ControllerConfig config_of(const broker::SharedParts& shared,
+controller::ControllerConfig config_of(broker::SharedParts& shared,
                                        const ControllerRole::Settings& settings) {
   const auto layers = shared.configs.layers();
   controller::ControllerConfig config = broker::controller_config(*layers);
@@ -29,6 +29,10 @@ controller::ControllerConfig config_of(const broker::SharedParts& shared,
   config.bootstrap_nodes = settings.place.bootstrap_nodes;
   config.joins_voters = settings.place.joins;
   config.arbiter = settings.arbiter;
+  // The broker ends the process when this directory goes offline.
+  config.on_disk_failure = [&logs = shared.logs](const std::string& reason) {
+    logs.set_offline(logs.metadata_directory(), reason);
+  };
   config.keeps_joining = layers->flag("controller.quorum.auto.join.enable");
   config.controller_endpoints = controller_endpoints_of(shared);
   return config;

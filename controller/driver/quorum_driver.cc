@@ -311,6 +311,7 @@ ApiError QuorumDriver::fail(std::string_view what, const MetadataError& why) {
   needs_flush_ = true;  // what memory holds is no longer what the log holds: never to be shown
   driver_logger.fatal(what, ": ", why,
                       ". No change of metadata is possible any more; restart when this is solved");
+  if (why.kind == ErrorKind::kIo && config_.on_disk_failure) config_.on_disk_failure(why.message);
   return {ErrorCode::kKafkaStorageError, "The metadata log cannot be written."};
 }
 

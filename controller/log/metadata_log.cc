@@ -18,14 +18,26 @@ const Logger metadata_log_logger("controller.MetadataLog");
 constexpr std::string_view kQuorumState = "quorum-state";
 constexpr std::int64_t kReadBytes = 4 << 20;
 
+// kIo ends the process, so it is only for failures of the disk.
+ErrorKind kind_of(const storage::StorageError& error) {
+  using Code = storage::StorageErrorCode;
+  if (error.code == Code::kIo || error.code == Code::kDirectoryOffline) return ErrorKind::kIo;
+  const bool is_damage = error.code == Code::kCorruptRecord || error.code == Code::kDamaged;
+  return is_damage ? ErrorKind::kDamaged : ErrorKind::kRefused;
+}
+
+ErrorKind kind_of(const storage::IoError& error) {
+  return kind_of(storage::to_storage_error(error));
+}
+
 std::unexpected<MetadataError> failed(std::string_view what, const auto& error) {
-  return error_of(ErrorKind::kIo, what, ": ", error);
+  return error_of(kind_of(error), what, ": ", error);
 }
 
 // Only for writes that can be repeated after a full disk.
 MetadataError write_error(const storage::StorageError& error) {
   const bool is_full = error.code == storage::StorageErrorCode::kNoSpace;
-  return {is_full ? ErrorKind::kNoSpace : ErrorKind::kIo, error.to_string()};
+  return {is_full ? ErrorKind::kNoSpace : kind_of(error), error.to_string()};
 }
 
 storage::IoResult<void> copy_log_file(storage::FileSystem& files, const std::string& from,

@@ -147,6 +147,35 @@ TEST(QuorumSimulationTest, ALostDiskLosesNothingCommitted) {
   }
 }
 
+TEST(QuorumSimulationTest, AnIoErrorInQuorumStateFailsTheDirectory) {
+  Quorum quorum(1);
+  const std::int32_t first = settle(quorum), bad = first % kNodes + 1;
+  quorum.crash(first);
+  quorum.fail_disk(bad, 0, EIO);
+  quorum.run(400);
+  ASSERT_TRUE(quorum.controller(bad).quorum().failed());
+  EXPECT_TRUE(quorum.disk_failure(bad).starts_with("quorum-state")) << quorum.disk_failure(bad);
+}
+
+TEST(QuorumSimulationTest, AnIoErrorInTheLeadersSnapshotFailsTheDirectory) {
+  int in_snapshot = 0;
+  for (std::uint64_t good = 0; good < 8; ++good) {
+    Quorum quorum(1);
+    const std::int32_t bad = settle(quorum) % kNodes + 1;
+    quorum.cut_off(bad);
+    for (int topic = 0; topic < 40; ++topic) {
+      quorum.create_topic();
+      quorum.run(20);
+    }
+    quorum.fail_disk(bad, good, EIO);
+    quorum.cut_off(bad, false);
+    quorum.run(200);
+    EXPECT_EQ(quorum.controller(bad).quorum().failed(), !quorum.disk_failure(bad).empty()) << good;
+    in_snapshot += quorum.disk_failure(bad).starts_with("snapshot");
+  }
+  EXPECT_GT(in_snapshot, 0);
+}
+
 TEST(QuorumSimulationTest, ALeaderWithAFullDiskResignsAndReturns) {
   Quorum quorum(1);
   const std::int32_t first = settle(quorum);
@@ -157,6 +186,7 @@ TEST(QuorumSimulationTest, ALeaderWithAFullDiskResignsAndReturns) {
   quorum.run(2'000);
   EXPECT_EQ(quorum.acknowledged(), 2u);
   EXPECT_NE(quorum.controller(first).trouble(), "");
+  EXPECT_EQ(quorum.disk_failure(first), "");
   quorum.fill_disk(first, false);
   check_end(quorum);
 }
@@ -172,6 +202,7 @@ TEST(QuorumSimulationTest, AVoterThatIsFullDuringAnElectionVotesLater) {
   quorum.run(4'000);
   EXPECT_EQ(quorum.leaders().size(), 1u);
   EXPECT_EQ(quorum.controller(full).trouble(), "");
+  EXPECT_EQ(quorum.disk_failure(full), "");
 }
 
 TEST(QuorumSimulationTest, TheLastDiskOfThreeRestoresTheQuorum) {

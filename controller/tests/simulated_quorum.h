@@ -70,6 +70,7 @@ class Quorum : Arbiter {
     at(id).files->fail_at(at(id).files->operations() + good + 1, error);
     at(id).has_bad_disk = true;
   }
+  const std::string& disk_failure(std::int32_t id) { return at(id).disk_failure; }
   void cut_off(std::int32_t id, bool is_cut_off = true) { at(id).is_cut_off = is_cut_off; }
   void crash(std::int32_t id) {
     Member& member = at(id);
@@ -190,6 +191,7 @@ class Quorum : Arbiter {
     int lost_disks = 0;
     bool is_cut_off = false;
     bool has_bad_disk = false;
+    std::string disk_failure;  // as the controller has reported it
   };
 
   // Carries out requests at the other node at a later time.
@@ -312,6 +314,7 @@ class Quorum : Arbiter {
     Node& node = *member.node;
     node.clock.advance_ms(now_);
     node.config.node_id = id;
+    node.config.on_disk_failure = [&member](const std::string& reason) { member.disk_failure = reason; };
     node.config.directory_id = Uuid::reserved(static_cast<std::uint8_t>(200 + id + 10 * member.lost_disks));
     // Small enough for snapshots to replace the log of a node that was down.
     node.config.snapshot_after_bytes = 1'500;
