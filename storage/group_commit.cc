@@ -23,7 +23,7 @@ void GroupCommit::wait(std::int64_t offset, Done done) {
 }
 
 StorageResult<void> GroupCommit::commit() {
-  auto synced = log_->commit();
+  auto synced = log_->journal().commit();
   if (synced) raise();
   return synced;
 }
@@ -40,12 +40,12 @@ void GroupCommit::start() {
   if (std::exchange(running_, true)) return;
   requested_ = false;
   covered_ = waiters_.size();
-  const Log::Commit commit = log_->begin_commit();
+  const LogJournal::Commit commit = log_->journal().begin_commit();
   if (commit.journal == nullptr)
     return scheduler_.run_blocking([self = shared_from_this()] { self->sync_log(); });
   commit.journal->sync_later(scheduler_,
                              [self = shared_from_this(), commit](const StorageResult<void>& synced) {
-                               self->finish(self->log_->end_commit(commit, synced.has_value()));
+                               self->finish(self->log_->journal().end_commit(commit, synced.has_value()));
                              });
 }
 
@@ -56,7 +56,7 @@ void GroupCommit::sync_log() {
     requested_ = false;
     covered_ = waiters_.size();
   }
-  finish(log_->flush_to(log_->log_end_offset()));
+  finish(log_->flusher().flush_to(log_->log_end_offset()));
 }
 
 void GroupCommit::finish(const StorageResult<void>& synced) {

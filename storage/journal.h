@@ -23,8 +23,8 @@
 
 namespace barnabas::storage {
 
-// The files barnabas.journal.NUMBER of one log directory; README.md has the rules. Thread-safe, and owned by
-// the LogManager. It locks `io_` before a log's `flusher_`, and after a log's `writer_`.
+// The files barnabas.journal.NUMBER of one log directory; storage/README.md has the rules. Thread-safe, and
+// owned by the LogManager. It locks `io_` before a log's flusher mutex, and after its writer mutex.
 class Journal {
  public:
   using Done = std::move_only_function<void(const StorageResult<void>&)>;

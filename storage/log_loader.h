@@ -3,64 +3,56 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "storage/damage/inventory.h"
 #include "storage/log.h"
+#include "storage/producer_loader.h"
 
 namespace barnabas::storage {
 
-// Used only by Log: load() before any other thread has the log, the other public functions with its writer
-// mutex locked. The steps are those of Kafka's LogLoader: leftovers of deletions and compactions, segments,
-// recovery from the recovery point on, log start, epochs, producers. Before the recovery, it looks for damage
-// to synced records.
+// Opens the log in `identity.directory`, which must exist; an empty directory gives a new log. Recovers the
+// log unless `options.clean`.
+StorageResult<std::shared_ptr<Log>> open_log(LogEnvironment& environment, LogIdentity identity,
+                                             std::shared_ptr<const LogConfig> config,
+                                             const LogOpenOptions& options);
+
+// Runs before any other thread has the log. The steps are those of Kafka's LogLoader: leftovers of deletions
+// and compactions, segments, recovery from the recovery point on, log start, epochs, producers. Before the
+// recovery, it looks for damage to synced records.
 class LogLoader {
  public:
   LogLoader(Log& log, const LogOpenOptions& options)
       : log_(log), options_(options), directory_(log.directory()) {}
 
   StorageResult<void> load();
-  // Rebuilds the producer state as of `end` from the newest snapshot at or below it and the batches after
-  // that snapshot.
-  StorageResult<void> rebuild_producers(std::int64_t end);
-  StorageResult<void> delete_snapshots();
 
  private:
   class Recovery;  // log_recovery.h
-  using SegmentPtr = std::shared_ptr<Segment>;
 
-  StorageResult<void> scan_directory();
+  StorageResult<void> sync();
+  StorageResult<void> remove_all(const std::vector<std::string>& unwanted);
   StorageResult<void> finish_compaction();
+  // `swaps` is a complete set of .swap files; `last_base` is the base offset of the last segment.
+  StorageResult<void> settle_swaps(const std::vector<std::string>& swaps, std::int64_t last_base);
   StorageResult<void> read_topic_id();
   StorageResult<void> read_epochs();
   StorageResult<void> set_aside_returned(std::map<std::int64_t, std::int64_t>& sizes);
   StorageResult<void> open_segments();
   // The first segment that must be recovered; the number of segments if none.
-  std::size_t first_to_recover() const REQUIRES(log_.writer_);
-  StorageResult<void> recover(std::size_t first) REQUIRES(log_.writer_);
+  std::size_t first_to_recover() const REQUIRES(log_writer);
+  StorageResult<void> recover(std::size_t first) REQUIRES(log_writer);
   // False if a gap between this segment and the previous one means that a crash has lost records.
   bool accepts_gap_before(std::int64_t base_offset);
   // With `keeps_records`, their .log files get the ending ".damaged".
-  StorageResult<void> drop_segments(std::size_t first, bool keeps_records) REQUIRES(log_.writer_);
+  StorageResult<void> drop_segments(std::size_t first, bool keeps_records) REQUIRES(log_writer);
   // Returns the first segment that must be recovered. If there is none, it also sets the end offset.
-  StorageResult<std::size_t> find_end() REQUIRES(log_.writer_);
+  StorageResult<std::size_t> find_end() REQUIRES(log_writer);
   std::optional<std::int64_t> remote_start() const;
-  StorageResult<void> settle_offsets() REQUIRES(log_.writer_);
-  // Loads the newest readable snapshot in (log start, end] and deletes all newer ones. Returns false if there
-  // is none; all snapshots are deleted then.
-  StorageResult<bool> load_snapshot(std::int64_t end) REQUIRES(log_.writer_);
-  StorageResult<void> replay(std::int64_t from, std::int64_t to) REQUIRES(log_.writer_);
-  IoResult<void> replay_batch(const records::BatchView& batch, Segment* index);
-  std::int64_t end_of_producers() const;
-  void set_end_of_producers(std::int64_t offset);
-  StorageResult<void> remove(const std::string& name);
-  StorageResult<void> rename(const std::string& from, const std::string& to);
-  std::string path_of(const std::string& name) const;
-  std::string name_of(std::int64_t offset, std::string_view extension) const;
+  StorageResult<void> settle_offsets() REQUIRES(log_writer);
 
-  // log_loader_damage.cc
+  // These compare the files with the inventory, and keep the recovery from cutting off synced records.
   StorageResult<void> read_inventory();
   StorageResult<void> restore_missing_segments();
   StorageResult<void> restore_segment(std::int64_t base_offset);
@@ -75,8 +67,7 @@ class LogLoader {
   Log& log_;
   LogOpenOptions options_;  // corrected by the inventory
   const std::string directory_;
-  std::set<std::string> names_;       // plain files in the directory
-  std::set<std::int64_t> snapshots_;  // offsets of producer snapshots
+  FolderListing listing_{log_.folder()};
   std::int64_t end_offset_ = 0;
   std::optional<Inventory> inventory_;
   std::int64_t synced_ = INT64_MAX;  // records below it cannot have been lost in a crash
@@ -88,7 +79,7 @@ class LogLoader {
   bool epochs_lost_ = false;
   bool recovered_ = false;
   bool lacked_snapshot_ = false;  // at the start of the recovery
-  ProducerChanges changes_;
+  ProducerLoader producers_{log_, listing_, options_, inventory_};
 };
 
 }  // namespace barnabas::storage

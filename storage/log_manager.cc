@@ -7,6 +7,8 @@
 #include "common/hex.h"
 #include "common/logging.h"
 #include "common/text.h"
+#include "storage/log_loader.h"
+#include "storage/log_retention.h"
 
 namespace barnabas::storage {
 namespace {
@@ -139,7 +141,7 @@ void LogManager::set_offline(const std::string& path, const std::string& reason)
     const SharedLock lock(mutex_);
     for (const auto* logs : {&logs_, &futures_})
       for (const auto& [partition, placed] : *logs)
-        if (placed.directory == directory) placed.log->set_offline();
+        if (placed.directory == directory) placed.log->folder().set_offline();
   }
   if (on_offline_) on_offline_(directory->id(), path);
 }
@@ -192,7 +194,7 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
                                                               const Uuid& directory_id, bool is_new) {
   if (auto log = find(partition)) {
     if (!topic_id.is_zero() && log->topic_id() != topic_id)
-      if (auto done = log->set_topic_id(topic_id); !done) return std::unexpected(done.error());
+      if (auto done = log->folder().set_topic_id(topic_id); !done) return std::unexpected(done.error());
     return log;
   }
   const MutexLock creation(creation_);
@@ -229,13 +231,13 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
       set_offline(directory->path(), made.error().to_string());
     return std::unexpected(to_storage_error(made.error()));
   }
-  auto log = Log::open(environment_, {partition, topic_id, path}, std::move(config),
-                       {.is_new = true, .clean = true});
+  auto log =
+      open_log(environment_, {partition, topic_id, path}, std::move(config), {.is_new = true, .clean = true});
   if (!log) {
     (void)remove_tree(files_, path);
     return log;
   }
-  (*log)->use_journal(directory->journal.get(), config_.uses_journal);
+  (*log)->journal().use(directory->journal.get(), config_.uses_journal);
   preferred_.erase(partition);
   const ExclusiveLock lock(mutex_);
   logs_.emplace(partition, Placed{*log, directory});
@@ -396,15 +398,15 @@ bool LogManager::failed(LogDirectory& directory, const StorageResult<void>& done
 // Syncs the metadata of new partitions, which creation does not sync.
 void LogManager::sync_new_partitions(LogDirectory& directory) {
   std::vector<std::shared_ptr<Log>> created = logs_in(directory);
-  std::erase_if(created, [](const auto& log) { return !log->has_unsynced_metadata(); });
+  std::erase_if(created, [](const auto& log) { return !log->folder().has_unsynced_metadata(); });
   if (created.size() < kSyncAllFrom || files_.is_shared(directory.path())) {
     for (const auto& log : created)
-      if (failed(directory, log->sync_metadata())) return;
+      if (failed(directory, log->folder().sync_metadata())) return;
     return;
   }
   const auto synced = files_.sync_all(directory.path());
   if (synced)
-    for (const auto& log : created) log->metadata_was_synced();
+    for (const auto& log : created) log->folder().metadata_was_synced();
   else if (synced.error().is_too_many_files())
     manager_logger.error(synced.error().to_string());
   else
@@ -414,11 +416,11 @@ void LogManager::sync_new_partitions(LogDirectory& directory) {
 void LogManager::write_recovery_points(LogDirectory& directory) {
   OffsetMap recovery_points, start_offsets;
   for (const auto& log : logs_in(directory)) {
-    recovery_points[log->partition()] = log->recovery_start();
-    const std::int64_t first = log->first_base_offset();
+    recovery_points[log->partition()] = log->flusher().recovery_start();
+    const std::int64_t first = log->segment_list().first_base_offset();
     // Without an entry, the log starts at its first segment.
     if (log->log_start_offset() > first || log->config()->is_tiered ||
-        (first > 0 && log->has_unsynced_names()))
+        (first > 0 && log->folder().has_unsynced_names()))
       start_offsets[log->partition()] = log->log_start_offset();
   }
   {
@@ -483,7 +485,7 @@ void LogManager::checkpoint_recovery_points() {
   for (const auto& directory : directories_)
     if (directory->is_online() && directory->holds_partitions) sync_new_partitions(*directory);
   for (const auto& log : logs())
-    if (auto done = log->store_inventory(); !done && !log->is_offline())
+    if (auto done = log->inventory().store(); !done && !log->is_offline())
       manager_logger.error("Cannot write the inventory of ", log->partition(), ": ",
                            done.error().to_string());
   const MutexLock checkpoints(checkpoints_);
@@ -501,14 +503,15 @@ void LogManager::flush_due_logs() {
   checkpoint_journals(true);
   for (const auto& log : logs())
     if (!log->is_offline())
-      if (auto done = log->flush_if_due(); !done && done.error().code != StorageErrorCode::kClosed)
+      if (auto done = log->flusher().flush_if_due(); !done && done.error().code != StorageErrorCode::kClosed)
         manager_logger.error("Cannot flush ", log->partition(), ": ", done.error().to_string());
 }
 
 void LogManager::enforce_retention() {
   for (const auto& log : logs())
     if (!log->is_offline())
-      if (auto done = log->enforce_retention(); !done && done.error().code != StorageErrorCode::kClosed)
+      if (auto done = storage::enforce_retention(*log);
+          !done && done.error().code != StorageErrorCode::kClosed)
         manager_logger.error("Cannot apply retention to ", log->partition(), ": ", done.error().to_string());
 }
 
@@ -521,14 +524,14 @@ void LogManager::check_logs() {
 }
 
 void LogManager::expire_producers() {
-  for (const auto& log : logs()) log->expire_producers();
+  for (const auto& log : logs()) log->producers().expire();
 }
 
 // Returns true if all logs of the directory are completely on disk.
 bool LogManager::close_logs(LogDirectory& directory) {
   const auto logs = logs_in(directory);
-  const auto changed =
-      std::count_if(logs.begin(), logs.end(), [](const auto& log) { return log->has_unsynced_data(); });
+  const auto changed = std::count_if(logs.begin(), logs.end(),
+                                     [](const auto& log) { return log->flusher().has_unsynced_data(); });
   const bool sync_all =
       static_cast<std::size_t>(changed) >= kSyncAllFrom && !files_.is_shared(directory.path());
   for (const auto& log : logs)

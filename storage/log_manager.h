@@ -135,7 +135,7 @@ class LogManager {
   // `listener` is called when a write finds a directory full, under the same conditions. Writes to it are
   // still tried.
   void set_on_full(std::function<void()> listener) { on_full_ = std::move(listener); }
-  // Returns the ids of the directories that are still full, and sets Log::lacks_space(). Blocks.
+  // Returns the ids of the directories that are still full, and sets LogFolder::lacks_space(). Blocks.
   std::vector<Uuid> check_space();
   // See ReservedFileSystem::make_room.
   void make_room(const std::string& directory) const { files_.make_room(directory); }
@@ -171,7 +171,7 @@ class LogManager {
   };
   std::optional<Move> move_of(const TopicPartition& partition) const;
   std::vector<TopicPartition> moving() const;
-  // Completes the copy and continues with it (Log::continue_in). The old files are deleted after
+  // Completes the copy and continues with it (continue_in()). The old files are deleted after
   // file.delete.delay.ms.
   StorageResult<void> finish_move(const TopicPartition& partition);
   void cancel_move(const TopicPartition& partition);
@@ -217,10 +217,11 @@ class LogManager {
   bool prepare_directory(LogDirectory& directory, Loading& loading);
   void load_partition(const Loading& loading, std::size_t job, const LoadPlan& plan);
   // Opens the log in the folder `name`, and completes it from the journal unless it is a future replica.
-  StorageResult<std::shared_ptr<Log>> open_log(LogDirectory& directory, const TopicPartition& partition,
-                                               const std::string& name,
-                                               std::shared_ptr<const LogConfig> config,
-                                               const LogOpenOptions& options);
+  StorageResult<std::shared_ptr<Log>> open_and_replay(LogDirectory& directory,
+                                                      const TopicPartition& partition,
+                                                      const std::string& name,
+                                                      std::shared_ptr<const LogConfig> config,
+                                                      const LogOpenOptions& options);
   StorageResult<void> flush_for_journal(const LogDirectory& directory, const TopicPartition& partition) const;
   void checkpoint_journals(bool only_large);
   void take_up_moves(const LoadPlan& plan);

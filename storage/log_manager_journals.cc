@@ -25,7 +25,7 @@ StorageResult<void> LogManager::flush_for_journal(const LogDirectory& directory,
   }
   // A log that was deleted or moved needs its entries no longer.
   if (!log || !log->directory().starts_with(join_path(directory.path(), ""))) return {};
-  const auto flushed = log->flush_to(log->log_end_offset());
+  const auto flushed = log->flusher().flush_to(log->log_end_offset());
   return flushed || flushed.error().code == StorageErrorCode::kClosed ? StorageResult<void>() : flushed;
 }
 

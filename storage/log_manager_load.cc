@@ -6,6 +6,7 @@
 #include "common/logging.h"
 #include "common/mutex.h"
 #include "common/text.h"
+#include "storage/log_loader.h"
 #include "storage/log_manager.h"
 #include "storage/partition_metadata.h"
 #include "storage/stored_logs.h"
@@ -165,17 +166,17 @@ StorageResult<LoadReport> LogManager::load(const LoadPlan& plan) {
   return LoadReport{loading.loaded, loading.recovered, loading.strays, clock_.monotonic_ms() - begun_ms};
 }
 
-StorageResult<std::shared_ptr<Log>> LogManager::open_log(LogDirectory& directory,
-                                                         const TopicPartition& partition,
-                                                         const std::string& name,
-                                                         std::shared_ptr<const LogConfig> config,
-                                                         const LogOpenOptions& options) {
+StorageResult<std::shared_ptr<Log>> LogManager::open_and_replay(LogDirectory& directory,
+                                                                const TopicPartition& partition,
+                                                                const std::string& name,
+                                                                std::shared_ptr<const LogConfig> config,
+                                                                const LogOpenOptions& options) {
   auto log =
-      Log::open(environment_, {partition, {}, join_path(directory.path(), name)}, std::move(config), options);
+      open_log(environment_, {partition, {}, join_path(directory.path(), name)}, std::move(config), options);
   if (!log || name.ends_with(kFuture)) return log;
-  if (auto done = (*log)->replay(*directory.journal); !done) return std::unexpected(done.error());
+  if (auto done = (*log)->journal().replay(*directory.journal); !done) return std::unexpected(done.error());
   (*log)->raise_high_watermark(options.high_watermark);
-  (*log)->use_journal(directory.journal.get(), config_.uses_journal);
+  (*log)->journal().use(directory.journal.get(), config_.uses_journal);
   return log;
 }
 
@@ -195,7 +196,7 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
   if (!config) config = plan.default_config;
   LogOpenOptions options = offsets->options_of(partition, directory->was_clean);
   options.recovery_threads = config_.recovery_threads_per_directory;
-  auto log = open_log(*directory, partition, name, std::move(config), options);
+  auto log = open_and_replay(*directory, partition, name, std::move(config), options);
   if (!log) {
     load_logger.error("Cannot load ", name, " from ", directory->path(), ": ", log.error().to_string());
     if (!is_future && !is_outdated) {
@@ -238,7 +239,8 @@ StorageResult<std::shared_ptr<Log>> LogManager::load_again(const TopicPartition&
     const SharedLock lock(mutex_);
     found = unloaded_.at(partition);
   }
-  auto log = open_log(*found.directory, partition, partition.to_string(), std::move(config), found.options);
+  auto log =
+      open_and_replay(*found.directory, partition, partition.to_string(), std::move(config), found.options);
   if (!log) return log;
   const Uuid known = (*log)->topic_id();
   if (!topic_id.is_zero() && !known.is_zero() && known != topic_id) {
@@ -250,7 +252,7 @@ StorageResult<std::shared_ptr<Log>> LogManager::load_again(const TopicPartition&
     return nullptr;
   }
   if (known != topic_id && !topic_id.is_zero())
-    if (auto done = (*log)->set_topic_id(topic_id); !done) return std::unexpected(done.error());
+    if (auto done = (*log)->folder().set_topic_id(topic_id); !done) return std::unexpected(done.error());
   load_logger.info("Loaded ", partition, " from ", found.directory->path(), " after an earlier failure");
   const ExclusiveLock lock(mutex_);
   unloaded_.erase(partition);

@@ -4,7 +4,9 @@
 
 #include "common/logging.h"
 #include "common/text.h"
+#include "storage/log_loader.h"
 #include "storage/log_manager.h"
+#include "storage/log_move.h"
 
 namespace barnabas::storage {
 namespace {
@@ -72,13 +74,13 @@ StorageResult<bool> LogManager::begin_move(const TopicPartition& partition, cons
     if (!made.error().is_no_space()) set_offline(path, made.error().to_string());
     return std::unexpected(to_storage_error(made.error()));
   }
-  auto copy = Log::open(environment_, {partition, current.log->topic_id(), directory}, current.log->config(),
-                        {.is_new = true, .clean = true});
+  auto copy = open_log(environment_, {partition, current.log->topic_id(), directory}, current.log->config(),
+                       {.is_new = true, .clean = true});
   if (!copy) {
     (void)remove_tree(files_, directory);
     return std::unexpected(copy.error());
   }
-  current.log->set_moving(true);
+  current.log->folder().set_moving(true);
   const ExclusiveLock lock(mutex_);
   futures_.emplace(partition, Placed{*copy, target});
   ++target->partition_count;
@@ -104,9 +106,9 @@ StorageResult<void> LogManager::finish_move(const TopicPartition& partition) {
     const MutexLock checkpoints(checkpoints_);
     write_recovery_points(*to.directory);
   }
-  if (auto done = from.log->continue_in(*to.log, directory, retired, to.directory->journal.get()); !done)
+  if (auto done = continue_in(*from.log, *to.log, directory, retired, to.directory->journal.get()); !done)
     return done;
-  from.log->set_moving(false);
+  from.log->folder().set_moving(false);
   deletions_.add_directory(retired, clock_.monotonic_ms() + from.log->config()->file_delete_delay_ms);
   {
     const ExclusiveLock lock(mutex_);
@@ -139,7 +141,8 @@ void LogManager::drop_future(const TopicPartition& partition) {
     copy = found->second;
     futures_.erase(found);
     --copy.directory->partition_count;
-    if (const auto log = logs_.find(partition); log != logs_.end()) log->second.log->set_moving(false);
+    if (const auto log = logs_.find(partition); log != logs_.end())
+      log->second.log->folder().set_moving(false);
   }
   const std::string path = join_path(copy.directory->path(), free_name(partition.to_string(), "-delete"));
   const auto done = copy.log->rename_directory(path);
@@ -157,7 +160,7 @@ void LogManager::take_up_moves(const LoadPlan& plan) {
       const SharedLock lock(mutex_);
       copy = futures_.at(partition);
       if (const auto log = logs_.find(partition); log != logs_.end()) {
-        log->second.log->set_moving(true);
+        log->second.log->folder().set_moving(true);
         continue;
       }
       if (unloaded_.contains(partition)) continue;
@@ -170,7 +173,7 @@ void LogManager::take_up_moves(const LoadPlan& plan) {
     }
     moves_logger.info("Completed the move of ", partition, " to ", copy.directory->path());
     copy.directory->has_unsynced_removals = true;
-    copy.log->use_journal(copy.directory->journal.get(), config_.uses_journal);
+    copy.log->journal().use(copy.directory->journal.get(), config_.uses_journal);
     const ExclusiveLock lock(mutex_);
     futures_.erase(partition);
     logs_.emplace(partition, copy);

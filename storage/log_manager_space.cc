@@ -3,6 +3,7 @@
 
 #include "common/logging.h"
 #include "storage/log_manager.h"
+#include "storage/log_retention.h"
 
 namespace barnabas::storage {
 namespace {
@@ -32,7 +33,7 @@ std::vector<Uuid> LogManager::check_space() {
       space_logger.info("Log directory ", directory->path(), " has free space again");
   }
   // A log may have moved since the last call.
-  for (const auto& log : logs()) log->set_lacks_space(cramped.contains(log.get()));
+  for (const auto& log : logs()) log->folder().set_lacks_space(cramped.contains(log.get()));
   return full;
 }
 
@@ -46,7 +47,8 @@ void LogManager::keep_reserves() {
     const std::size_t count = directory->path() == config_.metadata_directory ? size() : logs.size();
     if (files_.refill(directory->path(), count, bytes) || !directory->holds_partitions) continue;
     set_full(*directory);
-    for (const auto& log : logs) (void)log->enforce_retention();  // the regular check reports failures
+    for (const auto& log : logs)
+      (void)storage::enforce_retention(*log);  // the regular check reports failures
     deletions_.hasten(directory->path());
     delete_pending_files();
   }

@@ -22,7 +22,7 @@ LogLoader::Recovery::Recovery(LogLoader& loader, std::size_t first)
     : loader_(loader),
       log_(loader.log_),
       first_(first),
-      segments_(loader.log_.segments_),
+      segments_(log_.segment_list().copy()),
       next_(first),
       turn_(first),
       kept_(segments_.size()) {}
@@ -80,16 +80,16 @@ StorageResult<void> LogLoader::Recovery::read(Scan& scan) {
   scan.end_offset = segment.base_offset();
   const std::int64_t size = segment.size();
   auto file = segment.file();
-  if (!file) return log_.io_failure(file.error());
+  if (!file) return log_.folder().io_failure(file.error());
   BatchScanner scanner(**file, 0, size, BatchScanner::Depth::kWhole, kWindowBytes);
   for (;;) {
     const auto outcome = scanner.next();
-    if (!outcome) return log_.io_failure(outcome.error());
+    if (!outcome) return log_.folder().io_failure(outcome.error());
     scan.good_bytes = scanner.position();
     if (*outcome == ScanOutcome::kEnd) return {};
     if (*outcome == ScanOutcome::kLegacy) {
       const auto old = is_message_set(**file, scanner.position(), size);
-      if (!old) return log_.io_failure(old.error());
+      if (!old) return log_.folder().io_failure(old.error());
       if (*old)
         return fail(
             StorageErrorCode::kUnsupportedFormat,
@@ -104,11 +104,11 @@ StorageResult<void> LogLoader::Recovery::read(Scan& scan) {
              batch.last_offset() - segment.base_offset() > std::numeric_limits<std::int32_t>::max())
       scan.fault = "offsets do not continue the log";
     else if (auto done = compare_with_neighbors(scan, scanner); !done)
-      return log_.io_failure(done.error());
+      return log_.folder().io_failure(done.error());
     if (!scan.fault.empty()) return {};
     const auto noted = segment.note_batch(scanner.position(), scanner.batch_end() - scanner.position(),
                                           batch.last_offset(), batch.max_timestamp());
-    if (!noted) return log_.io_failure(noted.error());
+    if (!noted) return log_.folder().io_failure(noted.error());
     scan.end_offset = batch.next_offset();
     if (auto done = note(scan, batch); !done) return done;
     if (scan.joined && !scan.fault.empty()) return {};
@@ -143,8 +143,8 @@ StorageResult<void> LogLoader::Recovery::note(Scan& scan, const records::BatchVi
     scan.epochs.push_back({{batch.leader_epoch(), batch.base_offset()}});
   if (!batch.has_producer_id()) return {};
   if (scan.joined) {
-    if (auto done = loader_.replay_batch(batch, scan.segment.get()); !done)
-      return log_.io_failure(done.error());
+    if (auto done = loader_.producers_.replay_batch(batch, scan.segment.get()); !done)
+      return log_.folder().io_failure(done.error());
     return {};
   }
   const ByteView bytes = batch.is_control() ? batch.bytes() : batch.bytes().first(records::kBatchHeaderBytes);
@@ -163,7 +163,7 @@ StorageResult<bool> LogLoader::Recovery::join(Scan& scan) {
     done_.wait(lock, [&]() REQUIRES(mutex_) { return turn_ == scan.index || kept_ <= scan.index; });
     if (kept_ <= scan.index) return false;
   }
-  log_.writer_.assume_locked();  // by the thread that called run()
+  log_.locks().writer().assume_locked();  // by the thread that called run()
   scan.joined = true;
   Segment& segment = *scan.segment;
   const std::int64_t base = segment.base_offset();
@@ -172,9 +172,9 @@ StorageResult<bool> LogLoader::Recovery::join(Scan& scan) {
     return false;
   }
   loader_.end_offset_ = std::max(loader_.end_offset_, base);
-  loader_.set_end_of_producers(loader_.end_offset_);
+  log_.producers().set_end_offset(loader_.end_offset_);
   if (scan.index > first_)
-    if (auto done = log_.take_producer_snapshot(base); !done) return std::unexpected(done.error());
+    if (auto done = log_.producers().take_snapshot(base); !done) return std::unexpected(done.error());
   if (scan.first_last >= 0 && scan.first_last < loader_.end_offset_) {
     // The segment begins below the end of the previous one.
     segment.reset_indexes();
@@ -194,8 +194,9 @@ StorageResult<void> LogLoader::Recovery::apply_producers(Scan& scan) {
   while (!left.empty()) {
     const records::BatchView head(left.first(records::kBatchHeaderBytes));
     const std::size_t size = head.is_control() ? head.size_in_bytes() : records::kBatchHeaderBytes;
-    if (auto done = loader_.replay_batch(records::BatchView(left.first(size)), scan.segment.get()); !done)
-      return log_.io_failure(done.error());
+    if (auto done = loader_.producers_.replay_batch(records::BatchView(left.first(size)), scan.segment.get());
+        !done)
+      return log_.folder().io_failure(done.error());
     left = left.subspan(size);
   }
   Buffer().swap(scan.producers);
@@ -209,33 +210,33 @@ StorageResult<void> LogLoader::Recovery::finish(Scan& scan) {
     if (kept_ <= scan.index) return {};
   }
   {
-    const MutexLock state(log_.state_);
+    const MutexLock state(log_.locks().state());
     for (const auto& [entry, is_confirmed] : scan.epochs) {
-      const auto latest = log_.epochs_.latest();
+      const auto latest = log_.leader_epochs().cache().latest();
       // A single batch with a lower epoch may be damaged.
       if (!latest || entry.epoch > latest->epoch ||
           (is_confirmed && entry.start_offset > latest->start_offset))
-        log_.epochs_dirty_ |= log_.epochs_.assign(entry.epoch, entry.start_offset);
+        log_.leader_epochs().assign(entry.epoch, entry.start_offset);
     }
   }
   loader_.end_offset_ = std::max(loader_.end_offset_, scan.end_offset);
   if (scan.fault.empty()) {
     // Writes the indexes of closed segments; those of the active segment stay in memory.
     if (scan.index + 1 < segments_.size())
-      if (auto done = segment.store_indexes(); !done) return log_.io_failure(done.error());
+      if (auto done = segment.store_indexes(); !done) return log_.folder().io_failure(done.error());
     return {};
   }
   recovery_logger.warn("Removing ", segment.size() - scan.good_bytes, " bytes from ", segment.path(".log"),
                        " at position ", scan.good_bytes, ", offset ", loader_.end_offset_, ": ", scan.fault);
   auto file = segment.file();
-  if (!file) return log_.io_failure(file.error());
+  if (!file) return log_.folder().io_failure(file.error());
   // A full disk must not keep the log from opening.
-  if (auto done = set_aside(log_.environment_.files, loader_.directory_, loader_.end_offset_, **file,
-                            scan.good_bytes, segment.size());
+  if (auto done = set_aside(log_.files(), loader_.directory_, loader_.end_offset_, **file, scan.good_bytes,
+                            segment.size());
       !done && !done.error().is_no_space())
-    return log_.io_failure(done.error());
-  if (auto cut = (*file)->truncate(scan.good_bytes); !cut) return log_.io_failure(cut.error());
-  log_.size_bytes_.fetch_sub(segment.size() - scan.good_bytes);
+    return log_.folder().io_failure(done.error());
+  if (auto cut = (*file)->truncate(scan.good_bytes); !cut) return log_.folder().io_failure(cut.error());
+  log_.segment_list().subtract_bytes(segment.size() - scan.good_bytes);
   segment.set_size(scan.good_bytes);
   segment.order().truncate(scan.good_bytes);
   end_log_at(scan.index + 1);

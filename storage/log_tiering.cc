@@ -1,5 +1,4 @@
-// The local side of tiered storage: segments for the object store, and a log that begins after them.
-#include <algorithm>
+#include "storage/log_tiering.h"
 
 #include "common/text.h"
 #include "storage/log.h"
@@ -8,41 +7,48 @@
 
 namespace barnabas::storage {
 
-bool Log::has_remote_part() const {
-  const MutexLock state(state_);
-  return log_start_offset() < local_start_offset();
+bool LogTiering::has_remote_part() const {
+  const MutexLock state(log_.locks().state());
+  return log_.log_start_offset() < log_.local_start_offset();
 }
 
-std::optional<std::int64_t> Log::remote_start() const {
-  if (!config_->is_tiered && log_start_offset() == local_start_offset()) return std::nullopt;
-  return log_start_offset();
+std::optional<std::int64_t> LogTiering::remote_start() const {
+  if (!log_.config_locked().is_tiered && log_.log_start_offset() == log_.local_start_offset())
+    return std::nullopt;
+  return log_.log_start_offset();
 }
 
-void Log::set_copied_end(const CleaningView& view, std::int64_t offset, Buffer producers) {
-  const MutexLock state(state_);
-  if (view.cuts != cuts_ || !config_->is_tiered) return;
+void LogTiering::set_copied_end(const CleaningView& view, std::int64_t offset, Buffer producers) {
+  const MutexLock state(log_.locks().state());
+  if (view.cuts != log_.segment_list().cuts() || !log_.config_locked().is_tiered) return;
   copied_end_ = offset;
   copied_producers_ = std::move(producers);
 }
 
-bool Log::is_original() const {
-  return environment_.files.info(join_path(directory(), kOriginalName)).has_value();
+Buffer LogTiering::copied_producers_at(std::int64_t offset) const {
+  const MutexLock state(log_.locks().state());
+  return offset == copied_end() ? copied_producers_ : Buffer();
 }
 
-void Log::mark_original() {
-  if (remote_tier() != nullptr && log_end_offset() == 0)
-    (void)environment_.files.open(join_path(directory(), kOriginalName), OpenMode::kCreate);
+bool LogTiering::is_original() const {
+  return log_.files().info(join_path(log_.directory(), kOriginalName)).has_value();
 }
 
-void Log::drop_unwanted_remote_part() {
+void LogTiering::mark_original() {
+  if (log_.remote_tier() != nullptr && log_.log_end_offset() == 0)
+    (void)log_.files().open(join_path(log_.directory(), kOriginalName), OpenMode::kCreate);
+}
+
+void LogTiering::drop_unwanted_remote_part() {
   if (!has_remote_part()) return;
-  const MutexLock writer(writer_);
-  if (!config()->is_tiered) advance_log_start(local_start_offset());
+  const MutexLock writer(log_.locks().writer());
+  if (!log_.config()->is_tiered) log_.advance_log_start(log_.local_start_offset());
 }
 
-StorageResult<std::vector<AbortedEntry>> Log::local_aborts(std::int64_t from, std::int64_t until) const {
+StorageResult<std::vector<AbortedEntry>> LogTiering::local_aborts(std::int64_t from,
+                                                                  std::int64_t until) const {
   std::vector<AbortedEntry> found;
-  for (const SegmentPtr& segment : copy_segments()) {
+  for (const SegmentPtr& segment : log_.segment_list().copy()) {
     const auto entries = segment->aborted(from, until);
     if (!entries) return std::unexpected(to_storage_error(entries.error()));
     for (const AbortedEntry& entry : *entries) {
@@ -53,14 +59,14 @@ StorageResult<std::vector<AbortedEntry>> Log::local_aborts(std::int64_t from, st
   return found;
 }
 
-StorageResult<LogPast> Log::past_until(std::int64_t end) const {
-  LogPast past{log_start_offset(), end};
+StorageResult<LogPast> LogTiering::past_until(std::int64_t end) const {
+  LogPast past{log_.log_start_offset(), end};
   {
-    const MutexLock state(state_);
-    past.epochs = epochs_;
+    const MutexLock state(log_.locks().state());
+    past.epochs = log_.leader_epochs().cache();
   }
   past.epochs.truncate_from_end(end);
-  auto snapshot = read_file(environment_.files, concat(directory(), '/', offset_name(end), ".snapshot"));
+  auto snapshot = read_file(log_.files(), concat(log_.directory(), '/', offset_name(end), ".snapshot"));
   if (!snapshot && !snapshot.error().is_not_found())
     return std::unexpected(to_storage_error(snapshot.error()));
   if (snapshot && ProducerState().load_snapshot(*snapshot, 0, INT64_MAX)) {
@@ -77,88 +83,50 @@ StorageResult<LogPast> Log::past_until(std::int64_t end) const {
   return past;
 }
 
-StorageResult<ExportedSegment> Log::export_segment(const Segment& segment, std::int64_t end) {
-  constexpr std::int64_t kCheckedAtOnce = 16 << 20;
-  {
-    const MutexLock flusher(flusher_);
-    if (auto done = flush_locked(Extent::kClosedSegments); !done) return std::unexpected(done.error());
-  }
-  for (std::int64_t offset = segment.base_offset(); offset < std::min(end, log_end_offset()) && !damage();) {
-    const auto checked = check(offset, kCheckedAtOnce);
-    if (!checked) return std::unexpected(checked.error());
-    offset = checked->next_offset;
-  }
-  if (damage())
-    return fail(StorageErrorCode::kDamaged, concat("this replica of ", partition_, " is damaged"));
-
-  const MutexLock swap(swap_);
-  if (closed_ || segment.is_deleted()) return fail(StorageErrorCode::kClosed, "the segment was deleted");
-  auto past = past_until(end);
-  if (!past) return std::unexpected(past.error());
-  auto file = segment.file();
-  if (!file) return std::unexpected(to_storage_error(file.error()));
-  ExportedSegment files{.records = std::move(*file), .past = std::move(*past)};
-  for (const auto& [extension, into] :
-       {std::pair(".index", &files.offset_index), {".timeindex", &files.time_index}}) {
-    auto content = read_file(environment_.files, segment.path(extension));
-    if (!content) return std::unexpected(to_storage_error(content.error()));
-    *into = std::move(*content);
-  }
-  const auto aborted = segment.aborted();
-  if (!aborted) return std::unexpected(to_storage_error(aborted.error()));
-  files.transaction_index.resize(aborted->size() * AbortedEntry::kBytes);
-  for (std::size_t i = 0; i < aborted->size(); ++i)
-    (*aborted)[i].encode(&files.transaction_index[i * AbortedEntry::kBytes]);
-  return files;
-}
-
-StorageResult<void> Log::continue_after(const LogPast& past) {
+StorageResult<void> LogTiering::continue_after(const LogPast& past) {
   ProducerState producers;
-  if (auto done =
-          producers.load_snapshot(past.producers, clock().wall_ms(), environment_.producer_expiration_ms);
+  if (auto done = producers.load_snapshot(past.producers, log_.clock().wall_ms(),
+                                          log_.environment().producer_expiration_ms);
       !done)
     return done;
-  const MutexLock swap(swap_);
-  const MutexLock writer(writer_);
-  if (auto done = cut_all(past.start); !done || past.start >= past.end) return done;
-  const MutexLock flusher(flusher_);
+  const MutexLock swap(log_.locks().swap());
+  const MutexLock writer(log_.locks().writer());
+  if (auto done = log_.cut_all(past.start); !done || past.start >= past.end) return done;
+  const MutexLock flusher(log_.locks().flusher());
   auto stored = store_past(past);
   {
-    const MutexLock state(state_);
+    const MutexLock state(log_.locks().state());
     if (!stored) {
-      epochs_.clear();
-      epochs_dirty_ = true;
+      log_.leader_epochs().replace({});
       return stored;
     }
-    set_offsets(past.start, past.end, past.end);
-    high_watermark_ = recovery_point_ = past.end;
-    producers_ = std::move(producers);
-    producers_.set_end_offset(past.end);
-    update_stable_offset();
+    log_.offsets().reset(past.start, past.end, past.end, past.end);
+    log_.producers().state() = std::move(producers);
+    log_.producers().state().set_end_offset(past.end);
+    log_.update_stable_offset();
   }
-  last_snapshot_offset_ = past.end;
-  report_change();
-  if (auto done = sync_metadata_locked(); !done) return done;
-  return refresh_inventory();
+  log_.producers().set_snapshot_offset(past.end);
+  log_.folder().report_change();
+  if (auto done = log_.folder().sync_metadata_locked(); !done) return done;
+  return log_.inventory().refresh();
 }
 
 // The new segment comes last. After a crash without it, the log is empty and ends at its start.
-StorageResult<void> Log::store_past(const LogPast& past) {
-  if (auto done = write_inventory(INT64_MAX, {}, true); !done) return done;
-  if (auto done = remove_segments(copy_segments()); !done) return done;
-  const std::string snapshot = concat(directory(), '/', offset_name(past.end), ".snapshot");
-  if (auto done = replace_file(environment_.files, snapshot, past.producers); !done)
-    return io_failure(done.error());
+StorageResult<void> LogTiering::store_past(const LogPast& past) {
+  if (auto done = log_.inventory().write(INT64_MAX, {}, true); !done) return done;
+  if (auto done = log_.segment_list().remove(log_.segment_list().copy(), *log_.config()); !done) return done;
+  const std::string snapshot = concat(log_.directory(), '/', offset_name(past.end), ".snapshot");
+  if (auto done = replace_file(log_.files(), snapshot, past.producers); !done)
+    return log_.folder().io_failure(done.error());
   {
-    const MutexLock state(state_);
-    epochs_ = past.epochs;
-    epochs_.truncate_from_start(past.start);
-    epochs_.truncate_from_end(past.end);
-    epochs_dirty_ = true;
+    const MutexLock state(log_.locks().state());
+    log_.leader_epochs().replace(past.epochs);
+    log_.leader_epochs().truncate_from_start(past.start);
+    log_.leader_epochs().truncate_from_end(past.end);
   }
-  if (auto done = write_epochs(true); !done) return done;
-  if (auto done = sync_metadata_locked(); !done) return done;
-  return add_segment(past.end);
+  if (auto done = log_.leader_epochs().write(true); !done) return done;
+  if (auto done = log_.folder().sync_metadata_locked(); !done) return done;
+  return log_.add_segment(past.end);
 }
 
 }  // namespace barnabas::storage

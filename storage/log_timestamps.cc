@@ -1,10 +1,10 @@
-// Look-ups by time.
+#include "storage/log_timestamps.h"
+
 #include <algorithm>
 #include <cerrno>
 
 #include "common/text.h"
 #include "records/record.h"
-#include "storage/log.h"
 #include "storage/remote_tier.h"
 #include "storage/segment.h"
 
@@ -41,6 +41,25 @@ IoResult<std::optional<TimestampOffset>> search_segment(const Segment& segment, 
   }
 }
 
+StorageResult<std::optional<TimestampOffset>> search_local(const Log& log, std::int64_t timestamp) {
+  if (log.is_offline()) return fail(StorageErrorCode::kDirectoryOffline, log.partition().to_string());
+  const std::uint32_t renames = log.folder().renames();
+  for (const SegmentPtr& segment : log.segment_list().copy()) {
+    const auto largest = segment->largest_timestamp();
+    auto record = largest ? IoResult<std::optional<TimestampOffset>>(std::nullopt)
+                          : IoResult<std::optional<TimestampOffset>>(std::unexpected(largest.error()));
+    if (largest && largest->timestamp >= timestamp)
+      record = search_segment(*segment, timestamp, log.local_start_offset());
+    if (!record && segment->is_deleted()) continue;
+    if (!record && record.error().code == EBADMSG)
+      return fail(StorageErrorCode::kCorruptRecord, record.error().to_string());
+    if (!record && log.folder().moved_since(renames, record.error())) return search_local(log, timestamp);
+    if (!record) return log.folder().io_failure(record.error());
+    if (*record) return *record;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<TimestampOffset> first_record_since(const records::BatchView& batch, std::int64_t timestamp,
@@ -55,49 +74,31 @@ std::optional<TimestampOffset> first_record_since(const records::BatchView& batc
   return std::nullopt;
 }
 
-StorageResult<std::optional<TimestampOffset>> Log::offset_for_timestamp(std::int64_t timestamp) const {
+StorageResult<std::optional<TimestampOffset>> offset_for_timestamp(const Log& log, std::int64_t timestamp) {
   // In this order, no segment is missed that retention deletes meanwhile.
-  auto local = search_local(timestamp);
+  auto local = search_local(log, timestamp);
   // The first record after the damage is the answer only if no damaged one is.
-  if (const auto known = is_damaged() ? damage() : std::nullopt;
+  if (const auto known = log.is_damaged() ? log.damage() : std::nullopt;
       known && local && known->from < known->to &&
       (*local ? (*local)->offset >= known->from && (*local)->offset <= known->to
-              : known->to >= log_end_offset()))
-    local = fail(StorageErrorCode::kDamaged, concat("records of that time may be damaged in ", partition_));
-  if (environment_.remote == nullptr || !has_remote_part()) return local;
-  auto remote = environment_.remote->search(*this, timestamp);
+              : known->to >= log.log_end_offset()))
+    local =
+        fail(StorageErrorCode::kDamaged, concat("records of that time may be damaged in ", log.partition()));
+  if (log.environment().remote == nullptr || !log.tiering().has_remote_part()) return local;
+  auto remote = log.environment().remote->search(log, timestamp);
   return !remote || *remote ? remote : local;
 }
 
-StorageResult<std::optional<TimestampOffset>> Log::search_local(std::int64_t timestamp) const {
-  if (is_offline()) return fail(StorageErrorCode::kDirectoryOffline, partition_.to_string());
-  const std::uint32_t renames = renames_;
-  for (const SegmentPtr& segment : copy_segments()) {
-    const auto largest = segment->largest_timestamp();
-    auto record = largest ? IoResult<std::optional<TimestampOffset>>(std::nullopt)
-                          : IoResult<std::optional<TimestampOffset>>(std::unexpected(largest.error()));
-    if (largest && largest->timestamp >= timestamp)
-      record = search_segment(*segment, timestamp, local_start_offset());
-    if (!record && segment->is_deleted()) continue;
-    if (!record && record.error().code == EBADMSG)
-      return fail(StorageErrorCode::kCorruptRecord, record.error().to_string());
-    if (!record && moved_since(renames, record.error())) return search_local(timestamp);
-    if (!record) return io_failure(record.error());
-    if (*record) return *record;
-  }
-  return std::nullopt;
-}
-
-StorageResult<std::optional<TimestampOffset>> Log::offset_of_max_timestamp() const {
-  if (is_offline()) return fail(StorageErrorCode::kDirectoryOffline, partition_.to_string());
-  const std::uint32_t renames = renames_;
+StorageResult<std::optional<TimestampOffset>> offset_of_max_timestamp(const Log& log) {
+  if (log.is_offline()) return fail(StorageErrorCode::kDirectoryOffline, log.partition().to_string());
+  const std::uint32_t renames = log.folder().renames();
   SegmentPtr best;
   TimestampMark mark;
-  for (const SegmentPtr& segment : copy_segments()) {
+  for (const SegmentPtr& segment : log.segment_list().copy()) {
     const auto largest = segment->largest_timestamp();
     if (!largest && segment->is_deleted()) continue;
-    if (!largest && moved_since(renames, largest.error())) return offset_of_max_timestamp();
-    if (!largest) return io_failure(largest.error());
+    if (!largest && log.folder().moved_since(renames, largest.error())) return offset_of_max_timestamp(log);
+    if (!largest) return log.folder().io_failure(largest.error());
     if (largest->timestamp > mark.timestamp) {
       mark = *largest;
       best = segment;
@@ -106,13 +107,29 @@ StorageResult<std::optional<TimestampOffset>> Log::offset_of_max_timestamp() con
   if (!best) return std::nullopt;
   const std::int64_t end = best->size();
   const auto batch = best->find(mark.offset, end);
-  if (!batch && moved_since(renames, batch.error())) return offset_of_max_timestamp();
-  if (!batch) return io_failure(batch.error());
+  if (!batch && log.folder().moved_since(renames, batch.error())) return offset_of_max_timestamp(log);
+  if (!batch) return log.folder().io_failure(batch.error());
   if (!*batch) return std::nullopt;
   auto record = search_batch(*best, (*batch)->position, end, (*batch)->max_timestamp, 0);
-  if (!record && moved_since(renames, record.error())) return offset_of_max_timestamp();
-  if (!record) return io_failure(record.error());
+  if (!record && log.folder().moved_since(renames, record.error())) return offset_of_max_timestamp(log);
+  if (!record) return log.folder().io_failure(record.error());
   return *record;
+}
+
+// Entries that expired before this process started have left no trace, except for the age of the log.
+bool may_have_expired(const Log& log, std::int64_t producer_id) {
+  {
+    const MutexLock lock(log.locks().state());
+    if (producer_id <= log.producers().state().highest_expired()) return true;
+  }
+  if (log.log_end_offset() == 0) return false;
+  // Unlike a deletion, compaction and tiering keep the entries of the records that they remove.
+  if (log.log_start_offset() > 0) return true;
+  const auto oldest = search_local(log, 0);
+  const auto segments = log.segment_list().copy();
+  if (!oldest || segments.empty()) return true;
+  const std::int64_t since_ms = *oldest ? (*oldest)->timestamp : segments.front()->modified_ms().value_or(0);
+  return log.environment().clock.wall_ms() - since_ms >= log.environment().producer_expiration_ms;
 }
 
 }  // namespace barnabas::storage

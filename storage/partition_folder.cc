@@ -49,4 +49,13 @@ IoResult<void> rename_partition_folder(FileSystem& files, std::span<const std::s
   return std::unexpected(IoError{EAGAIN, concat(renamed.error().to_string(), "; a file may be in use")});
 }
 
+StorageResult<void> check_room(FileSystem& files, const std::string& directory, std::int64_t bytes) {
+  constexpr std::int64_t kMarginBytes = 2 << 20;
+  const std::int64_t needed = bytes + kMarginBytes;
+  if (const auto space = files.disk_space(directory); space && space->usable_bytes < needed)
+    return fail(StorageErrorCode::kNoSpace,
+                concat("rewriting segments of ", directory, " needs ", needed, " bytes of free space"));
+  return {};
+}
+
 }  // namespace barnabas::storage

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "storage/file_system.h"
+#include "storage/storage_error.h"
 
 namespace barnabas::storage {
 
@@ -25,5 +26,8 @@ enum class FolderFate : std::uint8_t {
 // fails with EAGAIN.
 IoResult<void> rename_partition_folder(FileSystem& files, std::span<const std::shared_ptr<Segment>> segments,
                                        const std::string& from, const std::string& to, FolderFate fate);
+
+// kNoSpace unless the disk has room for `bytes` and a little more. Filling it would fail other partitions.
+StorageResult<void> check_room(FileSystem& files, const std::string& directory, std::int64_t bytes);
 
 }  // namespace barnabas::storage

@@ -11,7 +11,7 @@
 namespace barnabas::storage {
 
 inline constexpr std::string_view kPartitionMetadataName = "partition.metadata";
-inline constexpr std::string_view kOriginalName = "barnabas.original";  // see Log::mark_original
+inline constexpr std::string_view kOriginalName = "barnabas.original";  // see LogTiering::mark_original
 
 std::string partition_metadata_text(const Uuid& topic_id);
 // Fails with kInvalidFile for an unknown format, a negative version or the zero id.

@@ -27,7 +27,7 @@ class RemoteTier {
   virtual ~RemoteTier() = default;
   // Never blocks. Sets the records, the aborted transactions and the next offset, or `is_pending`.
   virtual StorageResult<void> read(const Log& log, const RemoteRead& wanted, ReadResult& result) = 0;
-  // Log::offset_for_timestamp for the remote part.
+  // offset_for_timestamp() for the remote part.
   virtual StorageResult<std::optional<TimestampOffset>> search(const Log& log, std::int64_t timestamp) = 0;
   // Runs a task that searches. A slow store must not occupy the threads that sync files.
   virtual void run_search(Task task) = 0;

@@ -9,6 +9,7 @@
 #include "broker/access.h"
 #include "broker/error_mapping.h"
 #include "storage/cached_reads.h"
+#include "storage/log_timestamps.h"
 #include "storage/remote_tier.h"
 #include "storage/segment.h"
 
@@ -68,7 +69,7 @@ std::int64_t bound_of(const storage::Log& log, Reader reader) {
 // then, a client could see the offsets go back. The last stable offset does not count here: an open
 // transaction holds it below the leader's first offset.
 bool is_known(const storage::Log& log, std::int32_t leader_epoch) {
-  const auto epochs = log.epochs();
+  const auto epochs = log.leader_epochs().entries();
   return epochs.empty() || epochs.back().epoch != leader_epoch ||
          log.high_watermark() >= epochs.back().start_offset;
 }
@@ -81,9 +82,9 @@ Found look_up(const Partition& partition, std::int64_t timestamp, Reader reader,
     return unexpected(version >= kFirstVersionWithUnavailable ? ErrorCode::kOffsetNotAvailable
                                                               : ErrorCode::kLeaderNotAvailable);
   const std::int64_t start = log.log_start_offset();
-  const std::int64_t copied_end = log.copied_end();
+  const std::int64_t copied_end = log.tiering().copied_end();
   const auto at = [&log](std::int64_t offset) {
-    return storage::TimestampOffset{-1, offset, log.epoch_of(offset).value_or(-1)};
+    return storage::TimestampOffset{-1, offset, log.leader_epochs().epoch_of(offset).value_or(-1)};
   };
   switch (timestamp) {
     case kLatest:
@@ -95,12 +96,12 @@ Found look_up(const Partition& partition, std::int64_t timestamp, Reader reader,
     case kLatestTiered:
       return at(copied_end > start ? copied_end - 1 : -1);
     case kEarliestPendingUpload:
-      if (!log.config()->is_tiered || (copied_end < 0 && log.has_remote_part())) return at(-1);
+      if (!log.config()->is_tiered || (copied_end < 0 && log.tiering().has_remote_part())) return at(-1);
       return at(std::max(copied_end, start));
     case kMaxTimestamp:
-      return visible(log.offset_of_max_timestamp(), bound);
+      return visible(storage::offset_of_max_timestamp(log), bound);
     default:
-      return visible(log.offset_for_timestamp(timestamp), bound);
+      return visible(storage::offset_for_timestamp(log, timestamp), bound);
   }
 }
 
@@ -137,7 +138,7 @@ Offsets offsets_until(const storage::Log& log, std::int64_t timestamp, std::int6
   const storage::CleaningView view = log.cleaning_view();
   if (view.segments.empty()) return std::vector{view.log_end_offset};
   std::vector<std::int64_t> offsets;
-  if (log.has_remote_part()) offsets.push_back(log.log_start_offset());
+  if (log.tiering().has_remote_part()) offsets.push_back(log.log_start_offset());
   std::size_t count = offsets.size();
   for (const auto& segment : view.segments) {
     offsets.push_back(std::max(segment->base_offset(), view.log_start_offset));
@@ -258,7 +259,7 @@ storage::RemoteTier* remote_tier_of(const PartitionManager& partitions, const Li
   for (const auto& topic : request.topics)
     for (const auto& wanted : topic.partitions)
       if (const auto found = partitions.find(topic.name, wanted.partition_index);
-          found && ((*found)->rules()->log->is_tiered || (*found)->log().has_remote_part()))
+          found && ((*found)->rules()->log->is_tiered || (*found)->log().tiering().has_remote_part()))
         return (*found)->log().remote_tier();
   return nullptr;
 }

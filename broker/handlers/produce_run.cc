@@ -13,6 +13,7 @@
 #include "coordinators/internal_topics.h"
 #include "protocol/error_code.h"
 #include "records/legacy/up_conversion.h"
+#include "storage/log_timestamps.h"
 
 namespace barnabas::broker {
 namespace {
@@ -234,8 +235,9 @@ bool Run::overtakes_retry(const Partition& partition, const Write& write) const 
   if (is_admitted && (!is_new_leader || batch->sequence == 0)) return false;
   const storage::Log& log = partition.log();
   const std::int64_t producer = batch->stream.producer_id;
-  if (log.producer(producer) || is_planned(partition, *batch)) return false;
-  return !is_admitted || (producer >= service_.first_producer_id && !log.may_have_expired(producer));
+  if (log.producers().find(producer) || is_planned(partition, *batch)) return false;
+  return !is_admitted ||
+         (producer >= service_.first_producer_id && !storage::may_have_expired(log, producer));
 }
 
 void Run::expect_retry(const Write& write, ErrorCode error) const {

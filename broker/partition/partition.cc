@@ -128,10 +128,11 @@ void Partition::apply(const controller::PartitionImage& image) {
     }
     must_be_complete_ = controller::is_awaited_complete(image, broker_id_);
     is_new_epoch = image.leader_epoch != leader_epoch_ || !leading_;
-    if (leader_epoch_ < 0 && (image.leader_epoch == 0 || !rules()->log->is_tiered)) log_->mark_original();
+    if (leader_epoch_ < 0 && (image.leader_epoch == 0 || !rules()->log->is_tiered))
+      log_->tiering().mark_original();
     if (is_new_epoch || !leads)
       awaits_remote_part_ = leads && image.leader_epoch > 0 && rules()->log->is_tiered &&
-                            log_->remote_tier() != nullptr && log_->latest_epoch() < 0 &&
+                            log_->remote_tier() != nullptr && log_->leader_epochs().latest() < 0 &&
                             log_->log_start_offset() == log_->log_end_offset();
     if (leads) {
       // An error can be ignored: it is an I/O error that took the directory offline, so later appends fail.
@@ -145,7 +146,8 @@ void Partition::apply(const controller::PartitionImage& image) {
       watermark_->stop_leading();
       // Without epochs (records of old formats) the leader cannot detect a divergence, so only committed
       // records are kept. A failed truncation takes the directory offline.
-      if (image.leader >= 0 && log_->latest_epoch() < 0) (void)log_->truncate_to(log_->high_watermark());
+      if (image.leader >= 0 && log_->leader_epochs().latest() < 0)
+        (void)log_->truncate_to(log_->high_watermark());
     }
     leader_epoch_.store(image.leader_epoch, std::memory_order_release);
     leading_.store(leads, std::memory_order_release);
@@ -194,7 +196,7 @@ ErrorCode Partition::check_replica(std::int32_t current_leader_epoch) const {
 Result<storage::VerificationGuard, ErrorCode> Partition::begin_verification(
     const storage::VerificationRequest& request) {
   if (!takes_appends()) return unexpected(ErrorCode::kNotLeaderOrFollower);
-  return log_->begin_verification(request);
+  return log_->producers().begin_verification(request);
 }
 
 std::optional<AppendRefusal> Partition::refuse_append(const TopicRules& rules,

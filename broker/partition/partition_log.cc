@@ -10,6 +10,7 @@
 #include "common/logging.h"
 #include "records/batch_builder.h"
 #include "records/record.h"
+#include "storage/damage/log_check.h"
 #include "storage/damage/salvage.h"
 #include "storage/salvage_reader.h"
 #include "storage/segment.h"
@@ -63,7 +64,7 @@ class OpenTransactions {
       if (const auto entries = segment->aborted())
         aborted.insert(aborted.end(), entries->begin(), entries->end());
     for (const auto& [producer_id, offset] : first_offsets_) {
-      const auto producer = log.producer(producer_id);
+      const auto producer = log.producers().find(producer_id);
       const std::int64_t open_from = producer ? producer->transaction_first_offset : -1;
       if (open_from >= 0 && open_from <= offset) continue;
       const bool was_aborted = std::any_of(aborted.begin(), aborted.end(), [&](const auto& entry) {
@@ -167,7 +168,7 @@ Result<void, ErrorCode> PartitionLog::read(std::int32_t partition,
     const bool has_skipped = std::exchange(damages, batches.damages()) != batches.damages();
     if (has_skipped && (*found)->leadership().replica_count > 1) {
       // Another replica may have what is missing here.
-      if (log.check(batches.first_damage(), INT64_MAX) && log.is_damaged())
+      if (storage::check_records(log, batches.first_damage(), INT64_MAX) && log.is_damaged())
         return unexpected(ErrorCode::kCoordinatorLoadInProgress);
     }
     if (has_skipped) log.suspect(batches.first_damage());

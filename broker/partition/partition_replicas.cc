@@ -19,9 +19,9 @@ AppendRefusal refusal(const storage::StorageError& error) {
 
 storage::StorageResult<void> append_lowering_epochs(storage::Log& log, std::span<const BatchView> batches) {
   for (const BatchView& batch : batches) {
-    if (batch.leader_epoch() >= 0 && batch.leader_epoch() < log.latest_epoch())
+    if (batch.leader_epoch() >= 0 && batch.leader_epoch() < log.leader_epochs().latest())
       if (auto done = log.assign_epoch(batch.leader_epoch()); !done) return done;
-    if (auto done = log.append_copies({&batch, 1}); !done) return done;
+    if (auto done = storage::append_copies(log, {&batch, 1}); !done) return done;
   }
   return {};
 }
@@ -54,7 +54,7 @@ std::optional<controller::LeaderlessLog> Partition::leaderless_log() const {
   std::int64_t end = log_->log_end_offset();
   const auto damage = log_->is_damaged() ? log_->damage() : std::nullopt;
   if (damage && damage->to >= end) end = std::min(end, damage->last_from);
-  std::vector<storage::EpochEntry> epochs = log_->epochs();
+  std::vector<storage::EpochEntry> epochs = log_->leader_epochs().entries();
   // No checksum covers a batch's epoch, and one that is too high would win the election.
   std::erase_if(epochs, [&now](const storage::EpochEntry& entry) { return entry.epoch > now.leader_epoch; });
   if (end < log_->log_end_offset())
@@ -72,7 +72,7 @@ std::optional<controller::LeaderlessLog> Partition::leaderless_log() const {
 }
 
 Partition::Position Partition::position() const {
-  Position now{log_->log_end_offset(), log_->latest_epoch(), log_->log_start_offset()};
+  Position now{log_->log_end_offset(), log_->leader_epochs().latest(), log_->log_start_offset()};
   // The leader sends no consumer here for the records before it.
   if (const auto damage = storage::lacks_only_oldest(*log_) ? log_->damage() : std::nullopt)
     now.log_start_offset = std::max(now.log_start_offset, damage->to);
@@ -119,8 +119,8 @@ Result<void, AppendRefusal> Partition::copy(std::int32_t leader_epoch, const Cop
     // The response may be to a fetch from before the log was found damaged, or was cut.
     if (!can_copy() || (copied.fetch_offset >= 0 && copied.fetch_offset != log_->log_end_offset()))
       return storage::fail(storage::StorageErrorCode::kDamaged, "this replica is damaged");
-    if (auto written =
-            copied.may_lower_epoch ? append_lowering_epochs(*log_, batches) : log_->append_copies(batches);
+    if (auto written = copied.may_lower_epoch ? append_lowering_epochs(*log_, batches)
+                                              : storage::append_copies(*log_, batches);
         !written)
       return written;
     if (log_->log_end_offset() >= copied.high_watermark) has_caught_up_ = true;
@@ -142,7 +142,7 @@ Result<void, AppendRefusal> Partition::truncate(std::int32_t leader_epoch,
   return as_follower(leader_epoch, [&]() -> storage::StorageResult<void> {
     std::int64_t target = std::min(epoch.end_offset, log_->log_end_offset());
     if (epoch.epoch >= 0) {
-      const storage::EpochEndOffset own = log_->end_offset_for_epoch(epoch.epoch);
+      const storage::EpochEndOffset own = log_->leader_epochs().end_offset_for(epoch.epoch);
       // Without that epoch here, the logs part at the end of an earlier one, and the next fetch finds out
       // where.
       if (own.end_offset >= 0)
@@ -166,7 +166,7 @@ Result<void, AppendRefusal> Partition::follow_start(std::int32_t leader_epoch, s
     if (start <= log_->log_start_offset() || !can_copy()) return {};
     log_->raise_high_watermark(start);
     if (auto deleted = log_->delete_records_before(start); !deleted) return std::unexpected(deleted.error());
-    return log_->store_inventory();
+    return log_->inventory().store();
   });
 }
 
@@ -177,7 +177,8 @@ Result<void, AppendRefusal> Partition::restart(std::int32_t leader_epoch, std::i
 Result<void, AppendRefusal> Partition::follow_after(std::int32_t leader_epoch, const storage::LogPast& past) {
   return as_follower(leader_epoch, [&] {
     // A repeated attempt must not remove records that were copied and confirmed meanwhile.
-    return log_->log_end_offset() < past.end ? log_->continue_after(past) : storage::StorageResult<void>();
+    return log_->log_end_offset() < past.end ? log_->tiering().continue_after(past)
+                                             : storage::StorageResult<void>();
   });
 }
 
@@ -189,7 +190,7 @@ storage::StorageResult<void> Partition::lead_after(std::int32_t leader_epoch,
     if (past)
       if (auto done = storage::lead_after(*log_, *past, leader_epoch); !done) return done;
     if (auto done = log_->assign_epoch(leader_epoch); !done) return done;
-    log_->mark_original();
+    log_->tiering().mark_original();
     awaits_remote_part_ = false;
   }
   advance();

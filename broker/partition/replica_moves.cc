@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/logging.h"
+#include "storage/log_move.h"
 
 namespace barnabas::broker {
 namespace {
@@ -90,7 +91,7 @@ void ReplicaMoves::step(const TopicPartition& partition, Stage stage) {
   if (complete && !*complete) return;
   // The exchange then has little left to write, while appends wait.
   if (complete)
-    if (auto done = move->copy->flush(); !done) complete = std::unexpected(done.error());
+    if (auto done = move->copy->flusher().flush(); !done) complete = std::unexpected(done.error());
   if (complete && stage == Stage::kCopying) return report(partition, *move);
   if (complete)
     if (auto done = environment_.logs.finish_move(partition); !done) complete = std::unexpected(done.error());
@@ -108,7 +109,7 @@ void ReplicaMoves::forget(const TopicPartition& partition) {
 storage::StorageResult<bool> ReplicaMoves::copy(const storage::LogManager::Move& move) {
   for (int i = 0; i < kCopiesPerStep && !environment_.quota.is_exceeded(); ++i) {
     const std::int64_t end = move.log->log_end_offset();
-    const auto copied = move.log->copy_to(*move.copy, kCopyBytes);
+    const auto copied = storage::extend_copy(*move.log, *move.copy, kCopyBytes);
     if (!copied) return std::unexpected(copied.error());
     environment_.quota.record(*copied);
     if (*copied == 0 || move.copy->log_end_offset() >= end) return true;

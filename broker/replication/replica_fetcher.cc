@@ -35,7 +35,7 @@ constexpr std::int64_t kAskEarliest = -2;
 // The offset at which a log must end before it can follow in this epoch. The leader cannot check batches
 // with a higher epoch, so only the committed ones stay.
 std::int64_t end_for_epoch(const storage::Log& log, std::int32_t leader_epoch) {
-  for (const storage::EpochEntry& entry : log.epochs())
+  for (const storage::EpochEntry& entry : log.leader_epochs().entries())
     if (entry.epoch > leader_epoch) return std::max(entry.start_offset, log.high_watermark());
   return log.log_end_offset();
 }
@@ -99,7 +99,8 @@ void ReplicaFetcher::stop() {
 
 std::optional<WantedRecords> ReplicaFetcher::wanted(const Source& source, Time now) const {
   // Without space, a fetch would bring the replica back among the in-sync ones, to hold up the next write.
-  if (source.not_before > now || source.partition->log().lacks_space() || !source.partition->can_copy())
+  if (source.not_before > now || source.partition->log().folder().lacks_space() ||
+      !source.partition->can_copy())
     return std::nullopt;
   if (!source.is_caught_up && source.partition->is_throttled_follower() && environment_.quota.is_exceeded())
     return std::nullopt;
@@ -280,7 +281,7 @@ void ReplicaFetcher::copy(Source& source, std::int64_t offset,
     // The log has refused a lower epoch. If its own last one is above the leader's, that is no surprise.
     if (done.error().error == ErrorCode::kFencedLeaderEpoch && !source.lowers_epoch_from)
       source.lowers_epoch_from =
-          partition->log().latest_epoch() > epoch ? time() : time() + kRefusalOfLowerEpoch;
+          partition->log().leader_epochs().latest() > epoch ? time() : time() + kRefusalOfLowerEpoch;
     if (done.error().error != ErrorCode::kNotLeaderOrFollower) pause(source, done.error().message);
     return;
   }
@@ -298,9 +299,10 @@ void ReplicaFetcher::copy(Source& source, std::int64_t offset,
   // checkpoint. A first batch that begins before the start has lowered the stored start.
   const bool has_begun = start_before > 0 && offset == start_before && !copied.records.empty();
   if (partition->log().log_start_offset() > start_before || has_begun)
-    work.emplace_back([partition] { (void)partition->log().store_inventory(); });
+    work.emplace_back([partition] { (void)partition->log().inventory().store(); });
   if (settings_.syncs && !copied.records.empty())
-    work.emplace_back([partition] { (void)partition->log().commit(); });  // a failure takes the log offline
+    work.emplace_back(
+        [partition] { (void)partition->log().journal().commit(); });  // a failure takes the log offline
 }
 
 void ReplicaFetcher::ask_offset(const Source& source, std::int64_t timestamp,
@@ -323,7 +325,7 @@ void ReplicaFetcher::ask_offset(const Source& source, std::int64_t timestamp,
 void ReplicaFetcher::ask_starts_for_full(Time now) {
   std::map<TopicPartition, Source> full;
   for (const ReplicaKey& key : due_)
-    if (const Source& source = sources_.at(key); source.partition->log().lacks_space())
+    if (const Source& source = sources_.at(key); source.partition->log().folder().lacks_space())
       full.emplace(source.partition->name(), source);
   next_starts_ = full.empty() ? now + kStartsInterval : Time::max();
   if (full.empty()) return;
@@ -403,7 +405,7 @@ void ReplicaFetcher::match_range(const ReplicaKey& key, std::int32_t leader_epoc
     const std::int64_t new_end = std::min(end, end_for_epoch(partition->log(), leader_epoch));
     const auto done = is_behind ? partition->restart(leader_epoch, start)
                                 : partition->truncate(leader_epoch, {-1, new_end});
-    const bool keeps_higher_epoch = done && partition->log().latest_epoch() > leader_epoch;
+    const bool keeps_higher_epoch = done && partition->log().leader_epochs().latest() > leader_epoch;
     fetcher_logger.warn("The leader of ", partition->name(), " has offsets ", start, " to ", end,
                         ", this replica ended at ", own_end, ": continuing at ",
                         partition->log().log_end_offset(),

@@ -67,7 +67,7 @@ storage::StorageResult<bool> ReplicaPatch::go_on(const controller::MetadataImage
     if (!question->response) return false;
     question_.reset();
     const auto own_epoch = [&log](std::int64_t offset) {
-      return offset < log.log_end_offset() ? log.epoch_of(offset) : std::nullopt;
+      return offset < log.log_end_offset() ? log.leader_epochs().epoch_of(offset) : std::nullopt;
     };
     SourceAnswer answer;
     if (const auto& response = *question->response)
@@ -81,10 +81,10 @@ storage::StorageResult<bool> ReplicaPatch::go_on(const controller::MetadataImage
   // Retention has made the question obsolete.
   if (wanted_ && *wanted_ < log.local_start_offset()) wanted_.reset();
   // No segment can be replaced during a move to another directory.
-  if (!wanted_ && may_write && !log.is_moving()) {
+  if (!wanted_ && may_write && !log.folder().is_moving()) {
     if (const auto is_complete = advance(state); is_complete != false) return is_complete;
   } else if (!wanted_) {
-    if (!may_write && !log.is_moving()) waits_ = 0;  // another patch may end at any moment
+    if (!may_write && !log.folder().is_moving()) waits_ = 0;  // another patch may end at any moment
     wait();
     // The replica must learn soon whether it should yield to another one.
     if (source_ < 0 && storage::lacks_only_oldest(log)) wanted_ = asked_offset_ = log.log_start_offset();
@@ -248,12 +248,12 @@ storage::StorageResult<void> ReplicaPatch::do_without(std::int64_t until, bool l
   }
   if (leads && log.config()->is_tiered && log.remote_tier() != nullptr) {
     // The object store may have the records. Its snapshot is needed for the transactions that began there.
-    if (log.copied_end() < 0) {
+    if (log.tiering().copied_end() < 0) {
       wanted_ = asked_offset_;
       wait();
       return {};
     }
-    if (asked_offset_ < log.copied_end()) {
+    if (asked_offset_ < log.tiering().copied_end()) {
       patch_.reset();
       return repair.leave_to_copies();
     }

@@ -48,13 +48,13 @@ RepairOutcome find_loss(Partition& partition, storage::Damage& damage, bool begi
   storage::Log& log = partition.log();
   storage::LogRepair repair(log);
   const std::int64_t from =
-      log.has_remote_part() ? std::max(damage.from, log.local_start_offset()) : damage.from;
+      log.tiering().has_remote_part() ? std::max(damage.from, log.local_start_offset()) : damage.from;
   const auto lost = repair.find_fillers(from, damage.to);
   if (!lost) return std::unexpected(lost.error());
   if (!*lost) return begins_later ? std::nullopt : std::optional(RepairState::kRepaired);
   // Markers may stand before the first filler.
-  damage = {log.has_remote_part() && from == log.local_start_offset() ? from : (*lost)->from, (*lost)->to,
-            damage.cause};
+  damage = {log.tiering().has_remote_part() && from == log.local_start_offset() ? from : (*lost)->from,
+            (*lost)->to, damage.cause};
   repair.note_loss(damage);
   return RepairState::kLost;
 }
@@ -85,7 +85,7 @@ RepairOutcome give_up_records(Partition& partition, std::int64_t followers_end, 
   storage::Log& log = partition.log();
   storage::LogRepair repair(log);
   // The object store may have the records.
-  if (log.config()->is_tiered && log.remote_tier() != nullptr && log.copied_end() < 0)
+  if (log.config()->is_tiered && log.remote_tier() != nullptr && log.tiering().copied_end() < 0)
     return RepairState::kWaiting;
   if (auto done = repair.leave_to_copies(); !done) return std::unexpected(done.error());
   const bool begins_later = storage::lacks_only_oldest(log) && followers_end <= damage.from;

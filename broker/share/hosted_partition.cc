@@ -125,7 +125,7 @@ void HostedPartition::on_loaded(PartitionState&& state, bool may_block) {
         self->on_loaded(std::move(state), true);
       };
       const storage::Log& log = partition_->log();
-      if (log.remote_tier() != nullptr && log.has_remote_part())
+      if (log.remote_tier() != nullptr && log.tiering().has_remote_part())
         return log.remote_tier()->run_search(std::move(again));
       return environment_.scheduler.run_blocking(std::move(again));
     }

@@ -1,4 +1,5 @@
 #include "broker/share/offset_reset.h"
+#include "storage/log_timestamps.h"
 
 #include <charconv>
 #include <cmath>
@@ -56,7 +57,7 @@ storage::StorageResult<std::int64_t> reset_offset(const storage::Log& log, std::
   if (!reset.starts_with(kByDuration)) return log.high_watermark();
   const auto age_ms = iso_duration_ms(reset.substr(kByDuration.size()));
   if (!age_ms) return log.high_watermark();
-  const auto found = log.offset_for_timestamp(std::max<std::int64_t>(0, now_wall_ms - *age_ms));
+  const auto found = storage::offset_for_timestamp(log, std::max<std::int64_t>(0, now_wall_ms - *age_ms));
   if (!found) return unexpected(found.error());
   return *found ? std::min((*found)->offset, log.high_watermark()) : log.high_watermark();
 }

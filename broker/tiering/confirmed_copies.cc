@@ -74,11 +74,11 @@ bool is_store_of_all_replicas(TieringParts& parts, const storage::Log& log) {
 void set_confirmed(TieringParts& parts, storage::Log& log, const storage::CleaningView& view,
                    const storage::RemoteLog& remote, std::int64_t end) {
   const auto topic = parts.shared.metadata.get()->topic(kRemoteLogMetadataTopic);
-  if (!topic || end == log.copied_end()) return;
+  if (!topic || end == log.tiering().copied_end()) return;
   // A power loss must not keep the deletion of a segment and lose the record of its copy.
   if (const auto events =
           parts.partitions.find(topic->id, event_partition(remote.partition(), topic->partition_count())))
-    if (!(*events)->log().flush_to((*events)->log().log_end_offset())) return;
+    if (!(*events)->log().flusher().flush_to((*events)->log().log_end_offset())) return;
   storage::StoreResult<Buffer> producers;
   if (const auto last = log.is_damaged() ? remote.at_or_after(end - 1) : std::nullopt;
       last && last->end == end) {
@@ -87,7 +87,7 @@ void set_confirmed(TieringParts& parts, storage::Log& log, const storage::Cleani
     parts.health.note(log.partition(), StoreWork::kStart, without_value(producers));
     if (!producers && producers.error().kind == StoreErrorKind::kUnavailable) return;
   }
-  log.set_copied_end(view, end, producers.value_or(Buffer()));
+  log.tiering().set_copied_end(view, end, producers.value_or(Buffer()));
 }
 
 }  // namespace
@@ -95,8 +95,8 @@ void set_confirmed(TieringParts& parts, storage::Log& log, const storage::Cleani
 bool are_copies_confirmed(TieringParts& parts, const storage::Log& log) {
   if (!log.config()->is_tiered) return true;
   const std::int64_t start = log.local_start_offset();
-  return !log.is_damaged() && named_end(parts, log, start) == log.copied_end() &&
-         (log.copied_end() == start || parts.identity.is_proven());
+  return !log.is_damaged() && named_end(parts, log, start) == log.tiering().copied_end() &&
+         (log.tiering().copied_end() == start || parts.identity.is_proven());
 }
 
 std::optional<storage::RemoteSegment> confirm_copies(TieringParts& parts, storage::Log& log) {
@@ -113,8 +113,8 @@ std::optional<storage::RemoteSegment> confirm_copies(TieringParts& parts, storag
   FoundCopies found{.end = *named};
   if (*named > start || log.is_damaged()) {
     const auto known = parts.identity.check();
-    if (!known && !parts.identity.is_proven()) log.set_copied_end(view, -1);
-    if (known) found = find_copies(parts, *remote, std::max(start, log.copied_end()), *named);
+    if (!known && !parts.identity.is_proven()) log.tiering().set_copied_end(view, -1);
+    if (known) found = find_copies(parts, *remote, std::max(start, log.tiering().copied_end()), *named);
     if (parts.is_running) parts.health.note(log.partition(), StoreWork::kRead, known ? found.outcome : known);
     // A damaged log gives up the records after the confirmed end, so that end must be certain.
     const bool is_certain = found.outcome || found.outcome.error().kind == StoreErrorKind::kMissing;

@@ -12,7 +12,7 @@ namespace barnabas::broker {
 // True if confirm_copies() has nothing to do. Never blocks.
 bool are_copies_confirmed(TieringParts& parts, const storage::Log& log);
 
-// Sets Log::copied_end. Returns the first segment after it if the metadata names that segment, and the
+// Sets LogTiering::copied_end. Returns the first segment after it if the metadata names that segment, and the
 // cluster's store has no complete copy of it, and all replicas use that store. Blocks.
 std::optional<storage::RemoteSegment> confirm_copies(TieringParts& parts, storage::Log& log);
 

@@ -91,11 +91,11 @@ storage::StoreResult<bool> LeaderTasks::delete_some() {
   }
   if (uploader_.garbage(log).empty() && (log.config()->is_tiered || has_removed_state_)) return false;
   if (auto done = await_newest_image(parts_); !done) return unexpected(done.error());
-  log.drop_unwanted_remote_part();
+  log.tiering().drop_unwanted_remote_part();
   auto garbage = uploader_.garbage(log);
   if (!is_current()) return false;
   // The new log start must be durable first.
-  if (auto done = log.store_inventory(); !done) return storage::unavailable(done.error().message);
+  if (auto done = log.inventory().store(); !done) return storage::unavailable(done.error().message);
   // Otherwise a restore would miss these segments. A full store refuses the write, but needs the deletion.
   if (log.config()->is_tiered) (void)store_state();
   const bool has_segments = !garbage.empty();
@@ -139,7 +139,7 @@ storage::StoreResult<void> LeaderTasks::store_state() {
   configs["retention.bytes"] = concat(effective->retention_bytes);
   auto done = uploader_.store_state({topic->partition_count(), partition_->leadership().replica_count,
                                      std::move(configs), log.log_start_offset(), log.high_watermark(),
-                                     std::max(log.copied_end(), log.local_start_offset())});
+                                     std::max(log.tiering().copied_end(), log.local_start_offset())});
   return parts_.shared.metadata.get()->topic(name_.topic_id) ? done : uploader_.objects().remove_state();
 }
 

@@ -63,7 +63,7 @@ storage::StoreResult<void> start_leader(TieringParts& parts, Partition& partitio
                                         std::int32_t leader_epoch) {
   const storage::RemotePartition name = remote_name(partition.log());
   if (auto done = parts.segments.catch_up(name); !done) return done;
-  const bool replaces_lost_replica = !partition.log().is_original();
+  const bool replaces_lost_replica = !partition.log().tiering().is_original();
   // The lost disk may have had the metadata, too.
   if (replaces_lost_replica)
     if (auto done = adopt_stored(parts, name); !done) return done;

@@ -78,9 +78,10 @@ void TieredStorage::round() {
     const storage::RemotePartition name = remote_name(partition->log());
     const bool is_tiered = partition->rules()->log->is_tiered;
     // A failure takes the directory offline.
-    if (partition->awaits_remote_part() && (!is_tiered || (!has_topic && partition->log().is_original())))
+    if (partition->awaits_remote_part() &&
+        (!is_tiered || (!has_topic && partition->log().tiering().is_original())))
       (void)partition->lead_after(partition->leader_epoch(), std::nullopt);
-    if (!is_tiered) partition->log().drop_unwanted_remote_part();
+    if (!is_tiered) partition->log().tiering().drop_unwanted_remote_part();
     if (!is_tiered && !parts_.segments.has_events(name)) continue;
     const SegmentTopic::Done read = sources ? (*sources)[static_cast<std::size_t>(event_partition(
                                                   name, static_cast<std::int32_t>(sources->size())))]

@@ -8,6 +8,8 @@
 #include "storage/damage/log_repair.h"
 #include "storage/damage/salvage.h"
 #include "storage/log.h"
+#include "storage/log_loader.h"
+#include "storage/log_retention.h"
 #include "storage/segment.h"
 
 namespace barnabas::controller {
@@ -131,11 +133,11 @@ storage::StorageResult<void> MetadataLog::open_log(const std::string& directory,
   identity.topic_id = Uuid::reserved(1);
   identity.directory = directory;
   // Opened as after an unclean shutdown: the whole log is verified, and a torn end is cut off.
-  auto log = storage::Log::open(environment_, std::move(identity), std::move(log_config),
-                                {.is_always_synced = true, .refuses_damage = refuses_damage});
+  auto log = storage::open_log(environment_, std::move(identity), std::move(log_config),
+                               {.is_always_synced = true, .refuses_damage = refuses_damage});
   if (!log) return unexpected(std::move(log.error()));
   log_ = std::move(*log);
-  return log_->sync_metadata();
+  return log_->folder().sync_metadata();
 }
 
 MetadataResult<void> MetadataLog::open_trial() {
@@ -258,7 +260,7 @@ MetadataResult<void> MetadataLog::cut_at_loss(bool keeps_start) {
   const auto damage = log_->damage();
   const bool keeps_some = (!damage || damage->from == offset) && offset > log_->log_start_offset();
   auto done = keeps_some ? log_->truncate_to(offset) : log_->truncate_fully_and_start_at(offset);
-  if (done) done = log_->flush();
+  if (done) done = log_->flusher().flush();
   if (!done) return failed("metadata log", done.error());
   if (auto given_up = storage::LogRepair(*log_).give_up(); !given_up)
     return failed("metadata log", given_up.error());
@@ -269,7 +271,7 @@ MetadataResult<void> MetadataLog::cut_at_loss(bool keeps_start) {
 bool MetadataLog::is_behind(const SnapshotId& snapshot) const {
   const bool has_records = log_->log_end_offset() > log_->log_start_offset();
   return snapshot.end_offset > log_->log_end_offset() ||
-         (has_records && snapshot.epoch > log_->latest_epoch());
+         (has_records && snapshot.epoch > log_->leader_epochs().latest());
 }
 
 MetadataResult<void> MetadataLog::check_snapshots() {
@@ -317,10 +319,10 @@ MetadataResult<void> MetadataLog::append(ByteView bytes, std::int32_t epoch) {
 }
 
 MetadataResult<void> MetadataLog::flush() {
-  if (auto done = log_->flush(); !done)
+  if (auto done = log_->flusher().flush(); !done)
     return error_in("flush of the metadata log", write_error(done.error()));
   // Lets the next start tell damage from a torn end. The records are durable even if this fails.
-  (void)log_->store_inventory();
+  (void)log_->inventory().store();
   return {};
 }
 
@@ -333,7 +335,7 @@ std::int64_t MetadataLog::start_offset() const {
 }
 
 LogEnd MetadataLog::end() const {
-  LogEnd end{log_->log_end_offset(), log_->latest_epoch()};
+  LogEnd end{log_->log_end_offset(), log_->leader_epochs().latest()};
   if (end.offset == log_->log_start_offset() && !snapshots_.empty()) end.epoch = snapshots_.back().epoch;
   end.epoch = std::max(end.epoch, 0);
   return end;
@@ -405,7 +407,7 @@ MetadataResult<Buffer> MetadataLog::read(std::int64_t offset, std::int64_t bytes
 }
 
 LogEnd MetadataLog::end_of_epoch(std::int32_t epoch) const {
-  const storage::EpochEndOffset end = log_->end_offset_for_epoch(epoch);
+  const storage::EpochEndOffset end = log_->leader_epochs().end_offset_for(epoch);
   return {end.end_offset, end.epoch};
 }
 
@@ -487,7 +489,7 @@ MetadataResult<void> MetadataLog::clean(std::int64_t now_ms) {
     // The log start moves first: a crash in between leaves an unneeded snapshot, but no gap.
     const std::int64_t start = snapshots_[1].end_offset;
     if (auto moved = log_->delete_records_before(start); !moved) return failed("metadata log", moved.error());
-    const auto removed = log_->enforce_retention();
+    const auto removed = storage::enforce_retention(*log_);
     has_stray_segments_ = !removed;
     if (!removed) return failed("metadata log", removed.error());
     if (auto gone = remove_snapshot(oldest); !gone) return gone;

@@ -5,6 +5,7 @@
 #include "common/text.h"
 #include "controller/tests/harness.h"
 #include "storage/log.h"
+#include "storage/log_loader.h"
 
 namespace barnabas::controller {
 namespace {
@@ -66,9 +67,9 @@ TEST_F(DamagedMetadata, RefusesWithoutAnInventoryToo) {
   for (const bool is_salvaged : {false, true}) {
     // As after a start that has ended between rewriting the segment and cutting the log.
     if (is_salvaged)
-      ASSERT_TRUE(storage::Log::open(node->environment,
-                                     {{"__cluster_metadata", 0}, {}, "/data/__cluster_metadata-0"},
-                                     std::make_shared<storage::LogConfig>(), {.is_always_synced = true}));
+      ASSERT_TRUE(storage::open_log(node->environment,
+                                    {{"__cluster_metadata", 0}, {}, "/data/__cluster_metadata-0"},
+                                    std::make_shared<storage::LogConfig>(), {.is_always_synced = true}));
     ASSERT_TRUE(files.remove_file(directory + "barnabas.inventory.deleted"));
     const auto started = node->start();
     ASSERT_FALSE(started);

@@ -4,6 +4,7 @@
 
 #include "node/tests/one_log.h"
 #include "records/batch_builder.h"
+#include "storage/log_timestamps.h"
 
 namespace barnabas::node {
 namespace {
@@ -33,7 +34,7 @@ class StorageLog final : public admin::cluster::ReadableLog {
   }
   Result<std::optional<std::int64_t>, admin::ClusterError> offset_at(
       std::int64_t timestamp_ms) const override {
-    const auto found = log_.offset_for_timestamp(timestamp_ms).value();
+    const auto found = storage::offset_for_timestamp(log_, timestamp_ms).value();
     return found ? std::optional(found->offset) : std::nullopt;
   }
 

@@ -1,4 +1,5 @@
 #include "storage/compaction/cleaned_output.h"
+#include "storage/compaction/segment_swap.h"
 
 #include <limits>
 
@@ -21,7 +22,7 @@ CleanedOutput::~CleanedOutput() {
 }
 
 StorageResult<void> CleanedOutput::begin(std::int64_t base_offset) {
-  auto segment = log_.make_cleaned_segment(base_offset, suffix_);
+  auto segment = make_cleaned_segment(log_, base_offset, suffix_);
   if (!segment) return std::unexpected(segment.error());
   segments_.push_back(std::move(*segment));
   return {};
@@ -59,20 +60,20 @@ StorageResult<void> CleanedOutput::add(Buffer rewritten) {
 
 StorageResult<void> CleanedOutput::add_aborted(const AbortedEntry& entry) {
   if (auto done = segments_.back()->note_aborted(entry); !done)
-    return std::unexpected(log_.report_io_error(done.error()));
+    return std::unexpected(log_.folder().report_io_error(done.error()));
   return {};
 }
 
 StorageResult<void> CleanedOutput::write() {
   Segment& segment = *segments_.back();
   auto file = segment.file();
-  if (!file) return std::unexpected(log_.report_io_error(file.error()));
+  if (!file) return std::unexpected(log_.folder().report_io_error(file.error()));
   if (auto done = (*file)->write_at(segment.size(), pieces_); !done)
-    return std::unexpected(log_.report_io_error(done.error()));
+    return std::unexpected(log_.folder().report_io_error(done.error()));
   for (const Added& batch : added_) {
     if (auto done = segment.note_batch(segment.size(), batch.size, batch.last_offset, batch.max_timestamp);
         !done)
-      return std::unexpected(log_.report_io_error(done.error()));
+      return std::unexpected(log_.folder().report_io_error(done.error()));
     segment.set_size(segment.size() + batch.size);
   }
   bytes_ += added_bytes_;
@@ -94,7 +95,7 @@ StorageResult<void> CleanedOutput::finish(std::int64_t modified_ms) {
     if (done) done = segment->sync_log();
     if (done) done = segment->sync_indexes();
     if (done) done = segment->set_modified_ms(modified_ms);
-    if (!done) return std::unexpected(log_.report_io_error(done.error()));
+    if (!done) return std::unexpected(log_.folder().report_io_error(done.error()));
     segment->set_durable(true);
   }
   return {};

@@ -17,7 +17,7 @@ namespace barnabas::storage {
 // unless release() was called. Single-threaded.
 class CleanedOutput {
  public:
-  // `suffix`: see Log::make_cleaned_segment.
+  // `suffix`: see make_cleaned_segment().
   explicit CleanedOutput(Log& log, std::string_view suffix = ".cleaned") : log_(log), suffix_(suffix) {}
   ~CleanedOutput();
   CleanedOutput(const CleanedOutput&) = delete;

@@ -7,6 +7,7 @@
 
 #include "common/logging.h"
 #include "common/text.h"
+#include "storage/compaction/segment_swap.h"
 
 namespace barnabas::storage {
 namespace {
@@ -106,7 +107,7 @@ std::optional<CleaningPlan> LogCleaner::plan_of(Log& log, const OffsetMap& check
   std::optional<std::int64_t> checkpoint;
   if (const auto found = checkpoints.find(log.partition()); found != checkpoints.end())
     checkpoint = found->second;
-  const auto cut = log.take_lowest_cut();
+  const auto cut = log.segment_list().take_lowest_cut();
   const bool cut_below = cut && checkpoint && *cut < *checkpoint;
   if (cut_below) checkpoint = *cut;
   auto plan = plan_cleaning(log, checkpoint, clock_.wall_ms());
@@ -125,7 +126,8 @@ std::optional<LogCleaner::Job> LogCleaner::take_job() {
   std::int64_t most_overdue_ms = 0;
   for (const auto& log : logs_.logs()) {
     const auto config = log->config();
-    if (!config->cleanup_compact || log->is_offline() || log->is_moving() || log->is_damaged()) continue;
+    if (!config->cleanup_compact || log->is_offline() || log->folder().is_moving() || log->is_damaged())
+      continue;
     {
       const MutexLock lock(mutex_);
       if (stopping_) return std::nullopt;
@@ -169,7 +171,7 @@ bool LogCleaner::clean_one(std::launch syncs) {
 }
 
 void LogCleaner::clean_whole(const std::shared_ptr<Log>& log) {
-  if (!log->config()->cleanup_compact || !log->allows_cleaning(log->cleaning_view())) return;
+  if (!log->config()->cleanup_compact || !allows_cleaning(*log, log->cleaning_view())) return;
   {
     ReleasableLock lock(mutex_);
     released_.wait(lock, [&]() REQUIRES(mutex_) { return in_progress_.insert(log.get()).second; });
@@ -197,14 +199,14 @@ bool LogCleaner::clean(const Job& job, std::launch syncs) {
   // * A recovery must not start inside the sources. The producer snapshots there have transactions whose
   //   markers are now removed, and these transactions would stay open forever.
   const auto settle = [&] {
-    auto done = log.flush();
+    auto done = log.flusher().flush();
     if (done) logs_.checkpoint_recovery_points();
     return done;
   };
   // Starts to write to the disk while the sources are read. settle() repeats the flush and reports its
   // errors.
   std::future<void> early;
-  if (syncs != std::launch::deferred) early = std::async(syncs, [&log] { (void)log.flush(); });
+  if (syncs != std::launch::deferred) early = std::async(syncs, [&log] { (void)log.flusher().flush(); });
   LogCleaning cleaning(log, job.plan, own_limits, clock_.wall_ms(), settle,
                        [this](std::int64_t bytes) { return pace(bytes); });
   const auto report = cleaning.run();
@@ -215,7 +217,7 @@ bool LogCleaner::clean(const Job& job, std::launch syncs) {
 
 void LogCleaner::finished(const Job& job, const CleaningReport& report, std::int64_t begun_ms) {
   // The log may have been truncated after the last replacement of segments.
-  if (job.log->allows_cleaning(job.plan.view)) logs_.write_cleaner_offset(job.log->partition(), report.end);
+  if (allows_cleaning(*job.log, job.plan.view)) logs_.write_cleaner_offset(job.log->partition(), report.end);
   const double seconds = static_cast<double>(clock_.monotonic_ms() - begun_ms) / 1000;
   cleaner_logger.info("Cleaned ", job.log->partition(), " from offset ", report.first_dirty, " to ",
                       report.end, " in ", clock_.monotonic_ms() - begun_ms, " ms: ", report.bytes_read,

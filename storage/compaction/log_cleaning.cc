@@ -13,6 +13,7 @@
 #include "storage/compaction/batch_filter.h"
 #include "storage/compaction/chunk_reader.h"
 #include "storage/compaction/compacted_offsets.h"
+#include "storage/compaction/segment_swap.h"
 
 namespace barnabas::storage {
 namespace {
@@ -44,9 +45,9 @@ StorageResult<CleaningReport> LogCleaning::run() {
   report_.map_utilization = static_cast<double>(keys_.size()) / static_cast<double>(keys_.capacity());
   const auto groups =
       group_segments(segments_between(plan_.view.segments, 0, report_.end), *config_, plan_.end);
-  if (!groups) return std::unexpected(log_.report_io_error(groups.error()));
+  if (!groups) return std::unexpected(log_.folder().report_io_error(groups.error()));
   // The current state is sufficient: later batches are written after the range that is cleaned.
-  for (const ActiveProducer& producer : log_.active_producers()) {
+  for (const ActiveProducer& producer : log_.producers().active()) {
     LastRecord& last = producers_[producer.producer_id];
     last.epoch = static_cast<std::int16_t>(producer.producer_epoch);
     if (producer.last_data_offset >= 0) last.data_offset = producer.last_data_offset;
@@ -210,7 +211,7 @@ StorageResult<void> LogCleaning::exchange() {
   if (!modified) return read_failure(*group.back(), modified.error());
   if (auto done = output.finish(*modified); !done) return done;
   if (auto done = settle(); !done) return done;
-  const auto replaced = log_.replace_segments(plan_.view, group, output.segments());
+  const auto replaced = replace_segments(log_, plan_.view, group, output.segments());
   if (!replaced) {
     // The replacement may be incomplete. Recovery handles its files, so they must not be deleted here.
     output.release();
@@ -220,7 +221,7 @@ StorageResult<void> LogCleaning::exchange() {
     output.release();
     return {};
   }
-  if (!log_.allows_cleaning(plan_.view)) return fail(StorageErrorCode::kClosed, "the log was changed");
+  if (!allows_cleaning(log_, plan_.view)) return fail(StorageErrorCode::kClosed, "the log was changed");
   // Retention deleted some segments of the group meanwhile. The remaining ones hold records that later
   // records of the same key replace, so the group must not count as clean.
   const auto now = log_.cleaning_view().segments;
@@ -284,22 +285,22 @@ StorageResult<void> LogCleaning::clean_run(ByteView run, BatchFilter& filter,
 }
 
 StorageResult<void> LogCleaning::proceed(std::int64_t bytes) {
-  if (!pace_(bytes) || !log_.allows_cleaning(plan_.view))
+  if (!pace_(bytes) || !allows_cleaning(log_, plan_.view))
     return fail(StorageErrorCode::kClosed, concat("the cleaning of ", log_.partition(), " was stopped"));
   return {};
 }
 
 std::unexpected<StorageError> LogCleaning::read_failure(const Segment& segment, const IoError& error) const {
   // A truncation may have removed the data that was being read.
-  if (!log_.allows_cleaning(plan_.view)) return fail(StorageErrorCode::kClosed, "the log was changed");
+  if (!allows_cleaning(log_, plan_.view)) return fail(StorageErrorCode::kClosed, "the log was changed");
   if (error.code == EBADMSG) log_.suspect(segment.base_offset());
   if (error.code == EBADMSG || error.code == EINVAL)
     return fail(StorageErrorCode::kCorruptRecord, concat(segment.path(".log"), ": ", error.to_string()));
-  return std::unexpected(log_.report_io_error(error));
+  return std::unexpected(log_.folder().report_io_error(error));
 }
 
 std::unexpected<StorageError> LogCleaning::corrupt(std::int64_t offset, std::string_view why) const {
-  if (!log_.allows_cleaning(plan_.view)) return fail(StorageErrorCode::kClosed, "the log was changed");
+  if (!allows_cleaning(log_, plan_.view)) return fail(StorageErrorCode::kClosed, "the log was changed");
   log_.suspect(offset);
   return fail(StorageErrorCode::kCorruptRecord,
               concat("the batch at offset ", offset, " of ", log_.partition(), " cannot be read: ", why));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace barnabas::storage {
@@ -23,5 +24,8 @@ struct Damage {
 
   bool operator==(const Damage&) const = default;
 };
+
+// Widens `known` so that it covers `found`, too.
+void add_damage(std::optional<Damage>& known, const Damage& found);
 
 }  // namespace barnabas::storage

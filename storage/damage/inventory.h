@@ -45,7 +45,7 @@ struct Inventory {
 
   // True for the file that a start writes when it finds damage in a log without an inventory.
   bool has_only_damage() const { return damage && topic_id.is_zero() && end == 0; }
-  // True for the content of a file that was created, but never written. See InventoryFile::begin.
+  // True for the content of a file that was created, but never written. See LogInventory::begin.
   static bool is_blank(ByteView content);
   // Null if the segment is not listed.
   const Listed* find(std::int64_t base_offset) const;

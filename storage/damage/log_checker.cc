@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/logging.h"
+#include "storage/damage/log_check.h"
 #include "storage/damage/log_repair.h"
 
 namespace barnabas::storage {
@@ -18,8 +19,8 @@ constexpr std::int64_t kSuspectBytes = 1 << 20;
 constexpr int kLooksInStep = 100;  // each reads the status of a few files
 
 // Returns nullopt if the log cannot be read now.
-std::optional<Log::Checked> check_part(Log& log, std::int64_t offset, std::int64_t bytes) {
-  const auto checked = log.check(offset, bytes);
+std::optional<CheckedPart> check_part(Log& log, std::int64_t offset, std::int64_t bytes) {
+  const auto checked = check_records(log, offset, bytes);
   if (checked) return *checked;
   if (const auto code = checked.error().code;
       code != StorageErrorCode::kClosed && code != StorageErrorCode::kDirectoryOffline)
@@ -49,7 +50,7 @@ void LogChecker::look_for_removals(FunctionRef<std::vector<std::shared_ptr<Log>>
   for (int looks = 0; looks < kLooksInStep && !unseen_.empty(); ++looks, unseen_.pop_back()) {
     const auto log = unseen_.back().lock();
     if (!log) continue;
-    if (const auto done = LogRepair(*log).notice_removed_segments(INT64_MAX); !done)
+    if (const auto done = notice_removed_segments(*log, INT64_MAX); !done)
       checker_logger.warn("Cannot handle the removed segments of ", log->partition(), ": ",
                           done.error().to_string());
   }

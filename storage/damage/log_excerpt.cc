@@ -51,7 +51,7 @@ StorageResult<LogExcerpt> LogExcerpt::read(const Log& log, std::int64_t from, st
     }
     excerpt.to_ = std::min(part->next_offset, to);
   }
-  auto aborts = log.local_aborts(from, excerpt.to_);
+  auto aborts = log.tiering().local_aborts(from, excerpt.to_);
   if (!aborts) return std::unexpected(aborts.error());
   excerpt.aborts_ = std::move(*aborts);
   std::ranges::sort(excerpt.aborts_, {}, place_of_abort);

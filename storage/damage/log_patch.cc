@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "common/logging.h"
+#include "storage/compaction/segment_swap.h"
 #include "storage/damage/producer_replay.h"
 #include "storage/damage/salvage.h"
+#include "storage/partition_folder.h"
 
 namespace barnabas::storage {
 namespace {
@@ -36,7 +38,7 @@ StorageResult<void> LogPatch::prepare() {
   if (const CleaningView view = log_.cleaning_view();
       !view.segments.empty() && view.segments.back()->base_offset() < until_)
     if (const auto rolled = log_.roll(); !rolled) return std::unexpected(rolled.error());
-  if (auto done = log_.flush(); !done) return done;
+  if (auto done = log_.flusher().flush(); !done) return done;
   if (auto done = repair_.mark_removed(); !done) return done;
   view_ = log_.cleaning_view();
   epochs_ = epochs_of(log_);
@@ -266,7 +268,7 @@ StorageResult<void> LogPatch::set_aside_dropped() {
   for (const FileRange& range : dropped) bytes += range.end_position - range.position;
   if (auto done = check_room(repair_.files(), log_.directory(), bytes); !done) return done;
   if (auto kept = set_aside(repair_.files(), log_.directory(), *rewrite_->file, dropped); !kept)
-    return std::unexpected(log_.report_io_error(kept.error()));
+    return std::unexpected(log_.folder().report_io_error(kept.error()));
   const std::int64_t first = dropped.front().offset;
   log_patch_logger.warn(
       "The repair of ", log_.partition(), " has moved records between the offsets ", first, " and ",
@@ -331,7 +333,7 @@ StorageResult<bool> LogPatch::replace_source() {
     // A start would take the result for incomplete beside these names.
     const auto renamed = written.change_suffix(".patch.deleted");
     auto file = renamed ? written.file() : std::unexpected(renamed.error());
-    if (!file) return std::unexpected(log_.report_io_error(file.error()));
+    if (!file) return std::unexpected(log_.folder().report_io_error(file.error()));
     rewrite.content.file = std::move(*file);
     rewrite.content.bytes = written.size();
     const auto replaced = repair_.replace_with_markers(*view_, rewrite.source, rewrite.content);
@@ -341,7 +343,7 @@ StorageResult<bool> LogPatch::replace_source() {
   if (auto done = rewrite.output.finish(rewrite.source->modified_ms().value_or(log_.clock().wall_ms()));
       !done)
     return std::unexpected(done.error());
-  const auto replaced = log_.replace_segments(*view_, {&rewrite.source, 1}, rewrite.output.segments());
+  const auto replaced = replace_segments(log_, *view_, {&rewrite.source, 1}, rewrite.output.segments());
   // After an error, the next start completes or undoes the replacement.
   if (!replaced || *replaced) rewrite.output.release();
   return replaced;
@@ -354,7 +356,7 @@ StorageResult<LogPatch::State> LogPatch::end_segment() {
       if (auto kept = set_aside(repair_.files(), log_.directory(), range.offset, *rewrite.file,
                                 range.position, range.end_position);
           !kept)
-        return std::unexpected(log_.report_io_error(kept.error()));
+        return std::unexpected(log_.folder().report_io_error(kept.error()));
     // Readers stay away from a segment until its transaction index is right.
     if (follows_guide_) {
       if (log_.damage() != damage_) return State::kOutdated;

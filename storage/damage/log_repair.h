@@ -8,6 +8,7 @@
 
 #include "storage/damage/salvage.h"
 #include "storage/log.h"
+#include "storage/removed_segments.h"
 
 namespace barnabas::storage {
 
@@ -16,9 +17,9 @@ inline constexpr std::string_view kRemovedName = "barnabas.removed";
 
 LeaderEpochCache epochs_of(const Log& log);
 
-// True if all that the log lacks are its oldest segments, and its topic deletes old records anyway. Such a
-// replica can go on copying from its leader.
-bool lacks_only_oldest(const Log& log);
+// Log::append_as_follower for any number of batches, which may need several segments. If the log ends inside
+// the first batch, that batch replaces the end. Fillers among them are noted as a loss.
+StorageResult<void> append_copies(Log& log, std::span<const records::BatchView> batches);
 
 // Changes a log's damage, and the files that depend on it. It keeps no state: the damage is in the log's
 // inventory, so a repair continues after a restart. Thread-safe; all calls may block. The log outlives it.
@@ -26,18 +27,8 @@ class LogRepair {
  public:
   explicit LogRepair(Log& log) : log_(log) {}
 
-  FileSystem& files() const { return log_.environment_.files; }
+  FileSystem& files() const { return log_.files(); }
 
-  // Notes the segments that were removed or emptied while the log was open. It closes the files of the oldest
-  // ones; a repair can still read the others. With `offset`, it looks only at the oldest ones, at that
-  // one and at the active one.
-  StorageResult<void> notice_removed_segments(std::optional<std::int64_t> offset = {});
-  // If the file of the active segment was removed, appends still go to it, and would be lost when it is
-  // closed. This writes it again. Without room for that, the segment counts as damaged. The caller holds the
-  // log's `writer_`.
-  StorageResult<void> put_back_active();
-  // Makes the log's folder again if it was removed. The caller holds the log's `writer_`.
-  StorageResult<void> restore_folder();
   // Writes the file kRemovedName if the log lacks only its oldest segments.
   StorageResult<void> mark_removed();
   // The offset of the first record in the damaged range, or the end of that range.
@@ -88,13 +79,10 @@ class LogRepair {
   void note_loss(const Damage& lost);
 
  private:
-  // Returns their size.
-  StorageResult<std::int64_t> close_removed_oldest(const CleaningView& view) REQUIRES(log_.swap_);
   StorageResult<bool> salvage();
-  StorageResult<void> store(std::optional<Damage> damage) REQUIRES(log_.swap_);
-  // The object store's producer snapshot, if it is for this offset.
-  Buffer copied_producers_at(std::int64_t offset) const;
-  std::vector<ProducerEntry> open_in_copies(std::int64_t offset) const;  // its open transactions
+  StorageResult<void> store(std::optional<Damage> damage) REQUIRES(log_swap);
+  // The open transactions of the object store's producer snapshot, if that is for this offset.
+  std::vector<ProducerEntry> open_in_copies(std::int64_t offset) const;
   // For a segment that a salvage has begun at the end of the copies.
   StorageResult<void> store_first_snapshot();
   // Corrects a snapshot that a recovery has made without these open transactions.

@@ -8,7 +8,9 @@
 #include "common/text.h"
 #include "records/batch_builder.h"
 #include "storage/compaction/cleaned_output.h"
+#include "storage/compaction/segment_swap.h"
 #include "storage/damage/producer_replay.h"
+#include "storage/partition_folder.h"
 #include "storage/segment.h"
 
 namespace barnabas::storage {
@@ -47,7 +49,7 @@ class Salvager {
     if (auto done = find_holes(); !done) return unreadable(done.error());
     if (auto done = rewrite(); !done) return std::unexpected(done.error());
     file_.reset();  // a shared folder may not rename it while it is open
-    const auto replaced = log_.replace_segments(view_, {&plan_.segment, 1}, output_.segments());
+    const auto replaced = replace_segments(log_, view_, {&plan_.segment, 1}, output_.segments());
     // After an error, the next start completes or undoes the replacement.
     if (!replaced || *replaced) output_.release();
     return replaced;
@@ -177,7 +179,7 @@ class Salvager {
     SoundBatches batches(*file_, kept);
     for (auto hole = holes_.begin();;) {
       const auto batch = batches.next();
-      if (!batch) return std::unexpected(log_.report_io_error(batch.error()));
+      if (!batch) return std::unexpected(log_.folder().report_io_error(batch.error()));
       for (; hole != holes_.end() && (*batch == nullptr || hole->range.position < batches.position()); ++hole)
         if (auto done = bridge(*hole); !done) return done;
       if (*batch == nullptr) break;
@@ -205,7 +207,7 @@ class Salvager {
     if (auto done = set_aside(environment_.files, log_.directory(), range.offset, *file_, range.position,
                               range.end_position);
         !done)
-      return std::unexpected(log_.report_io_error(done.error()));
+      return std::unexpected(log_.folder().report_io_error(done.error()));
     if (range.end_offset > range.offset)
       salvager_logger.warn(segment_.path(".log"), " has lost the offsets from ", range.offset, " to ",
                            range.end_offset - 1, ". The intact records are kept");
@@ -313,14 +315,6 @@ StorageResult<bool> salvage_segment(Log& log, LogEnvironment& environment, const
   if (auto done = check_room(environment.files, log.directory(), plan.range.end_position); !done)
     return std::unexpected(done.error());
   return Salvager(log, environment, view, plan, std::move(*file)).run();
-}
-
-StorageResult<void> check_room(FileSystem& files, const std::string& directory, std::int64_t bytes) {
-  const std::int64_t needed = bytes + 2 * kCopyBytes;
-  if (const auto space = files.disk_space(directory); space && space->usable_bytes < needed)
-    return fail(StorageErrorCode::kNoSpace,
-                concat("rewriting segments of ", directory, " needs ", needed, " bytes of free space"));
-  return {};
 }
 
 IoResult<void> set_aside(FileSystem& files, const std::string& directory, std::int64_t offset, File& file,

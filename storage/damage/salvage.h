@@ -52,9 +52,6 @@ struct SalvagePlan {
 StorageResult<bool> salvage_segment(Log& log, LogEnvironment& environment, const CleaningView& view,
                                     const SalvagePlan& plan);
 
-// kNoSpace unless the disk has room for `bytes` and a little more. Filling it would fail other partitions.
-StorageResult<void> check_room(FileSystem& files, const std::string& directory, std::int64_t bytes);
-
 // Appends a range of `file` to "<offset>.damaged" in `directory`, unless it has only zeros.
 IoResult<void> set_aside(FileSystem& files, const std::string& directory, std::int64_t offset, File& file,
                          std::int64_t position, std::int64_t end_position);

@@ -48,20 +48,6 @@ IoResult<SegmentFindings> check_segment(File& file, std::string_view name, const
   return findings;
 }
 
-void add_damage(std::optional<Damage>& known, const Damage& found) {
-  if (!known || known->is_cut) {
-    known = found;
-    return;
-  }
-  const bool are_removed = known->removed_bytes > 0 && found.removed_bytes > 0;
-  known->removed_bytes = are_removed ? known->removed_bytes + found.removed_bytes : 0;
-  const bool are_empty = known->from == known->to && found.from == found.to;
-  if (found.to > known->to || (found.to == known->to && found.last_from < known->last_from))
-    known->last_from = found.last_from;
-  known->from = std::min(known->from, found.from);
-  known->to = are_empty ? known->from : std::max(known->to, found.to);
-}
-
 void keep_inside(Damage& damage, std::int64_t last_offset) {
   if (damage.from > last_offset) damage.from = damage.to = damage.last_from = last_offset;
 }

@@ -28,8 +28,6 @@ IoResult<SegmentFindings> check_segment(File& file, std::string_view name, const
                                         const LeaderEpochCache& epochs, std::int64_t bytes_max = INT64_MAX,
                                         std::int64_t offset_max = INT64_MAX);
 
-// Widens `known` so that it covers `found`, too.
-void add_damage(std::optional<Damage>& known, const Damage& found);
 // Bytes after a segment's last offset belong to that segment, not to the next one.
 void keep_inside(Damage& damage, std::int64_t last_offset);
 

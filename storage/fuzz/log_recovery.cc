@@ -13,6 +13,8 @@
 #include "records/fuzz/mend_checksums.h"
 #include "storage/journal.h"
 #include "storage/log.h"
+#include "storage/log_loader.h"
+#include "storage/log_timestamps.h"
 #include "storage/simulation/simulated_file_system.h"
 
 namespace barnabas::storage {
@@ -41,18 +43,18 @@ void read_all(const Log& log) {
       offset = read->next_offset;
     }
   }
-  (void)log.offset_for_timestamp(0);
-  (void)log.offset_of_max_timestamp();
+  (void)offset_for_timestamp(log, 0);
+  (void)offset_of_max_timestamp(log);
 }
 
 void live(LogEnvironment& environment, const LogOpenOptions& options,
           std::shared_ptr<const LogConfig> config) {
   auto opened =
-      Log::open(environment, {{"topic", 0}, Uuid::reserved(200), std::string(kDirectory)}, config, options);
+      open_log(environment, {{"topic", 0}, Uuid::reserved(200), std::string(kDirectory)}, config, options);
   if (!opened) return;
   Log& log = **opened;
   Journal journal(environment, "/data", [](const TopicPartition&) { return StorageResult<void>(); });
-  if (!journal.open(options.clean) || !log.replay(journal)) return;
+  if (!journal.open(options.clean) || !log.journal().replay(journal)) return;
   if (log.log_start_offset() > log.log_end_offset()) std::abort();
   log.set_high_watermark(log.log_end_offset());
   read_all(log);
@@ -61,7 +63,7 @@ void live(LogEnvironment& environment, const LogOpenOptions& options,
   const Buffer batch = builder.build();
   const records::BatchView view{ByteView(batch)};
   const std::int64_t end = log.log_end_offset();
-  const auto written = log.append_as_leader({&view, 1}, log.latest_epoch() + 1);
+  const auto written = log.append_as_leader({&view, 1}, log.leader_epochs().latest() + 1);
   if (written && (written->first_offset != end || log.log_end_offset() != end + 1)) std::abort();
   if (written) log.set_high_watermark(log.log_end_offset());
   read_all(log);

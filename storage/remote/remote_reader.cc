@@ -4,6 +4,7 @@
 
 #include "common/text.h"
 #include "storage/index_file.h"
+#include "storage/log_timestamps.h"
 
 namespace barnabas::storage {
 namespace {
@@ -71,7 +72,7 @@ RemoteReader::RemoteReader(ObjectStore& store, RemoteLog& remote, const Log& log
 
 void align(RemoteLog& remote, const Log& log) {
   const std::int64_t end = log.log_end_offset();  // first, so that the epochs cover it
-  const std::vector<EpochEntry> epochs = log.epochs();
+  const std::vector<EpochEntry> epochs = log.leader_epochs().entries();
   remote.align(log.log_start_offset(), end, epochs);
 }
 
@@ -151,7 +152,7 @@ StoreResult<Stretch> RemoteReader::read_on(const RemoteSegment& segment, std::in
 // A marker may be in any later segment. The local ones come first, because retention may delete them.
 StoreResult<std::vector<AbortedEntry>> RemoteReader::aborts(std::int64_t from, std::int64_t until) const {
   const bool was_damaged = log_.is_damaged();
-  auto found = log_.local_aborts(from, until);
+  auto found = log_.tiering().local_aborts(from, until);
   if (!found) return unavailable(found.error().message);
   const std::int64_t local_start = log_.local_start_offset();
   std::int64_t needed_end = local_start;

@@ -33,8 +33,8 @@ StoreResult<std::optional<LogPast>> newest_past(ObjectStore& store, RemoteLog& r
 }
 
 StorageResult<void> lead_after(Log& log, const LogPast& past, std::int32_t leader_epoch) {
-  if (auto done = log.continue_after(past); !done) return done;
-  for (const ActiveProducer& producer : log.active_producers()) {
+  if (auto done = log.tiering().continue_after(past); !done) return done;
+  for (const ActiveProducer& producer : log.producers().active()) {
     if (producer.transaction_start_offset < 0) continue;
     records::BatchOptions options;
     options.producer_id = producer.producer_id;
@@ -47,8 +47,8 @@ StorageResult<void> lead_after(Log& log, const LogPast& past, std::int32_t leade
         !done)
       return std::unexpected(done.error());
   }
-  log.expire_producers();
-  return log.flush();
+  log.producers().expire();
+  return log.flusher().flush();
 }
 
 }  // namespace barnabas::storage

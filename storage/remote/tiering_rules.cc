@@ -60,7 +60,7 @@ std::optional<std::size_t> next_to_copy(const Log& log, const CleaningView& view
 
 CopyLag copy_lag(const Log& log) {
   const CleaningView view = log.cleaning_view();
-  const std::size_t next = index_above(view, std::max(log.copied_end(), view.log_start_offset));
+  const std::size_t next = index_above(view, std::max(log.tiering().copied_end(), view.log_start_offset));
   CopyLag lag;
   for (std::size_t i = std::max<std::size_t>(next, 1); i < view.segments.size(); ++i) {
     ++lag.segments;

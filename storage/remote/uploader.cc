@@ -5,6 +5,7 @@
 
 #include "common/logging.h"
 #include "storage/remote/remote_reader.h"
+#include "storage/remote/segment_export.h"
 #include "storage/remote/tiering_rules.h"
 #include "storage/segment.h"
 
@@ -76,7 +77,7 @@ StoreResult<std::optional<std::int64_t>> Uploader::replace(Log& log, const Remot
 StoreResult<void> Uploader::upload(Log& log, const CleaningView& view, std::size_t index) {
   const Segment& local = *view.segments[index];
   const std::int64_t end = view.segments[index + 1]->base_offset();
-  const auto files = log.export_segment(local, end);
+  const auto files = export_segment(log, local, end);
   if (!files) return unavailable(files.error().message);
   const auto newest_ms = local.verified_newest_ms();
   if (!newest_ms) return unavailable(newest_ms.error().to_string());

@@ -223,7 +223,7 @@ Verdict PartitionModel::check_producers(const Log& log, const Buffer& bytes) con
     for (const auto& transaction : changes.completed) wanted.complete(transaction);
   });
   for (const auto& entry : wanted.entries()) {
-    const auto known = log.producer(entry.producer_id);
+    const auto known = log.producers().find(entry.producer_id);
     // In a compacted log, the marker that raised the epoch may be removed.
     const bool later = compacted_ && known && known->epoch > entry.epoch;
     const bool agrees =

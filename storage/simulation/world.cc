@@ -6,6 +6,8 @@
 
 #include "common/text.h"
 #include "records/batch_builder.h"
+#include "storage/damage/log_check.h"
+#include "storage/log_retention.h"
 #include "storage/segment.h"
 
 namespace barnabas::simulation {
@@ -418,7 +420,7 @@ void World::delete_records(Random& random) {
       start + static_cast<std::int64_t>(random.below(static_cast<std::uint64_t>(limit - start + 1)));
   partition.model.deleting(offset);
   (void)partition.log->delete_records_before(offset);
-  (void)partition.log->enforce_retention();
+  (void)storage::enforce_retention(*partition.log);
 }
 
 void World::compact() {
@@ -455,7 +457,7 @@ void World::check(const Partition& partition) {
 void World::look_for_damage(const Partition& partition) {
   storage::Log& log = *partition.log;
   for (std::int64_t offset = 0; !fault_armed_ && offset < log.log_end_offset();) {
-    const auto checked = log.check(offset, kCheckBytes);
+    const auto checked = storage::check_records(log, offset, kCheckBytes);
     if (!checked) return failed(Violation{"EverythingReads", checked.error().to_string()});
     offset = checked->next_offset;
   }

@@ -5,6 +5,7 @@
 
 #include "common/logging.h"
 #include "storage/compaction/log_cleaner.h"
+#include "storage/log_retention.h"
 #include "storage/tests/compaction_support.h"
 
 namespace barnabas::storage {
@@ -82,7 +83,7 @@ TEST(ConcurrentCompaction, DoesNotDisturbReadersAndWriters) {
     ASSERT_TRUE(append(*log, keyed_batch(batch)));
     if (i % 64 == 0) logs.delete_pending_files();
     if (i % 128 == 0) {
-      ASSERT_TRUE(log->enforce_retention());
+      ASSERT_TRUE(enforce_retention(*log));
     }
   }
   done = true;

@@ -1,5 +1,6 @@
 // Changes to a log while it is read or cleaned, and recovery after a cleaning.
 #include "storage/compaction/log_cleaner.h"
+#include "storage/log_retention.h"
 #include "storage/segment.h"
 #include "storage/tests/compaction_support.h"
 
@@ -63,7 +64,7 @@ TEST_F(CompactionMeanwhile, ReadOfSegmentDeletedByRetentionIsOutOfRange) {
   add(keyed("b", "1"));
   files.before_next_read_of(directory_of(0), [&] {
     EXPECT_TRUE(log->delete_records_before(2));
-    EXPECT_EQ(log->enforce_retention().value(), 1u);
+    EXPECT_EQ(enforce_retention(*log).value(), 1u);
     harness.deletions.run(files, harness.clock.monotonic_ms());
   });
   const auto read = log->read(1, 1 << 20, true, ReadBound::kLogEnd);
@@ -80,7 +81,7 @@ TEST_F(CompactionMeanwhile, GroupPartlyDeletedByRetentionStaysDirty) {
   roll();
   const auto retention = [&](std::int64_t) {
     EXPECT_TRUE(log->delete_records_before(1));
-    EXPECT_TRUE(log->enforce_retention());
+    EXPECT_TRUE(enforce_retention(*log));
     return true;
   };
   const auto report = compact(*log, {.pace = retention});
@@ -97,7 +98,7 @@ TEST_F(CompactionMeanwhile, GroupDeletedByRetentionIsSkipped) {
   add(keyed("y", "1"));
   const auto retention = [&](std::int64_t) {
     EXPECT_TRUE(log->delete_records_before(2));
-    EXPECT_TRUE(log->enforce_retention());
+    EXPECT_TRUE(enforce_retention(*log));
     return true;
   };
   const auto report = compact(*log, {.pace = retention});
@@ -135,7 +136,7 @@ TEST(CompactionRecovery, TransactionStaysCommittedAfterItsMarkerIsRemoved) {
     ASSERT_TRUE(append(*log, keyed("large", std::string(9'800, 'x'))));  // prevents merging into its segment
     ASSERT_TRUE(append(*log, transactional(9, 0, "a", "1")));
     ASSERT_TRUE(log->roll());
-    ASSERT_TRUE(log->flush());
+    ASSERT_TRUE(log->flusher().flush());
     logs->checkpoint_recovery_points();
     ASSERT_TRUE(append(*log, marker_batch(9, 0, true), {.origin = AppendOrigin::kCoordinator}));
     ASSERT_TRUE(append(*log, keyed("middling", std::string(1'000, 'x'))));  // keeps its segment apart

@@ -103,8 +103,8 @@ TEST_F(DirectoryCheck, ExaminesTheResultOfAnInterruptedCompaction) {
 
 TEST_F(DirectoryCheck, FindsNothingInARunningOrStoppedLog) {
   EXPECT_EQ(summary(), "");
-  ASSERT_TRUE(log->flush());
-  ASSERT_TRUE(log->store_inventory());
+  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_TRUE(log->inventory().store());
   EXPECT_EQ(summary(), "");
   stop();
   EXPECT_EQ(summary(), "");
@@ -146,8 +146,8 @@ TEST_F(DirectoryCheck, CheckpointShowsAnEarlyEndAndAMissingPartition) {
 }
 
 TEST_F(DirectoryCheck, OnlyUnsyncedDataCanBeATornEnd) {
-  ASSERT_TRUE(log->flush());
-  ASSERT_TRUE(log->store_inventory());
+  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_TRUE(log->inventory().store());
   ASSERT_TRUE(append(*log, make_batch({}), {}, 3));
   resize(file(20, ".log"), -5);
   EXPECT_EQ(summary(), concat("torn ", file(20, ".log"), "\n"));

@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/log_manager.h"
+#include "storage/log_retention.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {
@@ -151,7 +152,7 @@ TEST_F(Reserve, WithoutOneRetentionDeletesTheClosedSegmentsFirst) {
   fill(*log);
   leave_no_space();
   config->retention_bytes = 0;
-  ASSERT_TRUE(log->enforce_retention());
+  ASSERT_TRUE(enforce_retention(*log));
   EXPECT_EQ(log->segments().size(), 1U);
 }
 
@@ -163,7 +164,7 @@ TEST_F(Reserve, AStartMakesOneFromIndexesAndLosesNoRecord) {
   }
   const auto offsets = all_offsets(*log);
   files.set_capacity(2 * kDiskBytes);
-  ASSERT_TRUE(log->flush());
+  ASSERT_TRUE(log->flusher().flush());
   logs->checkpoint_recovery_points();
   leave_no_space();
   start();

@@ -33,7 +33,7 @@ class Group : public ::testing::Test {
     auto opened = harness.open({.is_new = true});
     ASSERT_TRUE(opened) << opened.error().to_string();
     log = *opened;
-    ASSERT_TRUE(log->flush());
+    ASSERT_TRUE(log->flusher().flush());
     commit = std::make_shared<GroupCommit>(log, pool, [this] { ++rounds; });
     files.set_trace([this](const std::string& what) { syncs += what.starts_with("sync ") ? 1 : 0; });
   }
@@ -128,7 +128,7 @@ TEST_F(Group, FailedSyncAcknowledgesNothingAndIsNotTriedAgain) {
     SimulatedFileSystem disk;
     LogHarness other{disk};
     log = other.open({.is_new = true}).value();
-    ASSERT_TRUE(log->flush());
+    ASSERT_TRUE(log->flusher().flush());
     commit = std::make_shared<GroupCommit>(log, pool, [] {});
     answers.clear();
     wait(write());

@@ -47,7 +47,7 @@ struct JournaledDisk {
   void commit(std::int32_t partition, int batches = 1) {
     for (int i = 0; i < batches; ++i) {
       ASSERT_TRUE(append(*log(partition), make_batch({})));
-      ASSERT_TRUE(log(partition)->commit());
+      ASSERT_TRUE(log(partition)->journal().commit());
     }
   }
   std::vector<std::string> journals() const {
@@ -75,7 +75,7 @@ TEST(Journal, OneSyncMakesManyPartitionsDurable) {
     if (what.starts_with("sync")) syncs.push_back(what);
   });
   for (std::int32_t i = 0; i < 20; ++i) ASSERT_TRUE(append(*disk.log(i), make_batch({})));
-  for (std::int32_t i = 0; i < 20; ++i) ASSERT_TRUE(disk.log(i)->commit());
+  for (std::int32_t i = 0; i < 20; ++i) ASSERT_TRUE(disk.log(i)->journal().commit());
   EXPECT_THAT(syncs, ::testing::ElementsAre(::testing::HasSubstr("barnabas.journal")));
   disk.files.set_trace({});
   disk.crash(CrashLoss::kAllUnsynced, /*uses_journal=*/false);
@@ -103,7 +103,7 @@ TEST(Journal, LargeAppendsAreWrittenOnlyOnce) {
   for (int round = 0; round < 3; ++round) {
     ASSERT_TRUE(append(*disk.log(0), make_batch({.value_bytes = 100'000})));
     ASSERT_TRUE(append(*disk.log(0), make_batch({.value_bytes = 10'000})));
-    ASSERT_TRUE(disk.log(0)->commit());
+    ASSERT_TRUE(disk.log(0)->journal().commit());
   }
   EXPECT_EQ(disk.log(0)->recovery_point(), 7);
   EXPECT_TRUE(disk.journals().empty());
@@ -116,7 +116,7 @@ TEST(Journal, OnAFullDiskTheLogsSyncTheirOwnFiles) {
   disk.commit(0, 3);
   ASSERT_TRUE(append(*disk.log(0), make_batch({})));
   disk.files.set_capacity(0);
-  EXPECT_TRUE(disk.log(0)->commit());
+  EXPECT_TRUE(disk.log(0)->journal().commit());
   EXPECT_TRUE(disk.journals().empty());
   disk.files.set_capacity(INT64_MAX);
   disk.crash();
@@ -195,7 +195,7 @@ TEST(Journal, ADamagedCancellationDoesNotPutOldRecordsAfterANewEpoch) {
   ASSERT_TRUE(disk.log(0)->truncate_to(1));
   const Buffer batch = make_batch({});
   ASSERT_TRUE(disk.log(0)->append_as_leader(split_all(batch), 7));
-  ASSERT_TRUE(disk.log(0)->commit());
+  ASSERT_TRUE(disk.log(0)->journal().commit());
   disk.logs.reset();
   disk.files.crash(CrashLoss::kAllUnsynced);
   Buffer damaged = disk.files.content(path).value();
@@ -203,7 +203,7 @@ TEST(Journal, ADamagedCancellationDoesNotPutOldRecordsAfterANewEpoch) {
   disk.files.put(path, damaged);
   disk.start();
   EXPECT_EQ(disk.log(0)->log_end_offset(), 2);
-  EXPECT_EQ(disk.log(0)->latest_epoch(), 7);
+  EXPECT_EQ(disk.log(0)->leader_epochs().latest(), 7);
 }
 
 TEST(Journal, ACommitSurvivesAfterTheEpochHasGoneBack) {
@@ -211,9 +211,9 @@ TEST(Journal, ACommitSurvivesAfterTheEpochHasGoneBack) {
   const Buffer batch = make_batch({});
   for (const std::int32_t epoch : {7, 7, 2, 2}) {
     ASSERT_TRUE(disk.log(0)->assign_epoch(epoch));
-    ASSERT_TRUE(disk.log(0)->flush());
+    ASSERT_TRUE(disk.log(0)->flusher().flush());
     ASSERT_TRUE(disk.log(0)->append_as_leader(split_all(batch), epoch));
-    ASSERT_TRUE(disk.log(0)->commit());
+    ASSERT_TRUE(disk.log(0)->journal().commit());
     if (disk.log(0)->log_end_offset() > 2) disk.crash();
   }
   EXPECT_EQ(disk.log(0)->log_end_offset(), 4);
@@ -335,7 +335,7 @@ class JournalRun {
     known.has_news |= done.has_value();
   }
   static void commit(Log& log, Known& known) {
-    if (!log.commit()) return;
+    if (!log.journal().commit()) return;
     ASSERT_EQ(log.durable_end(), log.log_end_offset());
     known.committed = known.written;
     if (known.has_news) known.earlier.clear();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "storage/log_timestamps.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {
@@ -26,7 +27,7 @@ void check_look_ups(const Log& log) {
       EXPECT_EQ(split_all(found).front().base_offset(), batch.base_offset()) << "LookUpsAgree";
     }
   }
-  const auto first = log.offset_for_timestamp(0);
+  const auto first = offset_for_timestamp(log, 0);
   ASSERT_TRUE(first) << "LookUpsAgree";
   EXPECT_EQ(first->has_value(), !bytes.empty()) << "LookUpsAgree";
   if (*first) {
@@ -46,7 +47,7 @@ void check_producers(const Log& log) {
     for (const auto& transaction : changes.completed) wanted.complete(transaction);
   }
   for (const ProducerEntry& entry : wanted.entries()) {
-    const auto known = log.producer(entry.producer_id);
+    const auto known = log.producers().find(entry.producer_id);
     ASSERT_TRUE(known) << "ProducersAgree";
     EXPECT_EQ(known->epoch, entry.epoch) << "ProducersAgree";
     EXPECT_EQ(known->transaction_first_offset, entry.transaction_first_offset) << "ProducersAgree";
@@ -103,7 +104,7 @@ void check_aborted(const Log& log) {
 void check_epochs(const Log& log) {
   const Buffer bytes = all_bytes(log);
   for (const auto& batch : split_all(bytes)) {
-    const auto epoch = log.epoch_of(std::max(batch.base_offset(), log.log_start_offset()));
+    const auto epoch = log.leader_epochs().epoch_of(std::max(batch.base_offset(), log.log_start_offset()));
     ASSERT_TRUE(epoch) << "EpochsAgree";
     EXPECT_EQ(*epoch, batch.leader_epoch()) << "EpochsAgree at " << batch.base_offset();
   }

@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "common/logging.h"
+#include "storage/log_retention.h"
 #include "storage/tests/compaction_support.h"
 
 namespace barnabas::storage {
@@ -101,7 +102,7 @@ TEST_F(Cleaner, OnlyTheReadsOfRecordsHaveALowPriority) {
   int of_reads = -1, of_syncs = -1;
   const auto settle = [&] {
     of_syncs = niceness();
-    return log->flush();
+    return log->flusher().flush();
   };
   const auto pace = [&](std::int64_t bytes) {
     if (bytes > 0) of_reads = niceness();
@@ -200,7 +201,7 @@ TEST_F(Cleaner, IgnoresLogsWithoutCompactPolicy) {
   other->cleanup_compact = false;
   log->set_config(other);
   EXPECT_FALSE(cleaner->clean_one());
-  EXPECT_EQ(log->enforce_retention().value(), 0u);
+  EXPECT_EQ(enforce_retention(*log).value(), 0u);
   EXPECT_EQ(stored_records(*log).size(), 5u);
 }
 
@@ -267,7 +268,7 @@ TEST_F(Cleaner, DeleteRecordsMovesTheStartOfTheNextCleaning) {
   ASSERT_TRUE(cleaner->clean_one());
   fill(*log, 20);
   ASSERT_TRUE(log->delete_records_before(12));
-  ASSERT_TRUE(log->enforce_retention());
+  ASSERT_TRUE(enforce_retention(*log));
   ASSERT_TRUE(cleaner->clean_one());
   EXPECT_EQ(log->log_start_offset(), 12);
   EXPECT_EQ(picture(*log), "24:k=19");

@@ -7,6 +7,7 @@
 #include <cerrno>
 
 #include "common/logging.h"
+#include "storage/log_retention.h"
 #include "storage/segment.h"
 #include "storage/tests/log_checks.h"
 #include "storage/tests/support.h"
@@ -70,13 +71,13 @@ void live(Machine& machine, History& history) {
                     coordinator))
       return;
     if (round == 1 || round == 4) {
-      if (!log.flush()) return;
+      if (!log.flusher().flush()) return;
       history.durable = std::max(history.durable, log.recovery_point());
     }
     if (round == 3) {
       if (!log.delete_records_before(9)) return;
       history.start = 9;
-      if (!log.enforce_retention()) return;
+      if (!enforce_retention(log)) return;
       machine.harness.deletions.run(machine.files, machine.harness.clock.monotonic_ms());
     }
     if (round == 5 && !try_append(log, history, make_batch({.count = 3}), epoch, durable)) return;
@@ -177,7 +178,7 @@ void rewrite(Machine& machine, Rewritten& history) {
   for (int i = 0; i < 8; ++i) {
     if (!append(log, data_batch(1, 0, i * 2, 2), {}, 1)) return;
     note(history.before);
-    if (i == 4 && !log.flush()) return;
+    if (i == 4 && !log.flusher().flush()) return;
     history.durable = log.recovery_point();
   }
   note(history.after);
@@ -186,7 +187,7 @@ void rewrite(Machine& machine, Rewritten& history) {
     if (!append(log, data_batch(2, 0, i, 1, true), {}, 2)) return;
     note(history.after);
     if (i != 2) continue;
-    if (!log.flush()) return;
+    if (!log.flusher().flush()) return;
     history.cut_durable = true;
     history.durable = log.recovery_point();
   }

@@ -3,6 +3,8 @@
 
 #include "common/logging.h"
 #include "storage/damage/inventory.h"
+#include "storage/log_retention.h"
+#include "storage/log_timestamps.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {
@@ -48,9 +50,9 @@ TEST_F(LogCut, DeleteRecordsMovesTheStartUpToTheWatermarkOnly) {
   EXPECT_EQ(log->delete_records_before(2).value(), 5);
   EXPECT_EQ(log->log_start_offset(), 5);
   EXPECT_EQ(all_offsets(*log), range(5, 12));
-  EXPECT_EQ(log->epochs(), (std::vector<EpochEntry>{{0, 5}}));
+  EXPECT_EQ(log->leader_epochs().entries(), (std::vector<EpochEntry>{{0, 5}}));
   // Only whole segments below the log start are deleted.
-  EXPECT_EQ(log->enforce_retention().value(), 1u);
+  EXPECT_EQ(enforce_retention(*log).value(), 1u);
   EXPECT_EQ(bases(), (std::vector<std::int64_t>{4, 8}));
   EXPECT_EQ(all_offsets(*log), range(5, 12));
 }
@@ -58,16 +60,16 @@ TEST_F(LogCut, DeleteRecordsMovesTheStartUpToTheWatermarkOnly) {
 TEST_F(LogCut, TruncationToTheEndForgetsEpochsWithoutRecords) {
   fill(1);
   ASSERT_TRUE(log->assign_epoch(3));
-  EXPECT_EQ(log->latest_epoch(), 3);
+  EXPECT_EQ(log->leader_epochs().latest(), 3);
   ASSERT_TRUE(log->truncate_to(log->log_end_offset()));
-  EXPECT_EQ(log->epochs(), (std::vector<EpochEntry>{{0, 0}}));
+  EXPECT_EQ(log->leader_epochs().entries(), (std::vector<EpochEntry>{{0, 0}}));
   EXPECT_EQ(all_offsets(*log), range(0, 4));
 }
 
 TEST_F(LogCut, DeletedSegmentsAreRenamedAndUnlinkedLater) {
   fill(2);
   ASSERT_TRUE(log->delete_records_before(4));
-  EXPECT_EQ(log->enforce_retention().value(), 1u);
+  EXPECT_EQ(enforce_retention(*log).value(), 1u);
   EXPECT_TRUE(files.content("/data/topic-0/00000000000000000000.log.deleted"));
   EXPECT_FALSE(files.content("/data/topic-0/00000000000000000000.log"));
   harness.deletions.run(files, harness.clock.monotonic_ms() + 59'999);
@@ -81,14 +83,14 @@ TEST_F(LogCut, RetentionByTimeUsesTheLargestTimestampOfASegment) {
   fill(4, 1'700'000'000'000, 1000);
   harness.config->retention_ms = 500;
   harness.clock.advance_ms(1500);  // segments at 0 and 1000 ms: older than 500; at 1000 exactly not
-  EXPECT_EQ(log->enforce_retention().value(), 1u);
+  EXPECT_EQ(enforce_retention(*log).value(), 1u);
   EXPECT_EQ(log->log_start_offset(), 4);
   harness.clock.advance_ms(100'000);
   // All segments are deleted; a new empty one becomes active.
-  EXPECT_EQ(log->enforce_retention().value(), 3u);
+  EXPECT_EQ(enforce_retention(*log).value(), 3u);
   EXPECT_EQ(bases(), (std::vector<std::int64_t>{16}));
   EXPECT_EQ(log->log_start_offset(), 16);
-  EXPECT_EQ(log->enforce_retention().value(), 0u);
+  EXPECT_EQ(enforce_retention(*log).value(), 0u);
   EXPECT_EQ(append(*log, make_batch({}))->first_offset, 16);
 }
 
@@ -96,7 +98,7 @@ TEST_F(LogCut, RetentionBySizeKeepsTheNewest) {
   fill(5);
   const std::int64_t segment = log->size_bytes() / 5;
   harness.config->retention_bytes = segment * 2 + 1;
-  EXPECT_EQ(log->enforce_retention().value(), 2u);
+  EXPECT_EQ(enforce_retention(*log).value(), 2u);
   EXPECT_EQ(bases(), (std::vector<std::int64_t>{8, 12, 16}));
   EXPECT_EQ(log->size_bytes(), segment * 3);
 }
@@ -105,12 +107,12 @@ TEST_F(LogCut, RetentionStopsAtTheHighWatermarkAndSparesCompactedLogs) {
   fill(3);
   harness.config->retention_bytes = 0;
   log->set_high_watermark(5);
-  EXPECT_EQ(log->enforce_retention().value(), 1u);
+  EXPECT_EQ(enforce_retention(*log).value(), 1u);
   log->set_high_watermark(12);
   harness.config->cleanup_delete = false;
-  EXPECT_EQ(log->enforce_retention().value(), 0u);
+  EXPECT_EQ(enforce_retention(*log).value(), 0u);
   ASSERT_TRUE(log->delete_records_before(9));
-  EXPECT_EQ(log->enforce_retention().value(), 1u);
+  EXPECT_EQ(enforce_retention(*log).value(), 1u);
 }
 
 TEST_F(LogCut, TruncationDropsRecordsEpochsAndProducers) {
@@ -119,21 +121,21 @@ TEST_F(LogCut, TruncationDropsRecordsEpochsAndProducers) {
   ASSERT_TRUE(log->roll());
   ASSERT_TRUE(append(*log, data_batch(1, 0, 2), {}, 2));
   ASSERT_TRUE(append(*log, data_batch(2, 0, 0, 3), {}, 3));
-  ASSERT_TRUE(log->flush());
+  ASSERT_TRUE(log->flusher().flush());
   ASSERT_TRUE(log->truncate_to(4));  // inside the last batch
   EXPECT_EQ(log->log_end_offset(), 4);
   EXPECT_EQ(log->recovery_point(), 4) << "the gap before the new segment is synced";
   EXPECT_EQ(log->high_watermark(), 4);
   EXPECT_EQ(all_offsets(*log), range(0, 3));
-  EXPECT_FALSE(log->producer(2));
-  EXPECT_EQ(log->producer(1)->last_sequence(), 2);
-  EXPECT_EQ(log->epochs(), (std::vector<EpochEntry>{{1, 0}, {2, 2}, {3, 3}}));
+  EXPECT_FALSE(log->producers().find(2));
+  EXPECT_EQ(log->producers().find(1)->last_sequence(), 2);
+  EXPECT_EQ(log->leader_epochs().entries(), (std::vector<EpochEntry>{{1, 0}, {2, 2}, {3, 3}}));
   ASSERT_TRUE(log->truncate_to(2));
-  EXPECT_EQ(log->producer(1)->last_sequence(), 1);
-  EXPECT_EQ(log->epochs(), (std::vector<EpochEntry>{{1, 0}}));
+  EXPECT_EQ(log->producers().find(1)->last_sequence(), 1);
+  EXPECT_EQ(log->leader_epochs().entries(), (std::vector<EpochEntry>{{1, 0}}));
   ASSERT_TRUE(log->truncate_to(1));
   EXPECT_EQ(bases(), (std::vector<std::int64_t>{0}));
-  EXPECT_EQ(log->producer(1)->last_sequence(), 0);
+  EXPECT_EQ(log->producers().find(1)->last_sequence(), 0);
   EXPECT_EQ(append(*log, data_batch(1, 0, 1))->first_offset, 1);
   EXPECT_EQ(all_offsets(*log), range(0, 2));
   ASSERT_TRUE(log->truncate_to(100));
@@ -153,11 +155,11 @@ TEST_F(LogCut, RetentionBySizeDeletesNothingTwiceAfterAFullDisk) {
   fill(4);
   const std::int64_t half = log->size_bytes() / 2;
   harness.config->retention_bytes = half;
-  ASSERT_TRUE(log->delete_records_before(8) && log->store_inventory());
+  ASSERT_TRUE(log->delete_records_before(8) && log->inventory().store());
   files.fail_at(files.operations() + 1, ENOSPC);
-  EXPECT_FALSE(log->enforce_retention());
+  EXPECT_FALSE(enforce_retention(*log));
   EXPECT_FALSE(log->is_offline());
-  EXPECT_EQ(log->enforce_retention().value(), 0u);
+  EXPECT_EQ(enforce_retention(*log).value(), 0u);
   EXPECT_EQ(log->size_bytes(), half);
   EXPECT_EQ(all_offsets(*log), range(8, 16));
 }
@@ -166,7 +168,7 @@ TEST_F(LogCut, RetentionWorksWithoutSpaceForTheInventory) {
   fill(4);
   harness.config->retention_bytes = log->size_bytes() / 2;
   files.set_capacity(0);
-  EXPECT_EQ(log->enforce_retention().value(), 2u);
+  EXPECT_EQ(enforce_retention(*log).value(), 2u);
 }
 
 TEST_F(LogCut, FullTruncationKeepsNewOffsetAfterCrash) {
@@ -189,7 +191,7 @@ TEST_F(LogCut, OpenTransactionSurvivesTruncationAboveIt) {
   EXPECT_EQ(log->last_stable_offset(), 0);
   ASSERT_TRUE(log->truncate_to(0));
   EXPECT_EQ(log->last_stable_offset(), 0);
-  EXPECT_TRUE(log->active_producers().empty());
+  EXPECT_TRUE(log->producers().active().empty());
 }
 
 TEST_F(LogCut, TruncationKeepsEarlierTransactionsStable) {
@@ -224,8 +226,8 @@ TEST_F(LogCut, ReadsDuringARenameFindTheirFiles) {
     while (renaming || reads < 100) {
       for (const std::int64_t offset : {0, 4, 8})
         failures += moving->read(offset, 1000, true, ReadBound::kLogEnd) ? 0 : 1;
-      failures += moving->offset_for_timestamp(1'700'000'001'500) ? 0 : 1;
-      failures += moving->offset_of_max_timestamp() ? 0 : 1;
+      failures += offset_for_timestamp(*moving, 1'700'000'001'500) ? 0 : 1;
+      failures += offset_of_max_timestamp(*moving) ? 0 : 1;
       ++reads;
     }
   });
@@ -246,7 +248,7 @@ TEST_F(LogCut, FailureDuringARenameReportsTheLogDirectory) {
   };
   set_log_level(LogLevel::kOff);
   std::thread reader([&] {
-    for (int i = 0; i < 1000; ++i) (void)log->report_io_error({EIO, "read"});
+    for (int i = 0; i < 1000; ++i) (void)log->folder().report_io_error({EIO, "read"});
   });
   for (int i = 0; i < 500; ++i) {
     EXPECT_TRUE(log->rename_directory("/data/a-directory-with-a-long-name-delete"));
@@ -264,7 +266,7 @@ TEST_F(LogCut, SegmentsDeletedByTimeCountForSizeRetention) {
   fill(3, now);
   // The excess is smaller than the old segment but larger than the next one.
   harness.config->retention_bytes = log->size_bytes() - 500;
-  EXPECT_EQ(log->enforce_retention().value(), 1u);
+  EXPECT_EQ(enforce_retention(*log).value(), 1u);
   EXPECT_EQ(log->log_start_offset(), 1);
 }
 

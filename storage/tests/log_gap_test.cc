@@ -2,6 +2,9 @@
 #include <gtest/gtest.h>
 
 #include "storage/damage/inventory.h"
+#include "storage/damage/log_repair.h"
+#include "storage/log_retention.h"
+#include "storage/log_timestamps.h"
 #include "storage/segment.h"
 #include "storage/stored_logs.h"
 #include "storage/tests/support.h"
@@ -25,7 +28,7 @@ class LogGaps : public ::testing::TestWithParam<bool> {
       spec.options.leader_epoch = 0;
       const Buffer batch = make_batch(spec);
       const records::BatchView view(batch);
-      ASSERT_TRUE(log->append_copies({&view, 1}));
+      ASSERT_TRUE(append_copies(*log, {&view, 1}));
     }
   }
   std::string path(std::int64_t base) const { return harness.directory + "/" + offset_name(base) + ".log"; }
@@ -71,7 +74,7 @@ TEST_P(LogGaps, APowerLossBeforeTheFirstCheckpointLeavesNoHole) {
   for (int round = 0; round < 100; ++round) {
     const std::int64_t end = log->log_end_offset();
     copy({end, end + 1, end + 2});
-    ASSERT_TRUE(log->flush_if_due());
+    ASSERT_TRUE(log->flusher().flush_if_due());
     copy({end + 3, end + 4, end + 5, end + 6});
     crash(CrashLoss::kJournaled);
     ASSERT_EQ(std::ssize(all_offsets(*log)), log->log_end_offset());
@@ -82,19 +85,19 @@ TEST_P(LogGaps, APowerLossAfterALaterInventoryUndoesNoDeletion) {
   for (std::int64_t base = 0; base < 200; base += 4) {
     copy({base, base + 1});
     log->set_high_watermark(base + 2);
-    ASSERT_TRUE(log->flush() && log->delete_records_before(base + 1) && log->store_inventory());
+    ASSERT_TRUE(log->flusher().flush() && log->delete_records_before(base + 1) && log->inventory().store());
     copy({base + 2, base + 3});
-    ASSERT_TRUE(log->flush() && log->store_inventory());
+    ASSERT_TRUE(log->flusher().flush() && log->inventory().store());
     crash(CrashLoss::kRandom);
     ASSERT_EQ(log->log_start_offset(), base + 1);
   }
 }
 
 TEST_P(LogGaps, ARecoveryPointInsideABatchDoesNotMakeItLookDamaged) {
-  ASSERT_TRUE(append(*log, make_batch({.count = 3})) && log->flush());
+  ASSERT_TRUE(append(*log, make_batch({.count = 3})) && log->flusher().flush());
   const LogOpenOptions checkpoint{.recovery_point = 2};
   crash(CrashLoss::kAllUnsynced, checkpoint);
-  ASSERT_TRUE(log->store_inventory());
+  ASSERT_TRUE(log->inventory().store());
   crash(CrashLoss::kNothing, checkpoint);
   EXPECT_EQ(all_offsets(*log), (Found{0, 1, 2}));
 }
@@ -102,7 +105,7 @@ TEST_P(LogGaps, ARecoveryPointInsideABatchDoesNotMakeItLookDamaged) {
 TEST_P(LogGaps, ADeletedSegmentDoesNotReturnAfterAPowerLoss) {
   copy({0, 1, 2, 3, 4});
   log->set_high_watermark(5);
-  ASSERT_TRUE(log->flush() && log->delete_records_before(4) && log->enforce_retention());
+  ASSERT_TRUE(log->flusher().flush() && log->delete_records_before(4) && enforce_retention(*log));
   files.crash(CrashLoss::kAllUnsynced);
   EXPECT_FALSE(files.content(path(0)));
 }
@@ -110,10 +113,10 @@ TEST_P(LogGaps, ADeletedSegmentDoesNotReturnAfterAPowerLoss) {
 TEST_P(LogGaps, AGapAtTheBeginningIsNoSignOfExpiredProducers) {
   harness.environment.producer_expiration_ms = INT32_MAX;
   copy({0});
-  ASSERT_FALSE(log->may_have_expired(1));
+  ASSERT_FALSE(may_have_expired(*log, 1));
   ASSERT_TRUE(log->truncate_to(0));
   copy({2});
-  EXPECT_FALSE(log->may_have_expired(1));
+  EXPECT_FALSE(may_have_expired(*log, 1));
 }
 
 TEST_P(LogGaps, AFolderWithOnlyTheMarkOfANewPartitionIsNotForeign) {
@@ -125,7 +128,7 @@ TEST_P(LogGaps, ALostEndOfASegmentEndsTheLogAfterACheckpoint) {
   for (const bool is_torn : {false, true}) {
     ASSERT_TRUE(log->truncate_fully_and_start_at(0));
     copy({0, 1, 2});
-    ASSERT_TRUE(log->flush() && log->store_inventory());
+    ASSERT_TRUE(log->flusher().flush() && log->inventory().store());
     copy({3, 4, 5});
     lose_second_batch(2);
     if (is_torn) files.put(inventory(), as_bytes("1 70 12"));
@@ -144,7 +147,7 @@ TEST_P(LogGaps, ALostEndBeforeAGapOfTheLeaderEndsTheLog) {
 TEST_P(LogGaps, TheLeadersGapsLoseNoSyncedRecord) {
   const Found offsets{0, 5, 9, 12, 20, 21, 5'000'000'000, 5'000'000'001};
   copy(offsets);
-  ASSERT_TRUE(log->flush());
+  ASSERT_TRUE(log->flusher().flush());
   crash(CrashLoss::kAllUnsynced);
   EXPECT_EQ(all_offsets(*log), offsets);
 }
@@ -153,7 +156,7 @@ TEST_P(LogGaps, ATruncationIntoAGapLosesNoSyncedRecord) {
   copy({0, 5});
   ASSERT_TRUE(log->truncate_to(3));
   copy({3, 4});
-  ASSERT_TRUE(log->flush());
+  ASSERT_TRUE(log->flusher().flush());
   crash(CrashLoss::kAllUnsynced);
   EXPECT_EQ(all_offsets(*log), (Found{0, 3, 4}));
 }
@@ -164,7 +167,7 @@ TEST_P(LogGaps, TheGapsOfApacheKafkaOutlastFurtherCrashes) {
   ASSERT_TRUE(files.remove_file(inventory()));
   crash(CrashLoss::kNothing);
   copy({4, 5, 6});
-  ASSERT_TRUE(log->flush());
+  ASSERT_TRUE(log->flusher().flush());
   lose_second_batch(4);
   crash(CrashLoss::kAllUnsynced, {});
   EXPECT_EQ(all_offsets(*log), (Found{0, 2, 3, 4}));
@@ -186,24 +189,24 @@ TEST_P(LogGaps, SegmentsThatAreRemovedBeforeTheFirstInventoryAreMissed) {
 
 TEST_P(LogGaps, ASegmentIsMissedIfTheInventoryWasWrittenJustBeforeItsEnd) {
   copy({0, 1, 2, 3});
-  ASSERT_TRUE(log->flush());
-  ASSERT_TRUE(log->store_inventory());
+  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_TRUE(log->inventory().store());
   copy({4});
   expect_missed_second_segment(3);
 }
 
 TEST_P(LogGaps, ASegmentIsMissedIfTheCheckpointIsNewerThanTheInventory) {
   copy({0, 1, 2, 3});
-  ASSERT_TRUE(log->flush());
-  ASSERT_TRUE(log->store_inventory());
+  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_TRUE(log->inventory().store());
   copy({4});
   expect_missed_second_segment(4);
 }
 
 TEST_P(LogGaps, ASegmentIsMissedAfterAnEarlierRecovery) {
   copy({0, 1, 2, 3, 4, 5});
-  ASSERT_TRUE(log->flush());
-  ASSERT_TRUE(log->store_inventory());
+  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_TRUE(log->inventory().store());
   crash(CrashLoss::kNothing, {.recovery_point = 0});
   expect_missed_second_segment(0);
 }
@@ -227,9 +230,9 @@ TEST_P(LogGaps, AKillWhileALogBeginsAgainLeavesNoDamage) {
 TEST_P(LogGaps, SegmentsBelowAStartThatOnlyTheCheckpointHadAreNotMissed) {
   copy({0, 1, 2, 3, 4});
   crash(CrashLoss::kNothing, {.log_start_offset = 2, .high_watermark = 5});
-  ASSERT_TRUE(log->flush());
-  ASSERT_EQ(log->enforce_retention().value(), 1u);
-  ASSERT_TRUE(log->sync_metadata());
+  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_EQ(enforce_retention(*log).value(), 1u);
+  ASSERT_TRUE(log->folder().sync_metadata());
   crash(CrashLoss::kAllUnsynced);
   EXPECT_EQ(log->log_start_offset(), 2);
 }

@@ -4,6 +4,8 @@
 
 #include "common/logging.h"
 #include "storage/log_manager.h"
+#include "storage/log_move.h"
+#include "storage/log_retention.h"
 #include "storage/segment.h"
 #include "storage/tests/support.h"
 
@@ -49,7 +51,7 @@ class LogMove : public ::testing::Test {
     const auto move = logs->move_of(kMoved);
     ASSERT_TRUE(move);
     for (;;) {
-      const auto copied = move->log->copy_to(*move->copy, kChunk);
+      const auto copied = extend_copy(*move->log, *move->copy, kChunk);
       ASSERT_TRUE(copied) << copied.error().to_string();
       if (*copied == 0) return;
     }
@@ -184,7 +186,7 @@ TEST_F(LogMove, OnAFolderOfVirtualBoxARecoveryRenamesDamagedSegments) {
     const auto segments = open_log()->cleaning_view().segments.size();
     const std::string path = open_log()->cleaning_view().segments[is_synced ? segments - 1 : 0]->path(".log");
     if (is_synced) {
-      ASSERT_TRUE(open_log()->flush());
+      ASSERT_TRUE(open_log()->flusher().flush());
       logs->checkpoint_recovery_points();
     }
     Buffer bytes = files.content(path).value();
@@ -215,7 +217,7 @@ TEST_F(LogMove, AnEmptyLogTakesRecordsAfterItsFolderWasRemoved) {
 
 TEST_F(LogMove, AnEmptiedLogKeepsItsOffsetsAfterItsFolderWasRemoved) {
   fill(*open_log(), 2);
-  ASSERT_TRUE(open_log()->delete_records_before(6) && open_log()->enforce_retention());
+  ASSERT_TRUE(open_log()->delete_records_before(6) && enforce_retention(*open_log()));
   logs->shutdown(1);
   restart(CrashLoss::kNothing);
   ASSERT_TRUE(remove_tree(files, open_log()->directory()));
@@ -260,9 +262,9 @@ TEST_F(LogMove, EndsWhenTheLogShallStay) {
   const auto log = open_log();
   fill(*log, 5);
   ASSERT_TRUE(logs->begin_move(kMoved, "/d2").value());
-  EXPECT_TRUE(log->is_moving());
+  EXPECT_TRUE(log->folder().is_moving());
   EXPECT_FALSE(logs->begin_move(kMoved, "/d1").value());
-  EXPECT_FALSE(log->is_moving());
+  EXPECT_FALSE(log->folder().is_moving());
   EXPECT_FALSE(logs->move_of(kMoved));
   EXPECT_EQ(logs->finish_move(kMoved).error().code, StorageErrorCode::kClosed);
   ASSERT_TRUE(logs->begin_move(kMoved, "/d2").value());
@@ -280,7 +282,7 @@ TEST_F(LogMove, CopyFollowsATruncation) {
     ASSERT_TRUE(append(*log, make_batch({.count = 3, .text = "another leader's"}), {}, 1));
   copy_all();
   EXPECT_EQ(all_bytes(*logs->move_of(kMoved)->copy), all_bytes(*log));
-  EXPECT_EQ(logs->move_of(kMoved)->copy->epochs(), log->epochs());
+  EXPECT_EQ(logs->move_of(kMoved)->copy->leader_epochs().entries(), log->leader_epochs().entries());
 }
 
 TEST_F(LogMove, KeepsALogStartInsideABatch) {
@@ -300,12 +302,12 @@ TEST_F(LogMove, GoesOnAfterARestart) {
   fill(*open_log(), 20);
   ASSERT_TRUE(logs->begin_move(kMoved, "/d2").value());
   auto move = logs->move_of(kMoved);
-  ASSERT_TRUE(move->log->copy_to(*move->copy, kChunk));
+  ASSERT_TRUE(extend_copy(*move->log, *move->copy, kChunk));
   move.reset();
   restart(CrashLoss::kNothing);
   EXPECT_EQ(logs->moving(), std::vector<TopicPartition>{kMoved});
   EXPECT_GT(logs->move_of(kMoved)->copy->log_end_offset(), 0);
-  EXPECT_TRUE(logs->move_of(kMoved)->log->is_moving());
+  EXPECT_TRUE(logs->move_of(kMoved)->log->folder().is_moving());
   copy_all();
   ASSERT_TRUE(logs->finish_move(kMoved));
   EXPECT_EQ(all_offsets(*open_log()).size(), 60u);
@@ -353,13 +355,13 @@ TEST_F(LogMove, CrashAtEveryOperationLosesNothing) {
       const auto ids = logs->online_directory_ids();
       assigned = ids[0];
       fill(*open_log(), 12);
-      ASSERT_TRUE(open_log()->flush());
+      ASSERT_TRUE(open_log()->flusher().flush());
       logs->checkpoint_recovery_points();
       files.stop_at(files.operations() + stop);
       completed = [&] {
         if (!logs->begin_move(kMoved, "/d2")) return false;
         const auto move = logs->move_of(kMoved);
-        if (!move->log->copy_to(*move->copy, kChunk)) return false;
+        if (!extend_copy(*move->log, *move->copy, kChunk)) return false;
         assigned = ids[1];
         if (!logs->finish_move(kMoved)) return false;
         return logs->offline_directories().empty();
@@ -374,12 +376,12 @@ TEST_F(LogMove, CrashAtEveryOperationLosesNothing) {
 TEST_F(LogMove, ALogThatHasLeftAFullDiskLacksNoSpace) {
   const auto log = open_log();
   fill(*log, 2);
-  log->set_lacks_space(true);
+  log->folder().set_lacks_space(true);
   ASSERT_TRUE(logs->begin_move(kMoved, "/d2").value());
   copy_all();
   ASSERT_TRUE(logs->finish_move(kMoved));
   logs->check_space();
-  EXPECT_FALSE(log->lacks_space());
+  EXPECT_FALSE(log->folder().lacks_space());
 }
 
 TEST_F(LogMove, OfTwoCopiesTheOneThatTheMetadataNamesIsLoadedIfItIsNewer) {

@@ -1,6 +1,8 @@
 #include <thread>
 
 #include "records/record.h"
+#include "storage/log_retention.h"
+#include "storage/log_timestamps.h"
 #include "storage/tests/compaction_support.h"
 #include "storage/tests/support.h"
 
@@ -63,8 +65,8 @@ TEST_F(LogRead, TimestampsLeadToOffsetsSetByClient) {
   ASSERT_TRUE(append(*log, batch));
   ASSERT_TRUE(append(*log, with_offset_deltas(batch, {2, 0, 1})));
   ASSERT_TRUE(log->delete_records_before(3));
-  EXPECT_EQ(log->offset_for_timestamp(kTime).value()->offset, 5);
-  EXPECT_EQ(log->offset_for_timestamp(kTime + 5).value()->offset, 3);
+  EXPECT_EQ(offset_for_timestamp(*log, kTime).value()->offset, 5);
+  EXPECT_EQ(offset_for_timestamp(*log, kTime + 5).value()->offset, 3);
   EXPECT_EQ(read(3)->next_offset, 6);
 }
 
@@ -127,7 +129,7 @@ TEST_F(LogRead, AbortsAreFoundInLaterSegments) {
   ASSERT_TRUE(append(*log, marker_batch(1, 0, false), coordinator));
   EXPECT_EQ(read(0, 1 << 20, true, ReadBound::kLastStable)->aborted,
             (std::vector<AbortedTransaction>{{1, 0}}));
-  EXPECT_EQ(log->offset_of_max_timestamp().value()->offset, 0);
+  EXPECT_EQ(offset_of_max_timestamp(*log).value()->offset, 0);
 }
 
 TEST_F(LogRead, FindsTimestampsLikeLinearSearch) {
@@ -151,7 +153,7 @@ TEST_F(LogRead, FindsTimestampsLikeLinearSearch) {
       const auto wanted = std::find_if(stamps.begin(), stamps.end(), [&](const auto& stamp) {
         return stamp.first >= start && stamp.second >= target;
       });
-      const auto found = log->offset_for_timestamp(target);
+      const auto found = offset_for_timestamp(*log, target);
       ASSERT_TRUE(found);
       ASSERT_EQ(found->has_value(), wanted != stamps.end()) << target;
       if (*found) {
@@ -164,12 +166,12 @@ TEST_F(LogRead, FindsTimestampsLikeLinearSearch) {
   const auto largest =
       std::max_element(stamps.begin(), stamps.end(),
                        [](const auto& left, const auto& right) { return left.second < right.second; });
-  EXPECT_EQ(log->offset_of_max_timestamp().value(), (TimestampOffset{largest->second, largest->first, 0}));
+  EXPECT_EQ(offset_of_max_timestamp(*log).value(), (TimestampOffset{largest->second, largest->first, 0}));
 }
 
 TEST_F(LogRead, LogWithoutRecordsHasNoTimestamps) {
-  EXPECT_EQ(log->offset_for_timestamp(0).value(), std::nullopt);
-  EXPECT_EQ(log->offset_of_max_timestamp().value(), std::nullopt);
+  EXPECT_EQ(offset_for_timestamp(*log, 0).value(), std::nullopt);
+  EXPECT_EQ(offset_of_max_timestamp(*log).value(), std::nullopt);
   EXPECT_TRUE(read(0)->records.empty());
 }
 
@@ -189,7 +191,7 @@ TEST_F(LogRead, PosixReadsAreSlicesThatOutliveTheSegment) {
   ASSERT_EQ(result->records.pieces().size(), 1u);
   EXPECT_TRUE(result->records.pieces().front().is_file());
   ASSERT_TRUE(disk->delete_records_before(3));
-  EXPECT_EQ(disk->enforce_retention().value(), 1u);
+  EXPECT_EQ(enforce_retention(*disk).value(), 1u);
   other.deletions.run(*posix, other.clock.monotonic_ms());
   const Buffer bytes = result->records.to_buffer();
   EXPECT_TRUE(split_all(bytes).front().crc_is_valid());
@@ -227,7 +229,7 @@ TEST_F(LogRead, ReadersAndWriterRunConcurrently) {
   threads.emplace_back(reader);
   threads.emplace_back([&] {
     while (disk->recovery_point() < kAppends * 2 && !wrong)
-      if (!disk->flush()) wrong = true;
+      if (!disk->flusher().flush()) wrong = true;
   });
   const Buffer batch = make_batch({.count = 2});
   for (std::int64_t i = 0; i < kAppends && !wrong; ++i)

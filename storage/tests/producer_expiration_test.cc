@@ -1,4 +1,5 @@
 // producer.id.expiration.ms in a log.
+#include "storage/log_timestamps.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {
@@ -19,10 +20,10 @@ class ProducerExpiration : public ::testing::Test {
 TEST_F(ProducerExpiration, ChangeAppliesAtNextCheck) {
   ASSERT_TRUE(append(*log, data_batch(1, 0, 0)));
   harness.environment.producer_expiration_ms = age_ms() + 1;
-  EXPECT_EQ(log->expire_producers(), 0u);
+  EXPECT_EQ(log->producers().expire(), 0u);
   harness.environment.producer_expiration_ms = age_ms();
-  EXPECT_EQ(log->expire_producers(), 1u);
-  EXPECT_FALSE(log->producer(1));
+  EXPECT_EQ(log->producers().expire(), 1u);
+  EXPECT_FALSE(log->producers().find(1));
   // The producer is unknown, so it may continue with any sequence.
   EXPECT_TRUE(append(*log, data_batch(1, 0, 1)));
 }
@@ -30,34 +31,34 @@ TEST_F(ProducerExpiration, ChangeAppliesAtNextCheck) {
 TEST_F(ProducerExpiration, AnOpenTransactionKeepsItsProducer) {
   ASSERT_TRUE(append(*log, data_batch(1, 0, 0, 1, true)));
   harness.environment.producer_expiration_ms = age_ms();
-  EXPECT_EQ(log->expire_producers(), 0u);
+  EXPECT_EQ(log->producers().expire(), 0u);
   AppendOptions coordinator;
   coordinator.origin = AppendOrigin::kCoordinator;
   ASSERT_TRUE(append(*log, marker_batch(1, 0, true), coordinator));
-  EXPECT_EQ(log->expire_producers(), 1u);
+  EXPECT_EQ(log->producers().expire(), 1u);
 }
 
 TEST_F(ProducerExpiration, ExpiresVerifications) {
   const VerificationRequest request{.producer_id = 1, .producer_epoch = 0, .sequence = 0};
-  const VerificationGuard guard = log->begin_verification(request);
+  const VerificationGuard guard = log->producers().begin_verification(request);
   harness.environment.producer_expiration_ms = 1'000;
   harness.clock.advance_ms(999);
-  log->expire_producers();
-  EXPECT_EQ(log->begin_verification(request), guard);
+  log->producers().expire();
+  EXPECT_EQ(log->producers().begin_verification(request), guard);
   harness.clock.advance_ms(1);
-  log->expire_producers();
-  EXPECT_NE(log->begin_verification(request), guard);
+  log->producers().expire();
+  EXPECT_NE(log->producers().begin_verification(request), guard);
 }
 
 TEST_F(ProducerExpiration, OnlyAnOldLogOrAnExpiryCanHaveForgottenAProducer) {
-  EXPECT_FALSE(log->may_have_expired(2));
+  EXPECT_FALSE(may_have_expired(*log, 2));
   ASSERT_TRUE(append(*log, data_batch(1, 0, 0)));
   harness.environment.producer_expiration_ms = age_ms();
-  EXPECT_TRUE(log->may_have_expired(2));
-  log->expire_producers();
+  EXPECT_TRUE(may_have_expired(*log, 2));
+  log->producers().expire();
   harness.environment.producer_expiration_ms = age_ms() + 1;
-  EXPECT_TRUE(log->may_have_expired(1));
-  EXPECT_FALSE(log->may_have_expired(2));
+  EXPECT_TRUE(may_have_expired(*log, 1));
+  EXPECT_FALSE(may_have_expired(*log, 2));
 }
 
 }  // namespace

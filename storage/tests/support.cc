@@ -11,6 +11,7 @@
 
 #include "common/assert.h"
 #include "records/record.h"
+#include "storage/log_loader.h"
 
 namespace barnabas::storage {
 namespace {
@@ -118,7 +119,7 @@ TemporaryDirectory::~TemporaryDirectory() {
 StorageResult<std::shared_ptr<Log>> LogHarness::open(const LogOpenOptions& options) {
   if (auto made = make_directories(environment.files, directory); !made)
     return std::unexpected(to_storage_error(made.error()));
-  return Log::open(environment, {{"topic", 0}, topic_id, directory}, config, options);
+  return open_log(environment, {{"topic", 0}, topic_id, directory}, config, options);
 }
 
 StorageResult<AppendInfo> append(Log& log, const Buffer& batch, const AppendOptions& options,

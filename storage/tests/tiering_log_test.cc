@@ -1,7 +1,10 @@
 #include <gmock/gmock.h>
 
 #include "storage/damage/inventory.h"
+#include "storage/damage/log_check.h"
 #include "storage/damage/log_repair.h"
+#include "storage/log_move.h"
+#include "storage/log_timestamps.h"
 #include "storage/remote/restoration.h"
 #include "storage/remote/store_scan.h"
 #include "storage/segment.h"
@@ -37,11 +40,11 @@ TEST_F(Tiering, ReadsAndSearchesEachOffsetInBothTiers) {
   for (std::int64_t offset = 0; offset < 150; ++offset) {
     EXPECT_EQ(leader.log->read(offset, 1, true, ReadBound::kHighWatermark).value().next_offset,
               offset / 3 * 3 + 3);
-    EXPECT_EQ(leader.log->offset_for_timestamp(1000 + offset).value().value().offset, offset);
+    EXPECT_EQ(offset_for_timestamp(*leader.log, 1000 + offset).value().value().offset, offset);
   }
   EXPECT_EQ(leader.log->read(0, 1, true, ReadBound::kLogEnd).error().code, StorageErrorCode::kOnlyRemote);
   ASSERT_TRUE(leader.log->delete_records_before(40));
-  EXPECT_EQ(leader.log->offset_for_timestamp(0).value().value().offset, 40);
+  EXPECT_EQ(offset_for_timestamp(*leader.log, 0).value().value().offset, 40);
 }
 
 TEST_F(Tiering, ReadsLargeBatchesAndTheGapsOfAFormerCompaction) {
@@ -168,7 +171,7 @@ TEST_F(Tiering, TellsAnAbortWhoseMarkerIsInALaterSegmentOfEitherTier) {
   write_long_abort();
   for (int round = 0; round < 2; ++round) {
     leader.tier();
-    ASSERT_TRUE(leader.log->has_remote_part());
+    ASSERT_TRUE(leader.log->tiering().has_remote_part());
     EXPECT_EQ(aborted_at(*leader.log, 0), long_abort);
     leader.write(20);
   }
@@ -181,7 +184,7 @@ TEST_F(Tiering, RecordsThatWereLoadedBeforeTheirAbortMarkerAreLoadedAgain) {
   const LogPast past = newest();
   ASSERT_GT(world.remote->at_or_after(0)->end, 5);
   TieredReplica follower(world);
-  ASSERT_TRUE(follower.log->continue_after(past));
+  ASSERT_TRUE(follower.log->tiering().continue_after(past));
   ASSERT_EQ(follower.log->last_stable_offset(), 3);
   std::vector<ReadCache::Load> loads;
   ReadCache cache(follower.harness->clock,
@@ -200,7 +203,7 @@ TEST_F(Tiering, RecordsThatWereLoadedBeforeTheirAbortMarkerAreLoadedAgain) {
   EXPECT_EQ(read_committed(0).next_offset, 3);
   const Buffer rest =
       leader.log->read(past.end, 1 << 20, true, ReadBound::kLogEnd).value().records.to_buffer();
-  ASSERT_TRUE(follower.log->append_copies(split_all(rest)));
+  ASSERT_TRUE(append_copies(*follower.log, split_all(rest)));
   follower.log->set_high_watermark(INT64_MAX);
   for (const std::int64_t offset : {3, 3, 0})
     EXPECT_EQ(read_committed(offset).aborted, (std::vector<AbortedTransaction>{{7, 3}})) << offset;
@@ -232,15 +235,16 @@ TEST_F(Tiering, NewFollowerLearnsOpenTransactionsAlsoWithoutSnapshotsAndAfterACr
     for (const CrashLoss loss : {CrashLoss::kNothing, CrashLoss::kAllUnsynced, CrashLoss::kRandom}) {
       TieredReplica follower(world, 1000, step);
       follower.files.stop_at(follower.files.operations() + step);
-      is_done = follower.log->continue_after(past) ? 1 : 0;
+      is_done = follower.log->tiering().continue_after(past) ? 1 : 0;
       follower.files.crash(loss);
       follower.open();
       ASSERT_EQ(follower.log->log_start_offset(), 0) << step;
-      if (is_done == 0 && follower.log->log_end_offset() == 0) follower.log->continue_after(past).value();
+      if (is_done == 0 && follower.log->log_end_offset() == 0)
+        follower.log->tiering().continue_after(past).value();
       ASSERT_EQ(follower.log->log_end_offset(), past.end) << step;
-      ASSERT_TRUE(follower.log->append_copies(split_all(rest)));
+      ASSERT_TRUE(append_copies(*follower.log, split_all(rest)));
       follower.log->set_high_watermark(INT64_MAX);
-      ASSERT_EQ(follower.log->epochs(), leader.log->epochs()) << step;
+      ASSERT_EQ(follower.log->leader_epochs().entries(), leader.log->leader_epochs().entries()) << step;
       ASSERT_EQ(aborted_at(*follower.log, 0), long_abort) << step;
     }
 }
@@ -251,7 +255,7 @@ TEST_F(Tiering, CrashDuringLocalRetentionKeepsTheLogStartEvenWithOldSettings) {
     TieredReplica replica(own, 1000, step);
     replica.write(15, 1);
     replica.write(15, 3);
-    ASSERT_TRUE(replica.log->flush());
+    ASSERT_TRUE(replica.log->flusher().flush());
     const Buffer written = replica.consumed();
     Uploader uploader = own.uploader();
     ASSERT_TRUE(replica.lead(uploader));
@@ -262,7 +266,7 @@ TEST_F(Tiering, CrashDuringLocalRetentionKeepsTheLogStartEvenWithOldSettings) {
     replica.open();
     ASSERT_FALSE(replica.log->damage()) << step;
     ASSERT_EQ(replica.consumed(), written) << step;
-    ASSERT_EQ(replica.log->epoch_of(0), 1) << step;
+    ASSERT_EQ(replica.log->leader_epochs().epoch_of(0), 1) << step;
   }
 }
 
@@ -310,9 +314,9 @@ TEST_F(Tiering, CopyTakesThePlaceOfADamagedSegment) {
   const Buffer written = leader.consumed();
   leader.tier();
   ASSERT_TRUE(leader.log->cleaning_view().segments[1]->file().value()->write_at(200, as_bytes("?")));
-  ASSERT_TRUE(leader.log->check(24, 1000));
+  ASSERT_TRUE(check_records(*leader.log, 24, 1000));
   ASSERT_TRUE(LogRepair(*leader.log).leave_to_copies());
-  EXPECT_EQ(leader.log->first_base_offset(), 48);
+  EXPECT_EQ(leader.log->segment_list().first_base_offset(), 48);
   EXPECT_EQ(leader.consumed(), written);
 }
 
@@ -369,7 +373,7 @@ TEST_F(Tiering, CopiesThatEndInsideADamagedSegmentRepairIt) {
   const Buffer written = other.consumed();
   ASSERT_TRUE(other.free_disk());
   ASSERT_TRUE(other.log->cleaning_view().segments[0]->file().value()->write_at(200, as_bytes("?")));
-  ASSERT_TRUE(other.log->check(0, 2000));
+  ASSERT_TRUE(check_records(*other.log, 0, 2000));
   ASSERT_TRUE(LogRepair(*other.log).leave_to_copies());
   ASSERT_TRUE(LogRepair(*other.log).give_up().value());
   EXPECT_EQ(other.consumed(), written);
@@ -405,7 +409,7 @@ TEST_F(Tiering, MoveToAnotherDirectoryKeepsTheRemotePartAndItsTransactions) {
   write_long_abort();
   leader.tier();
   TieredReplica copy(world);
-  while (leader.log->copy_to(*copy.log, 300).value() > 0) continue;
+  while (extend_copy(*leader.log, *copy.log, 300).value() > 0) continue;
   EXPECT_EQ(copy.consumed(), leader.consumed());
   EXPECT_EQ(aborted_at(*copy.log, 0), long_abort);
 }

@@ -6,6 +6,7 @@
 #include <deque>
 #include <map>
 
+#include "storage/log_retention.h"
 #include "storage/remote/read_cache.h"
 #include "storage/remote/tiering_rules.h"
 #include "storage/remote/uploader.h"
@@ -107,8 +108,9 @@ class TieredReplica final : public RemoteTier {
   }
   bool free_disk() {
     align(*world.remote, *log);
-    log->set_copied_end(log->cleaning_view(), world.remote->covered_until(log->local_start_offset()));
-    return log->enforce_retention().has_value();
+    log->tiering().set_copied_end(log->cleaning_view(),
+                                  world.remote->covered_until(log->local_start_offset()));
+    return enforce_retention(*log).has_value();
   }
   void tier() {
     Uploader uploader = world.uploader();

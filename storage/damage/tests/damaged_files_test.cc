@@ -11,6 +11,7 @@
 #include "storage/damage/log_checker.h"
 #include "storage/damage/log_repair.h"
 #include "storage/damage/tests/damaged_log.h"
+#include "storage/log_move.h"
 #include "storage/segment.h"
 #include "storage/tests/support.h"
 
@@ -195,14 +196,14 @@ TEST_P(DamagedFiles, ACutLogCopiesTheRestAndKeepsItsSegmentsUntilThen) {
   world.stop = DamagedLog::Stop::kKill;
   ASSERT_TRUE(world.open());
   ASSERT_TRUE(world.log->damage() && world.log->damage()->is_cut);
-  while (source.log->copy_to(*world.log, 1 << 20).value() > 0) continue;
+  while (extend_copy(*source.log, *world.log, 1 << 20).value() > 0) continue;
   ASSERT_TRUE(LogRepair(*world.log).end_cut(true));
   world.harness.deletions.run(world.files, world.harness.clock.monotonic_ms());
   EXPECT_EQ(paths_with(world, ".cut").size(), 0u);
   EXPECT_FALSE(world.log->damage());
   EXPECT_EQ(all_bytes(*world.log), all_bytes(*source.log));
-  EXPECT_EQ(world.log->local_aborts(0, world.end_offset).value(),
-            source.log->local_aborts(0, world.end_offset).value());
+  EXPECT_EQ(world.log->tiering().local_aborts(0, world.end_offset).value(),
+            source.log->tiering().local_aborts(0, world.end_offset).value());
   world.expect_records({});
 }
 

@@ -9,6 +9,8 @@
 
 #include "storage/damage/log_checker.h"
 #include "storage/damage/log_repair.h"
+#include "storage/log_retention.h"
+#include "storage/log_timestamps.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {
@@ -69,9 +71,9 @@ struct DamagedLog {
     end(2, false, 8);
     committed = committed_offsets(*log);
     end_offset = log->log_end_offset();
-    epochs = log->epochs();
-    EXPECT_TRUE(how == Stop::kClean ? log->close() : log->flush());
-    EXPECT_TRUE(log->store_inventory());
+    epochs = log->leader_epochs().entries();
+    EXPECT_TRUE(how == Stop::kClean ? log->close() : log->flusher().flush());
+    EXPECT_TRUE(log->inventory().store());
     log.reset();
     files.crash(CrashLoss::kNothing);
   }
@@ -97,7 +99,7 @@ struct DamagedLog {
     EXPECT_TRUE(append(*log, marker, {.origin = AppendOrigin::kCoordinator}, round / 3));
   }
   void remember_old() {
-    EXPECT_TRUE(log->flush() && log->store_inventory());
+    EXPECT_TRUE(log->flusher().flush() && log->inventory().store());
     for (const std::string& path : files.paths()) old[path] = *files.content(path);
   }
 
@@ -149,7 +151,7 @@ struct DamagedLog {
     ASSERT_EQ(LogRepair(*log).give_up(), true);
     expect_records(hit);
     expect_timestamps(hit);
-    EXPECT_EQ(log->epochs(), epochs);
+    EXPECT_EQ(log->leader_epochs().entries(), epochs);
     // A reader that has only the batches, such as a follower, comes to the same result.
     ASSERT_TRUE(log->close());
     log.reset();
@@ -182,7 +184,7 @@ struct DamagedLog {
   void expect_timestamps(const Offsets& hit) {
     for (const std::int64_t offset : committed) {
       if (hit.contains(offset)) continue;
-      const auto found = log->offset_for_timestamp(kFirstTimestamp + offset);
+      const auto found = offset_for_timestamp(*log, kFirstTimestamp + offset);
       ASSERT_TRUE(found && *found) << offset;
       EXPECT_EQ((*found)->offset, offset);
     }
@@ -194,7 +196,7 @@ struct DamagedLog {
     harness.config->retention_ms = 1000;
     harness.clock.advance_ms(kFirstTimestamp + log->segments()[1].base_offset - 1 + 1000 -
                              harness.clock.wall_ms());
-    EXPECT_TRUE(log->enforce_retention());
+    EXPECT_TRUE(enforce_retention(*log));
   }
 
   Stop stop;

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "storage/damage/log_check.h"
 #include "storage/damage/log_checker.h"
 #include "storage/damage/log_repair.h"
 #include "storage/damage/salvage.h"
@@ -58,7 +59,7 @@ class InventoriedLog : public ::testing::Test {
   }
   void copy(const Buffer& batch) {
     const records::BatchView view(batch);
-    ASSERT_TRUE(log->append_copies({&view, 1}));
+    ASSERT_TRUE(append_copies(*log, {&view, 1}));
   }
 
   SimulatedFileSystem files;
@@ -68,7 +69,7 @@ class InventoriedLog : public ::testing::Test {
 
 TEST_F(InventoriedLog, DeletedRecordsStayDeleted) {
   for (int i = 0; i < 4; ++i) add(0);
-  ASSERT_TRUE(log->flush() && log->delete_records_before(3) && log->store_inventory());
+  ASSERT_TRUE(log->flusher().flush() && log->delete_records_before(3) && log->inventory().store());
   crash(CrashLoss::kAllUnsynced);
   EXPECT_EQ(log->log_start_offset(), 3);
 }
@@ -92,14 +93,14 @@ TEST_F(InventoriedLog, TwoCheckpointsExposeAnOldCopyOfTheDirectory) {
 TEST_F(InventoriedLog, WrongEpochsInTheirFileDamageNoBatch) {
   for (const std::int32_t epoch : {0, 3, 3, 3}) add(epoch);
   ASSERT_TRUE(log->assign_epoch(1));  // as after a restore of older metadata
-  ASSERT_TRUE(log->check(0, 1 << 20));
+  ASSERT_TRUE(check_records(*log, 0, 1 << 20));
   EXPECT_FALSE(log->damage());
 }
 
 TEST_F(InventoriedLog, EpochsThatGoBackLoseNoRecordInARecovery) {
   for (const std::int32_t epoch : {0, 4, 6, 2, 2}) add(epoch);
   crash(CrashLoss::kNothing);
-  EXPECT_EQ(log->latest_epoch(), 2);
+  EXPECT_EQ(log->leader_epochs().latest(), 2);
   EXPECT_EQ(log->log_end_offset(), 5);
 }
 
@@ -116,7 +117,7 @@ TEST_F(InventoriedLog, TheLastOfTwoDamagesTellsWhereTheIntactRecordsEnd) {
   for (int i = 0; i < 10; ++i) add(0);
   change(2, 70, 0xff);
   change(9, 70, 0xff);
-  ASSERT_TRUE(log->check(0, 1 << 20));
+  ASSERT_TRUE(check_records(*log, 0, 1 << 20));
   EXPECT_EQ(log->damage().value().from, 2);
   EXPECT_EQ(log->damage().value().last_from, 9);
 }
@@ -124,24 +125,24 @@ TEST_F(InventoriedLog, TheLastOfTwoDamagesTellsWhereTheIntactRecordsEnd) {
 TEST_F(InventoriedLog, GivingUpDamageDoesNotFillTheDisk) {
   for (int i = 0; i < 4; ++i) add(0);
   change(2, 70, 0xff);
-  ASSERT_TRUE(log->check(0, 1 << 20));
+  ASSERT_TRUE(check_records(*log, 0, 1 << 20));
   files.set_capacity(1 << 20);
   EXPECT_EQ(LogRepair(*log).give_up().error().code, StorageErrorCode::kNoSpace);
 }
 
 TEST_F(InventoriedLog, EpochsThatWereCutDoNotReturnAfterAKill) {
   for (const std::int32_t epoch : {0, 0, 2, 2}) add(epoch);
-  ASSERT_TRUE(log->flush() && log->store_inventory() && log->truncate_to(2));
+  ASSERT_TRUE(log->flusher().flush() && log->inventory().store() && log->truncate_to(2));
   for (const std::int32_t epoch : {0, 1, 1}) add(epoch);
   crash(CrashLoss::kNothing, {.recovery_point = 3});
-  EXPECT_EQ(log->epochs(), (std::vector<EpochEntry>{{0, 0}, {1, 3}}));
+  EXPECT_EQ(log->leader_epochs().entries(), (std::vector<EpochEntry>{{0, 0}, {1, 3}}));
   EXPECT_FALSE(log->damage());
 }
 
 TEST_F(InventoriedLog, ATruncationInsideABatchIsNoDamage) {
   add(0, 3);
   add(0, 3);
-  ASSERT_TRUE(log->flush() && log->store_inventory() && log->truncate_to(4) && log->close());
+  ASSERT_TRUE(log->flusher().flush() && log->inventory().store() && log->truncate_to(4) && log->close());
   crash(CrashLoss::kAllUnsynced, {.clean = true, .recovery_point = 4});
   EXPECT_EQ(log->log_end_offset(), 4);
   EXPECT_FALSE(log->damage());
@@ -154,7 +155,7 @@ TEST_F(InventoriedLog, UnsyncedRecordsEndBeforeAWrongOffsetOrEpoch) {
     change(2, position, 1);
     crash(CrashLoss::kNothing);
     EXPECT_EQ(log->log_end_offset(), 2) << position;
-    EXPECT_EQ(log->latest_epoch(), 1) << position;
+    EXPECT_EQ(log->leader_epochs().latest(), 1) << position;
     EXPECT_TRUE(files.content(harness.directory + "/" + offset_name(2) + ".damaged"));
     ASSERT_TRUE(log->truncate_to(0));
   }
@@ -165,7 +166,7 @@ TEST_F(InventoriedLog, AFollowerTakesABatchThatBeginsBeforeItsEnd) {
   add(0, 3);
   copy(leader_batch({.count = 6}, 2, 1));
   EXPECT_EQ(all_offsets(*log).size(), 8u);
-  EXPECT_EQ(log->epochs(), (std::vector<EpochEntry>{{0, 0}, {1, 2}}));
+  EXPECT_EQ(log->leader_epochs().entries(), (std::vector<EpochEntry>{{0, 0}, {1, 2}}));
 }
 
 TEST_F(InventoriedLog, AFollowerKeepsRecordsThatItsLeaderHasLost) {
@@ -223,7 +224,7 @@ TEST_F(InventoriedLog, ASingleBatchBeforeEpochsGoBackSurvivesARecovery) {
 TEST_F(InventoriedLog, AStartWithoutSpaceCostsNoIntactRecord) {
   for (const bool has_inventory : {true, false}) {
     for (int i = 0; i < 6; ++i) add(0);
-    ASSERT_TRUE(log->flush() && log->store_inventory());
+    ASSERT_TRUE(log->flusher().flush() && log->inventory().store());
     change(2, 70, 0xff);
     log.reset();
     if (!has_inventory) ASSERT_TRUE(files.remove_file(join_path(harness.directory, kInventoryName)));

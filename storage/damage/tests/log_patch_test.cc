@@ -5,8 +5,11 @@
 #include "common/logging.h"
 #include "common/text.h"
 #include "storage/damage/intact_batches.h"
+#include "storage/damage/log_repair.h"
 #include "storage/damage/salvage.h"
 #include "storage/damage/tests/damaged_log.h"
+#include "storage/log_retention.h"
+#include "storage/log_timestamps.h"
 #include "storage/segment.h"
 
 namespace barnabas::storage {
@@ -70,7 +73,8 @@ class LogPatchTest : public ::testing::TestWithParam<DamagedLog::Stop> {
       ASSERT_EQ(all_bytes(*world.log), intact);
       ASSERT_EQ(committed_offsets(*world.log), world.committed);
       for (const std::int64_t producer : {1, 2})
-        ASSERT_EQ(world.log->producer(producer).value().last_sequence(), world.sequences[producer] - 1);
+        ASSERT_EQ(world.log->producers().find(producer).value().last_sequence(),
+                  world.sequences[producer] - 1);
       world.expect_timestamps({});
       restart(world, CrashLoss::kAllUnsynced);
     }
@@ -237,7 +241,7 @@ TEST_P(LogPatchTest, ACompactedLogKeepsNoRecordWhoseTombstoneTheLeaderHasRemoved
   LogHarness harness(files);
   const auto leader = harness.open().value();
   const std::vector<records::BatchView> batches = split_all(intact);
-  ASSERT_TRUE(leader->append_copies(std::span(batches).subspan(1)));
+  ASSERT_TRUE(append_copies(*leader, std::span(batches).subspan(1)));
   world.harness.config->cleanup_compact = true;
   remove_segment(world, 2);
   ASSERT_TRUE(world.open());
@@ -254,14 +258,14 @@ TEST_P(LogPatchTest, RemovedOldestSegmentsAreNoticedAtAStartAndInAnOpenLog) {
       ASSERT_TRUE(world.open());
     }
     remove_segment(world, 0), remove_segment(world, 1);
-    ASSERT_TRUE(is_open ? world.log->enforce_retention().has_value() : world.open().has_value());
+    ASSERT_TRUE(is_open ? enforce_retention(*world.log).has_value() : world.open().has_value());
     const auto segments = source.log->segments();
     for (int start = 0; start < 2; ++start, restart(world, CrashLoss::kAllUnsynced)) {
       ASSERT_TRUE(lacks_only_oldest(*world.log));
       EXPECT_EQ(world.log->damage()->removed_bytes, segments[0].size_bytes + segments[1].size_bytes);
       EXPECT_EQ(LogRepair(*world.log).first_record(), segments[2].base_offset);
       EXPECT_EQ(world.log->log_start_offset(), 0);
-      EXPECT_EQ(world.log->offset_for_timestamp(kFirstTimestamp).error().code, StorageErrorCode::kDamaged);
+      EXPECT_EQ(offset_for_timestamp(*world.log, kFirstTimestamp).error().code, StorageErrorCode::kDamaged);
     }
     ASSERT_TRUE(patch_from(*world.log, *source.log));
     expect_whole(world);
@@ -292,7 +296,7 @@ TEST_P(LogPatchTest, LostRecordsExpireWithTheNextIntactOnes) {
     world.harness.config->retention_ms = 1000;
     world.harness.clock.advance_ms(kFirstTimestamp + third + 1000 - world.harness.clock.wall_ms());
     ASSERT_TRUE(world.files.set_modified_ms(file(0), world.harness.clock.wall_ms()));
-    EXPECT_EQ(world.log->enforce_retention(), 2u);
+    EXPECT_EQ(enforce_retention(*world.log), 2u);
     EXPECT_EQ(world.log->log_start_offset(), third);
   }
 }

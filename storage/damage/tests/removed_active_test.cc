@@ -37,7 +37,7 @@ class RemovedActiveSegment : public ::testing::TestWithParam<std::string_view> {
   void expect_all_records() {
     EXPECT_EQ(log->damage(), std::nullopt);
     EXPECT_EQ(all_bytes(*log), records);
-    EXPECT_EQ(log->local_aborts(0, INT64_MAX).value().size(), 3u);
+    EXPECT_EQ(log->tiering().local_aborts(0, INT64_MAX).value().size(), 3u);
   }
 
   SimulatedFileSystem files;
@@ -54,7 +54,7 @@ TEST_P(RemovedActiveSegment, AStopKeepsItsRecords) {
 
 TEST_P(RemovedActiveSegment, ARollKeepsItsRecordsAlthoughItIsTheOldest) {
   ASSERT_TRUE(log->roll());
-  ASSERT_TRUE(LogRepair(*log).notice_removed_segments());
+  ASSERT_TRUE(notice_removed_segments(*log));
   expect_all_records();
   ASSERT_TRUE(log->close());
   reopen();
@@ -64,7 +64,7 @@ TEST_P(RemovedActiveSegment, ARollKeepsItsRecordsAlthoughItIsTheOldest) {
 TEST_P(RemovedActiveSegment, ItsRecordsSurviveAPowerLossOneSecondLater) {
   LogChecker(harness.clock, {.bytes_per_second = 0}).step([this] { return std::vector{log}; });
   add_aborted_transaction(10);
-  ASSERT_TRUE(log->flush());
+  ASSERT_TRUE(log->flusher().flush());
   records = all_bytes(*log);
   log.reset();
   files.crash(CrashLoss::kAllUnsynced);
@@ -86,7 +86,7 @@ TEST_P(RemovedActiveSegment, AnOlderCopyInItsPlaceIsSetAside) {
 TEST_P(RemovedActiveSegment, ItsFolderIsMadeAgain) {
   files.put("/data/meta.properties", {});
   ASSERT_TRUE(remove_tree(files, harness.directory));
-  ASSERT_TRUE(LogRepair(*log).notice_removed_segments());
+  ASSERT_TRUE(notice_removed_segments(*log));
   ASSERT_TRUE(log->close());
   reopen();
   expect_all_records();

@@ -7,6 +7,7 @@
 #include "common/text.h"
 #include "storage/damage/directory_check.h"
 #include "storage/damage/inventory.h"
+#include "storage/damage/log_check.h"
 #include "storage/damage/log_checker.h"
 #include "storage/damage/log_repair.h"
 #include "storage/segment.h"
@@ -31,14 +32,14 @@ class CompactedFiles : public ::testing::Test {
         ASSERT_TRUE(log->roll());
       else
         ASSERT_TRUE(append(*log, keyed(std::string(1, key), concat(log->log_end_offset() % 10)), {}, epoch));
-    ASSERT_TRUE(log->flush());
+    ASSERT_TRUE(log->flusher().flush());
   }
   std::string path(std::int64_t base) const {
     return concat(harness.directory, '/', offset_name(base), ".log");
   }
   void stop(bool is_clean) {
     const std::int64_t end = log->log_end_offset();
-    ASSERT_TRUE(is_clean ? log->close() : log->store_inventory());
+    ASSERT_TRUE(is_clean ? log->close() : log->inventory().store());
     options = {.clean = is_clean, .recovery_point = is_clean ? end : 0, .high_watermark = end};
     log.reset();
     files.crash(CrashLoss::kNothing);
@@ -47,7 +48,7 @@ class CompactedFiles : public ::testing::Test {
   // The check reads each segment in several steps.
   void check_all() {
     for (std::int64_t offset = 0; offset < log->log_end_offset() && !log->is_damaged();)
-      offset = log->check(offset, 1).value().next_offset;
+      offset = check_records(*log, offset, 1).value().next_offset;
   }
   std::vector<FileFinding> findings() { return examine_log(files, harness.directory, options).findings; }
 
@@ -112,7 +113,7 @@ TEST_F(CompactedFiles, SegmentsAfterTheEndOfACleanStopAreIgnored) {
 
 TEST_F(CompactedFiles, AnOldInventoryCostsNoSegment) {
   write("ab|cd");
-  ASSERT_TRUE(log->store_inventory());
+  ASSERT_TRUE(log->inventory().store());
   const std::string inventory = concat(harness.directory, '/', kInventoryName);
   const Buffer old = *files.content(inventory);
   write("|e");
@@ -143,7 +144,7 @@ TEST_F(CompactedFiles, AnInventoryFromBeforeATruncationCostsNoSegment) {
   write("acc|c|ddd|e");
   harness.config->segment_bytes = static_cast<std::int32_t>(3 * keyed("a", "0").size());
   ASSERT_TRUE(compact(*log));
-  ASSERT_TRUE(log->store_inventory());
+  ASSERT_TRUE(log->inventory().store());
   const std::string inventory = concat(harness.directory, '/', kInventoryName);
   const Buffer old = *files.content(inventory);
   // The offset is in the gap at the end of the first segment, which keeps its size.
