@@ -132,7 +132,7 @@ class Segment {
   void set_offsets_sum(std::optional<std::uint32_t> sum);
   OffsetOrder& order() const { return order_; }
 
-  // --- damaged indexes (segment_indexes.cc) ---
+  // --- damaged indexes ---
   // The indexes have no checksums. So a look-up compares the entry that it uses with its batch, and does
   // without a wrong one. This is false if that has happened, or if the entries do not ascend.
   IoResult<bool> has_sound_indexes() const;
