@@ -123,7 +123,7 @@ bool Broker::may_be_in_sync(std::int32_t broker, std::int64_t broker_epoch) cons
 // another one or the replicas were imported. A replica that is noted in the old directory cannot lead.
 void Broker::assign_directories(const controller::ImageChanges& changes) {
   if (changes.topics.empty()) return;
-  const bool has_several = logs_.online_directory_ids().size() > 1;
+  const bool has_several = logs_.log_dirs().online_ids().size() > 1;
   std::vector<controller::ReplicaDirectory> assigned;
   const auto image = publisher_.newest();
   for (const auto& [id, change] : changes.topics) {
@@ -191,7 +191,7 @@ void Broker::make_comparisons() {
       metadata_,
       partitions_,
       [this](const storage::Log& log) {
-        return log.config()->cleanup_compact || logs_.has_cleaner_offset(log.partition());
+        return log.config()->cleanup_compact || logs_.checkpoints().has_cleaner_offset(log.partition());
       },
       [this](Partition& partition, const storage::OffsetRange& lost, std::int32_t holder) {
         const std::int64_t from = std::max(lost.from, partition.log().local_start_offset());
@@ -226,11 +226,11 @@ void Broker::directory_failed(const std::string& path) {
   if (environment_.halt && !stopped_) {
     if (path == logs_.metadata_directory())
       environment_.halt(concat("Shutdown broker because the metadata log dir ", path, " has failed"));
-    else if (logs_.online_directory_ids().empty())
+    else if (logs_.log_dirs().online_ids().empty())
       environment_.halt("Shutdown broker because all log dirs have failed");
   }
   environment_.scheduler.run_blocking([this] {
-    if (broker_epoch() >= 0) membership_->directories_changed(logs_.online_directory_ids());
+    if (broker_epoch() >= 0) membership_->directories_changed(logs_.log_dirs().online_ids());
   });
 }
 

@@ -62,8 +62,8 @@ void Broker::connect(controller::Controller& own, std::size_t least_brokers) {
   make_comparisons();
   make_membership();
   cordon(*configs_.layers());
-  logs_.set_on_offline([this](const Uuid&, const std::string& path) { directory_failed(path); });
-  logs_.set_on_full([this] { reporter_.wake(); });
+  logs_.log_dirs().set_on_offline([this](const Uuid&, const std::string& path) { directory_failed(path); });
+  logs_.log_dirs().set_on_full([this] { reporter_.wake(); });
 }
 
 Result<void, std::string> Broker::start() {
@@ -96,10 +96,10 @@ Result<void, std::string> Broker::start() {
 
 void Broker::cordon(const ConfigLayers& layers) {
   const std::vector<std::string> paths = cordoned_directories(layers);
-  logs_.set_cordoned(paths);
+  logs_.log_dirs().set_cordoned(paths);
   std::vector<Uuid> ids;
   if (!paths.empty()) {
-    for (const storage::DirectoryDescription& directory : logs_.describe())
+    for (const storage::DirectoryDescription& directory : logs_.log_dirs().describe())
       if (directory.cordoned) ids.push_back(directory.id);
   }
   if (membership_) membership_->cordon(ids);
@@ -198,9 +198,9 @@ Result<void, std::string> Broker::enter_cluster(const controller::MetadataImage&
   for (const auto& endpoint : shared_.listeners.advertised)
     description.endpoints.push_back(shared_.registered(endpoint));
   description.rack = rack(*configs_.layers());
-  description.directories = logs_.online_directory_ids();
+  description.directories = logs_.log_dirs().online_ids();
   description.features = controller::supported_features();
-  for (const storage::DirectoryDescription& directory : logs_.describe())
+  for (const storage::DirectoryDescription& directory : logs_.log_dirs().describe())
     if (storage::exists(shared_.environment.files, storage::join_path(directory.path, "META.PROPERTIES")))
       description.features[std::string(controller::kIgnoresLetterCase)] = {0, 1};
   const auto layers = configs_.layers();
@@ -209,7 +209,7 @@ Result<void, std::string> Broker::enter_cluster(const controller::MetadataImage&
   description.min_isr =
       static_cast<std::int16_t>(std::min<std::int64_t>(of_file.integer("min.insync.replicas"), INT16_MAX));
   if (has_complete_replicas(*publisher_.newest(), node_id_, logs_))
-    description.previous_broker_epoch = logs_.previous_broker_epoch().value_or(-1);
+    description.previous_broker_epoch = logs_.log_dirs().previous_broker_epoch().value_or(-1);
   if (auto joined = membership_->join(description); !joined) return joined;
   publisher_.go_live(loaded);
   assign_directories(controller::all_of(*publisher_.newest()));

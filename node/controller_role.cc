@@ -31,7 +31,7 @@ controller::ControllerConfig config_of(broker::SharedParts& shared,
   config.arbiter = settings.arbiter;
   // The broker ends the process when this directory goes offline.
   config.on_disk_failure = [&logs = shared.logs](const std::string& reason) {
-    logs.set_offline(logs.metadata_directory(), reason);
+    logs.log_dirs().set_offline(logs.metadata_directory(), reason);
   };
   config.keeps_joining = layers->flag("controller.quorum.auto.join.enable");
   config.controller_endpoints = controller_endpoints_of(shared);
@@ -46,7 +46,7 @@ ControllerRole::ControllerRole(broker::SharedParts& shared, broker::MetadataCach
       metadata_(metadata),
       authorization_(authorization),
       settings_(std::move(settings)),
-      schema_(shared.configs, [&shared] { return shared.logs.takes_new_partitions(); }),
+      schema_(shared.configs, [&shared] { return shared.logs.log_dirs().takes_new_partitions(); }),
       controller_(shared.logs.environment(), shared.environment.clock, shared.environment.random, schema_,
                   config_of(shared, settings_)),
       dispatcher_(apis_, shared.environment.clock, &shared.request_metrics, &shared.request_log),

@@ -110,7 +110,7 @@ void Node::stop() {
   if (std::exchange(stopped_, true)) return;
   broker_->stop();
   if (controller_) controller_->stop();
-  shared_.logs.release_locks();
+  shared_.logs.log_dirs().release_locks();
 }
 
 std::shared_ptr<const controller::MetadataImage> Node::newest_metadata() const {

@@ -50,9 +50,9 @@ Result<void, std::string> open_directories(broker::SharedParts& shared, const Qu
   shared.identity.cluster_id = std::move(*cluster_id);
   if (auto opened = logs.open_directories(shared.identity.cluster_id, shared.identity.node_id); !opened)
     return unexpected(std::move(opened.error().message));
-  if (std::ranges::count(logs.offline_directories(), metadata) > 0)
+  if (std::ranges::count(logs.log_dirs().offline_paths(), metadata) > 0)
     return unexpected(concat("The metadata directory ", metadata, " cannot be used"));
-  logs.set_cordoned(broker::cordoned_directories(*layers));
+  logs.log_dirs().set_cordoned(broker::cordoned_directories(*layers));
   if (!place.controls) return {};
 
   if (place.joins)

@@ -17,7 +17,7 @@
 
 namespace barnabas::storage {
 
-// Owned by the LogManager. One thread at a time accesses the files (LogManager::checkpoints_); any thread may
+// Owned by LogDirectories. One thread at a time accesses the files (see LogCheckpoints); any thread may
 // use the flags.
 class LogDirectory {
  public:
@@ -70,7 +70,7 @@ class LogDirectory {
   bool holds_partitions = true;      // false: metadata.log.dir outside log.dirs
   bool loaded = false;               // every partition loaded; a clean marker may be written
   bool was_clean = false;
-  std::atomic<bool> is_full{false};  // from a write without space until LogManager::check_space finds some
+  std::atomic<bool> is_full{false};  // from a write without space until check_space() finds some
   std::atomic<bool> has_unsynced_removals{false};
   std::atomic<std::size_t> partition_count{0};
 

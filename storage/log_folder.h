@@ -74,7 +74,7 @@ class LogFolder {
   // return kDirectoryOffline.
   bool is_offline() const { return offline_.load(std::memory_order_acquire); }
   void set_offline();
-  // Whether the directory was full at the last LogManager::check_space. Does not prevent writes.
+  // Whether the directory was full at the last LogDirectories::check_space. Does not prevent writes.
   bool lacks_space() const { return lacks_space_.load(std::memory_order_relaxed); }
   void set_lacks_space(bool lacks);
   StorageResult<void> check_open() const REQUIRES(log_writer);

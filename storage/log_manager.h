@@ -19,7 +19,7 @@
 #include "storage/damage/log_checker.h"
 #include "storage/file_cache.h"
 #include "storage/log.h"
-#include "storage/log_directory.h"
+#include "storage/log_checkpoints.h"
 #include "storage/pending_deletions.h"
 #include "storage/reserved_file_system.h"
 #include "storage/storage_error.h"
@@ -59,24 +59,6 @@ struct LoadReport {
   std::int64_t elapsed_ms = 0;
 };
 
-struct DirectoryDescription {
-  struct Partition {
-    TopicPartition partition;
-    std::int64_t size_bytes = 0;
-    // As Kafka counts it: high watermark minus log end, at least 0. For a future replica, what is left to
-    // copy.
-    std::int64_t offset_lag = 0;
-    bool is_future = false;  // a copy that will replace the replica in another directory
-  };
-  std::string path;
-  Uuid id;
-  bool online = true;
-  bool cordoned = false;
-  std::int64_t total_bytes = -1;
-  std::int64_t usable_bytes = -1;
-  std::vector<Partition> partitions;
-};
-
 // Thread-safe, except that the owner calls open_directories, load and shutdown one after the other. Starts
 // threads only for loading and recovery, and joins them. The periodic work is in plain methods, which
 // log_maintenance.h calls from a Scheduler. Must outlive every Log it returns.
@@ -91,12 +73,16 @@ class LogManager {
   // offline. Fails if no directory is left, if another process holds a lock, or if identities disagree. If
   // `cluster_id` is empty, it is read from meta.properties, which must exist then.
   StorageResult<void> open_directories(const std::string& cluster_id, std::int32_t node_id);
-  const std::string& cluster_id() const { return cluster_id_; }
   // Loads all partitions in parallel, except the metadata log.
   StorageResult<LoadReport> load(const LoadPlan& plan);
 
+  LogDirectories& log_dirs() { return log_dirs_; }
+  const LogDirectories& log_dirs() const { return log_dirs_; }
+  LogCheckpoints& checkpoints() { return checkpoints_; }
+  const LogCheckpoints& checkpoints() const { return checkpoints_; }
+
   // The log of a partition, null if there is none here.
-  std::shared_ptr<Log> find(const TopicPartition& partition) const;
+  std::shared_ptr<Log> find(const TopicPartition& partition) const { return table_.find(partition); }
   // Returns the log. If there is none, creates it in the directory with `directory_id`, or else in the one
   // with the fewest partitions; a cordoned directory is used only if there is no other. `is_new` false means
   // that the partition had a log before, which may be in an offline directory: while any directory is
@@ -105,42 +91,23 @@ class LogManager {
                                                     std::shared_ptr<const LogConfig> config,
                                                     const Uuid& directory_id = {}, bool is_new = true);
   // Renames the directory to -delete and drops the log; the files are deleted after file.delete.delay.ms. The
-  // new name is durable after sync_removals(), which one call can do for many removals.
+  // new name is durable after LogDirectories::sync_removals, which one call can do for many removals.
   StorageResult<void> remove(const TopicPartition& partition);
-  void sync_removals();
-  std::vector<std::shared_ptr<Log>> logs() const;
-  std::size_t size() const;
+  std::vector<std::shared_ptr<Log>> logs() const { return table_.logs(); }
+  std::size_t size() const { return table_.size(); }
 
-  std::vector<DirectoryDescription> describe() const;
   // The id of the directory that holds the partition; nullopt if it is not here.
   std::optional<Uuid> directory_of(const TopicPartition& partition) const;
-  std::vector<Uuid> online_directory_ids() const;
-  // cordoned.log.dirs: these paths take no new partitions from now on, all others do.
-  void set_cordoned(const std::vector<std::string>& paths);
-  // True if some directory for partitions is online and not cordoned.
-  bool takes_new_partitions() const;
-  std::vector<std::string> offline_directories() const;
   StrayPartitions::Sum strays() const { return strays_.measure(files_); }
   const std::vector<std::string>& directories() const { return config_.directories; }
   const std::string& metadata_directory() const { return config_.metadata_directory; }
   // The directory id from its meta.properties; known after open_directories().
   Uuid metadata_directory_id() const;
-  // Takes the directory and its logs offline. The LogManager also calls this itself on I/O errors.
-  void set_offline(const std::string& directory, const std::string& reason);
-  // `listener` is called after a directory went offline, on the thread that had the error. That thread may
-  // hold a mutex of a log, so the listener must hand its work to another thread. Logs of the directory return
-  // kDirectoryOffline from then on.
-  void set_on_offline(std::function<void(const Uuid& directory_id, const std::string& path)> listener);
 
-  // `listener` is called when a write finds a directory full, under the same conditions. Writes to it are
-  // still tried.
-  void set_on_full(std::function<void()> listener) { on_full_ = std::move(listener); }
-  // Returns the ids of the directories that are still full, and sets LogFolder::lacks_space(). Blocks.
-  std::vector<Uuid> check_space();
   // See ReservedFileSystem::make_room.
   void make_room(const std::string& directory) const { files_.make_room(directory); }
 
-  // `listener` is called when a check has found a log damaged, under the same conditions.
+  // `listener` is called when a check has found a log damaged. Its thread may hold a mutex of that log.
   void set_on_damage(std::function<void(const TopicPartition&)> listener) {
     environment_.on_damage = std::move(listener);
   }
@@ -151,14 +118,8 @@ class LogManager {
     environment_.on_change = std::move(listener);
   }
 
-  // --- moves between the directories (log_manager_moves.cc) ---
+  // --- moves between the directories ---
 
-  struct DirectoryState {
-    bool online = false;
-    bool cordoned = false;
-  };
-  // Nullopt if no directory for partitions has this path.
-  std::optional<DirectoryState> directory_state(const std::string& path) const;
   // Where to create the partition if it comes to this broker later.
   void prefer_directory(const TopicPartition& partition, const std::string& path);
   // Makes an empty copy of the log in the directory `path`: a future replica, in Kafka's terms. Ends a move
@@ -170,50 +131,37 @@ class LogManager {
     Uuid from, to;  // ids of the directories
   };
   std::optional<Move> move_of(const TopicPartition& partition) const;
-  std::vector<TopicPartition> moving() const;
-  // Completes the copy and continues with it (continue_in()). The old files are deleted after
+  std::vector<TopicPartition> moving() const { return table_.moving(); }
+  // Completes the copy and continues with it (log_move.h). The old files are deleted after
   // file.delete.delay.ms.
   StorageResult<void> finish_move(const TopicPartition& partition);
   void cancel_move(const TopicPartition& partition);
 
   // Periodic work. A failure is logged and takes the directory offline.
-  void flush_due_logs();  // log.flush.scheduler.interval.ms
-  void
-  checkpoint_recovery_points();  // every 60 s: journals, inventories, recovery points and log start offsets
-  void checkpoint_high_watermarks();  // every 5 s
-  void enforce_retention();           // log.retention.check.interval.ms
-  void delete_pending_files();        // every second or so
-  void check_logs();                  // every second; see LogChecker
+  void flush_due_logs();              // log.flush.scheduler.interval.ms
+  void checkpoint_recovery_points();  // every 60 s, with the journals and inventories
+  void checkpoint_high_watermarks() { checkpoints_.store_high_watermarks(); }  // every 5 s
+  void enforce_retention();     // log.retention.check.interval.ms
+  void delete_pending_files();  // every second or so
+  void check_logs();            // every second; see LogChecker
   // Every second. In a full directory, it applies retention and deletes files without their delay.
   void keep_reserves();
   void expire_producers();  // producer.id.expiration.check.interval.ms
   // Applies from the next check on.
   void set_producer_expiration_ms(std::int64_t ms) { environment_.producer_expiration_ms = ms; }
 
-  // The first dirty offsets of compacted logs, as in cleaner-offset-checkpoint.
-  OffsetMap cleaner_offsets() const;
-  bool has_cleaner_offset(const TopicPartition& partition) const;
-  // Durable on return. Ignored for a partition that this broker does not have.
-  void write_cleaner_offset(const TopicPartition& partition, std::int64_t first_dirty_offset);
-
   // Stops cleanly, in Kafka's order. If load() did not complete, only releases the locks. Writes the clean
   // shutdown file, with `broker_epoch`, to directories that are online and completely loaded. Releases all
-  // locks unless `keep_locks`: then the owner of the metadata log closes it first and calls release_locks()
-  // itself.
+  // locks unless `keep_locks`: then the owner of the metadata log closes it first and calls
+  // LogDirectories::release_locks itself.
   void shutdown(std::int64_t broker_epoch, bool keep_locks = false);
-  void release_locks();
-  // The broker epoch of the last stop, if it was clean and all directories have the same epoch; otherwise
-  // nullopt.
-  std::optional<std::int64_t> previous_broker_epoch() const;
 
   // For a log that the manager does not own: the controller's metadata log.
   LogEnvironment& environment() { return environment_; }
 
  private:
+  using Role = LogTable::Role;
   struct Loading;
-  LogDirectory* directory_by_path(const std::string& path) const;
-  LogDirectory* choose_directory(const Uuid& directory_id) const;
-  StorageResult<void> settle_identities(const std::string& cluster_id, std::int32_t node_id);
   bool prepare_directory(LogDirectory& directory, Loading& loading);
   void load_partition(const Loading& loading, std::size_t job, const LoadPlan& plan);
   // Opens the log in the folder `name`, and completes it from the journal unless it is a future replica.
@@ -226,8 +174,6 @@ class LogManager {
   void checkpoint_journals(bool only_large);
   void take_up_moves(const LoadPlan& plan);
   void drop_future(const TopicPartition& partition) REQUIRES(creation_);
-  // After a crash, a new log must not get the checkpointed offsets of an earlier one of the same name.
-  void forget_checkpoints(LogDirectory& directory, const TopicPartition& partition);
   void make_stray(LogDirectory& directory, Log& log);
   void set_aside(LogDirectory& directory, Log& log, const std::string& name);
   // Retries to load an unloaded partition. Returns null if its directory belongs to a deleted topic of the
@@ -235,16 +181,7 @@ class LogManager {
   StorageResult<std::shared_ptr<Log>> load_again(const TopicPartition& partition, const Uuid& topic_id,
                                                  std::shared_ptr<const LogConfig> config) REQUIRES(creation_);
   StorageResult<void> remove_unloaded(const TopicPartition& partition) REQUIRES(creation_);
-  // With future replicas.
-  std::vector<std::shared_ptr<Log>> logs_in(const LogDirectory& directory) const;
   std::string free_name(const std::string& partition, std::string_view suffix) REQUIRES(creation_);
-  void set_full(LogDirectory& directory);
-  bool failed(LogDirectory& directory, const StorageResult<void>& done);
-  void sync_new_partitions(LogDirectory& directory);
-  void write_recovery_points(LogDirectory& directory) REQUIRES(checkpoints_);
-  void write_high_watermarks(LogDirectory& directory) REQUIRES(checkpoints_);
-  void forget_cleaner_offset(LogDirectory& directory, const TopicPartition& partition) REQUIRES(checkpoints_);
-  bool close_logs(LogDirectory& directory);
 
   mutable ReservedFileSystem files_;
   const Clock& clock_;
@@ -255,31 +192,13 @@ class LogManager {
   StrayPartitions strays_;
   LogChecker checker_{clock_, config_.check};
   LogEnvironment environment_;
-  std::string cluster_id_;
 
-  std::vector<std::unique_ptr<LogDirectory>> directories_;  // fixed after open_directories
-  bool loaded_ = false;                                     // fixed after load
-  mutable SharedMutex mutex_;
-  struct Placed {
-    std::shared_ptr<Log> log;
-    LogDirectory* directory;
-  };
-  std::unordered_map<TopicPartition, Placed> logs_ GUARDED_BY(mutex_);
-  std::unordered_map<TopicPartition, Placed> futures_ GUARDED_BY(mutex_);  // copies of logs that are moving
-  // Partitions whose directories exist but could not be loaded, with their entries in the checkpoints. Later
-  // checkpoints must keep these entries: without them the next recovery would start at 0 and take the gap of
-  // an old compaction for lost records.
-  struct Unloaded {
-    LogDirectory* directory;
-    LogOpenOptions options;
-  };
-  std::unordered_map<TopicPartition, Unloaded> unloaded_ GUARDED_BY(mutex_);
-  Mutex creation_;  // one creation or removal at a time
+  LogTable table_;
+  LogDirectories log_dirs_{files_, table_};
+  LogCheckpoints checkpoints_{files_, log_dirs_, table_};
+  bool loaded_ = false;  // fixed after load
+  Mutex creation_;       // one creation or removal at a time
   std::unordered_map<TopicPartition, LogDirectory*> preferred_ GUARDED_BY(creation_);
-  mutable Mutex checkpoints_;  // one checkpoint at a time
-  std::unordered_map<const LogDirectory*, OffsetMap> cleaner_offsets_ GUARDED_BY(checkpoints_);
-  std::function<void(const Uuid&, const std::string&)> on_offline_;
-  std::function<void()> on_full_;
 };
 
 }  // namespace barnabas::storage

@@ -24,12 +24,13 @@ constexpr std::size_t kFutureBytes = 1 + 32 + 7;
 std::string as_configured(const storage::LogManager& logs, const std::string& path) {
   std::error_code error;
   const std::string prefix = std::filesystem::current_path(error).string() + "/";
-  return error || logs.directory_state(path) || !path.starts_with(prefix) ? path : path.substr(prefix.size());
+  return error || logs.log_dirs().state_of(path) || !path.starts_with(prefix) ? path
+                                                                              : path.substr(prefix.size());
 }
 
 ErrorCode move(const ReplicaMoveService& service, const TopicPartition& partition, const std::string& path) {
   if (partition.to_string().size() + kFutureBytes > kNameBytesMax) return ErrorCode::kInvalidTopicException;
-  const auto directory = service.logs.directory_state(path);
+  const auto directory = service.logs.log_dirs().state_of(path);
   if (!directory) return ErrorCode::kLogDirNotFound;
   if (!directory->online) return ErrorCode::kKafkaStorageError;
   if (directory->cordoned) return ErrorCode::kInvalidReplicaAssignment;

@@ -63,7 +63,8 @@ void handle_describe_log_dirs(const dispatch::RequestContext&, const storage::Lo
                               dispatch::Reply<protocol::DescribeLogDirsResponse> reply) {
   const auto asked = asked_for(request);
   protocol::DescribeLogDirsResponse response;
-  for (const auto& directory : logs.describe()) describe(response.results.emplace_back(), directory, asked);
+  for (const auto& directory : logs.log_dirs().describe())
+    describe(response.results.emplace_back(), directory, asked);
   reply.send(response);
 }
 

@@ -7,7 +7,7 @@
 namespace barnabas::broker {
 
 void write_directory_metrics(MetricsWriter& writer, const storage::LogManager& logs) {
-  const auto offline = logs.offline_directories();
+  const auto offline = logs.log_dirs().offline_paths();
   writer.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Log directories that have failed.", {},
                static_cast<double>(offline.size()));
   for (const std::string& directory : logs.directories()) {

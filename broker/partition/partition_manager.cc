@@ -134,7 +134,7 @@ void PartitionManager::apply_all(const controller::MetadataImage& image) {
   }
   for (const auto& name : gone) drop(name);
   image.for_each_topic([&](const auto& topic) { apply(image, topic->name, false); });
-  logs_.sync_removals();
+  logs_.log_dirs().sync_removals();
 }
 
 void PartitionManager::apply_topic(const controller::MetadataImage& image, const std::string& name) {

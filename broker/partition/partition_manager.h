@@ -70,7 +70,7 @@ class PartitionManager {
   // image).
   void apply_topic(const controller::MetadataImage& image, const std::string& name);
   // Makes deletions durable. Call once after all topics of a change.
-  void settle_removals() { logs_.sync_removals(); }
+  void settle_removals() { logs_.log_dirs().sync_removals(); }
   // Applies new rules to one topic or, after a change of the broker's defaults, to all.
   void refresh_rules(const std::string& topic);
   void refresh_all_rules();

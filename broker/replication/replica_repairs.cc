@@ -291,9 +291,9 @@ RepairOutcome ReplicaRepairs::patch(const controller::MetadataImage& image,
                                     storage::Damage& damage) {
   if (!repair.patch) {
     const bool was_compacted = !partition->log().config()->cleanup_compact &&
-                               environment_.logs.has_cleaner_offset(partition->name());
+                               environment_.logs.checkpoints().has_cleaner_offset(partition->name());
     const std::int64_t cleaned_offset =
-        was_compacted ? environment_.logs.cleaner_offsets()[partition->name()] : 0;
+        was_compacted ? environment_.logs.checkpoints().cleaner_offsets()[partition->name()] : 0;
     const MutexLock lock(mutex_);
     const auto holder = holders_.find(partition->name());
     repair.patch = std::make_unique<ReplicaPatch>(

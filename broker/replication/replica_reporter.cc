@@ -28,7 +28,7 @@ void ReplicaReporter::report() {
   const MutexLock reporting(reporting_);
   if (stopped_) return;
   is_woken_ = false;
-  controller::ReplicaReport next{.leaderless = {}, .full_directories = logs_.check_space()};
+  controller::ReplicaReport next{.leaderless = {}, .full_directories = logs_.log_dirs().check_space()};
   {
     const MutexLock lock(mutex_);
     for (const auto& [partition, log] : leaderless_) next.leaderless.push_back(log);

@@ -115,12 +115,13 @@ std::optional<CleaningPlan> LogCleaner::plan_of(Log& log, const OffsetMap& check
     cleaner_logger.error("Cannot check whether to compact ", log.partition(), ": ", plan.error().to_string());
     return std::nullopt;
   }
-  if (cut_below || plan->checkpoint_was_wrong) logs_.write_cleaner_offset(log.partition(), plan->first_dirty);
+  if (cut_below || plan->checkpoint_was_wrong)
+    logs_.checkpoints().write_cleaner_offset(log.partition(), plan->first_dirty);
   return std::move(*plan);
 }
 
 std::optional<LogCleaner::Job> LogCleaner::take_job() {
-  const OffsetMap checkpoints = logs_.cleaner_offsets();
+  const OffsetMap checkpoints = logs_.checkpoints().cleaner_offsets();
   std::optional<Job> best;
   double dirtiest = 0;
   std::int64_t most_overdue_ms = 0;
@@ -217,7 +218,8 @@ bool LogCleaner::clean(const Job& job, std::launch syncs) {
 
 void LogCleaner::finished(const Job& job, const CleaningReport& report, std::int64_t begun_ms) {
   // The log may have been truncated after the last replacement of segments.
-  if (allows_cleaning(*job.log, job.plan.view)) logs_.write_cleaner_offset(job.log->partition(), report.end);
+  if (allows_cleaning(*job.log, job.plan.view))
+    logs_.checkpoints().write_cleaner_offset(job.log->partition(), report.end);
   const double seconds = static_cast<double>(clock_.monotonic_ms() - begun_ms) / 1000;
   cleaner_logger.info("Cleaned ", job.log->partition(), " from offset ", report.first_dirty, " to ",
                       report.end, " in ", clock_.monotonic_ms() - begun_ms, " ms: ", report.bytes_read,

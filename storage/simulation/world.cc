@@ -76,7 +76,7 @@ void World::failed(Verdict verdict) {
 }
 
 bool World::any_offline() const {
-  return !logs_->offline_directories().empty();
+  return !logs_->log_dirs().offline_paths().empty();
 }
 
 // --- starts and stops ---

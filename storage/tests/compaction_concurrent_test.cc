@@ -71,7 +71,7 @@ TEST(ConcurrentCompaction, DoesNotDisturbReadersAndWriters) {
   const auto start = std::chrono::steady_clock::now();
   const auto goes_on = [&] {  // longer if a busy machine rarely runs the cleaner
     const auto time = std::chrono::steady_clock::now() - start;
-    return time < 1500ms || (time < 60s && logs.cleaner_offsets().empty());
+    return time < 1500ms || (time < 60s && logs.checkpoints().cleaner_offsets().empty());
   };
   for (int i = 0; goes_on(); ++i) {
     std::vector<KeyValue> batch;
@@ -90,7 +90,7 @@ TEST(ConcurrentCompaction, DoesNotDisturbReadersAndWriters) {
   first.join();
   second.join();
   cleaner.stop();
-  EXPECT_FALSE(logs.cleaner_offsets().empty());
+  EXPECT_FALSE(logs.checkpoints().cleaner_offsets().empty());
   EXPECT_FALSE(log->is_offline());
   EXPECT_EQ(last_values(*log), model);
   logs.shutdown(1);

@@ -45,7 +45,7 @@ class Reserve : public ::testing::Test {
   }
   void maintain() {
     logs->keep_reserves();
-    (void)logs->check_space();
+    (void)logs->log_dirs().check_space();
     logs->keep_reserves();
   }
 

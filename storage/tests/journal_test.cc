@@ -310,7 +310,7 @@ class JournalRun {
     const auto number = static_cast<std::int32_t>(random_->below(kPartitions));
     const std::uint64_t kind = random_->below(100);
     const std::shared_ptr<Log> log = disk_.log(number);
-    must_crash_ = !log || !disk_.logs->offline_directories().empty() || kind < 4;
+    must_crash_ = !log || !disk_.logs->log_dirs().offline_paths().empty() || kind < 4;
     if (must_crash_) return;
     Known& known = known_[static_cast<std::size_t>(number)];
     if (kind < 50) return write(*log, known);
@@ -356,8 +356,8 @@ class JournalRun {
   void remove(Log& log, Known& known) {
     cut(known, 0);
     const bool is_removed = disk_.logs->remove(log.partition()).has_value();
-    disk_.logs->sync_removals();
-    must_crash_ = known.is_in_doubt = !is_removed || !disk_.logs->offline_directories().empty();
+    disk_.logs->log_dirs().sync_removals();
+    must_crash_ = known.is_in_doubt = !is_removed || !disk_.logs->log_dirs().offline_paths().empty();
     if (!must_crash_) known.earlier.clear();
   }
   void move(Log& log) {

@@ -31,7 +31,7 @@ class Cleaner : public ::testing::Test {
     set_log_level(LogLevel::kInfo);
   }
   void start() {
-    if (logs) logs->release_locks();
+    if (logs) logs->log_dirs().release_locks();
     earlier.push_back(std::move(logs));
     logs = std::make_unique<LogManager>(files, clock, *random, config);
     ASSERT_TRUE(logs->open_directories("cluster", 1));
@@ -78,9 +78,9 @@ TEST_F(Cleaner, CleansDirtiestLogFirstAndWritesCheckpoint) {
   EXPECT_FALSE(cleaner->clean_one());
   EXPECT_EQ(stored_records(*a).size(), 1u);
   EXPECT_EQ(stored_records(*b).size(), 1u);
-  EXPECT_EQ(logs->cleaner_offsets(), (OffsetMap{{kCleanedA, 10}, {kCleanedB, 4}}));
+  EXPECT_EQ(logs->checkpoints().cleaner_offsets(), (OffsetMap{{kCleanedA, 10}, {kCleanedB, 4}}));
   restart();
-  EXPECT_EQ(logs->cleaner_offsets(), (OffsetMap{{kCleanedA, 10}, {kCleanedB, 4}}));
+  EXPECT_EQ(logs->checkpoints().cleaner_offsets(), (OffsetMap{{kCleanedA, 10}, {kCleanedB, 4}}));
   EXPECT_FALSE(cleaner->clean_one());
 }
 
@@ -90,7 +90,7 @@ TEST_F(Cleaner, CleanRecordsAreDurableEvenIfNothingIsRemoved) {
   ASSERT_TRUE(log->roll());
   ASSERT_EQ(log->recovery_point(), 0);
   ASSERT_TRUE(cleaner->clean_one());
-  EXPECT_EQ(logs->cleaner_offsets(), (OffsetMap{{kCleanedA, 20}}));
+  EXPECT_EQ(logs->checkpoints().cleaner_offsets(), (OffsetMap{{kCleanedA, 20}}));
   EXPECT_EQ(log->recovery_point(), 20);
 }
 
@@ -230,12 +230,12 @@ TEST_F(Cleaner, TruncationLowersTheCheckpoint) {
   fill(*log, 5);
   fill(*log, 5, "other");
   ASSERT_TRUE(cleaner->clean_one());
-  ASSERT_EQ(logs->cleaner_offsets().at(kCleanedA), 10);
+  ASSERT_EQ(logs->checkpoints().cleaner_offsets().at(kCleanedA), 10);
   ASSERT_TRUE(log->truncate_to(7));
   fill(*log, 6);
   ASSERT_TRUE(cleaner->clean_one());
   EXPECT_EQ(picture(*log), "12:k=5");
-  EXPECT_EQ(logs->cleaner_offsets().at(kCleanedA), 13);
+  EXPECT_EQ(logs->checkpoints().cleaner_offsets().at(kCleanedA), 13);
 }
 
 TEST_F(Cleaner, RemovalOfAPartitionForgetsItsCheckpoint) {
@@ -255,10 +255,10 @@ TEST_F(Cleaner, BrokenCheckpointMakesEverythingDirty) {
   ASSERT_TRUE(cleaner->clean_one());
   files.put(kCheckpoint, as_bytes("0\n9\nwhat"));
   restart();
-  EXPECT_TRUE(logs->cleaner_offsets().empty());
+  EXPECT_TRUE(logs->checkpoints().cleaner_offsets().empty());
   ASSERT_EQ(logs->find(kCleanedA)->log_end_offset(), 5);
   EXPECT_TRUE(cleaner->clean_one());
-  EXPECT_EQ(logs->cleaner_offsets().at(kCleanedA), 5);
+  EXPECT_EQ(logs->checkpoints().cleaner_offsets().at(kCleanedA), 5);
 }
 
 TEST_F(Cleaner, DeleteRecordsMovesTheStartOfTheNextCleaning) {
@@ -283,7 +283,7 @@ TEST_F(Cleaner, ThreadsCleanByThemselvesAndStopAtOnce) {
   const auto log = create(kCleanedA);
   fill(*log, 50);
   threads.start();
-  while (!logs->cleaner_offsets().contains(kCleanedA)) std::this_thread::yield();
+  while (!logs->checkpoints().cleaner_offsets().contains(kCleanedA)) std::this_thread::yield();
   fast.threads = 1;
   fast.backoff_ms = 60'000;
   threads.reconfigure(fast);
@@ -300,12 +300,12 @@ TEST_F(Cleaner, ThrottleDelaysCleaning) {
   fill(*log, 50);
   threads.start();
   std::this_thread::sleep_for(std::chrono::milliseconds(20));
-  EXPECT_FALSE(logs->cleaner_offsets().contains(kCleanedA));
+  EXPECT_FALSE(logs->checkpoints().cleaner_offsets().contains(kCleanedA));
   threads.stop();
   EXPECT_EQ(stored_records(*log).size(), 50u);
   threads.start();
   threads.reconfigure({});
-  while (!logs->cleaner_offsets().contains(kCleanedA)) std::this_thread::yield();
+  while (!logs->checkpoints().cleaner_offsets().contains(kCleanedA)) std::this_thread::yield();
   threads.stop();
   EXPECT_EQ(stored_records(*log).size(), 1u);
   for (const std::string& path : files.paths()) EXPECT_FALSE(path.ends_with(".cleaned")) << path;

@@ -26,7 +26,7 @@ class Manager : public ::testing::Test {
   void TearDown() override { set_log_level(LogLevel::kInfo); }
 
   StorageResult<LoadReport> start(const std::string& cluster = "cluster", std::int32_t node = 1) {
-    if (logs) logs->release_locks();
+    if (logs) logs->log_dirs().release_locks();
     earlier.push_back(std::move(logs));
     logs = std::make_unique<LogManager>(files, clock, *random, config);
     if (auto done = logs->open_directories(cluster, node); !done) return std::unexpected(done.error());
@@ -58,13 +58,13 @@ class Manager : public ::testing::Test {
 
 TEST_F(Manager, FormatsNewDirectoriesAndKeepsTheirIdentity) {
   ASSERT_TRUE(start());
-  const auto ids = logs->online_directory_ids();
+  const auto ids = logs->log_dirs().online_ids();
   ASSERT_EQ(ids.size(), 2u);
   EXPECT_NE(ids[0], ids[1]);
   logs->shutdown(1);
   ASSERT_TRUE(start(""));
-  EXPECT_EQ(logs->cluster_id(), "cluster");
-  EXPECT_EQ(logs->online_directory_ids(), ids);
+  EXPECT_EQ(logs->log_dirs().cluster_id(), "cluster");
+  EXPECT_EQ(logs->log_dirs().online_ids(), ids);
 }
 
 TEST_F(Manager, RefusesForeignAndUnknownIdentities) {
@@ -92,12 +92,12 @@ TEST_F(Manager, SecondProcessIsLockedOut) {
 TEST_F(Manager, NewPartitionsGoToTheEmptierDirectoryOrTheOneNamed) {
   ASSERT_TRUE(start());
   for (int i = 0; i < 6; ++i) create({"t", i});
-  const auto all = logs->describe();
+  const auto all = logs->log_dirs().describe();
   ASSERT_EQ(all.size(), 2u);
   EXPECT_EQ(all[0].partitions.size(), 3u);
   EXPECT_EQ(all[1].partitions.size(), 3u);
   EXPECT_GT(all[0].total_bytes, 0);
-  const Uuid second = logs->online_directory_ids()[1];
+  const Uuid second = logs->log_dirs().online_ids()[1];
   ASSERT_TRUE(logs->get_or_create(kA, Uuid::reserved(150), log_config, second));
   EXPECT_EQ(logs->directory_of(kA), second);
   EXPECT_EQ(logs->get_or_create(kA, Uuid::reserved(151), log_config).error().code,
@@ -106,20 +106,20 @@ TEST_F(Manager, NewPartitionsGoToTheEmptierDirectoryOrTheOneNamed) {
 
 TEST_F(Manager, CordonedDirectoriesTakeNoNewPartitionsWhileThereAreOthers) {
   ASSERT_TRUE(start());
-  logs->set_cordoned({"/d1"});
+  logs->log_dirs().set_cordoned({"/d1"});
   for (int i = 0; i < 3; ++i) create({"t", i});
-  auto all = logs->describe();
+  auto all = logs->log_dirs().describe();
   EXPECT_TRUE(all[0].cordoned);
   EXPECT_FALSE(all[1].cordoned);
   EXPECT_EQ(all[0].partitions.size(), 0u);
   EXPECT_EQ(all[1].partitions.size(), 3u);
-  EXPECT_TRUE(logs->takes_new_partitions());
-  logs->set_cordoned({"/d1", "/d2"});
-  EXPECT_FALSE(logs->takes_new_partitions());
+  EXPECT_TRUE(logs->log_dirs().takes_new_partitions());
+  logs->log_dirs().set_cordoned({"/d1", "/d2"});
+  EXPECT_FALSE(logs->log_dirs().takes_new_partitions());
   create({"t", 3});  // assigned manually, or earlier
-  logs->set_cordoned({});
-  EXPECT_TRUE(logs->takes_new_partitions());
-  all = logs->describe();
+  logs->log_dirs().set_cordoned({});
+  EXPECT_TRUE(logs->log_dirs().takes_new_partitions());
+  all = logs->log_dirs().describe();
   EXPECT_EQ(all[0].partitions.size(), 1u);
   EXPECT_FALSE(all[0].cordoned);
 }
@@ -153,7 +153,8 @@ TEST_F(Manager, CleanStopKeepsOrderAndIsLoadedWithoutRecovery) {
   EXPECT_LT(place("recovery-point-offset-checkpoint"), place("log-start-offset-checkpoint"));
   EXPECT_LT(place("log-start-offset-checkpoint"), place(".kafka_cleanshutdown"));
   EXPECT_LT(place(".kafka_cleanshutdown"), static_cast<std::ptrdiff_t>(trace.size()));
-  const std::string first = logs->describe()[0].partitions.front().partition == kA ? "/d1/" : "/d2/";
+  const std::string first =
+      logs->log_dirs().describe()[0].partitions.front().partition == kA ? "/d1/" : "/d2/";
   EXPECT_EQ(text(first + "recovery-point-offset-checkpoint"), "0\n1\na 0 3\n");
   EXPECT_EQ(text(first + "replication-offset-checkpoint"), "0\n1\na 0 3\n");
   EXPECT_EQ(text(first + "log-start-offset-checkpoint"), "0\n1\na 0 2\n");
@@ -162,7 +163,7 @@ TEST_F(Manager, CleanStopKeepsOrderAndIsLoadedWithoutRecovery) {
   ASSERT_TRUE(report);
   EXPECT_EQ(report->logs, 2u);
   EXPECT_EQ(report->recovered, 0u);
-  EXPECT_EQ(logs->previous_broker_epoch(), 77);
+  EXPECT_EQ(logs->log_dirs().previous_broker_epoch(), 77);
   EXPECT_FALSE(files.content("/d1/.kafka_cleanshutdown"));
   const auto again = logs->find(kA);
   ASSERT_TRUE(again);
@@ -196,7 +197,7 @@ TEST_F(Manager, KilledBrokerRecoversAndKnowsNoEpoch) {
   const auto report = start();
   ASSERT_TRUE(report);
   EXPECT_EQ(report->recovered, 1u);
-  EXPECT_EQ(logs->previous_broker_epoch(), std::nullopt);
+  EXPECT_EQ(logs->log_dirs().previous_broker_epoch(), std::nullopt);
   EXPECT_EQ(logs->find(kA)->log_end_offset(), 3);
   EXPECT_EQ(logs->find(kA)->high_watermark(), 3);
 }
@@ -365,11 +366,11 @@ TEST_F(Manager, FailedDirectoryGoesOfflineAndTheOthersServe) {
   ASSERT_TRUE(start());
   const auto a = create(kA), b = create(kB);
   std::string told;
-  logs->set_on_offline([&](const Uuid&, const std::string& path) { told = path; });
+  logs->log_dirs().set_on_offline([&](const Uuid&, const std::string& path) { told = path; });
   ASSERT_TRUE(append(*a, make_batch({})));
   files.fail_at(files.operations() + 1, EIO);
   EXPECT_FALSE(append(*a, make_batch({})));
-  EXPECT_EQ(logs->offline_directories(), (std::vector<std::string>{told}));
+  EXPECT_EQ(logs->log_dirs().offline_paths(), (std::vector<std::string>{told}));
   EXPECT_TRUE(a->is_offline());
   EXPECT_FALSE(b->is_offline());
   ASSERT_TRUE(append(*b, make_batch({})));
@@ -381,7 +382,7 @@ TEST_F(Manager, FailedDirectoryGoesOfflineAndTheOthersServe) {
 
 TEST_F(Manager, PartitionOfOfflineDirectoryIsNotRecreatedElsewhere) {
   ASSERT_TRUE(start());
-  const Uuid second = logs->online_directory_ids()[1];
+  const Uuid second = logs->log_dirs().online_ids()[1];
   const auto open = [&](const TopicPartition& partition, bool is_new) {
     return logs->get_or_create(partition, Uuid::reserved(150), log_config, second, is_new);
   };
@@ -525,7 +526,7 @@ TEST_F(Manager, MaintenanceWaitsForNoOtherTask) {
   std::future<void> other;
   bool done = false;
   // Another task becomes due during a flush.
-  logs->set_on_offline(
+  logs->log_dirs().set_on_offline(
       [&](const Uuid&, const std::string&) { done = done_by_another(other, [&] { scheduler.advance(0); }); });
   files.fail_at(files.operations() + 1, EIO);
   scheduler.advance(1000);
@@ -538,7 +539,7 @@ TEST_F(Manager, CreationDoesNotWaitForTheSyncOfACheckpoint) {
   std::future<void> other;
   bool done = false;
   // During the sync of the whole file system.
-  logs->set_on_offline(
+  logs->log_dirs().set_on_offline(
       [&](const Uuid&, const std::string&) { done = done_by_another(other, [&] { create(kA); }); });
   files.fail_at(files.operations() + 1, EIO);
   logs->checkpoint_recovery_points();
@@ -570,7 +571,7 @@ TEST_F(Manager, CrashAtEveryOperationLeavesDirectoriesThatLoad) {
           manager.checkpoint_high_watermarks();
         }
         manager.shutdown(5);
-        if (!manager.offline_directories().empty()) return;
+        if (!manager.log_dirs().offline_paths().empty()) return;
         operations = std::min(operations, disk.operations());
         durable[kA] = durable[kB] = 6;
       };

@@ -115,10 +115,10 @@ TEST_F(LogMove, LogContinuesInTheOtherDirectory) {
 TEST_F(LogMove, FutureReplicaIsDescribedWithItsLag) {
   fill(*open_log(), 5);
   ASSERT_TRUE(logs->begin_move(kMoved, "/d2").value());
-  const auto future = logs->describe().at(1).partitions.at(0);
+  const auto future = logs->log_dirs().describe().at(1).partitions.at(0);
   EXPECT_TRUE(future.is_future);
   EXPECT_EQ(future.offset_lag, 15);
-  EXPECT_FALSE(logs->describe().at(0).partitions.at(0).is_future);
+  EXPECT_FALSE(logs->log_dirs().describe().at(0).partitions.at(0).is_future);
 }
 
 TEST_F(LogMove, OnAFolderOfWindowsItWaitsForReaders) {
@@ -147,7 +147,7 @@ TEST_F(LogMove, OnAFolderOfWindowsAPartitionIsRemovedAndMadeAgain) {
     auto reader = files.open(log->directory() + "/00000000000000000000.log", OpenMode::kRead).value();
     if (!is_read) reader.reset();
     ASSERT_TRUE(logs->remove(kMoved));
-    EXPECT_TRUE(logs->offline_directories().empty());
+    EXPECT_TRUE(logs->log_dirs().offline_paths().empty());
   }
   clock.advance_ms(log_config->file_delete_delay_ms);
   logs->delete_pending_files();
@@ -193,7 +193,7 @@ TEST_F(LogMove, OnAFolderOfVirtualBoxARecoveryRenamesDamagedSegments) {
     bytes[100] ^= 1;
     files.put(path, bytes);
     restart(CrashLoss::kNothing);
-    ASSERT_TRUE(logs->offline_directories().empty());
+    ASSERT_TRUE(logs->log_dirs().offline_paths().empty());
     EXPECT_EQ(open_log()->log_end_offset(), is_synced ? 60 : 0);
   }
 }
@@ -205,7 +205,7 @@ TEST_F(LogMove, ARemovedFolderFailsNeitherASyncNorTheRemovalOfItsPartition) {
   logs->flush_due_logs();
   logs->checkpoint_recovery_points();
   EXPECT_TRUE(logs->remove(kMoved));
-  EXPECT_TRUE(logs->offline_directories().empty());
+  EXPECT_TRUE(logs->log_dirs().offline_paths().empty());
 }
 
 TEST_F(LogMove, AnEmptyLogTakesRecordsAfterItsFolderWasRemoved) {
@@ -241,7 +241,7 @@ TEST_F(LogMove, ACopyWithRemovedFilesDoesNotReplaceTheLog) {
     EXPECT_EQ(logs->finish_move(kMoved).error().code, StorageErrorCode::kCorruptRecord);
     logs->cancel_move(kMoved);
     EXPECT_EQ(directory_of(*log), "/d1");
-    EXPECT_TRUE(logs->offline_directories().empty());
+    EXPECT_TRUE(logs->log_dirs().offline_paths().empty());
   }
 }
 
@@ -352,7 +352,7 @@ TEST_F(LogMove, CrashAtEveryOperationLosesNothing) {
       files.crash(CrashLoss::kNothing);
       for (const std::string& path : {"/d1", "/d2"}) ASSERT_TRUE(remove_tree(files, path));
       start();
-      const auto ids = logs->online_directory_ids();
+      const auto ids = logs->log_dirs().online_ids();
       assigned = ids[0];
       fill(*open_log(), 12);
       ASSERT_TRUE(open_log()->flusher().flush());
@@ -364,7 +364,7 @@ TEST_F(LogMove, CrashAtEveryOperationLosesNothing) {
         if (!extend_copy(*move->log, *move->copy, kChunk)) return false;
         assigned = ids[1];
         if (!logs->finish_move(kMoved)) return false;
-        return logs->offline_directories().empty();
+        return logs->log_dirs().offline_paths().empty();
       }();
       restart(loss);
       ASSERT_TRUE(logs->find(kMoved));
@@ -380,7 +380,7 @@ TEST_F(LogMove, ALogThatHasLeftAFullDiskLacksNoSpace) {
   ASSERT_TRUE(logs->begin_move(kMoved, "/d2").value());
   copy_all();
   ASSERT_TRUE(logs->finish_move(kMoved));
-  logs->check_space();
+  logs->log_dirs().check_space();
   EXPECT_FALSE(log->folder().lacks_space());
 }
 

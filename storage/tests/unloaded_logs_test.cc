@@ -91,14 +91,14 @@ TEST_F(Unloaded, UnloadedLogCanBeRemoved) {
   files.put(kSegmentOfA, old_message_set());
   ASSERT_TRUE(start());
   ASSERT_TRUE(logs->remove(kUnloadedA));
-  logs->sync_removals();
+  logs->log_dirs().sync_removals();
   EXPECT_EQ(create(kUnloadedA)->log_end_offset(), 0);
 }
 
 TEST_F(Unloaded, LeftoversOfDeletedTopicDoNotBlockNewOne) {
   ASSERT_TRUE(start());
   ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 3})));
-  logs->write_cleaner_offset(kUnloadedA, 2);
+  logs->checkpoints().write_cleaner_offset(kUnloadedA, 2);
   stop();
   const Buffer good = *files.content(kSegmentOfA);
   files.put(kSegmentOfA, old_message_set());
@@ -108,7 +108,7 @@ TEST_F(Unloaded, LeftoversOfDeletedTopicDoNotBlockNewOne) {
   ASSERT_TRUE(log) << log.error().to_string();
   EXPECT_EQ((*log)->log_end_offset(), 0);
   EXPECT_EQ((*log)->topic_id(), Uuid::reserved(151));
-  EXPECT_TRUE(logs->cleaner_offsets().empty());
+  EXPECT_TRUE(logs->checkpoints().cleaner_offsets().empty());
   const auto names = files.list("/d1");
   ASSERT_TRUE(names);
   EXPECT_EQ(std::ranges::count_if(*names,
@@ -119,13 +119,13 @@ TEST_F(Unloaded, LeftoversOfDeletedTopicDoNotBlockNewOne) {
 TEST_F(Unloaded, RemovalDeletesCleanerOffset) {
   ASSERT_TRUE(start());
   ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 3})));
-  logs->write_cleaner_offset(kUnloadedA, 2);
+  logs->checkpoints().write_cleaner_offset(kUnloadedA, 2);
   stop();
   files.put(kSegmentOfA, old_message_set());
   ASSERT_TRUE(start());
-  ASSERT_EQ(logs->cleaner_offsets().size(), 1u);
+  ASSERT_EQ(logs->checkpoints().cleaner_offsets().size(), 1u);
   ASSERT_TRUE(logs->remove(kUnloadedA));
-  EXPECT_TRUE(logs->cleaner_offsets().empty());
+  EXPECT_TRUE(logs->checkpoints().cleaner_offsets().empty());
 }
 
 }  // namespace

@@ -233,7 +233,7 @@ TEST_F(RestingSession, LearnsOfRetention) {
 }
 
 TEST_F(RestingSession, LearnsOfAFailedDirectory) {
-  world.logs->set_offline(world.logs->directories().front(), "a test");
+  world.logs->log_dirs().set_offline(world.logs->directories().front(), "a test");
   world.scheduler.advance_ms(0);
   EXPECT_EQ(fetch(), "0: a0/56/-1--1/0 a1/56/-1--1/0 a2/56/-1--1/0 a3/56/-1--1/0");
 }

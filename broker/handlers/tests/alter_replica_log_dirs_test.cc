@@ -20,7 +20,7 @@ class ReplicaMove : public ::testing::Test {
     apis.serve(handle_alter_replica_log_dirs, service);
     EXPECT_TRUE(logs.open_directories("cluster", testing::kBrokerId));
     EXPECT_TRUE(logs.load({std::make_shared<storage::LogConfig>(), {}, {}, {}}));
-    logs.set_cordoned({"/d3"});
+    logs.log_dirs().set_cordoned({"/d3"});
     world.create_topic("orders", 1);
     partitions.apply_topic(*world.image(), "orders");
     for (int i = 0; i < 100; ++i) append();
@@ -74,7 +74,7 @@ TEST_F(ReplicaMove, ChangesTheDirectoryWhenTheControllerKnowsIt) {
   EXPECT_EQ(move("/d2"), ErrorCode::kNone);
   run_next();
   ASSERT_EQ(reports.size(), 1u);
-  EXPECT_EQ(reports.front().first, logs.online_directory_ids().at(1));
+  EXPECT_EQ(reports.front().first, logs.log_dirs().online_ids().at(1));
   EXPECT_EQ(place(), "/d1");
   append();
   reports.front().second(true);
@@ -121,7 +121,7 @@ TEST_F(ReplicaMove, ReportsTheOldDirectoryWhenItIsCanceled) {
   run_next();
   EXPECT_EQ(move("/d1"), ErrorCode::kNone);
   ASSERT_EQ(reports.size(), 2u);
-  EXPECT_EQ(reports.back().first, logs.online_directory_ids().at(0));
+  EXPECT_EQ(reports.back().first, logs.log_dirs().online_ids().at(0));
   reports.front().second(true);
   run_next();
   EXPECT_EQ(place(), "/d1");
@@ -134,7 +134,7 @@ TEST_F(ReplicaMove, HasKafkasErrors) {
   EXPECT_EQ(move("/d2", "orders", 7), ErrorCode::kUnknownTopicOrPartition);
   EXPECT_EQ(move("/d2", std::string(214, 'x')), ErrorCode::kInvalidTopicException);
   EXPECT_EQ(move("/d2", std::string(213, 'x')), ErrorCode::kUnknownTopicOrPartition);
-  logs.set_offline("/d2", "for the test");
+  logs.log_dirs().set_offline("/d2", "for the test");
   EXPECT_EQ(move("/d2"), ErrorCode::kKafkaStorageError);
 }
 

@@ -105,7 +105,7 @@ TEST_F(GroupCommitted, AcksZeroDoesNotWaitForItsSync) {
 
 TEST_F(GroupCommitted, FailedSyncIsNotAcknowledged) {
   const auto waiting = produce(-1, {0});
-  world.logs->set_offline(world.logs->metadata_directory(), "a test");
+  world.logs->log_dirs().set_offline(world.logs->metadata_directory(), "a test");
   world.scheduler.run_pending();
   const auto response = dispatch::testing::Caller::decode<ProduceResponse>(*waiting, 12);
   const auto& answered = response.responses.at(0).partition_responses.at(0);

@@ -269,7 +269,7 @@ TEST_F(TopicQuestions, CordonedDirectoriesAreMarked) {
     return caller.call<DescribeLogDirsResponse>(DescribeLogDirsRequest(), version).results.at(0).is_cordoned;
   };
   EXPECT_FALSE(is_cordoned(5));
-  world.logs->set_cordoned(world.logs->directories());
+  world.logs->log_dirs().set_cordoned(world.logs->directories());
   EXPECT_TRUE(is_cordoned(5));
   EXPECT_FALSE(is_cordoned(4)) << "there is no field for it";
 }

@@ -16,7 +16,7 @@ TEST(PartitionManager, DoesNotRecreateReplicasOfOfflineDirectories) {
   config.directories = {"/d1", "/d2"};
   storage::LogManager logs(files, world.clock, *world.random, config);
   ASSERT_TRUE(logs.open_directories("cluster", testing::kBrokerId));
-  logs.set_offline("/d2", "for the test");
+  logs.log_dirs().set_offline("/d2", "for the test");
   PartitionManager partitions(testing::kBrokerId, logs,
                               [](const std::string&) { return std::make_shared<const TopicRules>(); });
   partitions.apply_all(*world.image());
