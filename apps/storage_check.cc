@@ -12,8 +12,8 @@
 #include "controller/log/snapshot_file.h"
 #include "controller/quorum/election_state.h"
 #include "storage/damage/directory_check.h"
-#include "storage/log_directory.h"
-#include "storage/posix_file_system.h"
+#include "storage/directories/log_directory.h"
+#include "storage/files/posix_file_system.h"
 
 namespace barnabas::apps {
 namespace {

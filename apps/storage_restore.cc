@@ -19,7 +19,7 @@
 #include "controller/managers/tiered_topics.h"
 #include "node/object_stores/open_store.h"
 #include "node/server_config.h"
-#include "storage/posix_file_system.h"
+#include "storage/files/posix_file_system.h"
 #include "storage/remote/ownership.h"
 #include "storage/remote/restoration.h"
 #include "tools/admin/client.h"

@@ -20,8 +20,8 @@
 #include "node/initial_voters.h"
 #include "node/log_directories.h"
 #include "node/server_config.h"
-#include "storage/log_directory.h"
-#include "storage/posix_file_system.h"
+#include "storage/directories/log_directory.h"
+#include "storage/files/posix_file_system.h"
 #include "tools/framework/failure.h"
 #include "tools/framework/feature_levels.h"
 

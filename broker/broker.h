@@ -29,7 +29,7 @@
 #include "coordinators/delivery/share_session.h"
 #include "dispatch/dispatcher.h"
 #include "storage/compaction/log_cleaner.h"
-#include "storage/log_maintenance.h"
+#include "storage/directories/log_maintenance.h"
 
 namespace barnabas::broker {
 

@@ -3,7 +3,7 @@
 
 #include "protocol/error_code.h"
 #include "records/types.h"
-#include "storage/storage_error.h"
+#include "storage/files/storage_error.h"
 
 namespace barnabas::broker {
 

@@ -4,7 +4,7 @@
 
 #include "common/text.h"
 #include "storage/damage/log_repair.h"
-#include "storage/partition_metadata.h"
+#include "storage/log/partition_metadata.h"
 
 namespace barnabas::broker {
 

@@ -19,7 +19,7 @@
 #include "coordinators/transactions/producer_ids.h"
 #include "coordinators/transactions/transaction_coordinator.h"
 #include "dispatch/api_table.h"
-#include "storage/log_manager.h"
+#include "storage/directories/log_manager.h"
 
 namespace barnabas::broker {
 

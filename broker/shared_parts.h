@@ -25,7 +25,7 @@
 #include "dispatch/request_log.h"
 #include "network/io_threads.h"
 #include "security/settings.h"
-#include "storage/log_manager.h"
+#include "storage/directories/log_manager.h"
 #include "storage/remote/object_store.h"
 
 namespace barnabas::broker {

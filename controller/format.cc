@@ -7,7 +7,7 @@
 #include "controller/features.h"
 #include "controller/log/metadata_log.h"
 #include "controller/log/snapshot_file.h"
-#include "storage/log_directory.h"
+#include "storage/directories/log_directory.h"
 
 namespace barnabas::controller {
 

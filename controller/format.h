@@ -10,7 +10,7 @@
 #include "controller/metadata_error.h"
 #include "controller/quorum/voter_set.h"
 #include "controller/record.h"
-#include "storage/file_system.h"
+#include "storage/files/file_system.h"
 
 namespace barnabas::controller {
 

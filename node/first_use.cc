@@ -13,7 +13,7 @@
 #include "node/discovery/kafka_directories.h"
 #include "node/discovery/role_settings.h"
 #include "node/discovery/security_changes.h"
-#include "storage/partition_metadata.h"
+#include "storage/log/partition_metadata.h"
 
 namespace barnabas::node {
 

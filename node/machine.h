@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "common/clock.h"
-#include "storage/posix_file_system.h"
+#include "storage/files/posix_file_system.h"
 
 namespace barnabas::node {
 

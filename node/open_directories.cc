@@ -7,7 +7,7 @@
 #include "broker/configs/initial_users.h"
 #include "common/text.h"
 #include "controller/format.h"
-#include "storage/partition_metadata.h"
+#include "storage/log/partition_metadata.h"
 
 namespace barnabas::node {
 namespace {

@@ -10,7 +10,7 @@
 #include "common/logging.h"
 #include "controller/format.h"
 #include "network/socket_address.h"
-#include "storage/file_system.h"
+#include "storage/files/file_system.h"
 
 namespace barnabas::node {
 namespace {

@@ -20,8 +20,8 @@
 #include "coordinators/transactions/transaction_settings.h"
 #include "records/types.h"
 #include "storage/compaction/log_cleaner.h"
-#include "storage/log_maintenance.h"
-#include "storage/log_manager.h"
+#include "storage/directories/log_maintenance.h"
+#include "storage/directories/log_manager.h"
 
 namespace barnabas::broker {
 

@@ -9,7 +9,7 @@
 #include "broker/error_mapping.h"
 #include "broker/fetch/old_format.h"
 #include "common/text.h"
-#include "storage/remote_tier.h"
+#include "storage/log/remote_tier.h"
 
 namespace barnabas::broker {
 namespace {

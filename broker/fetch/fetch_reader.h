@@ -13,7 +13,7 @@
 #include "broker/partition/response_files.h"
 #include "broker/replication_quota.h"
 #include "protocol/error_code.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace barnabas::broker {
 

@@ -6,7 +6,7 @@
 #include "broker/partition/partition.h"
 #include "common/result.h"
 #include "protocol/error_code.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace barnabas::broker {
 

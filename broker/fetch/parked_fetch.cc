@@ -4,7 +4,7 @@
 #include <span>
 
 #include "common/logging.h"
-#include "storage/cached_reads.h"
+#include "storage/files/cached_reads.h"
 
 namespace barnabas::broker {
 namespace {

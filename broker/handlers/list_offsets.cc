@@ -8,10 +8,10 @@
 
 #include "broker/access.h"
 #include "broker/error_mapping.h"
-#include "storage/cached_reads.h"
-#include "storage/log_timestamps.h"
-#include "storage/remote_tier.h"
-#include "storage/segment.h"
+#include "storage/files/cached_reads.h"
+#include "storage/log/log_timestamps.h"
+#include "storage/log/remote_tier.h"
+#include "storage/log/segment.h"
 
 namespace barnabas::broker {
 namespace {

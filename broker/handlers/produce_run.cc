@@ -13,7 +13,7 @@
 #include "coordinators/internal_topics.h"
 #include "protocol/error_code.h"
 #include "records/legacy/up_conversion.h"
-#include "storage/log_timestamps.h"
+#include "storage/log/log_timestamps.h"
 
 namespace barnabas::broker {
 namespace {

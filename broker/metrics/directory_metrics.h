@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/metrics.h"
-#include "storage/log_manager.h"
+#include "storage/directories/log_manager.h"
 
 namespace barnabas::broker {
 

@@ -19,7 +19,7 @@
 #include "coordinators/share/coordinator.h"
 #include "coordinators/transactions/transaction_coordinator.h"
 #include "storage/compaction/log_cleaner.h"
-#include "storage/log_manager.h"
+#include "storage/directories/log_manager.h"
 
 namespace barnabas::broker {
 

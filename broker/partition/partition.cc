@@ -7,7 +7,7 @@
 #include "common/text.h"
 #include "controller/managers/partition_change.h"
 #include "records/legacy/up_conversion.h"
-#include "storage/reserved_file_system.h"
+#include "storage/files/reserved_file_system.h"
 
 namespace barnabas::broker {
 namespace {

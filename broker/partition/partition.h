@@ -20,8 +20,8 @@
 #include "common/uuid.h"
 #include "controller/image/topic_image.h"
 #include "protocol/error_code.h"
-#include "storage/group_commit.h"
-#include "storage/log.h"
+#include "storage/journal/group_commit.h"
+#include "storage/log/log.h"
 
 namespace barnabas::broker {
 

@@ -12,8 +12,8 @@
 #include "records/record.h"
 #include "storage/damage/log_check.h"
 #include "storage/damage/salvage.h"
-#include "storage/salvage_reader.h"
-#include "storage/segment.h"
+#include "storage/damage/salvage_reader.h"
+#include "storage/log/segment.h"
 
 namespace barnabas::broker {
 namespace {

@@ -16,7 +16,7 @@
 #include "common/text_map.h"
 #include "controller/image/metadata_image.h"
 #include "protocol/error_code.h"
-#include "storage/log_manager.h"
+#include "storage/directories/log_manager.h"
 
 namespace barnabas::broker {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/logging.h"
-#include "storage/log_move.h"
+#include "storage/directories/log_move.h"
 
 namespace barnabas::broker {
 namespace {

@@ -12,7 +12,7 @@
 #include "common/scheduler.h"
 #include "common/topic_partition.h"
 #include "controller/commands.h"
-#include "storage/log_manager.h"
+#include "storage/directories/log_manager.h"
 
 namespace barnabas::broker {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "network/send_queue.h"
-#include "storage/cached_reads.h"
+#include "storage/files/cached_reads.h"
 
 namespace barnabas::broker {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "records/validation.h"
-#include "storage/log_config.h"
+#include "storage/log/log_config.h"
 
 namespace barnabas::broker {
 

@@ -13,7 +13,7 @@
 #include "broker/partition/offset_waiters.h"
 #include "common/clock.h"
 #include "common/mutex.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace barnabas::broker {
 

@@ -8,7 +8,7 @@
 #include "common/mutex.h"
 #include "common/scheduler.h"
 #include "controller/node_commands.h"
-#include "storage/log_manager.h"
+#include "storage/directories/log_manager.h"
 
 namespace barnabas::broker {
 

@@ -9,7 +9,7 @@
 
 #include "common/bytes.h"
 #include "coordinators/delivery/share_partition.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace barnabas::share {
 

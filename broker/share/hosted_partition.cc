@@ -8,8 +8,8 @@
 #include "broker/share/log_batches.h"
 #include "broker/share/offset_reset.h"
 #include "common/logging.h"
-#include "storage/cached_reads.h"
-#include "storage/remote_tier.h"
+#include "storage/files/cached_reads.h"
+#include "storage/log/remote_tier.h"
 
 namespace barnabas::share {
 namespace {

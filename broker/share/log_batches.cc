@@ -8,7 +8,7 @@
 
 #include "network/send_queue.h"
 #include "records/batch.h"
-#include "storage/cached_reads.h"
+#include "storage/files/cached_reads.h"
 
 namespace barnabas::share {
 namespace {

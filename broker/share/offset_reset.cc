@@ -1,5 +1,5 @@
 #include "broker/share/offset_reset.h"
-#include "storage/log_timestamps.h"
+#include "storage/log/log_timestamps.h"
 
 #include <charconv>
 #include <cmath>

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace barnabas::share {
 

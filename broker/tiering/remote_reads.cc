@@ -1,7 +1,7 @@
 #include "broker/tiering/remote_reads.h"
 
 #include "broker/configs/component_settings.h"
-#include "storage/cached_reads.h"
+#include "storage/files/cached_reads.h"
 
 namespace barnabas::broker {
 namespace {

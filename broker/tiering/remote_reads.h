@@ -5,8 +5,8 @@
 #include "broker/tiering/repeated_task.h"
 #include "broker/tiering/tiering_parts.h"
 #include "network/blocking_pool.h"
+#include "storage/log/remote_tier.h"
 #include "storage/remote/read_cache.h"
-#include "storage/remote_tier.h"
 
 namespace barnabas::broker {
 

@@ -7,7 +7,7 @@
 
 #include "controller/node_commands.h"
 #include "records/batch.h"
-#include "storage/file_system.h"
+#include "storage/files/file_system.h"
 
 namespace barnabas::controller {
 

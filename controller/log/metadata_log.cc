@@ -7,10 +7,10 @@
 #include "common/text.h"
 #include "storage/damage/log_repair.h"
 #include "storage/damage/salvage.h"
-#include "storage/log.h"
-#include "storage/log_loader.h"
-#include "storage/log_retention.h"
-#include "storage/segment.h"
+#include "storage/log/log.h"
+#include "storage/log/log_retention.h"
+#include "storage/log/segment.h"
+#include "storage/recovery/log_loader.h"
 
 namespace barnabas::controller {
 

@@ -15,8 +15,8 @@
 #include "controller/quorum/election_state.h"
 #include "controller/quorum/quorum_core.h"
 #include "records/batch.h"
-#include "storage/log_environment.h"
-#include "storage/storage_error.h"
+#include "storage/files/storage_error.h"
+#include "storage/log/log_environment.h"
 
 namespace barnabas::storage {
 class Log;

@@ -4,8 +4,8 @@
 
 #include "common/text.h"
 #include "controller/tests/harness.h"
-#include "storage/log.h"
-#include "storage/log_loader.h"
+#include "storage/log/log.h"
+#include "storage/recovery/log_loader.h"
 
 namespace barnabas::controller {
 namespace {

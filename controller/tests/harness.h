@@ -9,8 +9,8 @@
 #include "common/random.h"
 #include "controller/active_controller.h"
 #include "controller/format.h"
-#include "storage/file_cache.h"
-#include "storage/pending_deletions.h"
+#include "storage/files/file_cache.h"
+#include "storage/files/pending_deletions.h"
 #include "storage/simulation/simulated_file_system.h"
 
 namespace barnabas::controller::testing {

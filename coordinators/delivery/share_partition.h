@@ -12,7 +12,7 @@
 #include "coordinators/delivery/in_flight.h"
 #include "coordinators/share/persister.h"
 #include "protocol/error_code.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace barnabas::share {
 

@@ -12,7 +12,7 @@
 #include "common/uuid.h"
 #include "coordinators/runtime/answerer.h"
 #include "protocol/error_code.h"
-#include "storage/producer_state.h"
+#include "storage/log/producer_state.h"
 
 namespace barnabas::groups {
 

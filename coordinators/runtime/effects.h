@@ -14,7 +14,7 @@
 #include "coordinators/runtime/answerer.h"
 #include "coordinators/runtime/marker_sink.h"
 #include "protocol/error_code.h"
-#include "storage/producer_state.h"
+#include "storage/log/producer_state.h"
 
 namespace barnabas::coordination {
 

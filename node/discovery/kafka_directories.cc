@@ -11,12 +11,12 @@
 #include "common/text.h"
 #include "controller/format.h"
 #include "controller/log/metadata_log.h"
-#include "storage/batch_scanner.h"
-#include "storage/damage/sound_batches.h"
-#include "storage/leader_epoch_cache.h"
-#include "storage/log_directory.h"
-#include "storage/partition_metadata.h"
-#include "storage/stored_logs.h"
+#include "storage/directories/log_directory.h"
+#include "storage/log/batch_scanner.h"
+#include "storage/log/leader_epoch_cache.h"
+#include "storage/log/partition_metadata.h"
+#include "storage/log/sound_batches.h"
+#include "storage/recovery/stored_logs.h"
 
 namespace barnabas::node {
 namespace {

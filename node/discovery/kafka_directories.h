@@ -10,7 +10,7 @@
 #include "common/result.h"
 #include "common/uuid.h"
 #include "node/discovery/kafka_metadata.h"
-#include "storage/file_system.h"
+#include "storage/files/file_system.h"
 
 namespace barnabas::node {
 

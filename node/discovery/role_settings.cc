@@ -16,8 +16,8 @@
 #include "network/unique_socket.h"
 #include "node/discovery/kafka_directories.h"
 #include "node/log_directories.h"
-#include "storage/posix_file_system.h"
-#include "storage/stored_logs.h"
+#include "storage/files/posix_file_system.h"
+#include "storage/recovery/stored_logs.h"
 
 namespace barnabas::node {
 namespace {

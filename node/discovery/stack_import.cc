@@ -12,7 +12,7 @@
 #include "node/discovery/security_changes.h"
 #include "node/discovery/stack.h"
 #include "node/log_directories.h"
-#include "storage/posix_file_system.h"
+#include "storage/files/posix_file_system.h"
 
 namespace barnabas::node {
 namespace {

@@ -18,7 +18,7 @@
 #include "node/discovery/publication.h"
 #include "node/log_directories.h"
 #include "node/node.h"
-#include "storage/posix_file_system.h"
+#include "storage/files/posix_file_system.h"
 
 namespace barnabas::node {
 namespace {

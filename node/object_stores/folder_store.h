@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "storage/file_system.h"
+#include "storage/files/file_system.h"
 #include "storage/remote/object_store.h"
 
 namespace barnabas::node {

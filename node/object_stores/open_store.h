@@ -6,7 +6,7 @@
 #include <string>
 
 #include "common/result.h"
-#include "storage/file_system.h"
+#include "storage/files/file_system.h"
 #include "storage/remote/object_store.h"
 
 namespace barnabas::node {

@@ -7,7 +7,7 @@
 
 #include "common/result.h"
 #include "node/object_stores/s3_store.h"
-#include "storage/file_system.h"
+#include "storage/files/file_system.h"
 
 namespace barnabas::node {
 

@@ -6,10 +6,10 @@
 
 #include "common/text.h"
 #include "controller/log/history_file.h"
-#include "storage/damage/inventory.h"
-#include "storage/partition_metadata.h"
-#include "storage/posix_file_system.h"
-#include "storage/producer_state.h"
+#include "storage/files/posix_file_system.h"
+#include "storage/log/inventory.h"
+#include "storage/log/partition_metadata.h"
+#include "storage/log/producer_state.h"
 
 namespace barnabas::node {
 namespace {

@@ -13,8 +13,8 @@
 #include "controller/log/snapshot_file.h"
 #include "node/discovery/kafka_directories.h"
 #include "node/discovery/kafka_metadata.h"
-#include "storage/log_directory.h"
-#include "storage/partition_metadata.h"
+#include "storage/directories/log_directory.h"
+#include "storage/log/partition_metadata.h"
 #include "storage/simulation/simulated_file_system.h"
 
 namespace barnabas::node {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "node/tests/running_server.h"
-#include "storage/posix_file_system.h"
+#include "storage/files/posix_file_system.h"
 
 namespace barnabas::node {
 

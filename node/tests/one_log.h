@@ -7,8 +7,8 @@
 #include "common/clock.h"
 #include "common/random.h"
 #include "common/uuid.h"
-#include "storage/file_system.h"
-#include "storage/log_manager.h"
+#include "storage/directories/log_manager.h"
+#include "storage/files/file_system.h"
 
 namespace barnabas::node {
 

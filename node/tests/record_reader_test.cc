@@ -4,7 +4,7 @@
 
 #include "node/tests/one_log.h"
 #include "records/batch_builder.h"
-#include "storage/log_timestamps.h"
+#include "storage/log/log_timestamps.h"
 
 namespace barnabas::node {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "common/bytes.h"
 #include "records/batch.h"
-#include "storage/file_system.h"
+#include "storage/files/file_system.h"
 
 namespace barnabas::storage {
 

@@ -8,8 +8,8 @@
 
 #include "records/batch.h"
 #include "storage/compaction/cleaning_plan.h"
-#include "storage/log.h"
-#include "storage/segment.h"
+#include "storage/log/log.h"
+#include "storage/log/segment.h"
 
 namespace barnabas::storage {
 

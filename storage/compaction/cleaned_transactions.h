@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "records/batch.h"
-#include "storage/transaction_index.h"
+#include "storage/log/transaction_index.h"
 
 namespace barnabas::storage {
 

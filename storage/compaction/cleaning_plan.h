@@ -7,8 +7,8 @@
 #include <span>
 #include <vector>
 
-#include "storage/log.h"
-#include "storage/segment.h"
+#include "storage/log/log.h"
+#include "storage/log/segment.h"
 
 namespace barnabas::storage {
 

@@ -18,7 +18,7 @@
 #include "common/mutex.h"
 #include "common/random.h"
 #include "storage/compaction/log_cleaning.h"
-#include "storage/log_manager.h"
+#include "storage/directories/log_manager.h"
 
 namespace barnabas::storage {
 

@@ -13,7 +13,7 @@
 #include "storage/compaction/cleaned_output.h"
 #include "storage/compaction/cleaning_plan.h"
 #include "storage/compaction/key_offsets.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace barnabas::storage {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/text.h"
-#include "storage/segment.h"
+#include "storage/log/segment.h"
 
 namespace barnabas::storage {
 namespace {

@@ -5,7 +5,7 @@
 #include <memory>
 #include <span>
 
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace barnabas::storage {
 

@@ -5,14 +5,14 @@
 #include <set>
 
 #include "common/text.h"
-#include "storage/damage/inventory.h"
 #include "storage/damage/segment_check.h"
 #include "storage/damage/stored_segment.h"
-#include "storage/log_directory.h"
-#include "storage/partition_metadata.h"
-#include "storage/producer_state.h"
-#include "storage/segment.h"
-#include "storage/stored_logs.h"
+#include "storage/directories/log_directory.h"
+#include "storage/log/inventory.h"
+#include "storage/log/partition_metadata.h"
+#include "storage/log/producer_state.h"
+#include "storage/log/segment.h"
+#include "storage/recovery/stored_logs.h"
 
 namespace barnabas::storage {
 namespace {

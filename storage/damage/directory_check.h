@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "storage/file_system.h"
-#include "storage/log.h"
+#include "storage/files/file_system.h"
+#include "storage/log/log.h"
 
 namespace barnabas::storage {
 

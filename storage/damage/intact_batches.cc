@@ -4,7 +4,7 @@
 
 #include "storage/damage/log_repair.h"
 #include "storage/damage/salvage.h"
-#include "storage/segment.h"
+#include "storage/log/segment.h"
 
 namespace barnabas::storage {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace barnabas::storage {
 

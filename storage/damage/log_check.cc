@@ -5,8 +5,8 @@
 #include "common/logging.h"
 #include "common/text.h"
 #include "storage/damage/segment_check.h"
-#include "storage/removed_segments.h"
-#include "storage/segment.h"
+#include "storage/log/removed_segments.h"
+#include "storage/log/segment.h"
 
 namespace barnabas::storage {
 namespace {

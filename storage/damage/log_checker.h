@@ -9,7 +9,7 @@
 #include "common/clock.h"
 #include "common/function_ref.h"
 #include "common/mutex.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace barnabas::storage {
 

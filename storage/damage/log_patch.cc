@@ -7,7 +7,7 @@
 #include "storage/compaction/segment_swap.h"
 #include "storage/damage/producer_replay.h"
 #include "storage/damage/salvage.h"
-#include "storage/partition_folder.h"
+#include "storage/log/partition_folder.h"
 
 namespace barnabas::storage {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "storage/compaction/cleaned_output.h"
 #include "storage/damage/log_repair.h"
-#include "storage/damage/sound_batches.h"
+#include "storage/log/sound_batches.h"
 
 namespace barnabas::storage {
 

@@ -9,9 +9,9 @@
 #include "storage/damage/producer_replay.h"
 #include "storage/damage/salvage.h"
 #include "storage/damage/segment_check.h"
-#include "storage/log_retention.h"
-#include "storage/partition_folder.h"
-#include "storage/segment.h"
+#include "storage/log/log_retention.h"
+#include "storage/log/partition_folder.h"
+#include "storage/log/segment.h"
 
 namespace barnabas::storage {
 namespace {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "storage/damage/salvage.h"
-#include "storage/log.h"
-#include "storage/removed_segments.h"
+#include "storage/log/log.h"
+#include "storage/log/removed_segments.h"
 
 namespace barnabas::storage {
 

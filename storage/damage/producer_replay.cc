@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "common/text.h"
-#include "storage/segment.h"
+#include "storage/log/segment.h"
 
 namespace barnabas::storage {
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "storage/file_system.h"
-#include "storage/log_types.h"
+#include "storage/files/file_system.h"
+#include "storage/log/log_types.h"
 
 namespace barnabas::storage {
 

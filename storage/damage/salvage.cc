@@ -10,8 +10,8 @@
 #include "storage/compaction/cleaned_output.h"
 #include "storage/compaction/segment_swap.h"
 #include "storage/damage/producer_replay.h"
-#include "storage/partition_folder.h"
-#include "storage/segment.h"
+#include "storage/log/partition_folder.h"
+#include "storage/log/segment.h"
 
 namespace barnabas::storage {
 namespace {

@@ -8,8 +8,8 @@
 #include <string>
 #include <utility>
 
-#include "storage/damage/sound_batches.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
+#include "storage/log/sound_batches.h"
 
 namespace barnabas::storage {
 

@@ -4,7 +4,7 @@
 #include <cerrno>
 
 #include "common/text.h"
-#include "storage/segment.h"
+#include "storage/log/segment.h"
 
 namespace barnabas::storage {
 

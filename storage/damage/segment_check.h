@@ -5,9 +5,9 @@
 #include <optional>
 #include <string_view>
 
-#include "storage/damage/damage.h"
-#include "storage/damage/sound_batches.h"
-#include "storage/leader_epoch_cache.h"
+#include "storage/log/damage.h"
+#include "storage/log/leader_epoch_cache.h"
+#include "storage/log/sound_batches.h"
 
 namespace barnabas::storage {
 

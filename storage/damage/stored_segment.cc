@@ -4,9 +4,9 @@
 #include <cerrno>
 
 #include "common/text.h"
-#include "storage/batch_scanner.h"
-#include "storage/log.h"
-#include "storage/segment.h"
+#include "storage/log/batch_scanner.h"
+#include "storage/log/log.h"
+#include "storage/log/segment.h"
 
 namespace barnabas::storage {
 namespace {

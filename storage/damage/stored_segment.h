@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <optional>
 
-#include "storage/damage/inventory.h"
 #include "storage/damage/segment_check.h"
+#include "storage/log/inventory.h"
 
 namespace barnabas::storage {
 

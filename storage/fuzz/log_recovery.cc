@@ -11,10 +11,10 @@
 #include "common/logging.h"
 #include "records/batch_builder.h"
 #include "records/fuzz/mend_checksums.h"
-#include "storage/journal.h"
-#include "storage/log.h"
-#include "storage/log_loader.h"
-#include "storage/log_timestamps.h"
+#include "storage/journal/journal.h"
+#include "storage/log/log.h"
+#include "storage/log/log_timestamps.h"
+#include "storage/recovery/log_loader.h"
 #include "storage/simulation/simulated_file_system.h"
 
 namespace barnabas::storage {

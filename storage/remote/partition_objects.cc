@@ -5,8 +5,8 @@
 
 #include "common/crc32c.h"
 #include "common/text.h"
+#include "storage/log/segment.h"
 #include "storage/remote/whole_objects.h"
-#include "storage/segment.h"
 
 namespace barnabas::storage {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "storage/log_types.h"
+#include "storage/log/log_types.h"
 #include "storage/remote/manifest.h"
 #include "storage/remote/object_store.h"
 

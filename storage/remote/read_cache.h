@@ -12,8 +12,8 @@
 
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "storage/log/remote_tier.h"
 #include "storage/remote/remote_reader.h"
-#include "storage/remote_tier.h"
 
 namespace barnabas::storage {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "common/text.h"
-#include "storage/index_file.h"
-#include "storage/log_timestamps.h"
+#include "storage/log/index_file.h"
+#include "storage/log/log_timestamps.h"
 
 namespace barnabas::storage {
 namespace {

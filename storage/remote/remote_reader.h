@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "storage/log.h"
+#include "storage/log/log.h"
 #include "storage/remote/partition_objects.h"
 #include "storage/remote/remote_log.h"
 

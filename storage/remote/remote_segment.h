@@ -8,7 +8,7 @@
 
 #include "common/topic_partition.h"
 #include "common/uuid.h"
-#include "storage/leader_epoch_cache.h"
+#include "storage/log/leader_epoch_cache.h"
 
 namespace barnabas::storage {
 

@@ -4,7 +4,7 @@
 
 #include "common/text.h"
 #include "storage/damage/log_check.h"
-#include "storage/segment.h"
+#include "storage/log/segment.h"
 
 namespace barnabas::storage {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "storage/segment.h"
+#include "storage/log/segment.h"
 
 namespace barnabas::storage {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "storage/log.h"
+#include "storage/log/log.h"
 #include "storage/remote/remote_log.h"
 
 namespace barnabas::storage {

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "common/logging.h"
+#include "storage/log/segment.h"
 #include "storage/remote/remote_reader.h"
 #include "storage/remote/segment_export.h"
 #include "storage/remote/tiering_rules.h"
-#include "storage/segment.h"
 
 namespace barnabas::storage {
 namespace {

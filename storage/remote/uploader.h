@@ -8,7 +8,7 @@
 #include <span>
 
 #include "common/random.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 #include "storage/remote/partition_objects.h"
 #include "storage/remote/remote_log.h"
 

@@ -6,7 +6,7 @@
 
 #include "common/text.h"
 #include "records/record.h"
-#include "storage/producer_state.h"
+#include "storage/log/producer_state.h"
 
 namespace barnabas::simulation {
 namespace {

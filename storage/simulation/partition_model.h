@@ -11,7 +11,7 @@
 #include "common/bytes.h"
 #include "common/topic_partition.h"
 #include "records/batch.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 #include "storage/simulation/violation.h"
 
 namespace barnabas::simulation {

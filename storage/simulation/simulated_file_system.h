@@ -12,7 +12,7 @@
 
 #include "common/mutex.h"
 #include "common/random.h"
-#include "storage/file_system.h"
+#include "storage/files/file_system.h"
 
 namespace barnabas::storage {
 

@@ -7,8 +7,8 @@
 #include "common/text.h"
 #include "records/batch_builder.h"
 #include "storage/damage/log_check.h"
-#include "storage/log_retention.h"
-#include "storage/segment.h"
+#include "storage/log/log_retention.h"
+#include "storage/log/segment.h"
 
 namespace barnabas::simulation {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "common/logging.h"
 #include "storage/compaction/log_cleaner.h"
-#include "storage/log_retention.h"
+#include "storage/log/log_retention.h"
 #include "storage/tests/compaction_support.h"
 
 namespace barnabas::storage {

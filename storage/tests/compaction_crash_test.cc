@@ -10,7 +10,7 @@
 #include <set>
 
 #include "common/logging.h"
-#include "storage/segment.h"
+#include "storage/log/segment.h"
 #include "storage/tests/compaction_support.h"
 
 namespace barnabas::storage {

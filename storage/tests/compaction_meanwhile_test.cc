@@ -1,7 +1,7 @@
 // Changes to a log while it is read or cleaned, and recovery after a cleaning.
 #include "storage/compaction/log_cleaner.h"
-#include "storage/log_retention.h"
-#include "storage/segment.h"
+#include "storage/log/log_retention.h"
+#include "storage/log/segment.h"
 #include "storage/tests/compaction_support.h"
 
 namespace barnabas::storage {

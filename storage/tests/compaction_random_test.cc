@@ -1,7 +1,7 @@
 // Unit tests for parts of a cleaning, and random logs from seeds, compared with a model.
 #include <algorithm>
 
-#include "storage/segment.h"
+#include "storage/log/segment.h"
 #include "storage/tests/compaction_support.h"
 
 namespace barnabas::storage {

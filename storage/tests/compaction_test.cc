@@ -1,8 +1,8 @@
 // Cleanings of a small log: what is kept, what is removed, and when.
 #include "common/text.h"
 #include "records/compression.h"
-#include "storage/damage/inventory.h"
-#include "storage/segment.h"
+#include "storage/log/inventory.h"
+#include "storage/log/segment.h"
 #include "storage/tests/compaction_support.h"
 
 namespace barnabas::storage {

@@ -2,9 +2,9 @@
 
 #include "common/logging.h"
 #include "common/text.h"
-#include "storage/damage/inventory.h"
-#include "storage/log_manager.h"
-#include "storage/segment.h"
+#include "storage/directories/log_manager.h"
+#include "storage/log/inventory.h"
+#include "storage/log/segment.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include "storage/log_manager.h"
-#include "storage/log_retention.h"
+#include "storage/directories/log_manager.h"
+#include "storage/log/log_retention.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {

@@ -1,4 +1,4 @@
-#include "storage/file_system.h"
+#include "storage/files/file_system.h"
 
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -6,8 +6,8 @@
 
 #include <cerrno>
 
-#include "storage/file_cache.h"
-#include "storage/pending_deletions.h"
+#include "storage/files/file_cache.h"
+#include "storage/files/pending_deletions.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {

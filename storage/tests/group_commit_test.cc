@@ -1,11 +1,11 @@
-#include "storage/group_commit.h"
+#include "storage/journal/group_commit.h"
 
 #include <cerrno>
 #include <deque>
 #include <functional>
 
 #include "common/logging.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {

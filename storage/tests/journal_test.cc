@@ -11,7 +11,7 @@
 
 #include "common/logging.h"
 #include "common/text.h"
-#include "storage/log_manager.h"
+#include "storage/directories/log_manager.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {

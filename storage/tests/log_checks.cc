@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "storage/log_timestamps.h"
+#include "storage/log/log_timestamps.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {

@@ -6,7 +6,7 @@
 //   EpochsAgree      the leader epoch of every record matches its batch
 #pragma once
 
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace barnabas::storage {
 

@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "common/logging.h"
-#include "storage/log_retention.h"
+#include "storage/log/log_retention.h"
 #include "storage/tests/compaction_support.h"
 
 namespace barnabas::storage {

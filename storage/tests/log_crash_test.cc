@@ -7,8 +7,8 @@
 #include <cerrno>
 
 #include "common/logging.h"
-#include "storage/log_retention.h"
-#include "storage/segment.h"
+#include "storage/log/log_retention.h"
+#include "storage/log/segment.h"
 #include "storage/tests/log_checks.h"
 #include "storage/tests/support.h"
 

@@ -2,9 +2,9 @@
 #include <thread>
 
 #include "common/logging.h"
-#include "storage/damage/inventory.h"
-#include "storage/log_retention.h"
-#include "storage/log_timestamps.h"
+#include "storage/log/inventory.h"
+#include "storage/log/log_retention.h"
+#include "storage/log/log_timestamps.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {

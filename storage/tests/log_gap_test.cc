@@ -1,12 +1,12 @@
 // Gaps between segments: those of a power loss end the log, and those of compaction do not.
 #include <gtest/gtest.h>
 
-#include "storage/damage/inventory.h"
 #include "storage/damage/log_repair.h"
-#include "storage/log_retention.h"
-#include "storage/log_timestamps.h"
-#include "storage/segment.h"
-#include "storage/stored_logs.h"
+#include "storage/log/inventory.h"
+#include "storage/log/log_retention.h"
+#include "storage/log/log_timestamps.h"
+#include "storage/log/segment.h"
+#include "storage/recovery/stored_logs.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {

@@ -1,4 +1,4 @@
-#include "storage/log_manager.h"
+#include "storage/directories/log_manager.h"
 
 #include <zlib.h>
 
@@ -6,8 +6,8 @@
 #include <future>
 
 #include "common/logging.h"
-#include "storage/log_maintenance.h"
-#include "storage/log_retention.h"
+#include "storage/directories/log_maintenance.h"
+#include "storage/log/log_retention.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {

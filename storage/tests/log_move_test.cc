@@ -3,10 +3,10 @@
 #include <thread>
 
 #include "common/logging.h"
-#include "storage/log_manager.h"
-#include "storage/log_move.h"
-#include "storage/log_retention.h"
-#include "storage/segment.h"
+#include "storage/directories/log_manager.h"
+#include "storage/directories/log_move.h"
+#include "storage/log/log_retention.h"
+#include "storage/log/segment.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {

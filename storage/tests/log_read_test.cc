@@ -1,8 +1,8 @@
 #include <thread>
 
 #include "records/record.h"
-#include "storage/log_retention.h"
-#include "storage/log_timestamps.h"
+#include "storage/log/log_retention.h"
+#include "storage/log/log_timestamps.h"
 #include "storage/tests/compaction_support.h"
 #include "storage/tests/support.h"
 

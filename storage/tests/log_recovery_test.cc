@@ -2,9 +2,9 @@
 #include <map>
 
 #include "common/logging.h"
-#include "storage/damage/inventory.h"
-#include "storage/log_timestamps.h"
-#include "storage/segment.h"
+#include "storage/log/inventory.h"
+#include "storage/log/log_timestamps.h"
+#include "storage/log/segment.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {

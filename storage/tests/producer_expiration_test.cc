@@ -1,5 +1,5 @@
 // producer.id.expiration.ms in a log.
-#include "storage/log_timestamps.h"
+#include "storage/log/log_timestamps.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {

@@ -1,4 +1,4 @@
-#include "storage/producer_state.h"
+#include "storage/log/producer_state.h"
 
 #include "storage/tests/support.h"
 

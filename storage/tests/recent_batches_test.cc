@@ -1,4 +1,4 @@
-#include "storage/recent_batches.h"
+#include "storage/log/recent_batches.h"
 
 #include <gtest/gtest.h>
 

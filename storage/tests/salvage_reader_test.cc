@@ -1,5 +1,5 @@
 // Reading a damaged log.
-#include "storage/salvage_reader.h"
+#include "storage/damage/salvage_reader.h"
 
 #include "storage/tests/support.h"
 

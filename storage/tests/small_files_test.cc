@@ -1,13 +1,13 @@
 // The bytes of every type of file, as Apache Kafka 4.3.1 writes them.
-#include "storage/checkpoint_text.h"
-#include "storage/index_file.h"
-#include "storage/leader_epoch_cache.h"
-#include "storage/log_directory.h"
-#include "storage/partition_metadata.h"
-#include "storage/producer_state.h"
-#include "storage/segment.h"
+#include "storage/directories/log_directory.h"
+#include "storage/files/checkpoint_text.h"
+#include "storage/log/index_file.h"
+#include "storage/log/leader_epoch_cache.h"
+#include "storage/log/partition_metadata.h"
+#include "storage/log/producer_state.h"
+#include "storage/log/segment.h"
+#include "storage/log/transaction_index.h"
 #include "storage/tests/support.h"
-#include "storage/transaction_index.h"
 
 namespace barnabas::storage {
 namespace {

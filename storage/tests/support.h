@@ -10,8 +10,8 @@
 #include "common/random.h"
 #include "records/batch.h"
 #include "records/batch_builder.h"
-#include "storage/log.h"
-#include "storage/posix_file_system.h"
+#include "storage/files/posix_file_system.h"
+#include "storage/log/log.h"
 #include "storage/simulation/simulated_file_system.h"
 
 namespace barnabas::storage {

@@ -1,13 +1,13 @@
 #include <gmock/gmock.h>
 
-#include "storage/damage/inventory.h"
 #include "storage/damage/log_check.h"
 #include "storage/damage/log_repair.h"
-#include "storage/log_move.h"
-#include "storage/log_timestamps.h"
+#include "storage/directories/log_move.h"
+#include "storage/log/inventory.h"
+#include "storage/log/log_timestamps.h"
+#include "storage/log/segment.h"
 #include "storage/remote/restoration.h"
 #include "storage/remote/store_scan.h"
-#include "storage/segment.h"
 #include "storage/tests/tiering_support.h"
 
 namespace barnabas::storage {

@@ -6,7 +6,7 @@
 #include <deque>
 #include <map>
 
-#include "storage/log_retention.h"
+#include "storage/log/log_retention.h"
 #include "storage/remote/read_cache.h"
 #include "storage/remote/tiering_rules.h"
 #include "storage/remote/uploader.h"

@@ -1,6 +1,6 @@
 // Partitions that exist on disk but could not be loaded must keep their checkpoint entries.
 #include "common/logging.h"
-#include "storage/log_manager.h"
+#include "storage/directories/log_manager.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {

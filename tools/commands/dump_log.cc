@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "storage/batch_scanner.h"
-#include "storage/posix_file_system.h"
+#include "storage/files/posix_file_system.h"
+#include "storage/log/batch_scanner.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/print.h"
 

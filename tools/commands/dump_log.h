@@ -12,7 +12,7 @@
 
 #include "common/function_ref.h"
 #include "records/record.h"
-#include "storage/file_system.h"
+#include "storage/files/file_system.h"
 #include "tools/framework/options.h"
 
 namespace barnabas::tools {

@@ -1,10 +1,10 @@
 // kafka-dump-log: the indexes of a segment and the snapshots of producers.
 #include <algorithm>
 
-#include "storage/batch_scanner.h"
-#include "storage/index_file.h"
-#include "storage/producer_state.h"
-#include "storage/transaction_index.h"
+#include "storage/log/batch_scanner.h"
+#include "storage/log/index_file.h"
+#include "storage/log/producer_state.h"
+#include "storage/log/transaction_index.h"
 #include "tools/commands/dump_log.h"
 #include "tools/framework/print.h"
 

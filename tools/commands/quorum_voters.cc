@@ -11,8 +11,8 @@
 #include "common/letter_case.h"
 #include "common/text.h"
 #include "common/uuid.h"
-#include "storage/log_directory.h"
-#include "storage/posix_file_system.h"
+#include "storage/directories/log_directory.h"
+#include "storage/files/posix_file_system.h"
 #include "tools/framework/print.h"
 
 namespace barnabas::tools {

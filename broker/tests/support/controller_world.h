@@ -17,8 +17,8 @@
 #include "controller/features.h"
 #include "controller/format.h"
 #include "dispatch/tests/support/call.h"
-#include "storage/file_cache.h"
-#include "storage/log_environment.h"
+#include "storage/files/file_cache.h"
+#include "storage/log/log_environment.h"
 #include "storage/simulation/simulated_file_system.h"
 
 namespace barnabas::broker::testing {

@@ -9,8 +9,8 @@
 #include "broker/partition/partition_manager.h"
 #include "controller/image/image_builder.h"
 #include "coordinators/tests/support/virtual_scheduler.h"
-#include "storage/log_manager.h"
-#include "storage/posix_file_system.h"
+#include "storage/directories/log_manager.h"
+#include "storage/files/posix_file_system.h"
 
 namespace barnabas::broker::testing {
 

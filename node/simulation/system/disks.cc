@@ -4,7 +4,7 @@
 
 #include "common/assert.h"
 #include "node/simulation/report.h"
-#include "storage/cached_reads.h"
+#include "storage/files/cached_reads.h"
 
 namespace barnabas::node::simulation {
 namespace {

@@ -7,12 +7,12 @@
 
 #include "common/logging.h"
 #include "common/text.h"
-#include "storage/damage/inventory.h"
 #include "storage/damage/log_checker.h"
 #include "storage/damage/log_repair.h"
 #include "storage/damage/tests/damaged_log.h"
-#include "storage/log_move.h"
-#include "storage/segment.h"
+#include "storage/directories/log_move.h"
+#include "storage/log/inventory.h"
+#include "storage/log/segment.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {

@@ -9,8 +9,8 @@
 
 #include "storage/damage/log_checker.h"
 #include "storage/damage/log_repair.h"
-#include "storage/log_retention.h"
-#include "storage/log_timestamps.h"
+#include "storage/log/log_retention.h"
+#include "storage/log/log_timestamps.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {

@@ -7,7 +7,7 @@
 #include "common/text.h"
 #include "storage/damage/directory_check.h"
 #include "storage/damage/log_repair.h"
-#include "storage/segment.h"
+#include "storage/log/segment.h"
 #include "storage/tests/compaction_support.h"
 
 namespace barnabas::storage {

@@ -1,4 +1,4 @@
-#include "storage/damage/inventory.h"
+#include "storage/log/inventory.h"
 
 #include <gtest/gtest.h>
 
@@ -6,8 +6,8 @@
 #include "storage/damage/log_checker.h"
 #include "storage/damage/log_repair.h"
 #include "storage/damage/salvage.h"
-#include "storage/partition_metadata.h"
-#include "storage/segment.h"
+#include "storage/log/partition_metadata.h"
+#include "storage/log/segment.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {

@@ -8,9 +8,9 @@
 #include "storage/damage/log_repair.h"
 #include "storage/damage/salvage.h"
 #include "storage/damage/tests/damaged_log.h"
-#include "storage/log_retention.h"
-#include "storage/log_timestamps.h"
-#include "storage/segment.h"
+#include "storage/log/log_retention.h"
+#include "storage/log/log_timestamps.h"
+#include "storage/log/segment.h"
 
 namespace barnabas::storage {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "storage/damage/log_checker.h"
 #include "storage/damage/log_repair.h"
-#include "storage/segment.h"
+#include "storage/log/segment.h"
 #include "storage/simulation/simulated_file_system.h"
 #include "storage/tests/support.h"
 

@@ -1,0 +1,192 @@
+#include "storage/directories/log_checkpoints.h"
+
+#include <algorithm>
+
+#include "common/logging.h"
+
+namespace barnabas::storage {
+namespace {
+
+const Logger checkpoints_logger("storage.LogManager");
+// From this many logs on, one sync of the file system replaces the syncs of single files.
+constexpr std::size_t kSyncAllFrom = 8;
+
+}  // namespace
+
+// Syncs the metadata of new partitions, which creation does not sync.
+void LogCheckpoints::sync_new_partitions(LogDirectory& directory) {
+  std::vector<std::shared_ptr<Log>> created = table_.logs_in(directory);
+  std::erase_if(created, [](const auto& log) { return !log->folder().has_unsynced_metadata(); });
+  if (created.size() < kSyncAllFrom || files_.is_shared(directory.path())) {
+    for (const auto& log : created)
+      if (log_dirs_.failed(directory, log->folder().sync_metadata())) return;
+    return;
+  }
+  const auto synced = files_.sync_all(directory.path());
+  if (synced)
+    for (const auto& log : created) log->folder().metadata_was_synced();
+  else if (synced.error().is_too_many_files())
+    checkpoints_logger.error(synced.error().to_string());
+  else
+    log_dirs_.set_offline(directory.path(), synced.error().to_string());
+}
+
+void LogCheckpoints::write_recovery_points(LogDirectory& directory) {
+  OffsetMap recovery_points, start_offsets;
+  for (const auto& log : table_.logs_in(directory)) {
+    recovery_points[log->partition()] = log->flusher().recovery_start();
+    const std::int64_t first = log->segment_list().first_base_offset();
+    // Without an entry, the log starts at its first segment.
+    if (log->log_start_offset() > first || log->config()->is_tiered ||
+        (first > 0 && log->folder().has_unsynced_names()))
+      start_offsets[log->partition()] = log->log_start_offset();
+  }
+  for (const auto& [partition, options] : table_.unloaded_in(directory)) {
+    if (options.recovery_point_known) recovery_points[partition] = options.recovery_point;
+    if (options.log_start_offset > 0) start_offsets[partition] = options.log_start_offset;
+  }
+  if (log_dirs_.failed(directory, directory.write_offsets(LogDirectory::kRecoveryPoints, recovery_points)))
+    return;
+  log_dirs_.failed(directory, directory.write_offsets(LogDirectory::kLogStartOffsets, start_offsets));
+}
+
+void LogCheckpoints::write_high_watermarks(LogDirectory& directory) {
+  OffsetMap high_watermarks;
+  for (const auto& log : table_.logs_in(directory)) high_watermarks[log->partition()] = log->high_watermark();
+  for (const auto& [partition, options] : table_.unloaded_in(directory))
+    high_watermarks[partition] = options.high_watermark;
+  log_dirs_.failed(directory, directory.write_offsets(LogDirectory::kHighWatermarks, high_watermarks));
+}
+
+void LogCheckpoints::store_recovery_points() {
+  // Done before taking the mutex, because creations and removals of partitions wait for it.
+  for (const auto& directory : log_dirs_.all())
+    if (directory->is_online() && directory->holds_partitions) sync_new_partitions(*directory);
+  for (const auto& log : table_.logs())
+    if (auto done = log->inventory().store(); !done && !log->is_offline())
+      checkpoints_logger.error("Cannot write the inventory of ", log->partition(), ": ",
+                               done.error().to_string());
+  const MutexLock lock(mutex_);
+  for (const auto& directory : log_dirs_.all())
+    if (directory->is_online() && directory->holds_partitions) write_recovery_points(*directory);
+}
+
+void LogCheckpoints::store_high_watermarks() {
+  const MutexLock lock(mutex_);
+  for (const auto& directory : log_dirs_.all())
+    if (directory->is_online() && directory->holds_partitions) write_high_watermarks(*directory);
+}
+
+void LogCheckpoints::store_recovery_points_of(LogDirectory& directory) {
+  const MutexLock lock(mutex_);
+  write_recovery_points(directory);
+}
+
+void LogCheckpoints::store_after_recovery() {
+  // Recovery may have truncated logs below their old recovery points. Records appended from now on are not on
+  // disk yet, so the old points must not remain in the checkpoint.
+  const MutexLock lock(mutex_);
+  for (const auto& directory : log_dirs_.all())
+    if (directory->is_online() && directory->partition_count > 0 && !directory->was_clean)
+      write_recovery_points(*directory);
+}
+
+void LogCheckpoints::forget(LogDirectory& directory, const TopicPartition& partition) {
+  const MutexLock lock(mutex_);
+  if (!directory.checkpoints_name(partition)) return;
+  write_recovery_points(directory);
+  write_high_watermarks(directory);
+  erase_cleaner_offset(directory, partition);
+}
+
+// Returns true if all logs of the directory are completely on disk.
+bool LogCheckpoints::close_logs(LogDirectory& directory) {
+  const auto logs = table_.logs_in(directory);
+  const auto changed = std::count_if(logs.begin(), logs.end(),
+                                     [](const auto& log) { return log->flusher().has_unsynced_data(); });
+  const bool sync_all =
+      static_cast<std::size_t>(changed) >= kSyncAllFrom && !files_.is_shared(directory.path());
+  for (const auto& log : logs)
+    if (auto done = log->close(!sync_all); !done) {
+      checkpoints_logger.error("Cannot close ", log->partition(), ": ", done.error().to_string());
+      return false;
+    }
+  if (!sync_all) return true;
+  write_recovery_points(directory);  // before the inventories, which are not synced
+  const auto synced = files_.sync_all(directory.path());
+  if (synced)
+    for (const auto& log : logs) log->close_was_synced();
+  else
+    log_dirs_.set_offline(directory.path(), synced.error().to_string());
+  return synced.has_value();
+}
+
+void LogCheckpoints::stop_cleanly(std::int64_t broker_epoch) {
+  const MutexLock lock(mutex_);
+  std::vector<LogDirectory*> closing;
+  for (const auto& directory : log_dirs_.all())
+    if (directory->is_online() && directory->holds_partitions) closing.push_back(directory.get());
+  for (LogDirectory* directory : closing) write_high_watermarks(*directory);
+  std::vector<LogDirectory*> clean;
+  for (LogDirectory* directory : closing) {
+    const bool closed = close_logs(*directory) && directory->journal->clear();
+    if (!directory->is_online()) continue;
+    write_recovery_points(*directory);
+    if (closed && directory->is_online() && directory->loaded) clean.push_back(directory);
+  }
+  for (LogDirectory* directory : clean)
+    log_dirs_.failed(*directory, directory->write_clean_shutdown(broker_epoch));
+}
+
+OffsetMap LogCheckpoints::cleaner_offsets() const {
+  OffsetMap all;
+  const MutexLock lock(mutex_);
+  for (const auto& [directory, offsets] : cleaner_offsets_) all.insert(offsets.begin(), offsets.end());
+  return all;
+}
+
+bool LogCheckpoints::has_cleaner_offset(const TopicPartition& partition) const {
+  const MutexLock lock(mutex_);
+  return std::ranges::any_of(cleaner_offsets_,
+                             [&](const auto& one) { return one.second.contains(partition); });
+}
+
+void LogCheckpoints::write_cleaner_offset(const TopicPartition& partition, std::int64_t first_dirty_offset) {
+  const MutexLock lock(mutex_);
+  const auto current = table_.entry_of(partition).current;
+  if (!current || !current->directory->is_online()) return;
+  LogDirectory* directory = current->directory;
+  OffsetMap& offsets = cleaner_offsets_[directory];
+  offsets[partition] = first_dirty_offset;
+  log_dirs_.failed(*directory, directory->write_offsets(LogDirectory::kCleanerOffsets, offsets));
+}
+
+void LogCheckpoints::erase_cleaner_offset(LogDirectory& directory, const TopicPartition& partition) {
+  OffsetMap& offsets = cleaner_offsets_[&directory];
+  if (offsets.erase(partition) == 0 || !directory.is_online()) return;
+  log_dirs_.failed(directory, directory.write_offsets(LogDirectory::kCleanerOffsets, offsets));
+}
+
+void LogCheckpoints::move_cleaner_offset(const TopicPartition& partition, LogDirectory& from,
+                                         LogDirectory& to) {
+  const MutexLock lock(mutex_);
+  const OffsetMap& cleaned = cleaner_offsets_[&from];
+  if (const auto offset = cleaned.find(partition); offset != cleaned.end()) {
+    OffsetMap& offsets = cleaner_offsets_[&to];
+    offsets[partition] = offset->second;
+    log_dirs_.failed(to, to.write_offsets(LogDirectory::kCleanerOffsets, offsets));
+  }
+  erase_cleaner_offset(from, partition);
+}
+
+void LogCheckpoints::forget_cleaner_offset(LogDirectory& directory, const TopicPartition& partition) {
+  const MutexLock lock(mutex_);
+  erase_cleaner_offset(directory, partition);
+}
+
+void LogCheckpoints::assume_cleaner_offsets(const LogDirectory& directory, const OffsetMap& offsets) {
+  const MutexLock lock(mutex_);
+  cleaner_offsets_[&directory] = offsets;
+}
+
+}  // namespace barnabas::storage

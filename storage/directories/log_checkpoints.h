@@ -1,0 +1,53 @@
+// The checkpoint files of all log directories, and the clean stop.
+#pragma once
+
+#include <cstdint>
+#include <unordered_map>
+
+#include "storage/directories/log_directories.h"
+
+namespace barnabas::storage {
+
+// Thread-safe; owned by the LogManager. A failure is logged and takes the directory offline.
+class LogCheckpoints {
+ public:
+  LogCheckpoints(FileSystem& files, LogDirectories& log_dirs, const LogTable& table)
+      : files_(files), log_dirs_(log_dirs), table_(table) {}
+
+  // Syncs new partitions and inventories, and then writes recovery points and log start offsets.
+  void store_recovery_points();
+  // Only writes the two checkpoints of one directory.
+  void store_recovery_points_of(LogDirectory& directory);
+  // The same for all directories whose logs were recovered.
+  void store_after_recovery();
+  void store_high_watermarks();
+  // After a crash, a new log must not get the checkpointed offsets of an earlier one of the same name.
+  void forget(LogDirectory& directory, const TopicPartition& partition);
+  // Closes all logs, between their last checkpoints. See LogManager::shutdown.
+  void stop_cleanly(std::int64_t broker_epoch);
+
+  // The first dirty offsets of compacted logs, as in cleaner-offset-checkpoint.
+  OffsetMap cleaner_offsets() const;
+  bool has_cleaner_offset(const TopicPartition& partition) const;
+  // Durable on return. Ignored for a partition that this broker does not have.
+  void write_cleaner_offset(const TopicPartition& partition, std::int64_t first_dirty_offset);
+  // Call this with what a start has found.
+  void assume_cleaner_offsets(const LogDirectory& directory, const OffsetMap& offsets);
+  void move_cleaner_offset(const TopicPartition& partition, LogDirectory& from, LogDirectory& to);
+  void forget_cleaner_offset(LogDirectory& directory, const TopicPartition& partition);
+
+ private:
+  void sync_new_partitions(LogDirectory& directory);
+  void write_recovery_points(LogDirectory& directory) REQUIRES(mutex_);
+  void write_high_watermarks(LogDirectory& directory) REQUIRES(mutex_);
+  void erase_cleaner_offset(LogDirectory& directory, const TopicPartition& partition) REQUIRES(mutex_);
+  bool close_logs(LogDirectory& directory) REQUIRES(mutex_);
+
+  FileSystem& files_;
+  LogDirectories& log_dirs_;
+  const LogTable& table_;
+  mutable Mutex mutex_;  // one checkpoint at a time
+  std::unordered_map<const LogDirectory*, OffsetMap> cleaner_offsets_ GUARDED_BY(mutex_);
+};
+
+}  // namespace barnabas::storage

@@ -1,0 +1,603 @@
+#include "storage/directories/log_manager.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <thread>
+
+#include "common/hex.h"
+#include "common/logging.h"
+#include "common/text.h"
+#include "storage/directories/log_move.h"
+#include "storage/log/log_retention.h"
+#include "storage/log/partition_metadata.h"
+#include "storage/recovery/log_loader.h"
+#include "storage/recovery/stored_logs.h"
+
+namespace barnabas::storage {
+namespace {
+
+const Logger manager_logger("storage.LogManager");
+constexpr std::size_t kNameBytesMax = 255;
+
+std::vector<std::string> with_metadata_directory(const LogManagerConfig& config) {
+  std::vector<std::string> paths = config.directories;
+  if (!config.metadata_directory.empty() && std::ranges::count(paths, config.metadata_directory) == 0)
+    paths.push_back(config.metadata_directory);
+  return paths;
+}
+
+constexpr std::string_view kMetadataLog = "__cluster_metadata-0", kRemoteCache = "remote-log-index-cache";
+constexpr std::string_view kFuture = "-future";
+// Clean partitions per loading thread: fewer are not worth another thread.
+constexpr std::size_t kJobsPerThread = 32;
+
+// Whether the replica was made again in `successor`, as happens while its directory is offline. That is not
+// so if an operator has copied `successor` to `folder`, which may then be the only whole copy.
+bool is_replaced(FileSystem& files, const std::string& folder, const std::string& successor) {
+  if (folder == successor) return false;
+  const std::string old_path = join_path(folder, kPartitionMetadataName);
+  const std::string new_path = join_path(successor, kPartitionMetadataName);
+  const auto old_info = files.info(old_path), new_info = files.info(new_path);
+  const auto old_id = read_file(files, old_path), new_id = read_file(files, new_path);
+  if (!old_info || !new_info || !old_id || !new_id || *old_id != *new_id) return false;
+  constexpr std::int64_t kCoarsestTimeMs = 1000;  // that tools keep when they copy a file
+  if (new_info->modified_ms < old_info->modified_ms + kCoarsestTimeMs) return false;
+  manager_logger.warn(folder, " is an older copy of ", successor, ", which the metadata names");
+  return true;
+}
+
+}  // namespace
+
+LogManager::LogManager(FileSystem& files, const Clock& clock, Random& random, LogManagerConfig config)
+    : files_(files, with_metadata_directory(config), config.reserve),
+      clock_(clock),
+      random_(random),
+      config_(std::move(config)),
+      descriptors_(files_, config_.open_files_max),
+      environment_{files_,
+                   descriptors_,
+                   deletions_,
+                   clock_,
+                   config_.producer_expiration_ms,
+                   [this](const std::string& directory, const IoError& error) {
+                     log_dirs_.set_offline(directory, error.to_string());
+                   }} {
+  environment_.on_full = [this](const std::string& path) {
+    if (LogDirectory* directory = log_dirs_.find(path)) log_dirs_.set_full(*directory);
+  };
+  environment_.on_suspicion = [this](const TopicPartition& partition, std::int64_t offset) {
+    checker_.suspect(partition, offset);
+  };
+  if (config_.recent_batches_bytes > 0)
+    environment_.recent = std::make_unique<RecentBatches>(config_.recent_batches_bytes);
+  if (config_.metadata_directory.empty() && !config_.directories.empty())
+    config_.metadata_directory = config_.directories.front();
+}
+
+LogManager::~LogManager() = default;
+
+StorageResult<void> LogManager::open_directories(const std::string& cluster_id, std::int32_t node_id) {
+  for (const std::string& path : with_metadata_directory(config_)) {
+    if (log_dirs_.find(path) != nullptr)
+      return fail(StorageErrorCode::kAlreadyExists, concat("duplicate log directory: ", path));
+    LogDirectory& directory = log_dirs_.add(path);
+    directory.journal =
+        std::make_unique<Journal>(environment_, path, [this, &directory](const TopicPartition& partition) {
+          return flush_for_journal(directory, partition);
+        });
+    directory.holds_partitions =
+        std::find(config_.directories.begin(), config_.directories.end(), path) != config_.directories.end();
+    if (auto done = directory.open(); !done) {
+      if (done.error().code == StorageErrorCode::kLocked) return done;
+      log_dirs_.set_offline(path, done.error().to_string());
+    }
+  }
+  return log_dirs_.settle_identities(cluster_id, node_id, random_);
+}
+
+Uuid LogManager::metadata_directory_id() const {
+  const LogDirectory* directory = log_dirs_.find(config_.metadata_directory);
+  return directory == nullptr ? Uuid::zero() : directory->id();
+}
+
+std::optional<Uuid> LogManager::directory_of(const TopicPartition& partition) const {
+  const auto current = table_.entry_of(partition).current;
+  return current ? std::optional(current->directory->id()) : std::nullopt;
+}
+
+void LogManager::shutdown(std::int64_t broker_epoch, bool keep_locks) {
+  // Without a completed load() there is nothing valid to write to the checkpoints.
+  if (loaded_) checkpoints_.stop_cleanly(broker_epoch);
+  if (!keep_locks) log_dirs_.release_locks();
+}
+
+// --- loading ---
+
+struct LogManager::Loading {
+  struct Job {
+    LogDirectory* directory;
+    TopicPartition partition;
+    std::string name;  // of its directory
+    const Checkpoints* offsets;
+
+    bool is_future() const { return name.ends_with(kFuture); }
+  };
+  std::vector<std::unique_ptr<Checkpoints>> offsets;
+  std::vector<Job> jobs;
+  std::unordered_map<TopicPartition, std::string> in_place;  // the folders that the metadata names
+  mutable std::atomic<std::size_t> next{0}, loaded{0}, recovered{0}, strays{0};
+  mutable Mutex mutex;
+  mutable std::optional<StorageError> fatal GUARDED_BY(mutex);
+};
+
+// Reads the directory's own files and lists its partitions. Returns false if it went offline.
+bool LogManager::prepare_directory(LogDirectory& directory, Loading& loading) {
+  const auto clean = directory.take_clean_shutdown();
+  if (!clean) {
+    log_dirs_.set_offline(directory.path(), clean.error().to_string());
+    return false;
+  }
+  if (const auto opened = directory.journal->open(*clean); !opened) {
+    log_dirs_.set_offline(directory.path(), opened.error().to_string());
+    return false;
+  }
+  auto& offsets = *loading.offsets.emplace_back(std::make_unique<Checkpoints>());
+  const auto read = [&](std::string_view name, OffsetMap& into) {
+    auto found = directory.read_offsets(name);
+    if (found) {
+      into = std::move(*found);
+      return true;
+    }
+    if (found.error().code != StorageErrorCode::kInvalidFile) {
+      log_dirs_.set_offline(directory.path(), found.error().to_string());
+      return false;
+    }
+    // Kafka takes the directory offline here. Verifying every record instead loses nothing.
+    manager_logger.warn(found.error().message, "; every log of the directory is recovered");
+    directory.was_clean = false;
+    return true;
+  };
+  if (!read(LogDirectory::kRecoveryPoints, offsets.recovery_points) ||
+      !read(LogDirectory::kLogStartOffsets, offsets.log_starts) ||
+      !read(LogDirectory::kHighWatermarks, offsets.high_watermarks))
+    return false;
+  auto cleaned = directory.read_offsets(LogDirectory::kCleanerOffsets);
+  if (!cleaned && cleaned.error().code != StorageErrorCode::kInvalidFile) {
+    log_dirs_.set_offline(directory.path(), cleaned.error().to_string());
+    return false;
+  }
+  if (!cleaned)
+    manager_logger.warn(cleaned.error().message, "; all compacted logs count as dirty in ", directory.path());
+  if (cleaned) offsets.cleaned_offsets = std::move(*cleaned);
+  checkpoints_.assume_cleaner_offsets(directory, offsets.cleaned_offsets);
+  const auto entries = files_.list(directory.path());
+  if (!entries) {
+    log_dirs_.set_offline(directory.path(), entries.error().to_string());
+    return false;
+  }
+  directory.loaded = true;
+  for (const DirectoryEntry& entry : *entries) {
+    if (!entry.is_directory || entry.name == kMetadataLog || entry.name == kRemoteCache) continue;
+    if (is_deleted_partition(entry.name)) {
+      deletions_.add_directory(join_path(directory.path(), entry.name), clock_.monotonic_ms());
+    } else if (entry.name.ends_with("-stray")) {
+      strays_.add(join_path(directory.path(), entry.name));
+      manager_logger.warn("Leaving ", join_path(directory.path(), entry.name), " alone");
+    } else if (auto partition = partition_of_directory(entry.name);
+               partition && (directory.checkpoints_name(*partition) ||
+                             !is_foreign_folder(files_, join_path(directory.path(), entry.name)))) {
+      loading.jobs.push_back({&directory, std::move(*partition), entry.name, &offsets});
+    } else {
+      manager_logger.warn("Ignoring a directory that is not a partition: ",
+                          join_path(directory.path(), entry.name));
+    }
+  }
+  return true;
+}
+
+StorageResult<LoadReport> LogManager::load(const LoadPlan& plan) {
+  const std::int64_t begun_ms = clock_.monotonic_ms();
+  Loading loading;
+  std::size_t directories = 0;
+  for (const auto& directory : log_dirs_.all())
+    if (directory->is_online() && directory->holds_partitions)
+      directories += prepare_directory(*directory, loading) ? 1 : 0;
+  for (const Loading::Job& job : loading.jobs)
+    if (directories > 1 && plan.directory_of && !job.is_future() &&
+        plan.directory_of(job.partition) == job.directory->id())
+      loading.in_place[job.partition] = join_path(job.directory->path(), job.name);
+  const auto work = [&] {
+    for (std::size_t job; (job = loading.next.fetch_add(1)) < loading.jobs.size();)
+      load_partition(loading, job, plan);
+  };
+  // A clean log loads in microseconds; recovery of a log may take seconds.
+  const bool clean = std::ranges::all_of(log_dirs_.all(), [](const auto& directory) {
+    return directory->was_clean || !directory->is_online() || !directory->holds_partitions;
+  });
+  const std::size_t threads =
+      std::min(clean ? loading.jobs.size() / kJobsPerThread : loading.jobs.size(),
+               directories * static_cast<std::size_t>(std::max(1, config_.recovery_threads_per_directory)));
+  std::vector<std::jthread> helpers;
+  for (std::size_t i = 1; i < threads; ++i) helpers.emplace_back(work);
+  work();
+  helpers.clear();
+  {
+    const MutexLock lock(loading.mutex);
+    if (loading.fatal) return std::unexpected(*loading.fatal);
+  }
+  take_up_moves(plan);
+  log_dirs_.sync_removals();
+  loaded_ = true;
+  files_.end_start();
+  checkpoint_journals(false);
+  checkpoints_.store_after_recovery();
+  return LoadReport{loading.loaded, loading.recovered, loading.strays, clock_.monotonic_ms() - begun_ms};
+}
+
+StorageResult<std::shared_ptr<Log>> LogManager::open_and_replay(LogDirectory& directory,
+                                                                const TopicPartition& partition,
+                                                                const std::string& name,
+                                                                std::shared_ptr<const LogConfig> config,
+                                                                const LogOpenOptions& options) {
+  auto log =
+      open_log(environment_, {partition, {}, join_path(directory.path(), name)}, std::move(config), options);
+  if (!log || name.ends_with(kFuture)) return log;
+  if (auto done = (*log)->journal().replay(*directory.journal); !done) return std::unexpected(done.error());
+  (*log)->raise_high_watermark(options.high_watermark);
+  (*log)->journal().use(directory.journal.get(), config_.uses_journal);
+  return log;
+}
+
+void LogManager::load_partition(const Loading& loading, std::size_t job, const LoadPlan& plan) {
+  const auto& [directory, partition, name, offsets] = loading.jobs[job];
+  const bool is_future = loading.jobs[job].is_future();
+  if (!directory->is_online()) return;
+  const bool was_served_here =
+      offsets->high_watermarks.contains(partition) || offsets->recovery_points.contains(partition);
+  const auto named = loading.in_place.find(partition);
+  const bool is_outdated = !is_future && named != loading.in_place.end() && was_served_here &&
+                           is_replaced(files_, join_path(directory->path(), name), named->second);
+  if (!is_future && plan.is_stray && plan.is_stray(partition, {}))
+    if (const auto entries = files_.list(join_path(directory->path(), name)); entries && entries->empty())
+      return;  // nothing shows that it is a partition's
+  auto config = plan.config_of ? plan.config_of(partition.topic) : plan.default_config;
+  if (!config) config = plan.default_config;
+  LogOpenOptions options = offsets->options_of(partition, directory->was_clean);
+  options.recovery_threads = config_.recovery_threads_per_directory;
+  auto log = open_and_replay(*directory, partition, name, std::move(config), options);
+  if (!log) {
+    manager_logger.error("Cannot load ", name, " from ", directory->path(), ": ", log.error().to_string());
+    if (!is_future && !is_outdated) table_.add_unloaded(partition, {directory, options});
+    // The next stop must not mark unverified logs as clean.
+    const MutexLock lock(loading.mutex);
+    if (!directory->was_clean) directory->loaded = false;
+    return;
+  }
+  if (is_outdated || (plan.is_stray && plan.is_stray(partition, (*log)->topic_id()))) {
+    loading.strays.fetch_add(1);
+    make_stray(*directory, **log);
+    return;
+  }
+  if (!table_.add({*log, directory}, is_future ? Role::kFuture : Role::kCurrent)) {
+    const MutexLock lock(loading.mutex);
+    loading.fatal =
+        StorageError{StorageErrorCode::kAlreadyExists,
+                     concat(partition, " is in two log directories, ", directory->path(), " is one")};
+    return;
+  }
+  loading.loaded.fetch_add(1);
+  if (!directory->was_clean) loading.recovered.fetch_add(1);
+}
+
+// The reason of the earlier failure, for example a full disk, may no longer exist.
+StorageResult<std::shared_ptr<Log>> LogManager::load_again(const TopicPartition& partition,
+                                                           const Uuid& topic_id,
+                                                           std::shared_ptr<const LogConfig> config) {
+  const LogTable::Unloaded found = table_.entry_of(partition).unloaded.value();
+  auto log =
+      open_and_replay(*found.directory, partition, partition.to_string(), std::move(config), found.options);
+  if (!log) return log;
+  const Uuid known = (*log)->topic_id();
+  if (!topic_id.is_zero() && !known.is_zero() && known != topic_id) {
+    table_.take_unloaded(partition);
+    set_aside(*found.directory, **log, free_name(partition.to_string(), "-stray"));
+    return nullptr;
+  }
+  if (known != topic_id && !topic_id.is_zero())
+    if (auto done = (*log)->folder().set_topic_id(topic_id); !done) return std::unexpected(done.error());
+  manager_logger.info("Loaded ", partition, " from ", found.directory->path(), " after an earlier failure");
+  table_.replace_unloaded({*log, found.directory});
+  return log;
+}
+
+void LogManager::make_stray(LogDirectory& directory, Log& log) {
+  std::string name;
+  {
+    const MutexLock creation(creation_);
+    name = free_name(log.partition().to_string(), "-stray");
+  }
+  set_aside(directory, log, name);
+}
+
+// Takes a replica that is not in the cluster metadata out of service. Its files are kept under another name.
+void LogManager::set_aside(LogDirectory& directory, Log& log, const std::string& name) {
+  manager_logger.warn(log.partition(), " is unknown to the metadata: renamed to ", name);
+  const std::string path = join_path(directory.path(), name);
+  auto done = log.close();
+  if (done) done = log.rename_directory(path);
+  directory.has_unsynced_removals = true;
+  if (done) {
+    strays_.add(path);
+  } else {
+    manager_logger.error("Cannot put ", log.partition(), " aside: ", done.error().to_string());
+  }
+  log.abandon();
+  checkpoints_.forget_cleaner_offset(directory, log.partition());
+}
+
+// --- creation and removal ---
+
+StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartition& partition,
+                                                              const Uuid& topic_id,
+                                                              std::shared_ptr<const LogConfig> config,
+                                                              const Uuid& directory_id, bool is_new) {
+  if (auto log = find(partition)) {
+    if (!topic_id.is_zero() && log->topic_id() != topic_id)
+      if (auto done = log->folder().set_topic_id(topic_id); !done) return std::unexpected(done.error());
+    return log;
+  }
+  const MutexLock creation(creation_);
+  if (auto log = find(partition)) return log;
+  if (table_.entry_of(partition).unloaded) {
+    auto log = load_again(partition, topic_id, config);
+    if (!log || *log) return log;
+  }
+  if (!is_new)
+    for (const auto& other : log_dirs_.all())
+      if (!other->is_online() && other->holds_partitions)
+        return fail(StorageErrorCode::kDirectoryOffline,
+                    concat(partition, " may be in ", other->path(), ", which is offline"));
+  const auto preferred = preferred_.find(partition);
+  LogDirectory* directory = preferred != preferred_.end() && preferred->second->is_online()
+                                ? preferred->second
+                                : log_dirs_.choose(directory_id);
+  if (directory == nullptr) return fail(StorageErrorCode::kDirectoryOffline, "no log directory is online");
+  checkpoints_.forget(*directory, partition);
+  if (auto done = directory->journal->forget(partition); !done) return std::unexpected(done.error());
+  const std::string path = join_path(directory->path(), partition.to_string());
+  if (auto made = files_.make_directory(path); !made && made.error().code == EEXIST) {
+    if (const auto entries = files_.list(path); !entries || !entries->empty())
+      return fail(StorageErrorCode::kAlreadyExists, concat(path, " exists but could not be loaded"));
+  } else if (!made) {
+    if (made.error().is_no_space())
+      log_dirs_.set_full(*directory);
+    else
+      log_dirs_.set_offline(directory->path(), made.error().to_string());
+    return std::unexpected(to_storage_error(made.error()));
+  }
+  auto log =
+      open_log(environment_, {partition, topic_id, path}, std::move(config), {.is_new = true, .clean = true});
+  if (!log) {
+    (void)remove_tree(files_, path);
+    return log;
+  }
+  (*log)->journal().use(directory->journal.get(), config_.uses_journal);
+  preferred_.erase(partition);
+  table_.add({*log, directory}, Role::kCurrent);
+  return log;
+}
+
+// Returns "<partition>.<32 hex digits>-delete", shortened to the maximum length of a file name.
+std::string LogManager::free_name(const std::string& partition, std::string_view suffix) {
+  const std::string tail = concat('.', to_hex(Uuid::random(random_).bytes), suffix);
+  return partition.substr(0, kNameBytesMax - tail.size()) + tail;
+}
+
+StorageResult<void> LogManager::remove(const TopicPartition& partition) {
+  const MutexLock creation(creation_);
+  drop_future(partition);
+  const auto removed = table_.take(partition, Role::kCurrent);
+  if (!removed) return remove_unloaded(partition);
+  const auto& [log, directory] = *removed;
+  const std::string path = join_path(directory->path(), free_name(partition.to_string(), "-delete"));
+  auto done = log->rename_directory(path);
+  directory->has_unsynced_removals = true;
+  log->abandon();
+  checkpoints_.forget_cleaner_offset(*directory, partition);
+  if (done) deletions_.add_directory(path, clock_.monotonic_ms() + log->config()->file_delete_delay_ms);
+  return done;
+}
+
+StorageResult<void> LogManager::remove_unloaded(const TopicPartition& partition) {
+  LogDirectory* directory = table_.take_unloaded(partition);
+  if (directory == nullptr) return fail(StorageErrorCode::kNotFound, partition.to_string());
+  const std::string path = join_path(directory->path(), free_name(partition.to_string(), "-delete"));
+  const auto done = files_.rename(join_path(directory->path(), partition.to_string()), path);
+  checkpoints_.forget_cleaner_offset(*directory, partition);
+  if (!done) return std::unexpected(to_storage_error(done.error()));
+  directory->has_unsynced_removals = true;
+  deletions_.add_directory(path, clock_.monotonic_ms());
+  return {};
+}
+
+// --- moves ---
+
+void LogManager::prefer_directory(const TopicPartition& partition, const std::string& path) {
+  constexpr std::size_t kMostPreferences = 100'000;  // their partitions may never come
+  const MutexLock creation(creation_);
+  // No topic has a longer name.
+  if (find(partition) || partition.topic.size() > 249) return;
+  if (preferred_.size() >= kMostPreferences && !preferred_.contains(partition))
+    preferred_.erase(preferred_.begin());
+  preferred_[partition] = log_dirs_.find(path);
+}
+
+std::optional<LogManager::Move> LogManager::move_of(const TopicPartition& partition) const {
+  const auto [from, to, unloaded] = table_.entry_of(partition);
+  if (!from || !to) return std::nullopt;
+  return Move{from->log, to->log, from->directory->id(), to->directory->id()};
+}
+
+StorageResult<bool> LogManager::begin_move(const TopicPartition& partition, const std::string& path) {
+  const MutexLock creation(creation_);
+  LogDirectory* target = log_dirs_.find(path);
+  if (target == nullptr) return fail(StorageErrorCode::kNotFound, path);
+  const LogTable::Entry entry = table_.entry_of(partition);
+  if (!entry.current) return fail(StorageErrorCode::kNotFound, partition.to_string());
+  const LogTable::Placed& current = *entry.current;
+  const LogDirectory* under_way = entry.future ? entry.future->directory : nullptr;
+  if (under_way == target) return true;
+  if (under_way != nullptr) drop_future(partition);
+  if (current.directory == target) return false;
+  // The partition could have another copy in a directory that is offline.
+  for (const auto& other : log_dirs_.all())
+    if (!other->is_online() && other->holds_partitions)
+      return fail(StorageErrorCode::kDirectoryOffline, concat(other->path(), " is offline"));
+  checkpoints_.forget(*target, partition);
+  if (auto done = target->journal->forget(partition); !done) return std::unexpected(done.error());
+  const std::string directory = join_path(path, free_name(partition.to_string(), "-future"));
+  if (auto made = files_.make_directory(directory); !made) {
+    if (!made.error().is_no_space()) log_dirs_.set_offline(path, made.error().to_string());
+    return std::unexpected(to_storage_error(made.error()));
+  }
+  auto copy = open_log(environment_, {partition, current.log->topic_id(), directory}, current.log->config(),
+                       {.is_new = true, .clean = true});
+  if (!copy) {
+    (void)remove_tree(files_, directory);
+    return std::unexpected(copy.error());
+  }
+  current.log->folder().set_moving(true);
+  table_.add({*copy, target}, Role::kFuture);
+  return true;
+}
+
+StorageResult<void> LogManager::finish_move(const TopicPartition& partition) {
+  const MutexLock creation(creation_);
+  const LogTable::Entry entry = table_.entry_of(partition);
+  if (!entry.current || !entry.future)
+    return fail(StorageErrorCode::kClosed, concat(partition, " is not moving"));
+  const LogTable::Placed &from = *entry.current, &to = *entry.future;
+  const std::string retired = join_path(from.directory->path(), free_name(partition.to_string(), "-delete"));
+  const std::string directory = join_path(to.directory->path(), partition.to_string());
+  // After a crash, the moved log must have its log start offset.
+  checkpoints_.store_recovery_points_of(*to.directory);
+  if (auto done = continue_in(*from.log, *to.log, directory, retired, to.directory->journal.get()); !done)
+    return done;
+  from.log->folder().set_moving(false);
+  deletions_.add_directory(retired, clock_.monotonic_ms() + from.log->config()->file_delete_delay_ms);
+  table_.complete_move(partition);
+  checkpoints_.move_cleaner_offset(partition, *from.directory, *to.directory);
+  return {};
+}
+
+void LogManager::cancel_move(const TopicPartition& partition) {
+  const MutexLock creation(creation_);
+  drop_future(partition);
+}
+
+void LogManager::drop_future(const TopicPartition& partition) {
+  const auto copy = table_.take(partition, Role::kFuture);
+  if (!copy) return;
+  const std::string path = join_path(copy->directory->path(), free_name(partition.to_string(), "-delete"));
+  const auto done = copy->log->rename_directory(path);
+  copy->directory->has_unsynced_removals = true;
+  copy->log->abandon();
+  if (done) deletions_.add_directory(path, clock_.monotonic_ms());
+}
+
+// After the logs are loaded. A copy without its original takes over if the controller knows it: the last stop
+// came while the two were exchanged, or the original's disk is gone.
+void LogManager::take_up_moves(const LoadPlan& plan) {
+  for (const TopicPartition& partition : moving()) {
+    const LogTable::Entry entry = table_.entry_of(partition);
+    if (entry.current) entry.current->log->folder().set_moving(true);
+    if (entry.current || entry.unloaded) continue;
+    const LogTable::Placed& copy = entry.future.value();
+    if (!plan.directory_of || plan.directory_of(partition) != copy.directory->id()) continue;
+    const auto done = copy.log->rename_directory(join_path(copy.directory->path(), partition.to_string()));
+    if (!done) {
+      manager_logger.error("Cannot complete the move of ", partition, ": ", done.error().to_string());
+      continue;
+    }
+    manager_logger.info("Completed the move of ", partition, " to ", copy.directory->path());
+    copy.directory->has_unsynced_removals = true;
+    copy.log->journal().use(copy.directory->journal.get(), config_.uses_journal);
+    table_.complete_move(partition);
+  }
+}
+
+// --- periodic work ---
+
+StorageResult<void> LogManager::flush_for_journal(const LogDirectory& directory,
+                                                  const TopicPartition& partition) const {
+  if (!loaded_) return fail(StorageErrorCode::kNotFound, "the logs are not loaded yet");
+  const LogTable::Entry entry = table_.entry_of(partition);
+  if (entry.unloaded && entry.unloaded->directory == &directory)
+    return fail(StorageErrorCode::kNotFound, concat(partition, " is not loaded"));
+  Log* log = entry.current ? entry.current->log.get() : nullptr;
+  // A log that was deleted or moved needs its entries no longer.
+  if (!log || !log->directory().starts_with(join_path(directory.path(), ""))) return {};
+  const auto flushed = log->flusher().flush_to(log->log_end_offset());
+  return flushed || flushed.error().code == StorageErrorCode::kClosed ? StorageResult<void>() : flushed;
+}
+
+void LogManager::checkpoint_journals(bool only_large) {
+  for (const auto& directory : log_dirs_.all()) {
+    if (!directory->is_online() || (only_large && !directory->journal->is_checkpoint_due())) continue;
+    if (auto done = directory->journal->checkpoint(); !done && !only_large)
+      manager_logger.error("Cannot shorten the journal in ", directory->path(), ": ",
+                           done.error().to_string());
+  }
+}
+
+void LogManager::checkpoint_recovery_points() {
+  checkpoint_journals(false);
+  checkpoints_.store_recovery_points();
+}
+
+void LogManager::flush_due_logs() {
+  checkpoint_journals(true);
+  for (const auto& log : logs())
+    if (!log->is_offline())
+      if (auto done = log->flusher().flush_if_due(); !done && done.error().code != StorageErrorCode::kClosed)
+        manager_logger.error("Cannot flush ", log->partition(), ": ", done.error().to_string());
+}
+
+void LogManager::enforce_retention() {
+  for (const auto& log : logs())
+    if (!log->is_offline())
+      if (auto done = storage::enforce_retention(*log);
+          !done && done.error().code != StorageErrorCode::kClosed)
+        manager_logger.error("Cannot apply retention to ", log->partition(), ": ", done.error().to_string());
+}
+
+void LogManager::delete_pending_files() {
+  deletions_.run(files_, clock_.monotonic_ms());
+}
+
+void LogManager::check_logs() {
+  checker_.step([this] { return logs(); });
+}
+
+void LogManager::keep_reserves() {
+  for (const auto& directory : log_dirs_.all()) {
+    if (!directory->is_online()) continue;
+    const auto logs = table_.logs_in(*directory);
+    std::int64_t bytes = 0;
+    for (const auto& log : logs) bytes += log->size_bytes();
+    // A start adds records about all partitions to the metadata log.
+    const std::size_t count = directory->path() == config_.metadata_directory ? size() : logs.size();
+    if (files_.refill(directory->path(), count, bytes) || !directory->holds_partitions) continue;
+    log_dirs_.set_full(*directory);
+    for (const auto& log : logs)
+      (void)storage::enforce_retention(*log);  // the regular check reports failures
+    deletions_.hasten(directory->path());
+    delete_pending_files();
+  }
+}
+
+void LogManager::expire_producers() {
+  for (const auto& log : logs()) log->producers().expire();
+}
+
+}  // namespace barnabas::storage

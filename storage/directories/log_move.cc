@@ -1,0 +1,193 @@
+#include "storage/directories/log_move.h"
+
+#include <algorithm>
+
+#include "common/text.h"
+#include "storage/damage/log_repair.h"
+#include "storage/log/partition_folder.h"
+#include "storage/log/segment.h"
+
+namespace barnabas::storage {
+namespace {
+
+using records::BatchView;
+
+constexpr std::int64_t kRestChunkBytes = 4 << 20;
+
+// The logs agree up to the end of their last common epoch (KIP-101).
+StorageResult<void> cut_to_common(const Log& log, Log& copy) {
+  const auto restart = [&]() -> StorageResult<void> {
+    if (!log.tiering().has_remote_part()) return copy.truncate_fully_and_start_at(log.log_start_offset());
+    const auto past = log.tiering().past_until(log.local_start_offset());
+    return past ? copy.tiering().continue_after(*past) : std::unexpected(past.error());
+  };
+  for (;;) {
+    const std::int64_t end = copy.log_end_offset();
+    if (end < log.local_start_offset()) return restart();
+    std::int64_t common = std::min(end, log.log_end_offset());
+    if (const std::int32_t latest = copy.leader_epochs().latest(); latest >= 0) {
+      EpochEndOffset own = log.leader_epochs().end_offset_for(latest);
+      if (own.epoch < 0) own = log.leader_epochs().end_offset_for(log.leader_epochs().latest());
+      if (own.epoch < 0) return restart();
+      const EpochEndOffset other = copy.leader_epochs().end_offset_for(own.epoch);
+      common = std::min({common, other.end_offset, own.epoch == other.epoch ? own.end_offset : common});
+    }
+    if (common >= end) return {};
+    if (auto done = copy.truncate_to(common); !done) return done;
+  }
+}
+
+// At least one batch, if there is any; the last one may be cut.
+StorageResult<Buffer> read_from(const Log& log, std::int64_t offset, std::int64_t max_bytes) {
+  const auto segments = log.segment_list().copy();
+  auto segment =
+      std::upper_bound(segments.begin(), segments.end(), offset,
+                       [](std::int64_t at, const SegmentPtr& one) { return at < one->base_offset(); });
+  if (segment != segments.begin()) --segment;
+  for (; segment != segments.end(); ++segment) {
+    const std::int64_t end = (*segment)->size();
+    const auto first = (*segment)->find(offset, end);
+    if (!first) return std::unexpected(log.folder().report_io_error(first.error()));
+    if (!*first) continue;  // a compaction has removed the records from here on
+    const std::int64_t position = (*first)->position;
+    const auto file = (*segment)->file();
+    if (!file) return std::unexpected(log.folder().report_io_error(file.error()));
+    Buffer bytes(static_cast<std::size_t>(std::max((*first)->size, std::min(max_bytes, end - position))));
+    const auto got = (*file)->read_at(position, bytes);
+    if (!got) return std::unexpected(log.folder().report_io_error(got.error()));
+    bytes.resize(*got);
+    return bytes;
+  }
+  return Buffer();
+}
+
+// After a crash between the two names, only the copy is left, and its directory is the one that the
+// controller knows. A start then completes the move.
+StorageResult<void> exchange_directories(Log& log, Log& copy, const std::string& directory,
+                                         const std::string& retired)
+    REQUIRES(log_swap, log_writer, log_flusher) {
+  FileSystem& files = log.files();
+  const std::string before = log.directory();
+  if (auto done =
+          rename_partition_folder(files, log.segment_list().copy(), before, retired, FolderFate::kNeeded);
+      !done)
+    return log.folder().io_failure(done.error());
+  if (auto done = files.sync_directory(parent_path(before)); !done)
+    return log.folder().sync_failure(done.error());
+  if (auto done = copy.rename_directory(directory); !done) {
+    if (auto back = files.rename(retired, before); !back) return log.folder().fatal_failure(back.error());
+    return done;
+  }
+  log.environment().deletions.directory_renamed(before, retired);
+  return {};
+}
+
+StorageResult<void> complete_copy(const Log& log, Log& copy) {
+  for (;;) {
+    const auto copied = extend_copy(log, copy, kRestChunkBytes);
+    if (!copied) return std::unexpected(copied.error());
+    if (*copied == 0) break;
+  }
+  for (const SegmentPtr& segment : copy.segment_list().copy())
+    if (log.files().info(segment->path(".log")).value_or(FileInfo()).size < segment->size())
+      return fail(StorageErrorCode::kCorruptRecord,
+                  concat(segment->path(".log"), " is missing or too short"));
+  // What is on disk here must be on disk there before the old files go. That can be far more than the records
+  // below the recovery point.
+  if (auto done = copy.flusher().flush(); !done) return done;
+  // A start takes the log start offset from the inventory, not from the checkpoint.
+  return copy.inventory().store();
+}
+
+struct ReleasedFiles {
+  std::vector<SegmentPtr> segments;
+  std::int64_t last_snapshot_offset = -1;
+};
+
+ReleasedFiles release_files(Log& log) {
+  const MutexLock swap(log.locks().swap());
+  const MutexLock writer(log.locks().writer());
+  const MutexLock flusher(log.locks().flusher());
+  log.folder().abandon();
+  const MutexLock state(log.locks().state());
+  return {log.segment_list().exchange({}), log.producers().snapshot_offset()};
+}
+
+}  // namespace
+
+StorageResult<std::int64_t> extend_copy(const Log& log, Log& copy, std::int64_t max_bytes) {
+  if (log.is_offline()) return fail(StorageErrorCode::kDirectoryOffline, log.partition().to_string());
+  copy.set_config(log.config());
+  if (is_folder_removed(log.files(), copy.directory()))
+    return fail(StorageErrorCode::kCorruptRecord, concat(copy.directory(), " was removed"));
+  if (copy.is_damaged() && copy.damage() != log.damage()) {
+    if (auto done = copy.truncate_fully_and_start_at(log.log_start_offset()); !done)
+      return std::unexpected(done.error());
+  }
+  if (log.is_damaged() || copy.is_damaged()) copy.health().set_damage(log.damage());
+  if (auto done = cut_to_common(log, copy); !done) return std::unexpected(done.error());
+  auto bytes = read_from(log, copy.log_end_offset(), max_bytes);
+  if (!bytes) return std::unexpected(bytes.error());
+  std::vector<BatchView> batches;
+  records::BatchSplitter splitter(*bytes);
+  BatchView batch;
+  std::int64_t copied = 0;
+  while (splitter.next(batch) == records::SplitOutcome::kBatch) {
+    if (!batch.crc_is_valid())
+      return fail(StorageErrorCode::kCorruptRecord, concat("the batch at offset ", batch.base_offset(),
+                                                           " of ", log.partition(), " is damaged"));
+    batches.push_back(batch);
+    copied += static_cast<std::int64_t>(batch.size_in_bytes());
+  }
+  if (batches.empty() && !bytes->empty())
+    return fail(StorageErrorCode::kCorruptRecord,
+                concat(log.partition(), " has no batch at offset ", copy.log_end_offset()));
+  if (auto done = append_copies(copy, batches); !done) return std::unexpected(done.error());
+  copy.raise_high_watermark(log.high_watermark());
+  const std::int64_t start = std::min(log.log_start_offset(), copy.high_watermark());
+  if (start > copy.log_start_offset())
+    if (auto done = copy.delete_records_before(start); !done) return std::unexpected(done.error());
+  return copied;
+}
+
+StorageResult<void> continue_in(Log& log, Log& copy, const std::string& directory, const std::string& retired,
+                                Journal* journal) {
+  const MutexLock swap(log.locks().swap());
+  const MutexLock writer(log.locks().writer());
+  if (auto done = log.folder().check_open(); !done) return done;
+  if (auto done = complete_copy(log, copy); !done) return done;
+  const MutexLock flusher(log.locks().flusher());
+  if (auto done = exchange_directories(log, copy, directory, retired); !done) return done;
+  log.journal().suspend();
+  const std::int64_t copied_end = copy.log_end_offset();
+  ReleasedFiles files = release_files(copy);
+  std::vector<SegmentPtr> old;
+  {
+    const MutexLock state(log.locks().state());
+    old = log.segment_list().exchange(std::move(files.segments));
+    log.folder().set_directory(std::make_shared<const std::string>(directory));
+    log.journal().switch_to(journal);
+    log.leader_epochs().mark_dirty();
+    log.segment_list().note_cut(std::nullopt);  // ends a compaction of the old files
+    log.offsets().set_recovery_point(copy.recovery_point());
+  }
+  const auto old_directory = std::make_shared<const std::string>(retired);
+  for (const SegmentPtr& segment : old) {
+    segment->set_directory(old_directory);
+    segment->close_files();
+  }
+  log.producers().set_snapshot_offset(files.last_snapshot_offset);
+  log.inventory().forget();
+  log.segment_list().set_bytes(copy.size_bytes());
+  log.folder().note_new_metadata();
+  log.folder().note_new_names();
+  log.segment_list().touch();
+  log.flusher().note_roll();
+  log.folder().note_rename();
+  // Offsets at the end whose records were compacted away: the name of a new segment preserves them.
+  if (copied_end >= log.log_end_offset() || log.segment_list().for_writer().empty()) return {};
+  if (auto done = log.roll_to(log.log_end_offset()); !done) return done;
+  return log.flusher().sync_gap();
+}
+
+}  // namespace barnabas::storage

@@ -1,0 +1,87 @@
+#include "storage/journal/group_commit.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "common/text.h"
+#include "storage/journal/journal.h"
+
+namespace barnabas::storage {
+
+void GroupCommit::request() {
+  const MutexLock lock(mutex_);
+  requested_ = true;
+  start();
+}
+
+void GroupCommit::wait(std::int64_t offset, Done done) {
+  if (log_->durable_end() >= offset && !log_->is_offline()) return done({});
+  const MutexLock lock(mutex_);
+  waiters_.push_back({offset, std::move(done)});
+  start();
+}
+
+StorageResult<void> GroupCommit::commit() {
+  auto synced = log_->journal().commit();
+  if (synced) raise();
+  return synced;
+}
+
+void GroupCommit::raise() {
+  if (raise_)
+    raise_();
+  else
+    log_->raise_high_watermark(log_->durable_end());
+}
+
+// The commit begins after these waiters have come, so it covers all of them.
+void GroupCommit::start() {
+  if (std::exchange(running_, true)) return;
+  requested_ = false;
+  covered_ = waiters_.size();
+  const LogJournal::Commit commit = log_->journal().begin_commit();
+  if (commit.journal == nullptr)
+    return scheduler_.run_blocking([self = shared_from_this()] { self->sync_log(); });
+  commit.journal->sync_later(scheduler_,
+                             [self = shared_from_this(), commit](const StorageResult<void>& synced) {
+                               self->finish(self->log_->journal().end_commit(commit, synced.has_value()));
+                             });
+}
+
+// The log's own sync also covers what has come since start().
+void GroupCommit::sync_log() {
+  {
+    const MutexLock lock(mutex_);
+    requested_ = false;
+    covered_ = waiters_.size();
+  }
+  finish(log_->flusher().flush_to(log_->log_end_offset()));
+}
+
+void GroupCommit::finish(const StorageResult<void>& synced) {
+  if (synced) raise();
+  const std::int64_t durable = log_->durable_end();
+  std::vector<Waiter> served;
+  {
+    const MutexLock lock(mutex_);
+    const auto is_open = [durable](const Waiter& waiter) { return waiter.offset > durable; };
+    const auto open =
+        std::find_if(waiters_.begin() + static_cast<std::ptrdiff_t>(covered_), waiters_.end(), is_open);
+    served.assign(std::make_move_iterator(waiters_.begin()), std::make_move_iterator(open));
+    waiters_.erase(waiters_.begin(), open);
+  }
+  for (Waiter& waiter : served) {
+    if (synced && durable < waiter.offset)
+      waiter.done(fail(StorageErrorCode::kUnexpectedOffset,
+                       concat("offset ", waiter.offset, " of ", log_->partition(), " was truncated")));
+    else
+      waiter.done(synced);
+  }
+  if (synced) committed_();
+  const MutexLock lock(mutex_);
+  running_ = false;
+  if (requested_ || !waiters_.empty()) start();
+}
+
+}  // namespace barnabas::storage

@@ -1,0 +1,57 @@
+#include "storage/log/folder_listing.h"
+
+#include "common/text.h"
+#include "storage/log/inventory.h"
+#include "storage/log/segment.h"
+
+namespace barnabas::storage {
+
+std::string file_name(std::int64_t offset, std::string_view extension) {
+  return concat(offset_name(offset), extension);
+}
+
+std::string FolderListing::path_of(const std::string& name) const {
+  return join_path(directory_, name);
+}
+
+StorageResult<void> FolderListing::scan() {
+  auto entries = folder_.files().list(directory_);
+  if (!entries) return folder_.io_failure(entries.error());
+  for (const DirectoryEntry& entry : *entries)
+    if (!entry.is_directory) names_.insert(entry.name);
+  for (const std::string& name : std::set<std::string>(names_)) {
+    // The controller deletes the snapshots of the metadata log.
+    if (name.ends_with(".deleted") && !name.ends_with(".checkpoint.deleted") && name != kInventoryName)
+      if (auto done = remove(name); !done) return done;
+    if (const auto offset = offset_of_name(name); offset && name == file_name(*offset, kSnapshotSuffix))
+      snapshots_.insert(*offset);
+  }
+  return {};
+}
+
+StorageResult<void> FolderListing::remove(const std::string& name) {
+  names_.erase(name);
+  auto done = folder_.files().remove_file(path_of(name));
+  if (!done && !done.error().is_not_found()) return folder_.io_failure(done.error());
+  return {};
+}
+
+StorageResult<void> FolderListing::rename(const std::string& from, const std::string& to) {
+  names_.erase(from);
+  names_.insert(to);
+  if (auto done = folder_.files().rename(path_of(from), path_of(to)); !done)
+    return folder_.io_failure(done.error());
+  folder_.note_new_names();
+  return {};
+}
+
+StorageResult<void> FolderListing::delete_snapshots() {
+  if (names_.empty())
+    if (auto done = scan(); !done) return done;
+  for (const std::int64_t offset : snapshots_)
+    if (auto done = remove(file_name(offset, kSnapshotSuffix)); !done) return done;
+  snapshots_.clear();
+  return {};
+}
+
+}  // namespace barnabas::storage

@@ -1,0 +1,50 @@
+// The leader epochs of a log, and their file leader-epoch-checkpoint.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "storage/log/leader_epoch_cache.h"
+#include "storage/log/log_folder.h"
+#include "storage/log/log_offsets.h"
+
+namespace barnabas::storage {
+
+// Knows when the file must be written. Thread-safe; owned by a Log.
+class LogEpochs {
+ public:
+  LogEpochs(const LogLocks& locks, LogFolder& folder, const LogOffsets& offsets)
+      : locks_(locks), folder_(folder), offsets_(offsets) {}
+
+  std::int32_t latest() const;  // -1 if none
+  std::optional<std::int32_t> epoch_of(std::int64_t offset) const;
+  EpochEndOffset end_offset_for(std::int32_t epoch) const;
+  std::vector<EpochEntry> entries() const;
+  const LeaderEpochCache& cache() const REQUIRES(log_state) { return epochs_; }
+
+  // Takes the epochs that the file has.
+  void assume(LeaderEpochCache stored) REQUIRES(log_state) { epochs_ = std::move(stored); }
+  void replace(LeaderEpochCache epochs) REQUIRES(log_state) {
+    epochs_ = std::move(epochs);
+    dirty_ = true;
+  }
+  void assign(std::int32_t epoch, std::int64_t at) REQUIRES(log_state) {
+    dirty_ |= epochs_.assign(epoch, at);
+  }
+  void truncate_from_start(std::int64_t at) REQUIRES(log_state) { dirty_ |= epochs_.truncate_from_start(at); }
+  void truncate_from_end(std::int64_t at) REQUIRES(log_state) { dirty_ |= epochs_.truncate_from_end(at); }
+
+  bool is_dirty() const REQUIRES(log_state) { return dirty_; }
+  void mark_dirty() REQUIRES(log_state) { dirty_ = true; }
+  StorageResult<void> write(bool sync) REQUIRES(log_flusher);
+
+ private:
+  const LogLocks& locks_;
+  LogFolder& folder_;
+  const LogOffsets& offsets_;
+  LeaderEpochCache epochs_ GUARDED_BY(log_state);
+  bool dirty_ GUARDED_BY(log_state) = false;
+};
+
+}  // namespace barnabas::storage

@@ -1,0 +1,159 @@
+#include "storage/log/log_flusher.h"
+
+#include <algorithm>
+
+#include "common/text.h"
+#include "storage/log/log.h"
+#include "storage/log/removed_segments.h"
+#include "storage/log/segment.h"
+
+namespace barnabas::storage {
+namespace {
+
+class FlushTimer {
+ public:
+  explicit FlushTimer(const LogEnvironment& environment)
+      : environment_(environment), began_ns_(environment.clock.monotonic_ns()) {}
+  ~FlushTimer() {
+    if (environment_.flush_times)
+      environment_.flush_times->record((environment_.clock.monotonic_ns() - began_ns_) / 1000);
+  }
+
+ private:
+  const LogEnvironment& environment_;
+  const std::int64_t began_ns_;
+};
+
+}  // namespace
+
+StorageResult<void> LogFlusher::flush() {
+  if (log_.is_offline()) return fail(StorageErrorCode::kDirectoryOffline, log_.partition().to_string());
+  const MutexLock flusher(log_.locks().flusher());
+  const FlushTimer timer(log_.environment());
+  return flush_locked(FlushExtent::kRecords);
+}
+
+StorageResult<void> LogFlusher::flush_to(std::int64_t offset) {
+  if (log_.recovery_point() >= offset) return {};
+  if (log_.is_offline()) return fail(StorageErrorCode::kDirectoryOffline, log_.partition().to_string());
+  // The flush of an earlier caller may have covered `offset` while this call waited for the mutex.
+  const MutexLock flusher(log_.locks().flusher());
+  if (log_.recovery_point() >= offset) return {};
+  const FlushTimer timer(log_.environment());
+  return flush_locked(FlushExtent::kRecords);
+}
+
+StorageResult<void> LogFlusher::flush_if_due() {
+  // A removed file takes space for as long as it is open.
+  if (log_.folder().lacks_space())
+    if (auto done = notice_removed_segments(log_); !done) return done;
+  const std::int64_t since = unflushed_since_ms_.load();
+  const auto config = log_.config();
+  const bool due = since >= 0 && log_.environment().clock.monotonic_ms() - since >= config->flush_ms;
+  if (due) {
+    if (auto done = flush(); !done) return done;
+  } else if (rolled_.load()) {
+    // A sync of the active segment would lock its last page, and the next append would wait for the disk.
+    const MutexLock flusher(log_.locks().flusher());
+    const FlushTimer timer(log_.environment());
+    if (auto done = flush_locked(FlushExtent::kClosedSegments); !done) return done;
+  }
+  return log_.inventory().has_news() ? log_.inventory().store() : StorageResult<void>();
+}
+
+bool LogFlusher::has_unsynced_data() const {
+  if (log_.recovery_point() < log_.log_end_offset() || log_.folder().has_unsynced_metadata() ||
+      log_.folder().has_unsynced_names())
+    return true;
+  const MutexLock state(log_.locks().state());
+  return log_.leader_epochs().is_dirty();
+}
+
+std::int64_t LogFlusher::recovery_start() const {
+  const MutexLock state(log_.locks().state());
+  const std::int64_t point = log_.recovery_point();
+  for (std::size_t i = 0; i < log_.segment_list().all().size(); ++i) {
+    if (log_.segment_list().all()[i]->is_durable()) continue;
+    const std::int64_t base = log_.segment_list().all()[i]->base_offset();
+    if (i + 1 < log_.segment_list().all().size()) return std::min(point, base);
+    // Not at the end of the active segment either, because the next segment could start there.
+    return std::min(point, std::max(base, log_.log_end_offset() - 1));
+  }
+  return point;
+}
+
+// Appends continue meanwhile; the next flush covers their records.
+StorageResult<void> LogFlusher::flush_locked(FlushExtent extent) {
+  if (log_.is_offline()) return fail(StorageErrorCode::kDirectoryOffline, log_.partition().to_string());
+  if (log_.folder().is_abandoned()) return fail(StorageErrorCode::kClosed, log_.partition().to_string());
+  const bool rolled = rolled_.exchange(false);
+  const std::int64_t since = extent == FlushExtent::kClosedSegments ? -1 : unflushed_since_ms_.exchange(-1);
+  auto done = sync_files(extent);
+  // Restores the flags, so that a later attempt is still due.
+  if (!done && rolled) rolled_.store(true);
+  if (!done && since >= 0) unflushed_since_ms_.store(since);
+  return done;
+}
+
+StorageResult<void> LogFlusher::sync_files(FlushExtent extent) {
+  const bool with_active_indexes = extent == FlushExtent::kActiveIndexes;
+  std::int64_t target = 0;
+  std::vector<SegmentPtr> unsynced;
+  SegmentPtr active;
+  {
+    const MutexLock state(log_.locks().state());
+    target = log_.log_end_offset();
+    if (!log_.segment_list().all().empty()) active = log_.segment_list().all().back();
+    if (active && extent == FlushExtent::kClosedSegments) target = active->base_offset();
+    for (std::size_t i = log_.segment_list().all().size();
+         i-- > 1 && !log_.segment_list().all()[i - 1]->is_durable();)
+      unsynced.push_back(log_.segment_list().all()[i - 1]);
+  }
+  std::int64_t snapshot = active ? active->base_offset() : 0;
+  // Each segment needs four syncs. For a long backlog, one of the whole file system is much faster.
+  constexpr std::size_t kSyncedTogetherFrom = 64;
+  const bool syncs_all = unsynced.size() >= kSyncedTogetherFrom && !log_.files().is_shared(log_.directory());
+  for (const SegmentPtr& segment : unsynced) {
+    if (auto done = segment->store_indexes(); !done) return log_.folder().io_failure(done.error());
+    if (syncs_all) continue;
+    if (auto done = segment->sync_log(); !done) return log_.folder().sync_failure(done.error());
+    if (auto done = segment->sync_indexes(); !done) return log_.folder().sync_failure(done.error());
+    // The producer snapshot taken when this segment was closed.
+    auto file = log_.files().open(concat(log_.directory(), '/', offset_name(snapshot), ".snapshot"),
+                                  OpenMode::kReadWrite);
+    if (!file && !file.error().is_not_found()) return log_.folder().io_failure(file.error());
+    if (file)
+      if (auto done = (*file)->sync(); !done) return log_.folder().sync_failure(done.error());
+    snapshot = segment->base_offset();
+  }
+  if (syncs_all)
+    if (auto done = log_.files().sync_all(log_.directory()); !done)
+      return log_.folder().sync_failure(done.error());
+  // Marked only after all of them are synced, because the next flush stops its search at the newest durable
+  // segment.
+  for (const SegmentPtr& segment : unsynced) segment->set_durable(true);
+  const bool syncs_active = active && extent != FlushExtent::kClosedSegments &&
+                            (target > log_.recovery_point() || with_active_indexes);
+  if (syncs_active) {
+    if (with_active_indexes)
+      if (auto done = active->store_indexes(); !done) return log_.folder().io_failure(done.error());
+    if (auto done = active->sync_log(); !done) return log_.folder().sync_failure(done.error());
+    if (with_active_indexes)
+      if (auto done = active->sync_indexes(); !done) return log_.folder().sync_failure(done.error());
+  }
+  if (auto done = log_.leader_epochs().write(true); !done) return done;
+  if (auto done = log_.folder().sync_metadata_locked(); !done) return done;
+  const MutexLock state(log_.locks().state());
+  // A truncation during the sync has lowered both offsets.
+  log_.offsets().set_recovery_point(std::max(log_.recovery_point(), target));
+  if (!unsynced.empty()) log_.inventory().note_news();
+  if (syncs_active) log_.journal().note_log_synced();
+  return {};
+}
+
+StorageResult<void> LogFlusher::sync_gap() {
+  if (auto done = flush_locked(FlushExtent::kClosedSegments); !done) return done;
+  return log_.inventory().write(INT64_MAX, {}, true);
+}
+
+}  // namespace barnabas::storage

@@ -1,0 +1,99 @@
+#include "storage/log/log_inventory.h"
+
+#include <algorithm>
+#include <array>
+
+#include "common/text.h"
+#include "storage/log/inventory.h"
+#include "storage/log/log.h"
+#include "storage/log/segment.h"
+
+namespace barnabas::storage {
+
+StorageResult<void> LogInventory::store() {
+  const MutexLock swap(log_.locks().swap());
+  return log_.folder().is_closed() ? StorageResult<void>() : refresh();
+}
+
+StorageResult<void> LogInventory::refresh() {
+  if (log_.is_offline()) return fail(StorageErrorCode::kDirectoryOffline, log_.partition().to_string());
+  {
+    const MutexLock state(log_.locks().state());
+    const Offsets now{log_.local_start_offset(), log_.recovery_point(), log_.tiering().remote_start()};
+    if (!has_news_.exchange(false) && now == listed_) return {};
+  }
+  return write(INT64_MAX, {}, false);
+}
+
+StorageResult<void> LogInventory::unlist_from(std::int64_t offset) {
+  return listed().end > offset ? write(offset, {}, true) : StorageResult<void>();
+}
+
+StorageResult<void> LogInventory::write(std::int64_t end, std::span<const SegmentPtr> without, bool sync) {
+  Inventory inventory;
+  inventory.is_whole = without.empty();
+  std::vector<SegmentPtr> segments;
+  {
+    const MutexLock state(log_.locks().state());
+    inventory.topic_id = log_.folder().topic_id_locked();
+    inventory.end = std::min(end, log_.recovery_point());
+    inventory.start = log_.local_start_offset();
+    inventory.remote_start = log_.tiering().remote_start();
+    inventory.epochs_crc = inventory.crc_of(log_.leader_epochs().cache());
+    inventory.damage = log_.health().damage_locked();
+    segments = log_.segment_list().all();
+  }
+  // A power loss can tear a write in place. Until the next checkpoint, no other file may tell where the log
+  // starts, or that its gaps are no losses. A closed log has had that checkpoint.
+  const std::int64_t first_base = segments.empty() ? 0 : segments.front()->base_offset();
+  sync |=
+      !log_.folder().is_closed() && ((log_.log_start_offset() > 0 && log_.log_start_offset() != first_base) ||
+                                     (segments.size() > 1 && log_.config()->cleanup_compact));
+  for (std::size_t i = 0; i < segments.size() && inventory.start < inventory.end; ++i) {
+    const Segment& segment = *segments[i];
+    const std::int64_t next = i + 1 < segments.size() ? segments[i + 1]->base_offset() : INT64_MAX;
+    if (segment.base_offset() >= inventory.end) break;
+    if (next <= inventory.start || std::ranges::count(without, segments[i]) > 0) continue;
+    const auto aborted = segment.aborted();
+    if (!aborted) return log_.folder().io_failure(aborted.error());
+    // A recovered segment is not durable until its indexes are, but its records were synced before later
+    // ones.
+    const bool is_final = next < inventory.end || (next == inventory.end && segment.is_durable());
+    inventory.segments.push_back({segment.base_offset(), is_final ? segment.size() : -1,
+                                  inventory.crc_of(*aborted),
+                                  is_final ? segment.offsets_sum() : std::nullopt});
+  }
+  FileSystem& files = log_.files();
+  for (const std::int64_t offset :
+       {inventory.segments.empty() ? 0 : inventory.segments.back().base_offset, inventory.end}) {
+    if (offset == 0) continue;
+    std::array<std::uint8_t, 6> head{};
+    const auto file =
+        files.open(concat(log_.directory(), '/', offset_name(offset), ".snapshot"), OpenMode::kRead);
+    if (file && (*file)->read_at(0, head)) inventory.snapshots[offset] = snapshot_crc(head);
+  }
+  const auto done = write_file(files, log_.directory(), inventory, sync);
+  return done ? StorageResult<void>() : log_.folder().io_failure(done.error());
+}
+
+IoResult<void> LogInventory::write_file(FileSystem& files, const std::string& directory,
+                                        const Inventory& inventory, bool sync) {
+  sync |= inventory.start != listed_.start || inventory.remote_start != listed_.remote_start ||
+          inventory.damage.has_value();
+  auto done = inventory.write(files, directory, sync);
+  if (done)
+    listed_ = {inventory.start, inventory.is_whole ? inventory.end : INT64_MAX, inventory.remote_start};
+  if (done || !done.error().is_no_space()) return done;
+  // Records must be deletable on a full disk. Without the file, the log is as safe as one of Apache Kafka.
+  listed_.end = INT64_MAX;
+  done = files.remove_file(join_path(directory, kInventoryName));
+  if (done && sync) done = files.sync_directory(directory);
+  return done || done.error().is_not_found() ? IoResult<void>() : done;
+}
+
+IoResult<void> LogInventory::begin() const {
+  const auto file = log_.files().open(join_path(log_.directory(), kInventoryName), OpenMode::kCreate);
+  return file ? IoResult<void>() : std::unexpected(file.error());
+}
+
+}  // namespace barnabas::storage

@@ -1,0 +1,64 @@
+// Keeps the file with a log's inventory up to date.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "storage/log/segment_list.h"
+
+namespace barnabas::storage {
+
+class Log;
+struct Inventory;
+
+// Knows which offsets the file lists, and so when it must be written or synced. Thread-safe; owned by the
+// log.
+class LogInventory {
+ public:
+  explicit LogInventory(Log& log) : log_(log) {}
+
+  // Brings the inventory up to date, and with it makes the log start offset durable.
+  StorageResult<void> store() EXCLUDES(log_swap);
+  StorageResult<void> refresh() REQUIRES(log_swap);
+  // Call this before records from `offset` on are removed.
+  StorageResult<void> unlist_from(std::int64_t offset) REQUIRES(log_swap);
+  // Lists the synced records below `end`, but not the segments in `without`.
+  StorageResult<void> write(std::int64_t end, std::span<const SegmentPtr> without, bool sync)
+      REQUIRES(log_swap);
+  // Creates an empty file unless there is one. A log does this before its second segment, without a sync: it
+  // tells a recovery that no compaction has left a gap yet.
+  IoResult<void> begin() const;
+
+  struct Offsets {
+    std::int64_t start = 0;
+    std::int64_t end = 0;
+    std::optional<std::int64_t> remote_start = {};
+    bool operator==(const Offsets&) const = default;
+  };
+  const Offsets& listed() const REQUIRES(log_swap) { return listed_; }
+  // Call this with what a start has found.
+  void assume(const Offsets& listed) REQUIRES(log_swap) { listed_ = listed; }
+  // Call this when the file may list anything.
+  void forget() REQUIRES(log_swap) {
+    listed_.end = INT64_MAX;
+    note_news();
+  }
+  // Call this when segments or snapshots have become durable.
+  void note_news() { has_news_ = true; }
+  bool has_news() const { return has_news_; }
+
+ private:
+  // Also syncs if a power loss could otherwise bring back deleted records, or hide damage. Removes the file
+  // if the disk is too full for it.
+  IoResult<void> write_file(FileSystem& files, const std::string& directory, const Inventory& inventory,
+                            bool sync) REQUIRES(log_swap);
+
+  Log& log_;
+  Offsets listed_ GUARDED_BY(log_swap);
+  std::atomic<bool> has_news_{false};
+};
+
+}  // namespace barnabas::storage

@@ -1,0 +1,127 @@
+#include "storage/log/log_producers.h"
+
+#include <unordered_map>
+
+#include "common/text.h"
+#include "storage/log/batch_scanner.h"
+#include "storage/log/segment.h"
+
+namespace barnabas::storage {
+namespace {
+
+// Batches that were in flight when the broker stopped are at the end of the log.
+constexpr std::int64_t kLookBackBytes = 64 << 20;
+
+}  // namespace
+
+std::vector<ActiveProducer> LogProducers::active() const {
+  const MutexLock state(locks_.state());
+  std::vector<ActiveProducer> all;
+  all.reserve(producers_.size());
+  for (const ProducerEntry& entry : producers_.entries())
+    all.push_back({.producer_id = entry.producer_id,
+                   .producer_epoch = entry.epoch,
+                   .last_sequence = entry.last_sequence(),
+                   .last_timestamp = entry.last_timestamp,
+                   .coordinator_epoch = entry.coordinator_epoch,
+                   .transaction_start_offset = entry.transaction_first_offset,
+                   .last_data_offset = entry.has_batches() ? entry.last_batch().last_offset : -1});
+  return all;
+}
+
+std::optional<ProducerEntry> LogProducers::find(std::int64_t producer_id) const {
+  const MutexLock state(locks_.state());
+  const ProducerEntry* entry = producers_.find(producer_id);
+  return entry == nullptr ? std::nullopt : std::optional(*entry);
+}
+
+VerificationGuard LogProducers::begin_verification(const VerificationRequest& request) {
+  const MutexLock state(locks_.state());
+  return producers_.begin_verification(request, folder_.environment().clock.wall_ms());
+}
+
+std::size_t LogProducers::expire() {
+  const MutexLock state(locks_.state());
+  const std::int64_t age_ms = folder_.environment().producer_expiration_ms;
+  return producers_.expire(
+      folder_.environment().clock.wall_ms() + folder_.environment().clock.skipped_ms(age_ms), age_ms);
+}
+
+// Returns false if no producer had a short window.
+IoResult<bool> LogProducers::recall(std::span<const std::shared_ptr<Segment>> segments) {
+  struct Recalled {
+    std::int64_t known_from = 0;  // the offset of the first known batch
+    ProducerEntry earlier;        // the last batches before it
+  };
+  std::unordered_map<std::int64_t, Recalled> recalled;
+  {
+    const MutexLock state(locks_.state());
+    for (const ProducerEntry& known : producers_.short_windows()) {
+      Recalled& one = recalled[known.producer_id];
+      one.known_from = known.batches().front().first_offset();
+      one.earlier.set_epoch(known.epoch);
+    }
+  }
+  if (recalled.empty()) return false;
+  const auto note = [&](const records::BatchView& batch) {
+    const auto found = recalled.find(batch.producer_id());
+    if (found == recalled.end() || batch.is_control()) return;
+    auto& [known_from, earlier] = found->second;
+    if (batch.producer_epoch() != earlier.epoch || batch.last_offset() >= known_from) return;
+    earlier.add_batch(earlier.epoch, {.last_sequence = batch.last_sequence(),
+                                      .last_offset = batch.last_offset(),
+                                      .offset_delta = batch.last_offset_delta(),
+                                      .timestamp = batch.max_timestamp()});
+  };
+  std::int64_t left = kLookBackBytes;
+  std::size_t first = segments.size();
+  while (first > 0 && left > 0) left -= segments[--first]->size();
+  for (std::size_t i = first; i < segments.size(); ++i) {
+    const Segment& segment = *segments[i];
+    // The first of these segments is read only from the start of the search range.
+    const auto begin = segment.boundary_before(i == first ? -left : 0);
+    if (!begin) return std::unexpected(begin.error());
+    auto file = segment.file();
+    if (!file) return std::unexpected(file.error());
+    BatchScanner scanner(**file, *begin, segment.size(), BatchScanner::Depth::kHeaders);
+    for (;;) {
+      const auto outcome = scanner.next();
+      if (!outcome) return std::unexpected(outcome.error());
+      if (*outcome != ScanOutcome::kBatch) break;
+      note(scanner.batch());
+    }
+  }
+  std::unordered_map<std::int64_t, ProducerEntry> earlier;
+  for (const auto& [id, one] : recalled) earlier.emplace(id, one.earlier);
+  const MutexLock state(locks_.state());
+  producers_.complete_windows(earlier);
+  return true;
+}
+
+std::int64_t LogProducers::end_offset() const {
+  const MutexLock state(locks_.state());
+  return producers_.end_offset();
+}
+
+void LogProducers::set_end_offset(std::int64_t offset) {
+  const MutexLock state(locks_.state());
+  producers_.set_end_offset(offset);
+}
+
+StorageResult<void> LogProducers::take_snapshot(std::int64_t offset) {
+  if (offset <= last_snapshot_offset_) return {};
+  Buffer bytes;
+  {
+    const MutexLock state(locks_.state());
+    bytes = producers_.to_snapshot();
+  }
+  auto file = folder_.files().open(concat(folder_.directory(), '/', offset_name(offset), ".snapshot"),
+                                   OpenMode::kTruncate);
+  if (!file) return folder_.io_failure(file.error());
+  if (auto done = (*file)->write_at(0, ByteView(bytes)); !done) return folder_.io_failure(done.error());
+  folder_.note_new_names();
+  last_snapshot_offset_ = offset;
+  return {};
+}
+
+}  // namespace barnabas::storage

@@ -1,0 +1,132 @@
+#include "storage/log/log_tiering.h"
+
+#include "common/text.h"
+#include "storage/log/log.h"
+#include "storage/log/partition_metadata.h"
+#include "storage/log/segment.h"
+
+namespace barnabas::storage {
+
+bool LogTiering::has_remote_part() const {
+  const MutexLock state(log_.locks().state());
+  return log_.log_start_offset() < log_.local_start_offset();
+}
+
+std::optional<std::int64_t> LogTiering::remote_start() const {
+  if (!log_.config_locked().is_tiered && log_.log_start_offset() == log_.local_start_offset())
+    return std::nullopt;
+  return log_.log_start_offset();
+}
+
+void LogTiering::set_copied_end(const CleaningView& view, std::int64_t offset, Buffer producers) {
+  const MutexLock state(log_.locks().state());
+  if (view.cuts != log_.segment_list().cuts() || !log_.config_locked().is_tiered) return;
+  copied_end_ = offset;
+  copied_producers_ = std::move(producers);
+}
+
+Buffer LogTiering::copied_producers_at(std::int64_t offset) const {
+  const MutexLock state(log_.locks().state());
+  return offset == copied_end() ? copied_producers_ : Buffer();
+}
+
+bool LogTiering::is_original() const {
+  return log_.files().info(join_path(log_.directory(), kOriginalName)).has_value();
+}
+
+void LogTiering::mark_original() {
+  if (log_.remote_tier() != nullptr && log_.log_end_offset() == 0)
+    (void)log_.files().open(join_path(log_.directory(), kOriginalName), OpenMode::kCreate);
+}
+
+void LogTiering::drop_unwanted_remote_part() {
+  if (!has_remote_part()) return;
+  const MutexLock writer(log_.locks().writer());
+  if (!log_.config()->is_tiered) log_.advance_log_start(log_.local_start_offset());
+}
+
+StorageResult<std::vector<AbortedEntry>> LogTiering::local_aborts(std::int64_t from,
+                                                                  std::int64_t until) const {
+  std::vector<AbortedEntry> found;
+  for (const SegmentPtr& segment : log_.segment_list().copy()) {
+    const auto entries = segment->aborted(from, until);
+    if (!entries) return std::unexpected(to_storage_error(entries.error()));
+    for (const AbortedEntry& entry : *entries) {
+      if (entry.last_offset >= from && entry.first_offset < until) found.push_back(entry);
+      if (entry.last_stable_offset >= until) return found;
+    }
+  }
+  return found;
+}
+
+StorageResult<LogPast> LogTiering::past_until(std::int64_t end) const {
+  LogPast past{log_.log_start_offset(), end};
+  {
+    const MutexLock state(log_.locks().state());
+    past.epochs = log_.leader_epochs().cache();
+  }
+  past.epochs.truncate_from_end(end);
+  auto snapshot = read_file(log_.files(), concat(log_.directory(), '/', offset_name(end), ".snapshot"));
+  if (!snapshot && !snapshot.error().is_not_found())
+    return std::unexpected(to_storage_error(snapshot.error()));
+  if (snapshot && ProducerState().load_snapshot(*snapshot, 0, INT64_MAX)) {
+    past.producers = std::move(*snapshot);
+    return past;
+  }
+  // Without the snapshot, a replica must at least learn where the aborted transactions began.
+  const auto aborts = local_aborts(end, end);
+  if (!aborts) return std::unexpected(aborts.error());
+  ProducerState producers;
+  for (const AbortedEntry& entry : *aborts)
+    producers.add_open_transaction(entry.producer_id, entry.first_offset);
+  past.producers = producers.to_snapshot();
+  return past;
+}
+
+StorageResult<void> LogTiering::continue_after(const LogPast& past) {
+  ProducerState producers;
+  if (auto done = producers.load_snapshot(past.producers, log_.clock().wall_ms(),
+                                          log_.environment().producer_expiration_ms);
+      !done)
+    return done;
+  const MutexLock swap(log_.locks().swap());
+  const MutexLock writer(log_.locks().writer());
+  if (auto done = log_.cut_all(past.start); !done || past.start >= past.end) return done;
+  const MutexLock flusher(log_.locks().flusher());
+  auto stored = store_past(past);
+  {
+    const MutexLock state(log_.locks().state());
+    if (!stored) {
+      log_.leader_epochs().replace({});
+      return stored;
+    }
+    log_.offsets().reset(past.start, past.end, past.end, past.end);
+    log_.producers().state() = std::move(producers);
+    log_.producers().state().set_end_offset(past.end);
+    log_.update_stable_offset();
+  }
+  log_.producers().set_snapshot_offset(past.end);
+  log_.folder().report_change();
+  if (auto done = log_.folder().sync_metadata_locked(); !done) return done;
+  return log_.inventory().refresh();
+}
+
+// The new segment comes last. After a crash without it, the log is empty and ends at its start.
+StorageResult<void> LogTiering::store_past(const LogPast& past) {
+  if (auto done = log_.inventory().write(INT64_MAX, {}, true); !done) return done;
+  if (auto done = log_.segment_list().remove(log_.segment_list().copy(), *log_.config()); !done) return done;
+  const std::string snapshot = concat(log_.directory(), '/', offset_name(past.end), ".snapshot");
+  if (auto done = replace_file(log_.files(), snapshot, past.producers); !done)
+    return log_.folder().io_failure(done.error());
+  {
+    const MutexLock state(log_.locks().state());
+    log_.leader_epochs().replace(past.epochs);
+    log_.leader_epochs().truncate_from_start(past.start);
+    log_.leader_epochs().truncate_from_end(past.end);
+  }
+  if (auto done = log_.leader_epochs().write(true); !done) return done;
+  if (auto done = log_.folder().sync_metadata_locked(); !done) return done;
+  return log_.add_segment(past.end);
+}
+
+}  // namespace barnabas::storage

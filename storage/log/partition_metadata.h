@@ -1,0 +1,20 @@
+// partition.metadata: the topic id of a partition directory. Kafka takes a directory without this file out of
+// service.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "common/uuid.h"
+#include "storage/files/storage_error.h"
+
+namespace barnabas::storage {
+
+inline constexpr std::string_view kPartitionMetadataName = "partition.metadata";
+inline constexpr std::string_view kOriginalName = "barnabas.original";  // see LogTiering::mark_original
+
+std::string partition_metadata_text(const Uuid& topic_id);
+// Fails with kInvalidFile for an unknown format, a negative version or the zero id.
+StorageResult<Uuid> parse_partition_metadata(std::string_view text);
+
+}  // namespace barnabas::storage

@@ -1,0 +1,120 @@
+#include "storage/log/producer_loader.h"
+
+#include <algorithm>
+#include <set>
+
+#include "common/logging.h"
+#include "storage/log/segment.h"
+
+namespace barnabas::storage {
+namespace {
+
+const Logger producers_logger("storage.LogLoader");
+
+}  // namespace
+
+StorageResult<void> ProducerLoader::rebuild(std::int64_t end) {
+  const bool truncating = listing_.names().empty();
+  if (truncating)
+    if (auto done = listing_.scan(); !done) return done;
+  // Kafka's rule: without any snapshot after a clean stop, the partition never had producers.
+  if (!truncating && listing_.snapshots().empty() && options_.clean && !inventory_) {
+    log_.producers().set_end_offset(end);
+    return {};
+  }
+  const auto loaded = load_snapshot(end);
+  if (!loaded) return std::unexpected(loaded.error());
+  // Keeps one snapshot per segment, and the newest.
+  std::set<std::int64_t> kept;
+  for (const SegmentPtr& segment : log_.segment_list().for_writer()) kept.insert(segment->base_offset());
+  if (!listing_.snapshots().empty()) kept.insert(*listing_.snapshots().rbegin());
+  for (const std::int64_t offset : std::set<std::int64_t>(listing_.snapshots())) {
+    if (kept.contains(offset)) continue;
+    listing_.forget_snapshot(offset);
+    if (auto done = listing_.remove(file_name(offset, kSnapshotSuffix)); !done) return done;
+  }
+  return replay(log_.producers().end_offset(), end);
+}
+
+StorageResult<bool> ProducerLoader::load_snapshot(std::int64_t end) {
+  LogEnvironment& environment = log_.environment();
+  const auto& segments = log_.segment_list().for_writer();
+  const std::int64_t first = segments.empty() ? end : segments.front()->base_offset();
+  const std::int64_t start = std::max(options_.log_start_offset, std::max(first, log_.local_start_offset()));
+  const bool is_tiered = inventory_ ? inventory_->remote_start.has_value() : log_.config()->is_tiered;
+  // Transactions may have begun before the local records.
+  const std::int64_t oldest = is_tiered ? start : start + 1;
+  bool loaded = false;
+  {
+    const MutexLock state(log_.locks().state());
+    log_.producers().state().clear();
+    log_.producers().state().set_end_offset(std::min(start, end));
+  }
+  log_.producers().set_snapshot_offset(-1);
+  const auto snapshots = listing_.snapshots();
+  for (auto offset = snapshots.rbegin(); offset != snapshots.rend() && !loaded; ++offset) {
+    const std::string name = file_name(*offset, kSnapshotSuffix);
+    if (*offset <= end && *offset >= oldest) {
+      const auto bytes = read_file(environment.files, listing_.path_of(name));
+      if (!bytes) return log_.folder().io_failure(bytes.error());
+      const MutexLock state(log_.locks().state());
+      const bool is_other = inventory_ && inventory_->snapshots.contains(*offset) &&
+                            inventory_->snapshots.at(*offset) != snapshot_crc(*bytes);
+      const auto done = is_other ? fail(StorageErrorCode::kInvalidFile, "it differs from the inventory")
+                                 : log_.producers().state().load_snapshot(*bytes, environment.clock.wall_ms(),
+                                                                          environment.producer_expiration_ms);
+      loaded = done.has_value();
+      if (loaded) {
+        log_.producers().state().set_end_offset(*offset);
+        log_.producers().set_snapshot_offset(*offset);
+        continue;
+      }
+      producers_logger.warn("Deleting ", listing_.path_of(name), ": ", done.error().message);
+    }
+    listing_.forget_snapshot(*offset);
+    if (auto done = listing_.remove(name); !done) return std::unexpected(done.error());
+  }
+  return loaded;
+}
+
+StorageResult<void> ProducerLoader::replay(std::int64_t from, std::int64_t to) {
+  const auto& segments = log_.segment_list().for_writer();
+  for (const SegmentPtr& segment : segments) {
+    if (segment->base_offset() >= to || from >= to) break;
+    const bool last = segment == segments.back();
+    if (!last && segments[static_cast<std::size_t>(&segment - segments.data()) + 1]->base_offset() <= from)
+      continue;
+    const auto begin = segment->find(from, segment->size());
+    if (!begin) return log_.folder().io_failure(begin.error());
+    if (!*begin) continue;
+    auto file = segment->file();
+    if (!file) return log_.folder().io_failure(file.error());
+    BatchScanner scanner(**file, (*begin)->position, segment->size(), BatchScanner::Depth::kWhole, 1 << 16);
+    for (;;) {
+      const auto outcome = scanner.next();
+      if (!outcome) return log_.folder().io_failure(outcome.error());
+      if (*outcome != ScanOutcome::kBatch || scanner.batch().base_offset() >= to) break;
+      if (auto done = replay_batch(scanner.batch(), nullptr); !done)
+        return log_.folder().io_failure(done.error());
+    }
+  }
+  log_.producers().set_end_offset(to);
+  return {};
+}
+
+IoResult<void> ProducerLoader::replay_batch(const records::BatchView& batch, Segment* index) {
+  if (!batch.has_producer_id()) return {};
+  const MutexLock state(log_.locks().state());
+  const auto aborted = log_.producers().state().replay(batch, changes_);
+  if (!aborted)
+    producers_logger.warn("Ignoring the producer of a batch in ", log_.partition(), ": ",
+                          aborted.error().message);
+  return aborted && *aborted && index != nullptr ? index->note_aborted(**aborted) : IoResult<void>();
+}
+
+StorageResult<void> reload_producers(Log& log, std::int64_t end) {
+  FolderListing listing(log.folder());
+  return ProducerLoader(log, listing, {}, std::nullopt).rebuild(end);
+}
+
+}  // namespace barnabas::storage
