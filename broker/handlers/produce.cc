@@ -1,7 +1,8 @@
 #include "broker/handlers/produce.h"
 
-#include "broker/handlers/produce_run.h"
-#include "broker/handlers/transactional_produce.h"
+#include "broker/produce/produce_appender.h"
+#include "broker/produce/produce_plan.h"
+#include "broker/produce/transactional_produce.h"
 #include "common/text.h"
 #include "protocol/error_code.h"
 
@@ -15,6 +16,40 @@ using protocol::ProduceResponse;
 // The maximum number of requests that are processed together. librdkafka sends many requests before it waits
 // for a response.
 constexpr std::size_t kMostTogether = 64;
+
+// Requests that are processed together. The parts refer to each other, so they move to the pool as one.
+struct ProduceRun {
+  ProduceRun(ProduceService& service, ProduceSource&& source, std::vector<ProduceCall>&& calls,
+             const TransactionalWrites* transactional)
+      : from(std::move(source)),
+        appender(service, from, calls.front().request.acks),
+        plan(service, from, std::move(calls), transactional) {}
+
+  const ProduceSource from;
+  ProduceAppender appender;
+  ProducePlan plan;
+};
+
+// The producer gets its responses before the fetches are woken.
+void answer_produces(ProduceService& service, ProduceRun& run) {
+  for (ProduceAnswer& answer : run.plan.answers()) answer.send(service, run.from);
+  wake_fetches_after(run.plan.writes());
+}
+
+// Plans, appends and answers. Slow work runs on the pool. If a later request of the connection has already
+// been taken from its queue (`taken_behind`), it runs on the calling thread instead, to keep the order of
+// responses.
+void run_produces(ProduceService& service, ProduceSource from, std::vector<ProduceCall>&& calls,
+                  const TransactionalWrites* transactional, bool taken_behind = false) {
+  auto run = std::make_unique<ProduceRun>(service, std::move(from), std::move(calls), transactional);
+  const bool may_take_long = taken_behind || service.pool == nullptr;
+  if (run->appender.append(run->plan.writes(), may_take_long)) return answer_produces(service, *run);
+  // The connection processes no further request before this response.
+  service.pool->run_blocking([&service, run = std::move(run)] {
+    run->appender.append(run->plan.writes(), /*may_take_long=*/true);
+    answer_produces(service, *run);
+  });
+}
 
 // A produce request that waits for the transaction coordinator. Owned by the coordinator's callback.
 struct Parked {

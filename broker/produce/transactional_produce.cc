@@ -1,8 +1,9 @@
-#include "broker/handlers/transactional_produce.h"
+#include "broker/produce/transactional_produce.h"
 
+#include <algorithm>
 #include <optional>
 
-#include "broker/handlers/produce.h"
+#include "broker/produce/produce_service.h"
 #include "common/text.h"
 #include "records/batch.h"
 
@@ -42,6 +43,12 @@ bool has_transactional_batches(const ProduceRequest& request) {
 
 void TransactionalWrites::take(std::vector<TransactionVerifier::Verdict>&& answered) {
   for (std::size_t i = 0; i < asked.size(); ++i) verdicts[asked[i]] = std::move(answered[i]);
+}
+
+const TransactionVerifier::Verdict* TransactionalWrites::verdict_at(Place place) const {
+  const auto found = std::lower_bound(places.begin(), places.end(), place);
+  if (found == places.end() || *found != place) return nullptr;
+  return &verdicts[static_cast<std::size_t>(found - places.begin())];
 }
 
 Result<TransactionalWrites, ErrorCode> transactional_writes(const ProduceRequest& request,

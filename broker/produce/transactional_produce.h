@@ -35,6 +35,8 @@ struct TransactionalWrites {
   std::vector<TransactionVerifier::Verdict> verdicts;
 
   void take(std::vector<TransactionVerifier::Verdict>&& answered);  // verdicts on `writes`
+  // Returns the coordinator's verdict on the partition, or null if no verification was needed.
+  const TransactionVerifier::Verdict* verdict_at(Place place) const;
 };
 
 // Why the client may not write to a topic of the request; NONE if it may.

@@ -1,4 +1,4 @@
-#include "broker/handlers/expected_retries.h"
+#include "broker/produce/expected_retries.h"
 
 namespace barnabas::broker {
 
