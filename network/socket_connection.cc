@@ -89,17 +89,17 @@ SocketConnection::SocketConnection(std::shared_ptr<ConnectionGroup> group, int s
 }
 
 void SocketConnection::open() {
-  open_ = true;
+  phase_ = Phase::kServing;
   opened_at_ns_ = active_at_ns_ = group_->now_ns();
   in_pump_ = true;  // prevents a pump within on_open, which may close the connection
   handler_.on_open(*this);
   in_pump_ = false;
-  if (open_) arm_read();
+  if (is_open()) arm_read();
 }
 
 void SocketConnection::drain() {
-  if (!open_) return;
-  draining_ = true;
+  if (!is_open()) return;
+  phase_ = Phase::kDraining;
   pump();
 }
 
@@ -135,7 +135,7 @@ void SocketConnection::resume(Task task) {
 }
 
 void SocketConnection::schedule_pump() {
-  if (pump_scheduled_ || !open_) return;
+  if (pump_scheduled_ || !is_open()) return;
   pump_scheduled_ = true;
   group_->loop().post([self = shared_from_this()] {
     self->pump_scheduled_ = false;
@@ -144,7 +144,7 @@ void SocketConnection::schedule_pump() {
 }
 
 void SocketConnection::settle(std::uint64_t sequence, ResponseOutcome outcome) {
-  if (!open_ || sequence < first_pending_) return;
+  if (!is_open() || sequence < first_pending_) return;
   ASSERT(sequence - first_pending_ < pending_.size());
   pending_[sequence - first_pending_].outcome = std::move(outcome);
   while (!pending_.empty() && pending_.front().outcome) {
@@ -196,9 +196,8 @@ void SocketConnection::pause_requests(std::chrono::milliseconds time) {
 }
 
 void SocketConnection::on_readable() {
-  read_armed_ = false;
-  if (!open_) return;
-  readable_ = true;
+  if (!is_open()) return;
+  reading_ = Reading::kReady;
   if (!pending_.empty() && peer_reset()) return end(End::kPeer, "the peer reset the connection");
   if (transport_->is_slow()) return group_->loop().post_slow([self = shared_from_this()] { self->pump(); });
   pump();
@@ -219,11 +218,11 @@ bool SocketConnection::peer_left() const {
 
 void SocketConnection::on_writable() {
   write_armed_ = false;
-  if (open_) pump();
+  if (is_open()) pump();
 }
 
 bool SocketConnection::wants_frames() const {
-  return open_ && !draining_ && pauses_ == 0 && close_when_sent_.empty() &&
+  return phase_ == Phase::kServing && pauses_ == 0 && close_when_sent_.empty() &&
          output_.pending_bytes() < kBacklogBytes;
 }
 
@@ -252,31 +251,31 @@ ResponseSlot SocketConnection::begin_request() {
 // One turn of the connection: delivers buffered frames, sends responses, and reads once if more requests may
 // be delivered.
 void SocketConnection::pump() {
-  if (!open_ || in_pump_) return;
+  if (!is_open() || in_pump_) return;
   in_pump_ = true;
   const auto keep = shared_from_this();
-  if (flush_wants_read_ && readable_) flush_wants_read_ = false;
+  if (sending_ == Sending::kNeedsRead && is_readable()) sending_ = Sending::kReady;
   const std::uint64_t had = bytes_in_, first = next_request();
   bool read = false;
   for (;;) {
     const std::uint64_t next = next_request();
     const bool delivered = deliver();
     coalescing_.took(next_request() - next);
-    if (!open_ || !flush()) break;
+    if (!is_open() || !flush()) break;
     // Sending may have ended the backlog that held back the buffered frames. No event announces them again.
     if ((delivered || !pump_scheduled_) && may_deliver() && input_.ready()) continue;
-    if (read || !readable_ || !may_deliver() || input_.ready() || end_seen_) break;
+    if (read || reading_ != Reading::kReady || !may_deliver() || input_.ready()) break;
     if (wait_for_budget()) break;
     read = true;
     read_once();
-    if (!open_) break;
+    if (!is_open()) break;
   }
   in_pump_ = false;
-  if (!open_ || finish_if_done()) return;
+  if (!is_open() || finish_if_done()) return;
   input_.settle();
   // Only with TLS: the transport has further bytes.
-  if (read && readable_ && !write_armed_ && may_deliver()) return schedule_pump();
-  if (read_armed_ || readable_ || end_seen_) return;
+  if (read && is_readable() && !write_armed_ && may_deliver()) return schedule_pump();
+  if (reading_ != Reading::kIdle) return;
   if (next_request() != first && coalescing_.pauses_after(bytes_in_ - had, group_->now_ns()))
     pause();
   else
@@ -284,13 +283,12 @@ void SocketConnection::pump() {
 }
 
 void SocketConnection::pause() {
-  read_armed_ = true;
+  reading_ = Reading::kArmed;
   group_->loop().after(ReadCoalescing::kPause, [self = shared_from_this()] {
-    self->read_armed_ = false;
-    if (!self->open_) return;
+    if (!self->is_open()) return;
     // While a request waits, only on_readable detects a reset by the peer.
     if (!self->pending_.empty()) return self->arm_read();
-    self->readable_ = true;
+    self->reading_ = Reading::kReady;
     self->pump();
   });
 }
@@ -323,7 +321,7 @@ bool SocketConnection::deliver() {
 
 // Returns false if the connection has closed.
 bool SocketConnection::flush() {
-  if (output_.empty() || write_armed_ || warming_ || flush_wants_read_) return true;
+  if (output_.empty() || write_armed_ || sending_ != Sending::kReady) return true;
   const std::uint64_t sent_before = output_.bytes_sent();
   const auto progress = output_.flush(*transport_);
   if (output_.bytes_sent() != sent_before) {
@@ -340,7 +338,7 @@ bool SocketConnection::flush() {
     case SendQueue::Progress::kDrained:
       break;
     case SendQueue::Progress::kWantRead:
-      flush_wants_read_ = true;
+      sending_ = Sending::kNeedsRead;
       break;
     case SendQueue::Progress::kWantWrite:
       arm_write();
@@ -356,11 +354,11 @@ bool SocketConnection::flush() {
 }
 
 void SocketConnection::fetch_cold_slice() {
-  warming_ = true;
+  sending_ = Sending::kNeedsFile;
   group_->threads().run_blocking([self = shared_from_this(), slice = output_.cold_slice()] {
     read_through(slice);
     self->group_->loop().post([self] {
-      self->warming_ = false;
+      self->sending_ = Sending::kReady;
       self->pump();
     });
   });
@@ -368,7 +366,6 @@ void SocketConnection::fetch_cold_slice() {
 
 // Returns true if the connection must wait until memory is released.
 bool SocketConnection::wait_for_budget() {
-  if (waits_for_budget_) return true;
   MemoryBudget& budget = *group_->budget();
   // A large request either stays in the socket or is read to its end. Half of one would only occupy memory,
   // and the frame timeout would close the connection.
@@ -376,15 +373,16 @@ bool SocketConnection::wait_for_budget() {
                             ? budget.exhausted() && !next_is_small()
                             : input_.buffered() >= kAlwaysBytes && budget.exhausted_for_begun_frames();
   if (!is_short) return false;
-  waits_for_budget_ = budget.wait([weak = weak_from_this(), loop = group_->shared_loop()] {
+  const bool waits = budget.wait([weak = weak_from_this(), loop = group_->shared_loop()] {
     loop->post([weak] {
       const auto self = weak.lock();
       if (!self) return;
-      self->waits_for_budget_ = false;
+      self->reading_ = Reading::kReady;
       self->pump();
     });
   });
-  return waits_for_budget_;
+  if (waits) reading_ = Reading::kNeedsMemory;
+  return waits;
 }
 
 bool SocketConnection::next_is_small() {
@@ -394,7 +392,7 @@ bool SocketConnection::next_is_small() {
 }
 
 void SocketConnection::read_once() {
-  readable_ = false;
+  reading_ = Reading::kIdle;
   std::span<iovec> targets = input_.prepare();
   if (group_->budget()->exhausted() && input_.buffered() < kAlwaysBytes)
     targets = shortened(targets, kAlwaysBytes);
@@ -403,16 +401,16 @@ void SocketConnection::read_once() {
     case IoResult::Status::kOk:
       input_.received(result.bytes);
       count_arrival(result.bytes);
-      readable_ = transport_->has_more();
+      if (transport_->has_more()) reading_ = Reading::kReady;
       break;
     case IoResult::Status::kWantRead:
       break;
     case IoResult::Status::kWantWrite:
-      readable_ = true;
+      reading_ = Reading::kReady;
       arm_write();
       break;
     case IoResult::Status::kEnd:
-      end_seen_ = true;
+      reading_ = Reading::kEnded;
       break;
     case IoResult::Status::kFailed:
       end(result.error == ECONNRESET ? End::kPeer : End::kError,
@@ -436,9 +434,9 @@ bool SocketConnection::finish_if_done() {
   if (!pending_.empty() || !output_.empty()) return false;
   if (!close_when_sent_.empty()) {
     end(End::kError, close_when_sent_);
-  } else if (draining_) {
+  } else if (phase_ == Phase::kDraining) {
     end(End::kOurs, "the listener is closing");
-  } else if (end_seen_ && !input_.ready()) {
+  } else if (reading_ == Reading::kEnded && !input_.ready()) {
     end(End::kPeer, input_.empty() ? "closed by the peer" : "closed by the peer in the middle of a frame");
   } else {
     return false;
@@ -447,7 +445,7 @@ bool SocketConnection::finish_if_done() {
 }
 
 void SocketConnection::check_timeouts(std::int64_t now_ns, bool memory_short) {
-  if (!open_) return;
+  if (!is_open()) return;
   const ListenerOptions& options = group_->options();
   const std::int64_t opened_ms = (now_ns - opened_at_ns_) / 1'000'000;
   if (!logged_in_ && opened_ms > options.login_timeout_ms)
@@ -471,12 +469,12 @@ void SocketConnection::check_timeouts(std::int64_t now_ns, bool memory_short) {
     return end(End::kIdle, concat("request memory exhausted: response not read for ", idle_ms, " ms"));
   if (options.idle_timeout_ms < 0 || idle_ms <= options.idle_timeout_ms) return;
   // A client that waits for its response is not idle, unless it has closed the connection.
-  const bool handling = (!pending_.empty() && output_.empty()) || waits_for_budget_;
+  const bool handling = (!pending_.empty() && output_.empty()) || reading_ == Reading::kNeedsMemory;
   if (!handling || peer_left()) end(End::kIdle, concat("idle for ", idle_ms, " ms"));
 }
 
 void SocketConnection::arm_read() {
-  read_armed_ = true;
+  reading_ = Reading::kArmed;
   wake_threshold_.set(watch_->fd(), input_.missing());
   watch_->wait_readable(shared_from_this());
 }
@@ -492,8 +490,8 @@ std::string SocketConnection::describe() const {
 }
 
 void SocketConnection::end(End how, std::string_view reason) {
-  if (!open_) return;
-  open_ = false;
+  if (!is_open()) return;
+  phase_ = Phase::kClosed;
   const auto keep = shared_from_this();
   switch (how) {
     case End::kPeer:

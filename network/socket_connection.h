@@ -56,10 +56,29 @@ class SocketConnection final : public Connection,
 
  private:
   enum class End : std::uint8_t { kPeer, kOurs, kIdle, kError };
+  enum class Phase : std::uint8_t {
+    kClosed,  // also before open()
+    kServing,
+    kDraining,  // takes no further requests, and closes after the last response
+  };
+  enum class Reading : std::uint8_t {
+    kIdle,         // the end of the turn arms the socket
+    kArmed,        // waits for on_readable or for the end of a pause
+    kReady,        // the socket was reported readable and has not been read since
+    kNeedsMemory,  // the same, but the read waits for the budget
+    kEnded,        // the peer sends no more
+  };
+  enum class Sending : std::uint8_t {
+    kReady,
+    kNeedsRead,  // TLS must receive first
+    kNeedsFile,  // the blocking pool is reading a slice into the page cache
+  };
   struct Pending {
     std::optional<ResponseOutcome> outcome;
   };
 
+  bool is_open() const { return phase_ != Phase::kClosed; }
+  bool is_readable() const { return reading_ == Reading::kReady || reading_ == Reading::kNeedsMemory; }
   void pump();
   void schedule_pump();
   bool may_deliver() const { return wants_frames() && !is_full(); }
@@ -100,17 +119,12 @@ class SocketConnection final : public Connection,
   std::uint64_t first_pending_ = 0;  // the sequence of pending_.front()
   std::string close_when_sent_;      // if not empty: close for this reason once output_ is sent
 
-  bool open_ = false;
+  Phase phase_ = Phase::kClosed;
+  Reading reading_ = Reading::kIdle;
+  Sending sending_ = Sending::kReady;
+  bool write_armed_ = false;  // in any state of sending, because a read of TLS may have to write
   bool in_pump_ = false;
   bool pump_scheduled_ = false;
-  bool draining_ = false;
-  bool end_seen_ = false;    // the peer sends no more
-  bool read_armed_ = false;  // waiting for on_readable or for the end of a pause
-  bool readable_ = false;    // the socket was reported readable and has not been read since
-  bool write_armed_ = false;
-  bool flush_wants_read_ = false;
-  bool warming_ = false;  // the blocking pool is reading a slice into the page cache
-  bool waits_for_budget_ = false;
   bool logged_in_;
   int pauses_ = 0;  // of requests that have not ended
 
