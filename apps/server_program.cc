@@ -13,13 +13,13 @@
 #include "common/logging.h"
 #include "common/text.h"
 #include "node/address_report.h"
-#include "node/discovery/stack.h"
 #include "node/first_use.h"
 #include "node/log_directories.h"
 #include "node/open_files.h"
 #include "node/seed/apply.h"
 #include "node/seed/seed.h"
 #include "node/server_config.h"
+#include "node/zookeeper/membership.h"
 
 namespace barnabas::apps {
 namespace {
@@ -45,7 +45,7 @@ enum class End : std::uint8_t { kSignal, kLeftCluster };
 // Runs until a signal, or until the node finds the cluster that it belongs to while its own is unused.
 Result<End, std::string> run_node(node::ServerConfig config, const node::Server::Prepare& prepare,
                                   StopSignals& signals, std::int64_t began_ns) {
-  std::optional<node::Stack> stack;
+  std::optional<node::ZooKeeperMembership> stack;
   if (config.stack) {
     stack.emplace(std::move(*config.stack),
                   parse_number<std::int32_t>(trim(config.texts.at("node.id"))).value_or(-1),

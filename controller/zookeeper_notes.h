@@ -9,7 +9,7 @@
 namespace barnabas::controller {
 
 // Notes are ConfigRecords of this type. Apache Kafka and earlier versions keep them, and no API shows or
-// changes them. node/discovery/security_changes.h describes their content.
+// changes them. node/zookeeper/security_changes.h describes their content.
 inline constexpr ConfigResourceType kNoteType = ConfigResourceType::kUnknown;
 inline constexpr std::string_view kImportedNote = "imported";
 

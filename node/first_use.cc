@@ -10,9 +10,9 @@
 #include "controller/log/history_file.h"
 #include "controller/zookeeper_notes.h"
 #include "coordinators/internal_topics.h"
-#include "node/discovery/kafka_directories.h"
-#include "node/discovery/role_settings.h"
-#include "node/discovery/security_changes.h"
+#include "node/zookeeper/kafka_directories.h"
+#include "node/zookeeper/role_settings.h"
+#include "node/zookeeper/security_changes.h"
 #include "storage/log/partition_metadata.h"
 
 namespace barnabas::node {

@@ -15,10 +15,10 @@
 #include "common/process_metrics.h"
 #include "common/text.h"
 #include "dispatch/faults/injector.h"
-#include "node/discovery/stack_security.h"
 #include "node/listener_security.h"
 #include "node/network_settings.h"
 #include "node/object_stores/open_store.h"
+#include "node/zookeeper/stack_security.h"
 
 namespace barnabas::node {
 namespace {

@@ -9,7 +9,7 @@
 #include "broker/configs/config_layers.h"
 #include "common/options.h"
 #include "common/result.h"
-#include "node/discovery/stack_settings.h"
+#include "node/zookeeper/stack_settings.h"
 
 namespace barnabas::node {
 

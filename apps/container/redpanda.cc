@@ -8,7 +8,7 @@
 #include "common/joined.h"
 #include "common/text.h"
 #include "common/xxhash.h"
-#include "node/discovery/role_settings.h"
+#include "node/zookeeper/role_settings.h"
 
 namespace barnabas::apps {
 namespace redpanda {

@@ -12,7 +12,7 @@
 #include "broker/configs/removed_options.h"
 #include "common/letter_case.h"
 #include "common/text.h"
-#include "node/discovery/stack_settings.h"
+#include "node/zookeeper/stack_settings.h"
 #include "security/java_properties.h"
 
 namespace barnabas::apps {

@@ -6,7 +6,7 @@
 
 #include "common/letter_case.h"
 #include "common/text.h"
-#include "node/discovery/stack_settings.h"
+#include "node/zookeeper/stack_settings.h"
 
 namespace barnabas::apps {
 namespace {

@@ -13,10 +13,10 @@
 #include "client/tests/zookeeper_server.h"
 #include "common/text.h"
 #include "controller/controller.h"
-#include "node/discovery/stack.h"
 #include "node/first_use.h"
 #include "node/server_config.h"
 #include "node/tests/running_server.h"
+#include "node/zookeeper/membership.h"
 #include "tools/tools.h"
 
 namespace barnabas::apps {
@@ -269,7 +269,7 @@ TEST_F(FoundingTest, TooManyAclNodesAreRefused) {
 class StackTest : public ::testing::Test {
  protected:
   struct Member {
-    std::optional<Stack> stack;
+    std::optional<ZooKeeperMembership> stack;
     std::unique_ptr<Server> server;
   };
 

@@ -1,5 +1,5 @@
 // The users and ACLs in ZooKeeper as changes of the metadata.
-#include "node/discovery/security_changes.h"
+#include "node/zookeeper/security_changes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

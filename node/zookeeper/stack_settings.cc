@@ -1,4 +1,4 @@
-#include "node/discovery/stack_settings.h"
+#include "node/zookeeper/stack_settings.h"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "node/discovery/founding.h"
+#include "node/zookeeper/founding.h"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>

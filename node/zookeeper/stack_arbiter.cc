@@ -1,4 +1,4 @@
-#include "node/discovery/stack_arbiter.h"
+#include "node/zookeeper/stack_arbiter.h"
 
 #include <nlohmann/json.hpp>
 

@@ -1,4 +1,4 @@
-#include "node/discovery/twin_broker.h"
+#include "node/zookeeper/twin_broker.h"
 
 #include <algorithm>
 #include <thread>
@@ -7,7 +7,7 @@
 #include "common/contains.h"
 #include "common/logging.h"
 #include "common/text.h"
-#include "node/discovery/publication.h"
+#include "node/zookeeper/publication.h"
 
 namespace barnabas::node {
 namespace {

@@ -8,7 +8,7 @@
 #include "client/metadata.h"
 #include "client/zookeeper/nodes.h"
 #include "common/result.h"
-#include "node/discovery/founding.h"
+#include "node/zookeeper/founding.h"
 
 namespace barnabas::node {
 

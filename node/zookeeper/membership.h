@@ -17,27 +17,27 @@
 #include "common/mutex.h"
 #include "common/result.h"
 #include "network/io_threads.h"
-#include "node/discovery/founding.h"
-#include "node/discovery/kafka_metadata.h"
-#include "node/discovery/local_claim.h"
-#include "node/discovery/publication.h"
-#include "node/discovery/repeated_read.h"
-#include "node/discovery/role_settings.h"
-#include "node/discovery/stack_arbiter.h"
-#include "node/discovery/stack_security.h"
-#include "node/discovery/stack_settings.h"
+#include "node/zookeeper/founding.h"
+#include "node/zookeeper/kafka_metadata.h"
+#include "node/zookeeper/local_claim.h"
+#include "node/zookeeper/publication.h"
+#include "node/zookeeper/repeated_read.h"
+#include "node/zookeeper/role_settings.h"
+#include "node/zookeeper/stack_arbiter.h"
+#include "node/zookeeper/stack_security.h"
+#include "node/zookeeper/stack_settings.h"
 
 namespace barnabas::node {
 
 // Chooses the role of a broker before it starts, and publishes it while it runs. A broker that may be
 // alone needs no ZooKeeper, but waits for one that may be starting. Created and used by one thread.
-class Stack {
+class ZooKeeperMembership {
  public:
   // `node_id` is a default if the settings have `lowest_id`. `host_name` is for listeners without an
   // advertised host.
-  Stack(StackSettings settings, std::int32_t node_id, std::string host_name);
-  ~Stack() { withdraw(); }
-  Stack(const Stack&) = delete;
+  ZooKeeperMembership(StackSettings settings, std::int32_t node_id, std::string host_name);
+  ~ZooKeeperMembership() { withdraw(); }
+  ZooKeeperMembership(const ZooKeeperMembership&) = delete;
 
   // Completes the static configuration of the server. Waits for ZooKeeper unless the broker has the metadata
   // or is known to be alone. Imports the directories of a Kafka with ZooKeeper first. The error is a sentence

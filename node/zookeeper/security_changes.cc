@@ -1,4 +1,4 @@
-#include "node/discovery/security_changes.h"
+#include "node/zookeeper/security_changes.h"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>

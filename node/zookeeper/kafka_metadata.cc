@@ -1,4 +1,4 @@
-#include "node/discovery/kafka_metadata.h"
+#include "node/zookeeper/kafka_metadata.h"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>

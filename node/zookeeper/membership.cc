@@ -1,4 +1,4 @@
-#include "node/discovery/stack.h"
+#include "node/zookeeper/membership.h"
 
 #include <algorithm>
 #include <chrono>
@@ -14,9 +14,9 @@
 #include "common/random.h"
 #include "common/text.h"
 #include "common/uuid.h"
-#include "node/discovery/security_changes.h"
-#include "node/discovery/twin_broker.h"
 #include "node/log_directories.h"
+#include "node/zookeeper/security_changes.h"
+#include "node/zookeeper/twin_broker.h"
 
 namespace barnabas::node {
 
@@ -66,13 +66,13 @@ void stop_soon(std::unique_ptr<network::IoThreads> threads) {
 
 }  // namespace
 
-Stack::Stack(StackSettings settings, std::int32_t node_id, std::string host_name)
+ZooKeeperMembership::ZooKeeperMembership(StackSettings settings, std::int32_t node_id, std::string host_name)
     : settings_(std::move(settings)),
       node_id_(node_id),
       host_name_(std::move(host_name)),
       claim_(settings_.ensemble) {}
 
-void Stack::connect() {
+void ZooKeeperMembership::connect() {
   if (client_) return;
   threads_ = std::make_unique<network::IoThreads>(
       network::IoThreads::Options{.threads = 1, .blocking_threads = 1, .name = "zookeeper"});
@@ -112,7 +112,7 @@ void Stack::connect() {
   arbiter_.use(client_);
 }
 
-Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
+Result<void, std::string> ZooKeeperMembership::choose_role(broker::ConfigTexts& texts) {
   directories_ = log_directory_paths(texts);
   if (auto restored = restore_identities(directories_); !restored) return restored;
   if (const HeldData old = held_data(texts); old.needs_import)
@@ -172,12 +172,12 @@ Result<void, std::string> Stack::choose_role(broker::ConfigTexts& texts) {
   return {};
 }
 
-bool Stack::may_be_alone(const HeldData& held) const {
+bool ZooKeeperMembership::may_be_alone(const HeldData& held) const {
   return held.kind == HeldData::Kind::kNothing && !settings_.is_replicated && !settings_.expects_others;
 }
 
 // Two brokers that found a cluster each cannot be merged once both have data.
-bool Stack::reaches_zookeeper(const HeldData& held) {
+bool ZooKeeperMembership::reaches_zookeeper(const HeldData& held) {
   // Later brokers of this machine find the claim and wait, and no other machine reaches this ZooKeeper.
   if (claim_.take()) return connects_at_once() && decide({});
   const auto began = std::chrono::steady_clock::now();
@@ -198,7 +198,7 @@ bool Stack::reaches_zookeeper(const HeldData& held) {
   }
 }
 
-milliseconds Stack::time_before_alone(const HeldData& held) const {
+milliseconds ZooKeeperMembership::time_before_alone(const HeldData& held) const {
   const MutexLock lock(mutex_);
   if (failure_ == zookeeper::kOnlyProbes) return {};
   if (is_second_ && failure_ != zookeeper::kHasOtherClient) return {};  // the stand-in has ended
@@ -207,7 +207,7 @@ milliseconds Stack::time_before_alone(const HeldData& held) const {
   return may_be_alone(held) ? settings_.name_timeout : settings_.connection_timeout;
 }
 
-void Stack::warn_of_own_cluster(milliseconds waited) {
+void ZooKeeperMembership::warn_of_own_cluster(milliseconds waited) {
   const MutexLock lock(mutex_);
   if (is_second_) return;  // the start ends
   told_silence_ = true;
@@ -217,7 +217,7 @@ void Stack::warn_of_own_cluster(milliseconds waited) {
                     "zookeeper.connect to start without waiting");
 }
 
-void Stack::let_neighbor_found() {
+void ZooKeeperMembership::let_neighbor_found() {
   const auto deadline = std::chrono::steady_clock::now() + kTimeForNeighbor;
   while (claim_.is_held_by_another() && std::chrono::steady_clock::now() < deadline) {
     if (Founding(*nodes_).has_founder().value_or(false)) return;
@@ -225,14 +225,14 @@ void Stack::let_neighbor_found() {
   }
 }
 
-bool Stack::connects_at_once() {
+bool ZooKeeperMembership::connects_at_once() {
   ReleasableLock lock(mutex_);
   changed_.wait_for(lock, kTimeForLone,
                     [this]() REQUIRES(mutex_) { return is_connected_ || !failure_.empty(); });
   return is_connected_;
 }
 
-Result<Founding::Outcome, zookeeper::Error> Stack::decide(Founding::Rights rights) const {
+Result<Founding::Outcome, zookeeper::Error> ZooKeeperMembership::decide(Founding::Rights rights) const {
   const Founding founding(*nodes_);
   auto outcome = founding.decide(self_, {.may_found = rights.may_found, .replaces_lost = false});
   if (!outcome || outcome->kind != Kind::kJoins || outcome->founder.node_id != self_.node_id ||
@@ -247,7 +247,7 @@ Result<Founding::Outcome, zookeeper::Error> Stack::decide(Founding::Rights right
 }
 
 // After ZooKeeper has lost its data, a broker with a new directory would otherwise keep a cluster of its own.
-void Stack::claim_early() {
+void ZooKeeperMembership::claim_early() {
   early_claim_.start(
       [founding = Founding(*nodes_), self = self_]() -> std::optional<milliseconds> {
         const auto outcome = founding.decide(self, {.replaces_lost = false});
@@ -261,7 +261,7 @@ void Stack::claim_early() {
 }
 
 // Without replication, the founder keeps the default id, as a broker without ZooKeeper does.
-Result<void, std::string> Stack::choose_id(const HeldData& held) {
+Result<void, std::string> ZooKeeperMembership::choose_id(const HeldData& held) {
   if (held.node_id || held.kind != HeldData::Kind::kNothing) return {};
   if (!settings_.is_replicated && connects_at_once())
     if (const auto outcome = decide({}); outcome && outcome->kind != Kind::kJoins) return {};
@@ -283,7 +283,7 @@ Result<void, std::string> Stack::choose_id(const HeldData& held) {
   return unexpected(refusal.empty() ? explain_silence() : refusal);
 }
 
-Result<void, std::string> Stack::wait_for_founder(const HeldData& held) {
+Result<void, std::string> ZooKeeperMembership::wait_for_founder(const HeldData& held) {
   using Clock = std::chrono::steady_clock;
   const auto known =
       held.cluster_id.empty() ? std::nullopt : parse_founder(read_file_bytes(memory_).value_or(""));
@@ -321,7 +321,7 @@ Result<void, std::string> Stack::wait_for_founder(const HeldData& held) {
   }
 }
 
-bool Stack::is_connected() {
+bool ZooKeeperMembership::is_connected() {
   const MutexLock lock(mutex_);
   const auto now = std::chrono::steady_clock::now();
   if (!is_connected_ && !failure_.empty() && now >= next_reminder_) {
@@ -333,7 +333,7 @@ bool Stack::is_connected() {
   return is_connected_;
 }
 
-std::string Stack::look_for_founder(const HeldData& held) {
+std::string ZooKeeperMembership::look_for_founder(const HeldData& held) {
   const Founding founding(*nodes_);
   const bool is_new = held.cluster_id.empty();
   const auto has_replicas = nodes_->exists(kReplicatedPath);
@@ -377,7 +377,7 @@ std::string Stack::look_for_founder(const HeldData& held) {
   return controllers_.empty() ? "the founder has not started yet" : "";
 }
 
-std::string Stack::explain_silence() const {
+std::string ZooKeeperMembership::explain_silence() const {
   const MutexLock lock(mutex_);
   return concat(
       "ZooKeeper at ", settings_.ensemble.to_string(), " does not answer within ",
@@ -387,14 +387,14 @@ std::string Stack::explain_silence() const {
       "for a broker on its own");
 }
 
-std::string Stack::advice() const {
+std::string ZooKeeperMembership::advice() const {
   if (founds_) return {};
   return concat(". According to ZooKeeper, broker ", founder_.node_id, " has founded the cluster, at ",
                 founder_.controller.to_string(),
                 ". If that broker is gone for good, delete /barnabas in ZooKeeper");
 }
 
-void Stack::publish(Running running) {
+void ZooKeeperMembership::publish(Running running) {
   if (const auto copied = copy_identities(directories_); !copied)
     stack_logger.warn("Cannot copy meta.properties: ", copied.error());
   running_ = std::make_unique<Running>(std::move(running));
@@ -404,7 +404,7 @@ void Stack::publish(Running running) {
   publisher_ = std::thread([this] { keep_published(); });
 }
 
-void Stack::keep_published() {
+void ZooKeeperMembership::keep_published() {
   early_claim_.stop();
   bool is_done = false;
   while (true) {
@@ -432,7 +432,7 @@ void Stack::keep_published() {
 }
 
 // Below a node that does not exist yet, everybody could create users and ACLs.
-bool Stack::protect_folders() {
+bool ZooKeeperMembership::protect_folders() {
   if (!settings_.access.protects_nodes || has_protected_) return true;
   std::vector<std::string> folders = zookeeper::acl_folders();
   folders.emplace_back(kUsersRoot);
@@ -442,7 +442,7 @@ bool Stack::protect_folders() {
   return has_protected_;
 }
 
-bool Stack::publish_once() {
+bool ZooKeeperMembership::publish_once() {
   const bool is_protected = protect_folders();
   const Founding founding(*nodes_);
   const bool controls = running_->controller_port != 0;
@@ -478,7 +478,7 @@ bool Stack::publish_once() {
   return publication_->update(image, image->controller_id() == node_id_) && !may_give_way && is_protected;
 }
 
-void Stack::withdraw() {
+void ZooKeeperMembership::withdraw() {
   arbiter_.use(nullptr);
   {
     const MutexLock lock(mutex_);

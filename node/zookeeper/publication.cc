@@ -1,4 +1,4 @@
-#include "node/discovery/publication.h"
+#include "node/zookeeper/publication.h"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
@@ -9,14 +9,15 @@
 #include "common/logging.h"
 #include "common/text.h"
 #include "common/xxhash.h"
-#include "node/discovery/founding.h"
+#include "node/zookeeper/founding.h"
 
 namespace barnabas::node {
 
 using client::zookeeper::Error;
-using Json = json::Value;
 
 namespace {
+
+using Json = json::Value;
 
 const Logger publication_logger("apps.Publication");
 

@@ -14,8 +14,8 @@
 #include "broker/configs/config_layers.h"
 #include "common/mutex.h"
 #include "common/result.h"
-#include "node/discovery/repeated_read.h"
-#include "node/discovery/security_changes.h"
+#include "node/zookeeper/repeated_read.h"
+#include "node/zookeeper/security_changes.h"
 #include "security/acl/acl_authorizer.h"
 
 namespace barnabas::node {

@@ -1,4 +1,4 @@
-#include "node/discovery/role_settings.h"
+#include "node/zookeeper/role_settings.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -14,8 +14,8 @@
 #include "controller/format.h"
 #include "network/socket_address.h"
 #include "network/unique_socket.h"
-#include "node/discovery/kafka_directories.h"
 #include "node/log_directories.h"
+#include "node/zookeeper/kafka_directories.h"
 #include "storage/files/posix_file_system.h"
 #include "storage/recovery/stored_logs.h"
 

@@ -1,4 +1,5 @@
-// Stack: takes over the log directories of a broker of Apache Kafka, with the metadata in ZooKeeper.
+// ZooKeeperMembership: takes over the log directories of a broker of Apache Kafka, with the metadata in
+// ZooKeeper.
 #include <algorithm>
 #include <chrono>
 #include <thread>
@@ -7,11 +8,11 @@
 #include "client/listens.h"
 #include "common/logging.h"
 #include "common/text.h"
-#include "node/discovery/kafka_directories.h"
-#include "node/discovery/kafka_metadata.h"
-#include "node/discovery/security_changes.h"
-#include "node/discovery/stack.h"
 #include "node/log_directories.h"
+#include "node/zookeeper/kafka_directories.h"
+#include "node/zookeeper/kafka_metadata.h"
+#include "node/zookeeper/membership.h"
+#include "node/zookeeper/security_changes.h"
 #include "storage/files/posix_file_system.h"
 
 namespace barnabas::node {
@@ -30,7 +31,8 @@ bool has_several_replicas(const controller::MetadataRecord& record) {
 
 }  // namespace
 
-Result<void, std::string> Stack::import_cluster(const broker::ConfigTexts& texts, const HeldData& held) {
+Result<void, std::string> ZooKeeperMembership::import_cluster(const broker::ConfigTexts& texts,
+                                                              const HeldData& held) {
   if (settings_.lowest_id) node_id_ = held.node_id.value_or(node_id_);
   const std::vector<std::string> paths = log_directory_paths(texts);
   const auto refuse = [&paths](const std::string& why) {
@@ -81,7 +83,7 @@ Result<void, std::string> Stack::import_cluster(const broker::ConfigTexts& texts
   return {};
 }
 
-Result<void, std::string> Stack::become_replicated() {
+Result<void, std::string> ZooKeeperMembership::become_replicated() {
   if (settings_.is_replicated) return {};
   const auto files = storage::posix_file_system();
   auto done = storage::make_directories(*files, directories_.front());
@@ -91,7 +93,7 @@ Result<void, std::string> Stack::become_replicated() {
   return {};
 }
 
-std::string Stack::wait_until_empty(const std::function<std::string()>& look) const {
+std::string ZooKeeperMembership::wait_until_empty(const std::function<std::string()>& look) const {
   const auto deadline = std::chrono::steady_clock::now() + settings_.start_timeout;
   for (std::string told;; std::this_thread::sleep_for(kBetweenImportLooks)) {
     std::string why = look();
@@ -101,7 +103,7 @@ std::string Stack::wait_until_empty(const std::function<std::string()>& look) co
 }
 
 // ZooKeeper keeps the registration of a broker that was killed until its session ends.
-std::string Stack::read_stopped_cluster(KafkaNodes& found) {
+std::string ZooKeeperMembership::read_stopped_cluster(KafkaNodes& found) {
   if (!connects_at_once()) {
     const MutexLock lock(mutex_);
     return concat("ZooKeeper at ", settings_.ensemble.to_string(), " has the topics, but does not answer",
@@ -118,7 +120,7 @@ std::string Stack::read_stopped_cluster(KafkaNodes& found) {
   return {};
 }
 
-std::string Stack::look_for_import(const std::string& mark, bool& founds) {
+std::string ZooKeeperMembership::look_for_import(const std::string& mark, bool& founds) {
   constexpr std::string_view kAdvice = "stop all brokers and delete /barnabas in ZooKeeper";
   const Founding founding(*nodes_);
   const auto outcome = decide({});

@@ -9,7 +9,7 @@
 
 #include "common/result.h"
 #include "common/uuid.h"
-#include "node/discovery/kafka_metadata.h"
+#include "node/zookeeper/kafka_metadata.h"
 #include "storage/files/file_system.h"
 
 namespace barnabas::node {

@@ -1,4 +1,4 @@
-#include "node/discovery/stack_security.h"
+#include "node/zookeeper/stack_security.h"
 
 #include <algorithm>
 #include <future>
@@ -14,10 +14,10 @@
 #include "common/text.h"
 #include "controller/controller.h"
 #include "controller/zookeeper_notes.h"
-#include "node/discovery/founding.h"
-#include "node/discovery/publication.h"
 #include "node/log_directories.h"
 #include "node/node.h"
+#include "node/zookeeper/founding.h"
+#include "node/zookeeper/publication.h"
 #include "storage/files/posix_file_system.h"
 
 namespace barnabas::node {

@@ -1,4 +1,4 @@
-#include "node/discovery/repeated_read.h"
+#include "node/zookeeper/repeated_read.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "node/discovery/kafka_directories.h"
+#include "node/zookeeper/kafka_directories.h"
 
 #include <algorithm>
 #include <memory>

@@ -1,4 +1,4 @@
-#include "node/discovery/local_claim.h"
+#include "node/zookeeper/local_claim.h"
 
 #include <sys/socket.h>
 #include <sys/un.h>
