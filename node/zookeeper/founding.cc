@@ -1,8 +1,11 @@
 #include "node/zookeeper/founding.h"
 
 #include <algorithm>
+#include <chrono>
 #include <nlohmann/json.hpp>
+#include <thread>
 
+#include "client/listens.h"
 #include "common/json.h"
 #include "common/text.h"
 
@@ -16,6 +19,8 @@ namespace {
 
 constexpr const char* kMembersPath = "/barnabas/members";
 constexpr const char* kRivalPath = "/barnabas/rival";
+constexpr std::chrono::milliseconds kTimeToListen{2'000};  // of a founder, after it has published itself
+constexpr std::chrono::milliseconds kBetweenFounderProbes{50};
 
 std::string text_in(const json::Value& json, const char* key) {
   const auto found = json.find(key);
@@ -102,6 +107,19 @@ Result<Founding::Outcome, Error> Founding::decide(const Founder& self, Rights ri
     const auto changed = nodes_.set(kFounderPath, json_of(self), node->version);
     if (!changed && changed.error().kind != Error::Kind::kBadVersion) return unexpected(changed.error());
   }
+}
+
+Result<Founding::Outcome, Error> Founding::probe_and_decide(const Founder& self, Rights rights) const {
+  auto outcome = decide(self, {.may_found = rights.may_found, .replaces_lost = false});
+  if (!outcome || outcome->kind != Kind::kJoins || outcome->founder.node_id != self.node_id ||
+      !rights.replaces_lost)
+    return outcome;
+  const auto deadline = std::chrono::steady_clock::now() + kTimeToListen;
+  while (outcome->founder.controller != self.controller && std::chrono::steady_clock::now() < deadline) {
+    if (listens(outcome->founder.controller)) return outcome;
+    std::this_thread::sleep_for(kBetweenFounderProbes);
+  }
+  return decide(self, rights);
 }
 
 Result<std::vector<Founding::Member>, Error> Founding::others_of(const Founder& founder,

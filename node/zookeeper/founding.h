@@ -60,6 +60,8 @@ class Founding {
     bool replaces_lost = true;
   };
   Result<Outcome, client::zookeeper::Error> decide(const Founder& self, Rights rights) const;
+  // The same, but replaces a founder with the same id only if its controller does not listen.
+  Result<Outcome, client::zookeeper::Error> probe_and_decide(const Founder& self, Rights rights) const;
   Result<bool, client::zookeeper::Error> has_founder() const;
   Result<void, client::zookeeper::Error> note_member(const Member& member,
                                                      const std::string& cluster_id) const;

@@ -1,17 +1,18 @@
-// ZooKeeperMembership: takes over the log directories of a broker of Apache Kafka, with the metadata in
-// ZooKeeper.
+#include "node/zookeeper/kafka_import.h"
+
 #include <algorithm>
 #include <chrono>
 #include <thread>
 #include <utility>
 
 #include "client/listens.h"
+#include "common/file_reader.h"
 #include "common/logging.h"
 #include "common/text.h"
 #include "node/log_directories.h"
 #include "node/zookeeper/kafka_directories.h"
 #include "node/zookeeper/kafka_metadata.h"
-#include "node/zookeeper/membership.h"
+#include "node/zookeeper/publication.h"
 #include "node/zookeeper/security_changes.h"
 #include "storage/files/posix_file_system.h"
 
@@ -22,6 +23,7 @@ const Logger import_logger("apps.Import");
 
 // The cluster id and the controller epoch of the metadata that the founder has imported.
 constexpr const char* kImportPath = "/barnabas/import";
+constexpr const char* kReplicatedFile = "/barnabas.replicated";
 constexpr std::chrono::milliseconds kBetweenImportLooks{100};
 
 bool has_several_replicas(const controller::MetadataRecord& record) {
@@ -31,9 +33,8 @@ bool has_several_replicas(const controller::MetadataRecord& record) {
 
 }  // namespace
 
-Result<void, std::string> ZooKeeperMembership::import_cluster(const broker::ConfigTexts& texts,
-                                                              const HeldData& held) {
-  if (settings_.lowest_id) node_id_ = held.node_id.value_or(node_id_);
+Result<void, std::string> KafkaImport::run(const broker::ConfigTexts& texts, const HeldData& held,
+                                           const std::string& host_name) {
   const std::vector<std::string> paths = log_directory_paths(texts);
   const auto refuse = [&paths](const std::string& why) {
     return unexpected(
@@ -42,9 +43,9 @@ Result<void, std::string> ZooKeeperMembership::import_cluster(const broker::Conf
   if (settings_.lowest_id && !held.node_id)
     return refuse("Its meta.properties is missing, so set broker.id to the id that the broker had");
   broker::ConfigTexts of_founder = texts;
-  auto controller = make_founder(of_founder, host_name_);
+  auto controller = make_founder(of_founder, host_name);
   if (!controller) return unexpected(std::move(controller.error()));
-  connect();
+  session_.open();
   KafkaNodes nodes;
   if (const std::string why = wait_until_empty([&] { return read_stopped_cluster(nodes); }); !why.empty())
     return refuse(why);
@@ -55,8 +56,8 @@ Result<void, std::string> ZooKeeperMembership::import_cluster(const broker::Conf
   if (!metadata) return refuse(metadata.error());
   // What cannot be read now is left to StackSecurity, which also logs the reason.
   SecurityRoots roots;
-  (void)read_acls(*nodes_, roots);
-  (void)read_users(*nodes_, roots);
+  (void)read_acls(session_.nodes(), roots);
+  (void)read_users(session_.nodes(), roots);
   std::ranges::move(security_changes(*metadata->image, roots, *system_random()),
                     std::back_inserter(metadata->records));
   const auto files = storage::posix_file_system();
@@ -70,9 +71,9 @@ Result<void, std::string> ZooKeeperMembership::import_cluster(const broker::Conf
     return refuse(why);
   // Kafka replicates its internal topics by default, so the settings need not show it.
   if (founds && !settings_.is_replicated && std::ranges::any_of(metadata->records, has_several_replicas)) {
-    if (const auto noted = put_node(*nodes_, kReplicatedPath, ""); !noted)
+    if (const auto noted = put_node(session_.nodes(), kReplicatedPath, ""); !noted)
       return refuse(noted.error().message);
-    if (const auto marked = become_replicated(); !marked) return refuse(marked.error());
+    if (const auto marked = write_replicated_mark(paths.front()); !marked) return refuse(marked.error());
   }
   if (const auto done = directories.convert(metadata_directory_path(texts), founds); !done)
     return refuse(done.error());
@@ -83,17 +84,7 @@ Result<void, std::string> ZooKeeperMembership::import_cluster(const broker::Conf
   return {};
 }
 
-Result<void, std::string> ZooKeeperMembership::become_replicated() {
-  if (settings_.is_replicated) return {};
-  const auto files = storage::posix_file_system();
-  auto done = storage::make_directories(*files, directories_.front());
-  if (done) done = storage::replace_file(*files, replicated_file(), {});
-  if (!done) return unexpected(done.error().to_string());
-  settings_.is_replicated = true;
-  return {};
-}
-
-std::string ZooKeeperMembership::wait_until_empty(const std::function<std::string()>& look) const {
+std::string KafkaImport::wait_until_empty(const std::function<std::string()>& look) const {
   const auto deadline = std::chrono::steady_clock::now() + settings_.start_timeout;
   for (std::string told;; std::this_thread::sleep_for(kBetweenImportLooks)) {
     std::string why = look();
@@ -103,27 +94,26 @@ std::string ZooKeeperMembership::wait_until_empty(const std::function<std::strin
 }
 
 // ZooKeeper keeps the registration of a broker that was killed until its session ends.
-std::string ZooKeeperMembership::read_stopped_cluster(KafkaNodes& found) {
-  if (!connects_at_once()) {
-    const MutexLock lock(mutex_);
+std::string KafkaImport::read_stopped_cluster(KafkaNodes& found) {
+  if (!session_.connects_at_once()) {
     return concat("ZooKeeper at ", settings_.ensemble.to_string(), " has the topics, but does not answer",
-                  failure_.empty() ? "" : ": ", failure_, ". Start it with its own image and volume");
+                  session_.failure_suffix(), ". Start it with its own image and volume");
   }
-  const auto foreign = find_foreign_broker(*nodes_);
+  const auto foreign = find_foreign_broker(session_.nodes());
   if (!foreign) return foreign.error().message;
   if (*foreign)
     return concat("Broker ", **foreign, " of Apache Kafka is still registered in ZooKeeper. ",
                   "Stop all of Kafka's brokers");
-  auto read = read_kafka_nodes(*nodes_);
+  auto read = read_kafka_nodes(session_.nodes());
   if (!read) return read.error().message;
   found = std::move(*read);
   return {};
 }
 
-std::string ZooKeeperMembership::look_for_import(const std::string& mark, bool& founds) {
+std::string KafkaImport::look_for_import(const std::string& mark, bool& founds) {
   constexpr std::string_view kAdvice = "stop all brokers and delete /barnabas in ZooKeeper";
-  const Founding founding(*nodes_);
-  const auto outcome = decide({});
+  const Founding founding(session_.nodes());
+  const auto outcome = founding.probe_and_decide(self_, {});
   if (!outcome) return outcome.error().message;
   const bool is_founder = outcome->kind == Founding::Outcome::Kind::kFounds;
   const Founder& founder = is_founder ? self_ : outcome->founder;
@@ -137,10 +127,10 @@ std::string ZooKeeperMembership::look_for_import(const std::string& mark, bool& 
   if (!members) return members.error().message;
   founds = is_founder && members->empty();
   if (founds) {
-    const auto noted = put_node(*nodes_, kImportPath, mark);
+    const auto noted = put_node(session_.nodes(), kImportPath, mark);
     return noted ? "" : noted.error().message;
   }
-  const auto imported = nodes_->get(kImportPath);
+  const auto imported = session_.nodes().get(kImportPath);
   if (!imported || imported->data != mark)
     return concat("Broker ", founder.node_id,
                   " has not imported the metadata, or Apache Kafka has run since. ",
@@ -149,6 +139,18 @@ std::string ZooKeeperMembership::look_for_import(const std::string& mark, bool& 
   if ((!is_founder && listens(founder.controller)) || std::ranges::any_of(*members, runs)) return {};
   return concat("Other brokers have imported the metadata, but none of their controllers runs. Start them. ",
                 "If all brokers have Kafka's directories again, ", kAdvice);
+}
+
+bool has_replicated_mark(const std::string& directory) {
+  return path_exists(directory + kReplicatedFile);
+}
+
+Result<void, std::string> write_replicated_mark(const std::string& directory) {
+  const auto files = storage::posix_file_system();
+  auto done = storage::make_directories(*files, directory);
+  if (done) done = storage::replace_file(*files, directory + kReplicatedFile, {});
+  if (!done) return unexpected(done.error().to_string());
+  return {};
 }
 
 }  // namespace barnabas::node

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <fstream>
-#include <future>
 #include <utility>
 
 #include "client/listens.h"
@@ -15,6 +14,7 @@
 #include "common/text.h"
 #include "common/uuid.h"
 #include "node/log_directories.h"
+#include "node/zookeeper/kafka_import.h"
 #include "node/zookeeper/security_changes.h"
 #include "node/zookeeper/twin_broker.h"
 
@@ -29,14 +29,10 @@ namespace {
 const Logger stack_logger("apps.Stack");
 
 constexpr milliseconds kBetweenLooks{50};
-constexpr milliseconds kTimeForLone{1'000};       // for the one attempt of a broker that is known to be alone
 constexpr milliseconds kTimeForNeighbor{10'000};  // several times the longest pause between its attempts
-constexpr milliseconds kBetweenReminders{10'000};
-constexpr milliseconds kTimeToListen{2'000};  // of a founder, after it has published itself
 // A member that knows its controller from an earlier start needs ZooKeeper only if the controller has moved.
 constexpr milliseconds kTimeForKnown{2'000};
 constexpr milliseconds kBetweenUpdates{1'000};
-constexpr milliseconds kGraceForEnd{1'000};
 
 std::string orphans_text(const Founding::Outcome& outcome) {
   std::vector<std::int32_t> ids;
@@ -49,76 +45,25 @@ std::string orphans_text(const Founding::Outcome& outcome) {
       ". Restore its volume; or, for a new cluster, empty theirs, too, or delete /barnabas in ZooKeeper");
 }
 
-// Runs `stop`, but does not wait long: it may have to wait for the resolver of a network that is down.
-void stop_soon(std::unique_ptr<network::IoThreads> threads) {
-  std::promise<void> stopped;
-  std::future<void> end = stopped.get_future();
-  std::thread stopper([threads = std::move(threads), stopped = std::move(stopped)]() mutable {
-    threads->stop();
-    stopped.set_value();
-  });
-  if (end.wait_for(kGraceForEnd) == std::future_status::ready) {
-    stopper.join();
-  } else {
-    stopper.detach();
-  }
-}
-
 }  // namespace
 
 ZooKeeperMembership::ZooKeeperMembership(StackSettings settings, std::int32_t node_id, std::string host_name)
     : settings_(std::move(settings)),
       node_id_(node_id),
       host_name_(std::move(host_name)),
-      claim_(settings_.ensemble) {}
-
-void ZooKeeperMembership::connect() {
-  if (client_) return;
-  threads_ = std::make_unique<network::IoThreads>(
-      network::IoThreads::Options{.threads = 1, .blocking_threads = 1, .name = "zookeeper"});
-  zookeeper::ClientOptions options;
-  options.ensemble = settings_.ensemble;
-  options.access = settings_.access;
-  options.session_timeout = settings_.session_timeout;
-  options.on_connected = [this](bool is_new) {
-    const MutexLock lock(mutex_);
-    if (std::exchange(had_session_, true) && is_new)
-      stack_logger.info("The broker has a new session with ZooKeeper, and publishes its nodes again");
-    is_connected_ = has_news_ = true;
-    is_second_ = false;
-    has_new_session_ |= is_new;
-    changed_.notify_all();
-  };
-  options.on_resolved = [this] {
-    const MutexLock lock(mutex_);
-    has_address_ = true;
-  };
-  options.on_failure = [this](const std::string& why) {
-    const MutexLock lock(mutex_);
-    if (std::exchange(is_connected_, false))
-      stack_logger.info("The connection to ZooKeeper has ended: ", why, ". The broker goes on without it");
-    failure_ = why;
-    if (why == zookeeper::kOnlyProbes) security_.note_stand_in();
-    is_second_ = why == zookeeper::kHasOtherClient || (is_second_ && why != zookeeper::kOnlyProbes);
-    changed_.notify_all();
-  };
-  options.on_change = [this](const std::string&) {
-    const MutexLock lock(mutex_);
-    has_news_ = true;
-    changed_.notify_all();
-  };
-  client_ = zookeeper::Client::open(*threads_, threads_->shared_loop(0), std::move(options));
-  nodes_ = std::make_unique<zookeeper::Nodes>(client_);
-  arbiter_.use(client_);
-}
+      claim_(settings_.ensemble),
+      session_(settings_, [this] { security_.note_stand_in(); }) {}
 
 Result<void, std::string> ZooKeeperMembership::choose_role(broker::ConfigTexts& texts) {
   directories_ = log_directory_paths(texts);
   if (auto restored = restore_identities(directories_); !restored) return restored;
-  if (const HeldData old = held_data(texts); old.needs_import)
-    if (auto imported = import_cluster(texts, old); !imported) return imported;
+  if (const HeldData old = held_data(texts); old.needs_import) {
+    if (settings_.lowest_id) node_id_ = old.node_id.value_or(node_id_);
+    if (auto imported = KafkaImport(session_, settings_, node_id_).run(texts, old, host_name_); !imported)
+      return imported;
+  }
   const HeldData held = held_data(texts);
-  settings_.is_replicated |= path_exists(replicated_file());
+  settings_.is_replicated |= has_replicated_mark(directories_.front());
   if (held.is_imported) texts.erase("barnabas.cluster.id");  // Kafka had its id from ZooKeeper
   memory_ = concat(directories_.front(), "/barnabas.founder");
   bound_address_ = plain_address(texts, host_name_);
@@ -133,10 +78,11 @@ Result<void, std::string> ZooKeeperMembership::choose_role(broker::ConfigTexts& 
     if (wanted.empty()) wanted = Uuid::random(*system_random()).to_string();
     self_.cluster_id = wanted;
   }
-  connect();
+  session_.open();
+  arbiter_.use(session_.shared_client());
   if (!needs_cluster) claim_.take();
-  if (held.node_id && connects_at_once())
-    if (auto checked = check_no_twin(*nodes_, {held.cluster_id, *held.node_id, {}},
+  if (held.node_id && session_.connects_at_once())
+    if (auto checked = check_no_twin(session_.nodes(), {held.cluster_id, *held.node_id, {}},
                                      advertised_addresses(texts, host_name_), settings_.session_timeout);
         !checked)
       return checked;
@@ -150,13 +96,13 @@ Result<void, std::string> ZooKeeperMembership::choose_role(broker::ConfigTexts& 
   }
   if (needs_cluster && !is_alone)
     if (auto found = wait_for_founder(held); !found) return found;
-  if (const MutexLock lock(mutex_); is_second_ && held.kind == HeldData::Kind::kNothing)
+  if (session_.is_second_at_stand_in() && held.kind == HeldData::Kind::kNothing)
     return unexpected(concat("The server at ", settings_.ensemble.to_string(),
                              " only answers health checks, and another host needs ZooKeeper, too. Keep the "
                              "image that ZooKeeper's service had"));
   claim_.take();
   if (!needs_cluster && settings_.is_replicated && !self_.cluster_id.empty()) claim_early();
-  if (founds_ || settings_.is_replicated) {
+  if (started_as_ == Role::kFounder || settings_.is_replicated) {
     texts = std::move(of_founder);
     // The cluster survives the loss of any broker, so all of them are controllers.
     if (settings_.is_replicated) share_control(texts, controllers_);
@@ -164,8 +110,8 @@ Result<void, std::string> ZooKeeperMembership::choose_role(broker::ConfigTexts& 
     make_member(texts, founder_.controller);
   }
   protect_folders();
-  security_.follow(texts, nodes_.get(), settings_.start_timeout);
-  if (!founds_) {
+  security_.follow(texts, &session_.nodes(), settings_.start_timeout);
+  if (started_as_ == Role::kMember) {
     stack_logger.info("Broker ", node_id_, " joins cluster ", founder_.cluster_id, ", which broker ",
                       founder_.node_id, " has founded, at ", founder_.controller.to_string());
   }
@@ -179,10 +125,10 @@ bool ZooKeeperMembership::may_be_alone(const HeldData& held) const {
 // Two brokers that found a cluster each cannot be merged once both have data.
 bool ZooKeeperMembership::reaches_zookeeper(const HeldData& held) {
   // Later brokers of this machine find the claim and wait, and no other machine reaches this ZooKeeper.
-  if (claim_.take()) return connects_at_once() && decide({});
+  if (claim_.take()) return session_.connects_at_once() && decide({});
   const auto began = std::chrono::steady_clock::now();
   while (true) {
-    if (is_connected()) {
+    if (session_.is_connected()) {
       let_neighbor_found();
       const auto outcome = decide({});
       if (outcome) return true;
@@ -191,7 +137,7 @@ bool ZooKeeperMembership::reaches_zookeeper(const HeldData& held) {
     }
     if (const milliseconds limit = time_before_alone(held);
         std::chrono::steady_clock::now() - began >= limit) {
-      warn_of_own_cluster(limit);
+      session_.warn_of_own_cluster(limit);
       return false;
     }
     std::this_thread::sleep_for(kBetweenLooks);
@@ -199,57 +145,22 @@ bool ZooKeeperMembership::reaches_zookeeper(const HeldData& held) {
 }
 
 milliseconds ZooKeeperMembership::time_before_alone(const HeldData& held) const {
-  const MutexLock lock(mutex_);
-  if (failure_ == zookeeper::kOnlyProbes) return {};
-  if (is_second_ && failure_ != zookeeper::kHasOtherClient) return {};  // the stand-in has ended
-  if (has_address_) return settings_.start_timeout;
-  // ZooKeeper has probably been removed from the stack.
-  return may_be_alone(held) ? settings_.name_timeout : settings_.connection_timeout;
-}
-
-void ZooKeeperMembership::warn_of_own_cluster(milliseconds waited) {
-  const MutexLock lock(mutex_);
-  if (is_second_) return;  // the start ends
-  told_silence_ = true;
-  stack_logger.warn("ZooKeeper at ", settings_.ensemble.to_string(), " does not answer within ",
-                    waited.count(), " ms", failure_.empty() ? "" : ": ", failure_,
-                    ". This broker starts as a cluster of its own. If it is the only broker, remove "
-                    "zookeeper.connect to start without waiting");
+  // A ZooKeeper without an address has probably been removed from the stack.
+  return session_.time_to_wait(may_be_alone(held) ? settings_.name_timeout : settings_.connection_timeout);
 }
 
 void ZooKeeperMembership::let_neighbor_found() {
   const auto deadline = std::chrono::steady_clock::now() + kTimeForNeighbor;
   while (claim_.is_held_by_another() && std::chrono::steady_clock::now() < deadline) {
-    if (Founding(*nodes_).has_founder().value_or(false)) return;
+    if (Founding(session_.nodes()).has_founder().value_or(false)) return;
     std::this_thread::sleep_for(kBetweenLooks);
   }
-}
-
-bool ZooKeeperMembership::connects_at_once() {
-  ReleasableLock lock(mutex_);
-  changed_.wait_for(lock, kTimeForLone,
-                    [this]() REQUIRES(mutex_) { return is_connected_ || !failure_.empty(); });
-  return is_connected_;
-}
-
-Result<Founding::Outcome, zookeeper::Error> ZooKeeperMembership::decide(Founding::Rights rights) const {
-  const Founding founding(*nodes_);
-  auto outcome = founding.decide(self_, {.may_found = rights.may_found, .replaces_lost = false});
-  if (!outcome || outcome->kind != Kind::kJoins || outcome->founder.node_id != self_.node_id ||
-      !rights.replaces_lost)
-    return outcome;
-  const auto deadline = std::chrono::steady_clock::now() + kTimeToListen;
-  while (outcome->founder.controller != self_.controller && std::chrono::steady_clock::now() < deadline) {
-    if (listens(outcome->founder.controller)) return outcome;
-    std::this_thread::sleep_for(kBetweenLooks);
-  }
-  return founding.decide(self_, rights);
 }
 
 // After ZooKeeper has lost its data, a broker with a new directory would otherwise keep a cluster of its own.
 void ZooKeeperMembership::claim_early() {
   early_claim_.start(
-      [founding = Founding(*nodes_), self = self_]() -> std::optional<milliseconds> {
+      [founding = Founding(session_.nodes()), self = self_]() -> std::optional<milliseconds> {
         const auto outcome = founding.decide(self, {.replaces_lost = false});
         if (!outcome) return std::nullopt;
         // A failure is repeated with the next read.
@@ -263,14 +174,14 @@ void ZooKeeperMembership::claim_early() {
 // Without replication, the founder keeps the default id, as a broker without ZooKeeper does.
 Result<void, std::string> ZooKeeperMembership::choose_id(const HeldData& held) {
   if (held.node_id || held.kind != HeldData::Kind::kNothing) return {};
-  if (!settings_.is_replicated && connects_at_once())
+  if (!settings_.is_replicated && session_.connects_at_once())
     if (const auto outcome = decide({}); outcome && outcome->kind != Kind::kJoins) return {};
   const auto deadline = std::chrono::steady_clock::now() + settings_.start_timeout;
   node_id_ = -1;
   std::string refusal;
   do {
-    if (is_connected()) {
-      const auto taken = Founding(*nodes_).take_id(*settings_.lowest_id);
+    if (session_.is_connected()) {
+      const auto taken = Founding(session_.nodes()).take_id(*settings_.lowest_id);
       if (taken) {
         node_id_ = *taken;
         stack_logger.info("No broker.id is set, so this broker takes ", node_id_, " from ZooKeeper");
@@ -291,7 +202,7 @@ Result<void, std::string> ZooKeeperMembership::wait_for_founder(const HeldData& 
   bool had_connection = false;
   std::string open;
   while (true) {
-    if (is_connected()) {
+    if (session_.is_connected()) {
       if (!std::exchange(had_connection, true)) {
         if (held.cluster_id.empty()) let_neighbor_found();
         began = Clock::now();
@@ -304,14 +215,14 @@ Result<void, std::string> ZooKeeperMembership::wait_for_founder(const HeldData& 
       stack_logger.info("The controller is expected where it was before, since ZooKeeper does not name it");
       founder_ = *known;
       controllers_ = {known->controller};
-      founds_ = false;
+      started_as_ = Role::kMember;
       return {};
     }
     const bool can_be_alone = held.kind == HeldData::Kind::kNothing && !settings_.is_replicated;
     const milliseconds limit = can_be_alone ? time_before_alone(held) : settings_.start_timeout;
     if (!had_connection && waited >= limit) {
       if (!can_be_alone) return unexpected(explain_silence());
-      warn_of_own_cluster(limit);
+      session_.warn_of_own_cluster(limit);
       return {};
     }
     if (had_connection && waited >= settings_.connection_timeout)
@@ -321,25 +232,15 @@ Result<void, std::string> ZooKeeperMembership::wait_for_founder(const HeldData& 
   }
 }
 
-bool ZooKeeperMembership::is_connected() {
-  const MutexLock lock(mutex_);
-  const auto now = std::chrono::steady_clock::now();
-  if (!is_connected_ && !failure_.empty() && now >= next_reminder_) {
-    told_silence_ = true;
-    next_reminder_ = now + kBetweenReminders;
-    stack_logger.info("Waiting for ZooKeeper at ", settings_.ensemble.to_string(),
-                      " to find the other brokers: ", failure_);
-  }
-  return is_connected_;
-}
-
 std::string ZooKeeperMembership::look_for_founder(const HeldData& held) {
-  const Founding founding(*nodes_);
+  const Founding founding(session_.nodes());
   const bool is_new = held.cluster_id.empty();
-  const auto has_replicas = nodes_->exists(kReplicatedPath);
+  const auto has_replicas = session_.nodes().exists(kReplicatedPath);
   if (!has_replicas) return has_replicas.error().message;
-  if (*has_replicas)
-    if (const auto marked = become_replicated(); !marked) return marked.error();
+  if (*has_replicas && !settings_.is_replicated) {
+    if (const auto marked = write_replicated_mark(directories_.front()); !marked) return marked.error();
+    settings_.is_replicated = true;
+  }
   // Tells the founder, which may have lost its data, that nothing here depends on them.
   if (is_new && !has_noted_) has_noted_ = founding.note_member({node_id_, {}}, "").has_value();
   const bool may_found = is_new || may_be_alone(held);
@@ -352,7 +253,7 @@ std::string ZooKeeperMembership::look_for_founder(const HeldData& held) {
     if (!members->empty() || held.kind == HeldData::Kind::kRecords)
       *outcome = {Kind::kOrphans, self_, std::move(*members)};
   }
-  founds_ = outcome->kind == Kind::kFounds;
+  started_as_ = outcome->kind == Kind::kFounds ? Role::kFounder : Role::kMember;
   founder_ = outcome->founder;
   controllers_.clear();
   if (outcome->kind == Kind::kJoins && founder_.controller.port != 0)
@@ -378,17 +279,16 @@ std::string ZooKeeperMembership::look_for_founder(const HeldData& held) {
 }
 
 std::string ZooKeeperMembership::explain_silence() const {
-  const MutexLock lock(mutex_);
   return concat(
       "ZooKeeper at ", settings_.ensemble.to_string(), " does not answer within ",
-      settings_.start_timeout.count(), " ms", failure_.empty() ? "" : ": ", failure_, ". ",
+      settings_.start_timeout.count(), " ms", session_.failure_suffix(), ". ",
       node_id_ < 0 ? "This broker" : concat("Broker ", node_id_),
       " is one of several, which find each other there. Start ZooKeeper; or remove zookeeper.connect "
       "for a broker on its own");
 }
 
 std::string ZooKeeperMembership::advice() const {
-  if (founds_) return {};
+  if (started_as_ == Role::kFounder) return {};
   return concat(". According to ZooKeeper, broker ", founder_.node_id, " has founded the cluster, at ",
                 founder_.controller.to_string(),
                 ". If that broker is gone for good, delete /barnabas in ZooKeeper");
@@ -400,30 +300,19 @@ void ZooKeeperMembership::publish(Running running) {
   running_ = std::make_unique<Running>(std::move(running));
   self_.cluster_id = running_->cluster_id;
   if (running_->controller_port != 0) self_.controller.port = running_->controller_port;
-  publication_ = std::make_unique<Publication>(*nodes_, clock_, node_id_, bound_address_);
+  publication_ = std::make_unique<Publication>(session_.nodes(), clock_, node_id_, bound_address_);
   publisher_ = std::thread([this] { keep_published(); });
 }
 
 void ZooKeeperMembership::keep_published() {
   early_claim_.stop();
   bool is_done = false;
-  while (true) {
-    {
-      ReleasableLock lock(mutex_);
-      if (!stops_ && !(is_connected_ && has_news_)) changed_.wait_for(lock, kBetweenUpdates);
-      if (stops_) return;
-      if (!is_connected_) {
-        if (!failure_.empty() && !std::exchange(told_silence_, true))
-          stack_logger.info("ZooKeeper at ", settings_.ensemble.to_string(), " does not answer: ", failure_,
-                            ". The broker runs without it, and will publish itself there later");
-        continue;
-      }
-      if (std::exchange(has_new_session_, false)) {
-        publication_->begin_session();
-        has_protected_ = false;  // ZooKeeper may have lost its data
-      }
-      if (std::exchange(has_news_, false)) is_done = false;
+  while (const auto news = session_.wait_for_news(kBetweenUpdates)) {
+    if (*news == ZooKeeperSession::News::kNewSession) {
+      publication_->begin_session();
+      has_protected_ = false;  // ZooKeeper may have lost its data
     }
+    if (*news != ZooKeeperSession::News::kNone) is_done = false;
     const auto image = running_->metadata.get();
     if (is_done && image == published_) continue;
     is_done = publish_once();
@@ -437,18 +326,19 @@ bool ZooKeeperMembership::protect_folders() {
   std::vector<std::string> folders = zookeeper::acl_folders();
   folders.emplace_back(kUsersRoot);
   has_protected_ = std::ranges::all_of(folders, [this](const std::string& path) {
-    return nodes_->exists(path) == true || zookeeper::put_node(*nodes_, path, "");
+    return session_.nodes().exists(path) == true || zookeeper::put_node(session_.nodes(), path, "");
   });
   return has_protected_;
 }
 
 bool ZooKeeperMembership::publish_once() {
   const bool is_protected = protect_folders();
-  const Founding founding(*nodes_);
+  const Founding founding(session_.nodes());
   const bool controls = running_->controller_port != 0;
-  const bool may_give_way = (founds_ || is_founder_) && !running_->is_used();
-  if (is_founder_ && may_give_way && !founding.give_way(self_)) return false;
-  const auto outcome = decide({.may_found = controls, .replaces_lost = !is_founder_});
+  const bool may_give_way =
+      (started_as_ == Role::kFounder || published_as_ == Role::kFounder) && !running_->is_used();
+  if (published_as_ == Role::kFounder && may_give_way && !founding.give_way(self_)) return false;
+  const auto outcome = decide({.may_found = controls, .replaces_lost = published_as_ != Role::kFounder});
   if (!outcome) return false;
   // Two sole controllers are two clusters, also with one cluster id.
   const bool is_same =
@@ -461,15 +351,15 @@ bool ZooKeeperMembership::publish_once() {
     return false;
   }
   running_->found_other_cluster("");
-  is_founder_ = outcome->kind == Kind::kFounds;
-  if (!founds_ && outcome->kind == Kind::kJoins && is_same) {
+  published_as_ = outcome->kind == Kind::kFounds ? Role::kFounder : Role::kMember;
+  if (started_as_ == Role::kMember && outcome->kind == Kind::kJoins && is_same) {
     if (outcome->founder != founder_ && outcome->founder.controller.port != 0)
       running_->controller_moved(outcome->founder.controller);
     founder_ = outcome->founder;
     std::ofstream(memory_, std::ios::trunc) << json_of(founder_);
   }
-  if (path_exists(replicated_file()) && nodes_->exists(kReplicatedPath) != true &&
-      !zookeeper::put_node(*nodes_, kReplicatedPath, ""))
+  if (has_replicated_mark(directories_.front()) && session_.nodes().exists(kReplicatedPath) != true &&
+      !zookeeper::put_node(session_.nodes(), kReplicatedPath, ""))
     return false;
   Founding::Member self{node_id_, {}};
   if (controls) self.controller = self_.controller;
@@ -480,23 +370,11 @@ bool ZooKeeperMembership::publish_once() {
 
 void ZooKeeperMembership::withdraw() {
   arbiter_.use(nullptr);
-  {
-    const MutexLock lock(mutex_);
-    stops_ = true;
-    changed_.notify_all();
-  }
-  if (client_) {
-    std::promise<void> closed;
-    const std::future<void> end = closed.get_future();
-    client_->close([closed = std::move(closed)]() mutable { closed.set_value(); });
-    end.wait_for(kGraceForEnd);
-  }
+  session_.close();
   if (publisher_.joinable()) publisher_.join();
   early_claim_.stop();
   security_.stop();
-  nodes_.reset();
-  client_.reset();
-  if (threads_) stop_soon(std::move(threads_));
+  session_.release();
 }
 
 }  // namespace barnabas::node
