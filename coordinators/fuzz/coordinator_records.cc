@@ -49,13 +49,13 @@ void replay(ByteView log, Core& core) {
 }
 
 void ask(const groups::GroupShard& shard) {
-  for (const auto& group : shard.list({})) {
-    (void)shard.describe(group.group_id);
-    (void)shard.describe_consumer(group.group_id);
-    (void)shard.describe_share(group.group_id);
-    (void)shard.describe_streams(group.group_id);
+  for (const auto& group : shard.queries().list({})) {
+    (void)shard.queries().describe(group.group_id);
+    (void)shard.queries().describe_consumer(group.group_id);
+    (void)shard.queries().describe_share(group.group_id);
+    (void)shard.queries().describe_streams(group.group_id);
   }
-  (void)shard.counts();
+  (void)shard.queries().counts();
 }
 
 // For every key in the log: queries the state, writes it back and encodes the resulting records.

@@ -248,7 +248,7 @@ void GroupCoordinator::list(GroupFilter filter, Answerer<ListReply> answerer) {
   for (std::size_t i = 0; i < all.size(); ++i) {
     all[i]->show(
         [gathering, filter, i](GroupShard& shard, Instant, Effects& effects) {
-          effects.answers.emplace_back([gathering, i, groups = shard.list(filter)]() mutable {
+          effects.answers.emplace_back([gathering, i, groups = shard.queries().list(filter)]() mutable {
             gathering->part([&](auto& parts) { parts[i].groups = std::move(groups); });
           });
         },
@@ -289,25 +289,28 @@ void GroupCoordinator::describe_each(const std::vector<std::string>& group_ids, 
 void GroupCoordinator::describe(std::vector<std::string> group_ids,
                                 Answerer<std::vector<GroupDescription>> answerer) {
   describe_each(group_ids, ErrorCode::kNone, std::move(answerer),
-                [](const GroupShard& shard, const std::string& id) { return shard.describe(id); });
+                [](const GroupShard& shard, const std::string& id) { return shard.queries().describe(id); });
 }
 
 void GroupCoordinator::describe_consumers(std::vector<std::string> group_ids,
                                           Answerer<std::vector<consumer::Description>> answerer) {
-  describe_each(group_ids, ErrorCode::kInvalidGroupId, std::move(answerer),
-                [](const GroupShard& shard, const std::string& id) { return shard.describe_consumer(id); });
+  describe_each(
+      group_ids, ErrorCode::kInvalidGroupId, std::move(answerer),
+      [](const GroupShard& shard, const std::string& id) { return shard.queries().describe_consumer(id); });
 }
 
 void GroupCoordinator::describe_shares(std::vector<std::string> group_ids,
                                        Answerer<std::vector<share::Description>> answerer) {
-  describe_each(group_ids, ErrorCode::kInvalidGroupId, std::move(answerer),
-                [](const GroupShard& shard, const std::string& id) { return shard.describe_share(id); });
+  describe_each(
+      group_ids, ErrorCode::kInvalidGroupId, std::move(answerer),
+      [](const GroupShard& shard, const std::string& id) { return shard.queries().describe_share(id); });
 }
 
 void GroupCoordinator::describe_streams(std::vector<std::string> group_ids,
                                         Answerer<std::vector<streams::Description>> answerer) {
-  describe_each(group_ids, ErrorCode::kInvalidGroupId, std::move(answerer),
-                [](const GroupShard& shard, const std::string& id) { return shard.describe_streams(id); });
+  describe_each(
+      group_ids, ErrorCode::kInvalidGroupId, std::move(answerer),
+      [](const GroupShard& shard, const std::string& id) { return shard.queries().describe_streams(id); });
 }
 
 void GroupCoordinator::delete_groups(std::vector<std::string> group_ids,
@@ -325,14 +328,14 @@ void GroupCoordinator::delete_groups(std::vector<std::string> group_ids,
 
 void GroupCoordinator::copy_causes_to(std::vector<ClientEvent>& all) const {
   for (const HostPtr& host : hosts())
-    host->inspect([&all](const GroupShard& shard) { shard.copy_causes_to(all); });
+    host->inspect([&all](const GroupShard& shard) { shard.queries().copy_causes_to(all); });
 }
 
 GroupCounts GroupCoordinator::counts() const {
   GroupCounts sum;
   for (const HostPtr& host : hosts()) {
     GroupCounts counts;
-    host->inspect([&counts](const GroupShard& shard) { counts = shard.counts(); });
+    host->inspect([&counts](const GroupShard& shard) { counts = shard.queries().counts(); });
     for (std::size_t i = 0; i < kGroupStates; ++i) sum.classic_by_state[i] += counts.classic_by_state[i];
     for (std::size_t i = 0; i < consumer::kGroupStates; ++i)
       sum.consumer_by_state[i] += counts.consumer_by_state[i];

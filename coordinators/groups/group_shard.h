@@ -4,7 +4,6 @@
 // which a restart rebuilds the group.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -17,26 +16,16 @@
 #include "coordinators/groups/consumer/protocol.h"
 #include "coordinators/groups/deadlines.h"
 #include "coordinators/groups/effects.h"
+#include "coordinators/groups/group_queries.h"
 #include "coordinators/groups/group_settings.h"
 #include "coordinators/groups/group_table.h"
 #include "coordinators/groups/offset_rules.h"
 #include "coordinators/groups/offset_store.h"
 #include "coordinators/groups/share/protocol.h"
+#include "coordinators/groups/share_requests.h"
 #include "coordinators/groups/streams/protocol.h"
 
 namespace barnabas::groups {
-
-struct GroupCounts {
-  std::array<std::size_t, kGroupStates> classic_by_state{};
-  std::array<std::size_t, consumer::kGroupStates> consumer_by_state{};
-  std::uint64_t consumer_rebalances = 0;
-  std::array<std::size_t, share::kGroupStates> share_by_state{};
-  std::uint64_t share_rebalances = 0;
-  std::array<std::size_t, streams::kGroupStates> streams_by_state{};
-  std::uint64_t streams_rebalances = 0;
-  std::size_t groups = 0;
-  std::size_t offsets = 0;
-};
 
 // Not thread-safe: the host calls it under its lock. Each call adds at most one write to `effects`, and the
 // host carries them out before the next call.
@@ -68,15 +57,17 @@ class GroupShard {
 
   ClassicProtocol& classic() { return classic_; }
   OffsetRules& offsets() { return offset_rules_; }
+  ShareRequests share_requests() { return {table_, shares_}; }
+  GroupQueries queries() const { return {table_, offsets_, classic_, consumers_, shares_, streams_}; }
 
-  // --- The classic protocol, in classic and in consumer groups (consumer_requests.cc) ---
+  // --- The classic protocol, in classic and in consumer groups ---
   // A join replaces a consumer group without members by a classic group.
   void join(JoinCommand&& command, JoinAnswerer answerer, Instant now, Effects& effects);
   void sync(SyncCommand&& command, SyncAnswerer answerer, Instant now, Effects& effects);
   ErrorCode heartbeat(const HeartbeatCommand& command, Instant now);
   void leave(const LeaveCommand& command, Answerer<LeaveReply> answerer, Instant now, Effects& effects);
 
-  // --- Consumer groups (consumer_requests.cc) ---
+  // --- Consumer groups ---
   // Fast path for the usual heartbeat, which changes nothing. Returns nullopt if the heartbeat may change the
   // group; then call consumer_heartbeat.
   std::optional<consumer::HeartbeatReply> steady_heartbeat(const consumer::HeartbeatCommand& command,
@@ -88,43 +79,17 @@ class GroupShard {
   void resolved(const consumer::Expressions& expressions, consumer::MatchingTopics&& found, Instant now,
                 Effects& effects);
 
-  // --- Share groups (share_requests.cc) ---
-  // The caller makes the changes at the persister that an outcome asks for, and reports their end with
-  // share_states_made or share_states_removed.
-
-  // For members that join, stay or leave.
-  void share_heartbeat(const share::HeartbeatCommand& command, Answerer<share::HeartbeatOutcome> answerer,
-                       Instant now, Effects& effects);
-  void alter_share_offsets(const share::AlterOffsetsCommand& command,
-                           Answerer<share::AlterOffsetsOutcome> answerer, Instant now, Effects& effects);
-  void delete_share_offsets(const share::DeleteOffsetsCommand& command,
-                            Answerer<share::DeleteOffsetsOutcome> answerer, Effects& effects);
-  // Accepts groups of every kind. Only share groups with states need work before their deletion.
-  void begin_deletion(const std::string& group_id, Answerer<share::GroupDeletion> answerer, Effects& effects);
-  void share_states_made(const std::string& group_id, const consumer::TopicPartitions& made,
-                         const consumer::TopicPartitions& not_made, Answerer<ErrorCode> answerer,
-                         Effects& effects);
-  void share_states_removed(const std::string& group_id, const std::vector<Uuid>& topics,
-                            Answerer<ErrorCode> answerer, Effects& effects);
-
-  // --- Streams groups (streams_requests.cc) ---
+  // --- Streams groups ---
   // For members that join, stay or leave. A streams group can replace an empty classic group, and a classic
   // group can replace a streams group without members.
   void streams_heartbeat(const streams::HeartbeatCommand& command, Answerer<streams::HeartbeatReply> answerer,
                          Instant now, Effects& effects);
   MemberReply take_topology_description(const streams::DescriptionCommand& command);
 
-  // --- Groups as a whole (group_queries.cc) ---
-  std::vector<GroupListing> list(const GroupFilter& filter) const;
-  GroupDescription describe(const std::string& group_id) const;
-  consumer::Description describe_consumer(const std::string& group_id) const;
-  share::Description describe_share(const std::string& group_id) const;
-  streams::Description describe_streams(const std::string& group_id) const;
+  // --- Deletions ---
   void delete_groups(const std::vector<std::string>& group_ids, Answerer<std::vector<DeletedGroup>> answerer,
                      Effects& effects);
   void topics_deleted(const std::vector<DeletedTopic>& topics, Effects& effects) const;
-  GroupCounts counts() const;
-  void copy_causes_to(std::vector<ClientEvent>& all) const;
 
   // --- Transactions ---
   // Writes the marker; replay_end_transaction follows its append.
@@ -175,19 +140,11 @@ class GroupShard {
   template <class Protocol>
   void update_table(const Protocol& groups, const std::string& group_id, std::string_view type,
                     Effects& effects);
-  // The error response for a group that does not exist or has another type.
-  template <class Description>
-  Description missing(const std::string& group_id, std::string_view type) const;
   bool run_consumer_due(Instant now, Effects& effects);
   // The same for share and streams groups.
   template <class Records, class Protocol>
   bool run_due_of(Protocol& groups, Instant now, Effects& effects);
   void make_way(JoinCommand&& command, JoinAnswerer answerer, const streams::Group& group, Effects& effects);
-  // Whether the id belongs to a group that is not a share group.
-  bool is_no_share_group(const std::string& group_id) const;
-  static Write& write_share(share::Records&& records, Effects& effects);
-  // Answers once the records are written, or immediately if there are none.
-  static void write_share(share::Records&& records, Answerer<ErrorCode> answerer, Effects& effects);
   void join_consumer_group(const JoinCommand& command, JoinAnswerer answerer, const consumer::Group& group,
                            Instant now, Effects& effects);
   void joined_consumer_group(const std::string& group_id, JoinAnswerer answerer, JoinReply&& reply,

@@ -77,7 +77,7 @@ void initialize(Persister* persister, Hosts host, const std::string& group_id,
     alive->run_anyway(
         [group_id, made = std::move(made), not_made = std::move(not_made), answer](GroupShard& shard, Instant,
                                                                                    Effects& effects) {
-          shard.share_states_made(group_id, made, not_made, answer, effects);
+          shard.share_requests().states_made(group_id, made, not_made, answer, effects);
         },
         [answer](ErrorCode error) { answer(std::move(error)); });
   };
@@ -134,7 +134,7 @@ void GroupCoordinator::share_heartbeat(share::HeartbeatCommand&& command,
   host->run(
       [one, persister = persister_, weak = Hosts(host), command = std::move(command)](
           GroupShard& shard, Instant now, Effects& effects) {
-        shard.share_heartbeat(
+        shard.share_requests().heartbeat(
             command,
             [one, persister, weak, group_id = command.group_id](share::HeartbeatOutcome&& outcome) {
               (*one)(std::move(outcome.reply));
@@ -169,7 +169,7 @@ void GroupCoordinator::alter_share_offsets(share::AlterOffsetsCommand&& command,
   host->run(
       [one, persister = persister_, weak = Hosts(host), command = std::move(command)](
           GroupShard& shard, Instant now, Effects& effects) {
-        shard.alter_share_offsets(
+        shard.share_requests().alter_offsets(
             command,
             [one, persister, weak, group_id = command.group_id](share::AlterOffsetsOutcome&& outcome) {
               if (outcome.initialization.states.empty()) return (*one)(std::move(outcome.reply));
@@ -207,14 +207,14 @@ void GroupCoordinator::delete_share_offsets(share::DeleteOffsetsCommand&& comman
     if (gone.empty() || alive == nullptr) return answer(ErrorCode::kNone);
     alive->run(
         [group_id, gone = std::move(gone), answer](GroupShard& shard, Instant, Effects& effects) {
-          shard.share_states_removed(group_id, gone, answer, effects);
+          shard.share_requests().states_removed(group_id, gone, answer, effects);
         },
         [answer](ErrorCode error) { answer(std::move(error)); });
   };
   host->run(
       [one, persister = persister_, removed = std::move(removed), command = std::move(command)](
           GroupShard& shard, Instant, Effects& effects) {
-        shard.delete_share_offsets(
+        shard.share_requests().delete_offsets(
             command,
             [one, persister, removed, group_id = command.group_id](share::DeleteOffsetsOutcome&& outcome) {
               if (outcome.states.empty()) return (*one)(std::move(outcome.reply));
@@ -249,7 +249,7 @@ void GroupCoordinator::delete_group(const std::string& group_id, Answerer<ErrorC
   };
   host->run(
       [refuse, erase, persister = persister_, group_id](GroupShard& shard, Instant, Effects& effects) {
-        shard.begin_deletion(
+        shard.share_requests().begin_deletion(
             group_id,
             [refuse, erase, persister, group_id](share::GroupDeletion&& deletion) {
               if (deletion.error != ErrorCode::kNone) return refuse(deletion.error);

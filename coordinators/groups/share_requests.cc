@@ -1,6 +1,6 @@
-// Requests to share groups in a shard with groups of other protocols.
+#include "coordinators/groups/share_requests.h"
+
 #include "common/text.h"
-#include "coordinators/groups/group_shard.h"
 #include "coordinators/runtime/log_errors.h"
 
 namespace barnabas::groups {
@@ -28,19 +28,19 @@ Answerer<ErrorCode> after_write(Answerer<Outcome> answerer, Outcome outcome) {
 
 }  // namespace
 
-bool GroupShard::is_no_share_group(const std::string& group_id) const {
+bool ShareRequests::is_no_share_group(const std::string& group_id) const {
   if (table_.find(group_id) != nullptr) return true;
   const auto other = table_.foreign.find(group_id);
   return other != table_.foreign.end() && other->second != share::kGroupType;
 }
 
-Write& GroupShard::write_share(share::Records&& records, Effects& effects) {
+Write& ShareRequests::write_share(share::Records&& records, Effects& effects) {
   Write& write = effects.add_write();
   for (share::Record& record : records) write.records.emplace_back(std::move(record));
   return write;
 }
 
-void GroupShard::write_share(share::Records&& records, Answerer<ErrorCode> answerer, Effects& effects) {
+void ShareRequests::write_share(share::Records&& records, Answerer<ErrorCode> answerer, Effects& effects) {
   if (records.empty()) return effects.answer(std::move(answerer), ErrorCode(ErrorCode::kNone));
   write_share(std::move(records), effects).done = [answerer = std::move(answerer)](ErrorCode error, Instant,
                                                                                    Effects& more) mutable {
@@ -48,8 +48,8 @@ void GroupShard::write_share(share::Records&& records, Answerer<ErrorCode> answe
   };
 }
 
-void GroupShard::share_heartbeat(const share::HeartbeatCommand& command,
-                                 Answerer<share::HeartbeatOutcome> answerer, Instant now, Effects& effects) {
+void ShareRequests::heartbeat(const share::HeartbeatCommand& command,
+                              Answerer<share::HeartbeatOutcome> answerer, Instant now, Effects& effects) {
   if (is_no_share_group(command.group_id)) {
     return effects.answer(
         std::move(answerer),
@@ -68,9 +68,9 @@ void GroupShard::share_heartbeat(const share::HeartbeatCommand& command,
   };
 }
 
-void GroupShard::alter_share_offsets(const share::AlterOffsetsCommand& command,
-                                     Answerer<share::AlterOffsetsOutcome> answerer, Instant now,
-                                     Effects& effects) {
+void ShareRequests::alter_offsets(const share::AlterOffsetsCommand& command,
+                                  Answerer<share::AlterOffsetsOutcome> answerer, Instant now,
+                                  Effects& effects) {
   if (is_no_share_group(command.group_id)) {
     return effects.answer(std::move(answerer), no_share_group<share::AlterOffsetsOutcome>(command.group_id));
   }
@@ -79,8 +79,8 @@ void GroupShard::alter_share_offsets(const share::AlterOffsetsCommand& command,
   write_share(std::move(records), after_write(std::move(answerer), std::move(outcome)), effects);
 }
 
-void GroupShard::delete_share_offsets(const share::DeleteOffsetsCommand& command,
-                                      Answerer<share::DeleteOffsetsOutcome> answerer, Effects& effects) {
+void ShareRequests::delete_offsets(const share::DeleteOffsetsCommand& command,
+                                   Answerer<share::DeleteOffsetsOutcome> answerer, Effects& effects) {
   if (is_no_share_group(command.group_id)) {
     return effects.answer(std::move(answerer), no_share_group<share::DeleteOffsetsOutcome>(command.group_id));
   }
@@ -89,8 +89,8 @@ void GroupShard::delete_share_offsets(const share::DeleteOffsetsCommand& command
   write_share(std::move(records), after_write(std::move(answerer), std::move(outcome)), effects);
 }
 
-void GroupShard::begin_deletion(const std::string& group_id, Answerer<share::GroupDeletion> answerer,
-                                Effects& effects) {
+void ShareRequests::begin_deletion(const std::string& group_id, Answerer<share::GroupDeletion> answerer,
+                                   Effects& effects) {
   share::Records records;
   share::GroupDeletion deletion;
   if (const share::Group* group = shares_.find(group_id)) deletion = shares_.begin_deletion(*group, records);
@@ -103,16 +103,16 @@ void GroupShard::begin_deletion(const std::string& group_id, Answerer<share::Gro
       effects);
 }
 
-void GroupShard::share_states_made(const std::string& group_id, const consumer::TopicPartitions& made,
-                                   const consumer::TopicPartitions& not_made, Answerer<ErrorCode> answerer,
-                                   Effects& effects) {
+void ShareRequests::states_made(const std::string& group_id, const consumer::TopicPartitions& made,
+                                const consumer::TopicPartitions& not_made, Answerer<ErrorCode> answerer,
+                                Effects& effects) {
   share::Records records;
   shares_.states_made(group_id, made, not_made, records);
   write_share(std::move(records), std::move(answerer), effects);
 }
 
-void GroupShard::share_states_removed(const std::string& group_id, const std::vector<Uuid>& topics,
-                                      Answerer<ErrorCode> answerer, Effects& effects) {
+void ShareRequests::states_removed(const std::string& group_id, const std::vector<Uuid>& topics,
+                                   Answerer<ErrorCode> answerer, Effects& effects) {
   share::Records records;
   shares_.states_removed(group_id, topics, records);
   write_share(std::move(records), std::move(answerer), effects);

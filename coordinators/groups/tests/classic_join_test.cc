@@ -52,7 +52,7 @@ TEST(ClassicJoinTest, NewGroupIsRemovedIfItCannotBeStored) {
   ASSERT_TRUE(joined.done());
   EXPECT_EQ(joined->error, ErrorCode::kCoordinatorNotAvailable);
   EXPECT_EQ(harness.state(), "Dead");
-  EXPECT_EQ(harness.shard().counts().groups, 0u);
+  EXPECT_EQ(harness.shard().queries().counts().groups, 0u);
   harness.advance(600'000 - 1);
 }
 
@@ -118,7 +118,7 @@ TEST(ClassicJoinTest, JoinOfAShareGroupIsRefused) {
   harness.replay_foreign(11, "g", true);
   const auto refused = harness.join({});
   EXPECT_EQ(refused->error, ErrorCode::kInconsistentGroupProtocol);
-  EXPECT_EQ(harness.shard().list({}).at(0).type, "share");
+  EXPECT_EQ(harness.shard().queries().list({}).at(0).type, "share");
 }
 
 TEST(ClassicJoinTest, InitialDelayIsExtendedWhileMembersCome) {
@@ -135,7 +135,7 @@ TEST(ClassicJoinTest, InitialDelayIsExtendedWhileMembersCome) {
   ASSERT_TRUE(first.done() && second.done() && third.done());
   EXPECT_EQ(first->generation_id, 1);
   EXPECT_EQ(third->generation_id, 1);
-  EXPECT_EQ(harness.shard().describe("g").members.size(), 3u);
+  EXPECT_EQ(harness.shard().queries().describe("g").members.size(), 3u);
 }
 
 TEST(ClassicJoinTest, InitialDelayEndsWithTheRebalanceTimeOut) {
@@ -245,7 +245,7 @@ TEST(ClassicJoinTest, GroupAboveALoweredLimitRefusesTheLastMembers) {
   small.advance(60'000);
   EXPECT_EQ(one->generation_id, 2);
   EXPECT_EQ(two->generation_id, 2);
-  EXPECT_EQ(small.shard().describe("g").members.size(), 2u);
+  EXPECT_EQ(small.shard().queries().describe("g").members.size(), 2u);
 }
 
 TEST(ClassicJoinTest, ProtocolWithTheMostFirstChoicesWins) {

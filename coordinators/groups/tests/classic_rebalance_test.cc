@@ -164,7 +164,7 @@ TEST(ClassicSyncTest, MembersThatDoNotSyncAreRemovedAfterTheRebalanceTimeOut) {
   EXPECT_EQ(harness.state(), "Stable");
   harness.advance(20'000);
   EXPECT_EQ(harness.state(), "PreparingRebalance");
-  EXPECT_EQ(harness.shard().describe("g").members.size(), 1u);
+  EXPECT_EQ(harness.shard().queries().describe("g").members.size(), 1u);
 }
 
 TEST(ClassicRebalanceTest, GroupWaitsForStaticMembersWithoutRebalanceTimeout) {
@@ -276,7 +276,7 @@ TEST(ClassicLeaveTest, LastMemberLeavesAnEmptyGroupInTheLog) {
   harness.release_commits();
   EXPECT_EQ(left->error, ErrorCode::kNone);
   EXPECT_EQ(left->members.size(), 2u);
-  EXPECT_EQ(harness.reloaded()->describe("g").state, "Empty");
+  EXPECT_EQ(harness.reloaded()->queries().describe("g").state, "Empty");
 }
 
 TEST(ClassicLeaveTest, LeaveFailsIfTheEmptyGroupCannotBeStored) {
@@ -319,7 +319,7 @@ TEST(ClassicLeaveTest, ParkedRequestsOfALeavingMemberAreAnswered) {
   EXPECT_EQ(synced->error, ErrorCode::kUnknownMemberId);
   const auto joined = harness.join({});
   EXPECT_FALSE(joined.done());
-  const auto everyone = harness.shard().describe("g").members;
+  const auto everyone = harness.shard().queries().describe("g").members;
   for (const auto& member : everyone) harness.leave({{member.member_id, std::nullopt, ""}});
   EXPECT_EQ(joined->error, ErrorCode::kUnknownMemberId);
   EXPECT_EQ(harness.state(), "Empty");
@@ -328,7 +328,7 @@ TEST(ClassicLeaveTest, ParkedRequestsOfALeavingMemberAreAnswered) {
 TEST(ClassicLeaveTest, InitialDelayEndsEmptyWhenAllHaveLeft) {
   ShardHarness harness;
   const auto joined = harness.join({});
-  const std::string id = harness.shard().describe("g").members.at(0).member_id;
+  const std::string id = harness.shard().queries().describe("g").members.at(0).member_id;
   harness.leave({{id, std::nullopt, ""}});
   EXPECT_EQ(joined->error, ErrorCode::kUnknownMemberId);
   EXPECT_EQ(harness.state(), "PreparingRebalance");
@@ -356,7 +356,7 @@ TEST(ClassicRestartTest, RebalanceThatWasUnderWayStartsFromTheLastGeneration) {
   harness.restart();
   EXPECT_EQ(parked->error, ErrorCode::kNotCoordinator);
   EXPECT_EQ(harness.state(), "Stable");
-  EXPECT_EQ(harness.shard().describe("g").members.size(), 2u);
+  EXPECT_EQ(harness.shard().queries().describe("g").members.size(), 2u);
 }
 
 TEST(ClassicUnloadTest, ParkedRequestsFailWithNotCoordinator) {

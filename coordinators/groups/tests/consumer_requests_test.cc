@@ -32,7 +32,7 @@ class ConsumerRequestsTest : public testing::Test {
     return harness_.commit(std::move(command))->error;
   }
   std::string type() {
-    const auto listed = harness_.shard().list({});
+    const auto listed = harness_.shard().queries().list({});
     return listed.empty() ? "" : listed.front().type + " " + listed.front().state;
   }
 
@@ -59,8 +59,9 @@ TEST_F(ConsumerRequestsTest, ClassicGroupWithCustomAssignmentsIsNotConverted) {
             "malformed.");
   EXPECT_EQ(heartbeat("m", 3)->error_message, "Group g is not a consumer group.");
   EXPECT_EQ(type(), "classic Stable");
-  EXPECT_EQ(harness_.shard().describe_consumer("g").error_message, "Group g is not a consumer group.");
-  EXPECT_EQ(harness_.shard().describe_consumer("h").error_message, "Group h not found.");
+  EXPECT_EQ(harness_.shard().queries().describe_consumer("g").error_message,
+            "Group g is not a consumer group.");
+  EXPECT_EQ(harness_.shard().queries().describe_consumer("h").error_message, "Group h not found.");
 }
 
 TEST_F(ConsumerRequestsTest, NewClassicMemberConvertsTheEmptyGroup) {

@@ -169,7 +169,7 @@ class MigrationTest : public testing::Test {
     for (int i = 0; i < rounds; ++i) (beat(members), ...);
   }
   std::string type() {
-    const auto listed = harness_.shard().list({});
+    const auto listed = harness_.shard().queries().list({});
     return listed.empty() ? "" : listed.front().type + " " + listed.front().state;
   }
 
@@ -213,7 +213,7 @@ TEST_F(MigrationTest, NewProtocolMemberUpgradesTheClassicGroup) {
   EXPECT_EQ(all.size(), 6u);
   EXPECT_EQ(harness_.commit("t", 0, 5, one.generation, one.id), ErrorCode::kNone);
   EXPECT_EQ(harness_.commit("t", 0, 5, one.generation + 1, one.id), ErrorCode::kIllegalGeneration);
-  const auto described = harness_.shard().describe_consumer("g");
+  const auto described = harness_.shard().queries().describe_consumer("g");
   EXPECT_EQ(described.members.size(), 3u);
   EXPECT_TRUE(described.members.at(described.members[0].member_id == "new" ? 1 : 0).is_classic);
 }

@@ -20,7 +20,7 @@ TEST(OffsetCommitTest, CommitWithoutMembershipMakesASimpleGroup) {
   EXPECT_EQ(harness.commit("t", 0, 42), ErrorCode::kNone);
   EXPECT_EQ(harness.fetch("t", 0), 42);
   EXPECT_EQ(harness.state(), "Empty");
-  const auto listed = harness.shard().list({});
+  const auto listed = harness.shard().queries().list({});
   ASSERT_EQ(listed.size(), 1u);
   EXPECT_EQ(listed[0].protocol_type, "");
   EXPECT_EQ(listed[0].type, "classic");
@@ -41,7 +41,7 @@ TEST(OffsetCommitTest, UnknownGroupWithAGenerationIsRefused) {
   EXPECT_EQ(harness.commit(command)->error, ErrorCode::kIllegalGeneration);
   command.expects_group_not_found = true;
   EXPECT_EQ(harness.commit(command)->error, ErrorCode::kGroupIdNotFound);
-  EXPECT_TRUE(harness.shard().list({}).empty());
+  EXPECT_TRUE(harness.shard().queries().list({}).empty());
 }
 
 TEST(OffsetCommitTest, MembersCommitInTheirGeneration) {
@@ -97,7 +97,7 @@ TEST(OffsetCommitTest, RefusedAppendChangesNothing) {
   harness.append_error = ErrorCode::kNotLeaderOrFollower;
   EXPECT_EQ(harness.commit(commit_of(1))->error, ErrorCode::kNotCoordinator);
   EXPECT_EQ(harness.fetch("t", 0), -1);
-  EXPECT_TRUE(harness.shard().list({}).empty());
+  EXPECT_TRUE(harness.shard().queries().list({}).empty());
 }
 
 TEST(OffsetFetchTest, ReturnsMinusOneWithoutACommit) {
@@ -202,8 +202,8 @@ TEST(GroupDeletionTest, OnlyEmptyGroupsAreDeleted) {
   EXPECT_EQ(harness.delete_group(), ErrorCode::kNone);
   EXPECT_EQ(harness.delete_group(), ErrorCode::kGroupIdNotFound);
   EXPECT_EQ(harness.fetch("t", 0), -1);
-  EXPECT_EQ(harness.reloaded()->counts().groups, 0u);
-  EXPECT_EQ(harness.reloaded()->counts().offsets, 0u);
+  EXPECT_EQ(harness.reloaded()->queries().counts().groups, 0u);
+  EXPECT_EQ(harness.reloaded()->queries().counts().offsets, 0u);
 }
 
 TEST(GroupDeletionTest, PendingMembersOfADeletedGroupAreUnknown) {
@@ -288,10 +288,10 @@ TEST_F(OffsetExpiryTest, OffsetsOfGroupsOfOtherProtocolsNeverExpire) {
   harness_.replay_foreign(11, "g", true);
   harness_.advance(10 * kDayMs);
   EXPECT_EQ(harness_.fetch("t", 0), 1);
-  EXPECT_EQ(harness_.shard().describe("g").error_message, "Group g is not a classic group.");
+  EXPECT_EQ(harness_.shard().queries().describe("g").error_message, "Group g is not a classic group.");
   EXPECT_EQ(harness_.delete_group(), ErrorCode::kNone);
   EXPECT_EQ(harness_.fetch("t", 0), -1);
-  EXPECT_TRUE(harness_.shard().list({}).empty());
+  EXPECT_TRUE(harness_.shard().queries().list({}).empty());
 }
 
 class TransactionalOffsetsTest : public testing::Test {

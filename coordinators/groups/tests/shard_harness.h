@@ -95,7 +95,9 @@ class ShardHarness final : public coordination::CoreHarness<GroupShard> {
   DeleteOffsetsReply delete_offsets(const std::string& topic, std::vector<std::int32_t> partitions,
                                     const std::string& group_id = "g");
   ErrorCode delete_group(const std::string& group_id = "g");
-  std::string state(const std::string& group_id = "g") const { return shard().describe(group_id).state; }
+  std::string state(const std::string& group_id = "g") const {
+    return shard().queries().describe(group_id).state;
+  }
 
   // A stable group of `count` dynamic members; the first is the leader.
   std::vector<JoinReply> stable_group(int count, Joiner joiner = {});

@@ -77,7 +77,7 @@ TEST_F(StaticMemberTest, FormerProcessIsFenced) {
 TEST_F(StaticMemberTest, NewIdIsInTheLog) {
   const auto again = harness_.join({.instance_id = "i"});
   const auto reloaded = harness_.reloaded();
-  const auto description = reloaded->describe("g");
+  const auto description = reloaded->queries().describe("g");
   EXPECT_EQ(description.state, "Stable");
   ASSERT_EQ(description.members.size(), 2u);
   for (const auto& member : description.members) {
@@ -139,7 +139,7 @@ TEST_F(StaticMemberTest, StaticMembersOutliveARebalanceTheyMiss) {
   }
   // After the rebalance timeout, the dynamic member leads a generation that still contains the static one.
   EXPECT_EQ(harness_.state(), "CompletingRebalance");
-  EXPECT_EQ(harness_.shard().describe("g").members.size(), 2u);
+  EXPECT_EQ(harness_.shard().queries().describe("g").members.size(), 2u);
 }
 
 TEST_F(StaticMemberTest, GroupOfMissingStaticMembersWaitsForTheirSessions) {

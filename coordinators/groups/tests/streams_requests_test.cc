@@ -29,7 +29,7 @@ class StreamsRequestsTest : public testing::Test {
     return harness_.commit(std::move(command))->error;
   }
   std::string kind() const {
-    const auto listed = harness_.shard().list({});
+    const auto listed = harness_.shard().queries().list({});
     return listed.empty() ? "" : listed[0].type + " " + listed[0].state;
   }
 
@@ -114,14 +114,15 @@ TEST_F(StreamsRequestsTest, OffsetsExpireWithTheEmptyGroup) {
   harness_.advance(120'000);
   EXPECT_EQ(harness_.fetch("t", 0), -1);
   EXPECT_EQ(kind(), "");
-  EXPECT_TRUE(harness_.reloaded()->list({}).empty());
+  EXPECT_TRUE(harness_.reloaded()->queries().list({}).empty());
 }
 
 TEST_F(StreamsRequestsTest, RequestsOfOtherProtocolsNameTheMismatch) {
   join();
-  EXPECT_EQ(harness_.shard().describe("g").error_message, "Group g is not a classic group.");
-  EXPECT_EQ(harness_.shard().describe_consumer("g").error_message, "Group g is not a consumer group.");
-  EXPECT_EQ(harness_.shard().describe_streams("h").error_message, "Group h not found.");
+  EXPECT_EQ(harness_.shard().queries().describe("g").error_message, "Group g is not a classic group.");
+  EXPECT_EQ(harness_.shard().queries().describe_consumer("g").error_message,
+            "Group g is not a consumer group.");
+  EXPECT_EQ(harness_.shard().queries().describe_streams("h").error_message, "Group h not found.");
   EXPECT_EQ(harness_.delete_group(), ErrorCode::kNonEmptyGroup);
   harness_.heartbeat(streams::staying("m", kLeaveEpoch));
   EXPECT_EQ(harness_.delete_group(), ErrorCode::kNone);
