@@ -150,7 +150,7 @@ class Partition {
   // Followers, woken by appends.
   WatchList& followers() { return *followers_; }
 
-  // --- with several replicas: on the leader (partition_replicas.cc) ---
+  // --- with several replicas: on the leader ---
 
   // Where the replicas are committed.
   Watermark& watermark() { return *watermark_; }

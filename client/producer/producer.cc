@@ -1,6 +1,6 @@
-// Producer: its calls, and the records that wait for their topic. delivery.cc sends the batches.
 #include "client/producer/producer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/text.h"
@@ -37,6 +37,8 @@ Result<std::vector<Leader>, Error> usable_leaders(const std::string& name,
 }
 
 }  // namespace
+
+// --- Calls, and the records that wait for their topic ---
 
 Producer::Producer(Sender& sender, ProducerOptions options)
     : sender_(sender),
@@ -191,6 +193,356 @@ Measurements Producer::measurements() const {
   for (const std::string_view name : {"record-send", "record-retry", "record-error", "batch-split"})
     all.count(name, 0);
   return all;
+}
+
+// --- Delivery of batches ---
+
+namespace {
+
+// Far below socket.request.max.bytes. A larger batch goes alone.
+constexpr std::size_t kRequestBytes = std::size_t{8} << 20;
+constexpr std::chrono::minutes kUntilTopicIsForgotten(5);  // metadata.max.idle.ms
+constexpr std::chrono::minutes kUntilIdIsAskedAgain(1);    // after a refusal; rights and versions can change
+// A broker that does not respond delays the records for the other brokers at most so long.
+constexpr milliseconds kIdTimeout(5'000);
+
+// Whether the batch may be in the log despite the error. A leader can lose its role after the append.
+bool leaves_doubt(const Error& error) {
+  return error.kind == Error::Kind::kDisconnected || error.kind == Error::Kind::kTimedOut ||
+         error.code == ErrorCode::kNotLeaderOrFollower || error.code == ErrorCode::kRequestTimedOut ||
+         error.code == ErrorCode::kNotEnoughReplicasAfterAppend;
+}
+
+bool is_about_one_record(ErrorCode code) {
+  return code == ErrorCode::kInvalidRecord || code == ErrorCode::kInvalidTimestamp ||
+         code == ErrorCode::kCorruptMessage;
+}
+
+}  // namespace
+
+// One thread at a time plans and runs the tasks. Others only change the state, which it then sees.
+void Producer::advance() {
+  const auto self = shared_from_this();  // a callback may release the producer
+  {
+    const MutexLock lock(mutex_);
+    if (std::exchange(is_advancing_, true)) return;
+  }
+  for (;;) {
+    std::vector<Task> tasks;
+    {
+      const MutexLock lock(mutex_);
+      plan();
+      tasks.swap(tasks_);
+      is_advancing_ = !tasks.empty();
+      if (!is_advancing_) return;
+    }
+    for (Task& task : tasks) task();
+  }
+}
+
+void Producer::plan() {
+  const Time now = steady_clock::now();
+  next_wake_.reset();
+  std::vector<Due> due;
+  bool is_empty = true;
+  for (auto next = topics_.begin(); next != topics_.end();) {
+    auto& [name, topic] = *next;
+    if (topic.idle_since) {
+      next = forgets(topic, now) ? topics_.erase(next) : std::next(next);
+      continue;
+    }
+    for (; stopped_ && !topic.waiting.empty(); topic.waiting.pop_front())
+      fail_later(std::move(topic.waiting.front().done), *stopped_);
+    bool is_idle = topic.waiting.empty();
+    std::int32_t index = 0;
+    for (PartitionQueue& queue : topic.batches.queues()) {
+      if (!queue.batches.empty() && is_due({name, index}, topic, queue, now))
+        due.push_back({{name, index}, &topic, &queue, queue.batches.front().get()});
+      is_idle &= queue.batches.empty();
+      ++index;
+    }
+    is_empty &= is_idle;
+    if (!is_idle) search(name, topic, now);
+    if (is_idle && !topic.is_searching) topic.idle_since = now;
+    next = topic.idle_since && forgets(topic, now) ? topics_.erase(next) : std::next(next);
+  }
+  if (!due.empty() && has_id(due, now) && is_in_transaction(due)) {
+    std::ranges::sort(due, {}, [](const Due& each) { return each.batch->created; });
+    std::map<std::int32_t, std::vector<Due>> by_leader;
+    for (Due& each : due) by_leader[each.queue->leader].push_back(std::move(each));
+    for (auto& [leader, led] : by_leader) send_to(leader, std::move(led));
+  }
+  if (is_empty)
+    for (Task& flushed : std::exchange(flushes_, {})) tasks_.push_back(std::move(flushed));
+  if (next_wake_) set_alarm(*next_wake_, now);
+}
+
+// Whether an idle topic can be dropped, with its sequence numbers.
+bool Producer::forgets(TopicState& topic, Time now) {
+  if (!topic.known_at) return true;
+  if (transactions_ || now < *topic.idle_since + kUntilTopicIsForgotten) return false;
+  begin_epoch();
+  return true;
+}
+
+// Also fails the batches that can wait no longer.
+bool Producer::is_due(const TopicPartition& partition, TopicState& topic, PartitionQueue& queue, Time now) {
+  if (queue.is_sending) return false;
+  while (!queue.batches.empty()) {
+    const Batch& first = *queue.batches.front();
+    const auto age = std::chrono::duration_cast<milliseconds>(now - first.created);
+    if (stopped_)
+      finish(queue, unexpected(*stopped_));
+    else if (options_.relays && queue.leader < 0 && !outlasts_errors(first))
+      finish(queue, refusal(ErrorCode::kLeaderNotAvailable));
+    else if (age >= options_.delivery_timeout)
+      finish(queue, refusal(ErrorCode::kRequestTimedOut,
+                            concat("Expiring ", first.records.size(), " record(s) for ", partition, ":",
+                                   age.count(), " ms has passed since batch creation")));
+    else
+      break;
+  }
+  if (queue.batches.empty()) return false;
+  const Batch& first = *queue.batches.front();
+  topic.has_old_leaders |= queue.leader < 0;
+  const bool lingers = !first.is_full && flushes_.empty();
+  const Time at = queue.leader < 0
+                      ? now + std::max(options_.retry_backoff, milliseconds(1))
+                      : std::max(first.next_attempt, lingers ? first.created + options_.linger : now);
+  if (at > now) wake_at(at);
+  return at <= now && !busy_leaders_.contains(queue.leader);
+}
+
+// Servers drop duplicates by the id. A leader is asked for it, because the sender's own node may be no
+// broker.
+bool Producer::has_id(const std::vector<Due>& due, Time now) {
+  if (options_.idempotent && id_ == ProducerId() && now >= next_id_request_) id_.reset();
+  if (id_ || asks_coordinator_) return id_.has_value();
+  if (now < next_id_request_) {
+    wake_at(next_id_request_);
+    return false;
+  }
+  asks_coordinator_ = true;
+  tasks_.emplace_back([this, broker = due[random_->below(due.size())].queue->leader] {
+    const milliseconds timeout = std::min(options_.request_timeout, kIdTimeout);
+    init_producer(Admin(sender_, {.total = timeout, .attempt = timeout}, {Target::Kind::kNode, broker}),
+                  transactions_, options_.transaction_timeout,
+                  [self = shared_from_this(), broker](const Result<ProducerId, Error>& id) {
+                    {
+                      const MutexLock lock(self->mutex_);
+                      self->take_id(broker, id);
+                    }
+                    self->advance();
+                  });
+  });
+  return false;
+}
+
+void Producer::take_id(std::int32_t broker, const Result<ProducerId, Error>& id) {
+  constexpr milliseconds kWhileIdsAreLoaded(20);
+  asks_coordinator_ = false;
+  if (id) {
+    id_ = *id;
+    return;
+  }
+  const Error& error = id.error();
+  if (error.kind == Error::Kind::kStopped) stopped_ = error;
+  if (!error.may_pass()) return go_without_id();
+  next_id_request_ =
+      steady_clock::now() + (error.is_of_connection() ? options_.retry_backoff : kWhileIdsAreLoaded);
+  if (!error.is_of_connection()) return;
+  for (auto& [name, topic] : topics_) {
+    for (PartitionQueue& queue : topic.batches.queues()) {
+      if (queue.leader != broker || queue.is_sending || queue.batches.empty()) continue;
+      topic.has_old_leaders = true;
+      if (options_.relays && error.kind == Error::Kind::kCannotConnect &&
+          !outlasts_errors(*queue.batches.front()))
+        finish(queue, unexpected(error));
+    }
+  }
+}
+
+void Producer::go_without_id() {
+  id_ = ProducerId();
+  next_id_request_ = steady_clock::now() + kUntilIdIsAskedAgain;
+}
+
+// Later batches begin with sequence 0, and servers then refuse late copies of earlier ones (KIP-360).
+void Producer::begin_epoch() {
+  if (id_ && id_->id >= 0 && ++id_->epoch == INT16_MAX) id_.reset();
+}
+
+// Adds the missing partitions to the transaction. If that is impossible, their batches fail.
+bool Producer::is_in_transaction(const std::vector<Due>& due) {
+  if (!transactions_) return true;
+  std::set<TopicPartition> missing;
+  for (const Due& each : due)
+    if (!in_transaction_.contains(each.partition)) missing.insert(each.partition);
+  if (missing.empty() || std::exchange(asks_coordinator_, true)) return missing.empty();
+  const auto added = [self = shared_from_this(), missing](const Result<void, Error>& outcome) {
+    {
+      const MutexLock lock(self->mutex_);
+      self->asks_coordinator_ = false;
+      for (const TopicPartition& each : missing) {
+        PartitionQueue& queue =
+            self->topics_.at(each.topic).batches.queues().at(static_cast<std::size_t>(each.partition));
+        if (outcome) self->in_transaction_.insert(each);
+        while (!outcome && !queue.batches.empty()) self->finish(queue, unexpected(outcome.error()));
+      }
+    }
+    self->advance();
+  };
+  tasks_.emplace_back([this, to = *transactions_, id = id_.value_or(ProducerId()), missing, added] {
+    add_to_transaction(coordinators_, to, id, missing, added);
+  });
+  return false;
+}
+
+void Producer::send_to(std::int32_t leader, std::vector<Due> due) {
+  std::size_t count = 0;
+  for (std::size_t bytes = 0; count < due.size(); ++count) {
+    const Due& next = due[count];
+    bytes += std::max(next.batch->builder.uncompressed_size(), next.batch->bytes.size());
+    if (count > 0 && bytes > kRequestBytes) break;
+    if (!next.batch->producer) measured_.sample_time("record-queue-time", next.batch->created);
+    next.queue->seal(id_.value_or(ProducerId()));
+    next.queue->is_sending = true;
+  }
+  due.resize(count);
+  busy_leaders_.insert(leader);
+  // The oldest batch must not outlive its delivery timeout by much.
+  const auto left = options_.delivery_timeout -
+                    std::chrono::ceil<milliseconds>(steady_clock::now() - due.front().batch->created);
+  const milliseconds timeout = std::min(options_.request_timeout, std::max(left, milliseconds(1000)));
+  // Nothing else touches the bytes of a batch that is being sent, so it is compressed without the lock.
+  tasks_.emplace_back([this, leader, timeout, due = std::move(due)] {
+    std::vector<FinishedBatch> batches;
+    for (const Due& each : due) {
+      each.batch->build();
+      batches.push_back({each.partition, each.batch->bytes});
+    }
+    append(sender_, leader, batches, {options_.acks, timeout, options_.transactional_id},
+           std::bind_front(&Producer::answered, shared_from_this(), leader, due, steady_clock::now()));
+  });
+}
+
+void Producer::answered(std::int32_t leader, const std::vector<Due>& sent, Time began,
+                        Result<Appended, Error> outcomes) {
+  {
+    const MutexLock lock(mutex_);
+    busy_leaders_.erase(leader);
+    if (outcomes) {
+      measured_.count("request");
+      measured_.sample_time("request-latency", began);
+    } else {
+      if (outcomes.error().kind == Error::Kind::kStopped) stopped_ = outcomes.error();
+      outcomes = Appended(sent.size(), unexpected(outcomes.error()));
+    }
+    for (std::size_t i = 0; i < sent.size(); ++i) take_outcome(sent[i], (*outcomes)[i]);
+  }
+  advance();
+}
+
+void Producer::take_outcome(const Due& sent, const Result<Written, Error>& outcome) {
+  Batch& batch = *sent.batch;
+  PartitionQueue& queue = *sent.queue;
+  queue.is_sending = false;
+  if (outcome || outcome.error().kind != Error::Kind::kCannotConnect) {
+    measured_.count("record-send", batch.records.size());
+    if (++batch.attempts > 1)
+      measured_.count("record-retry", batch.records.size());
+    else
+      measured_.sample("batch-size", static_cast<double>(batch.bytes.size()));
+  }
+  if (outcome) return finish(queue, outcome);
+  const ErrorCode code = outcome.error().code;
+  if (code == ErrorCode::kDuplicateSequenceNumber) return finish(queue, Written{sent.partition.partition});
+  if (batch.records.size() > 1 &&
+      (code == ErrorCode::kMessageTooLarge || (options_.relays && is_about_one_record(code)))) {
+    measured_.count("batch-split");
+    return sent.topic->batches.split(queue);
+  }
+  sent.topic->has_old_leaders |= outcome.error().may_pass();
+  batch.is_in_doubt |= leaves_doubt(outcome.error());
+  if (!renews_id(batch, code) && !is_repeated(batch, outcome.error())) return finish(queue, outcome);
+  batch.next_attempt = steady_clock::now() + options_.retry_backoff;
+}
+
+// If the error is about the batch's producer id, prepares an attempt with another id or without one. The
+// leader does not know the batch then, because it would have recognized the last batch of the id.
+bool Producer::renews_id(Batch& batch, ErrorCode code) {
+  if (transactions_ || batch.producer == ProducerId() || batch.attempts > options_.retries) return false;
+  if (code == ErrorCode::kClusterAuthorizationFailed || code == ErrorCode::kUnsupportedForMessageFormat) {
+    go_without_id();
+  } else if (code == ErrorCode::kOutOfOrderSequenceNumber || code == ErrorCode::kUnknownProducerId ||
+             code == ErrorCode::kInvalidProducerEpoch) {
+    if (batch.producer == id_) id_.reset();
+  } else {
+    return false;
+  }
+  batch.producer.reset();
+  return true;
+}
+
+bool Producer::is_repeated(const Batch& batch, const Error& error) const {
+  if (!error.may_pass()) return false;
+  const bool has_retries = batch.attempts <= options_.retries;
+  // The broker that the metadata names may not know yet that it leads a new topic.
+  if (!options_.relays || error.code == ErrorCode::kUnknownTopicId ||
+      error.code == ErrorCode::kUnknownTopicOrPartition)
+    return has_retries;
+  return outlasts_errors(batch) || (has_retries && error.code == ErrorCode::kNotLeaderOrFollower);
+}
+
+// A relay repeats such a batch until its delivery timeout, because a repetition by its senders could
+// duplicate the records.
+bool Producer::outlasts_errors(const Batch& batch) const {
+  return batch.is_in_doubt && batch.producer != ProducerId();
+}
+
+// Ends the first batch.
+void Producer::finish(PartitionQueue& queue, Result<Written, Error> outcome) {
+  std::unique_ptr<Batch> batch = std::move(queue.batches.front());
+  queue.batches.pop_front();
+  if (!outcome) {
+    measured_.count("record-error", batch->records.size());
+    // The sequence numbers may have a gap. A transaction with a lost record cannot be committed anyway.
+    if (batch->producer == id_ && !transactions_) begin_epoch();
+  }
+  tasks_.emplace_back([batch = std::move(batch), outcome = std::move(outcome)] {
+    std::int64_t place = 0;
+    for (Batch::Record& record : batch->records) {
+      if (!outcome)
+        record.done(outcome);
+      else
+        record.done(Written{outcome->partition, outcome->offset < 0 ? -1 : outcome->offset + place++,
+                            outcome->timestamp_ms < 0 ? record.timestamp_ms : outcome->timestamp_ms});
+    }
+  });
+}
+
+void Producer::fail_later(Callback<Written> done, Error error) {
+  tasks_.emplace_back(
+      [done = std::move(done), error = std::move(error)]() mutable { done(unexpected(std::move(error))); });
+}
+
+void Producer::wake_at(Time time) {
+  next_wake_ = std::min(next_wake_.value_or(time), time);
+}
+
+void Producer::set_alarm(Time time, Time now) {
+  if (stopped_ || (!alarms_.empty() && *alarms_.begin() <= time)) return;
+  alarms_.insert(time);
+  tasks_.emplace_back([this, time, delay = std::chrono::ceil<milliseconds>(time - now)] {
+    sender_.after(delay, [self = shared_from_this(), time](const Result<void, Error>& waited) {
+      {
+        const MutexLock lock(self->mutex_);
+        self->alarms_.erase(time);
+        if (!waited) self->stopped_ = waited.error();
+      }
+      self->advance();
+    });
+  });
 }
 
 }  // namespace barnabas::client

@@ -1,9 +1,6 @@
 // The rules of the classic group protocol, as in Kafka 4.3's coordinator: joins, rebalances and the removal
 // of members. JoinGroup 0-9, SyncGroup 0-5, Heartbeat 0-4, LeaveGroup 0-5; KIP-62, 134 (initial delay), 345
 // (static members), 394 (known member ids), 429, 814.
-//
-// classic_join.cc, classic_sync.cc and classic_leave.cc (with heartbeats) handle the requests;
-// classic_rebalance.cc has what they share.
 #pragma once
 
 #include <string>
@@ -52,7 +49,7 @@ class ClassicProtocol {
   const RebalanceCauses& causes() const { return causes_; }
 
  private:
-  // classic_join.cc
+  // --- JoinGroup ---
   bool accepts(const ClassicGroup& group, const std::string& member_id) const;
   void join_new(JoinCommand&& command, JoinAnswerer answerer, ClassicGroup& group, Instant now,
                 Effects& effects);
@@ -73,7 +70,7 @@ class ClassicProtocol {
                           Effects& effects);
   void persist_new_group(ClassicGroup& group, Effects& effects);
 
-  // classic_sync.cc
+  // --- SyncGroup ---
   ErrorCode check_sync(const ClassicGroup& group, const SyncCommand& command) const;
   void sync_in_completing(SyncCommand&& command, SyncAnswerer answerer, ClassicGroup& group,
                           Effects& effects);
@@ -87,10 +84,10 @@ class ClassicProtocol {
   void answer_leader(ClassicGroup& group, Instant now, Effects& effects);
   void reset_assignments(ClassicGroup& group, ErrorCode error, Instant now, Effects& effects);
 
-  // classic_leave.cc
+  // --- Heartbeat and LeaveGroup ---
   ErrorCode remove_leaving(const LeavingMember& leaving, ClassicGroup& group, Instant now, Effects& effects);
 
-  // classic_rebalance.cc
+  // --- Rebalances and sessions ---
   void rebalance_or_complete_join(ClassicGroup& group, std::string_view reason, Instant now,
                                   Effects& effects);
   // Ends the join phase if all members have joined and the initial delay is over.

@@ -92,7 +92,7 @@ class GroupCoordinator {
                         Answerer<std::vector<streams::Description>> answerer);
   void delete_groups(std::vector<std::string> group_ids, Answerer<std::vector<DeletedGroup>> answerer);
 
-  // --- Share groups (share_coordinator.cc) ---
+  // --- Share groups ---
   // Answers first and then initializes share-partition state that the group lacks.
   void share_heartbeat(share::HeartbeatCommand&& command, Answerer<share::HeartbeatReply> answerer);
   // The partitions with initialized state; none if the group does not exist.

@@ -1,14 +1,25 @@
 #include "coordinators/transactions/transaction_shard.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/logging.h"
+#include "common/text.h"
 #include "coordinators/runtime/log_errors.h"
 
 namespace barnabas::transactions {
 namespace {
 
 const Logger txn_shard_logger("kafka.coordinator.transaction.TransactionStateManager");
+const Logger init_producer_logger("kafka.coordinator.transaction.TransactionCoordinator");
+const Logger completion_logger("kafka.coordinator.transaction.TransactionMarkerChannelManager");
+
+// A producer that sends its identity must be the current one, or the previous one with used-up epochs: then
+// the response with the new producer id may have been lost.
+bool is_known(const ProducerIdentity& expected, const TransactionMetadata& metadata) {
+  return metadata.producer_epoch == -1 || expected.id == metadata.producer_id ||
+         (expected.id == metadata.previous_producer_id && expected.epoch >= kExhaustedEpoch);
+}
 
 }  // namespace
 
@@ -187,6 +198,501 @@ void TransactionShard::expire_ids(Instant now, Effects& effects) {
     if (error != ErrorCode::kNone)
       txn_shard_logger.warn("Removing expired transactional ids failed; retrying at the next check.");
   };
+}
+
+// --- Producers ---
+// InitProducerId, AddPartitionsToTxn and its verification: the rules of Kafka 4.3 (KIP-98, 360, 890).
+
+Asked TransactionShard::init_producer(const InitProducerCommand& command,
+                                      std::optional<std::int64_t> fresh_id, Answerer<ProducerReply>& answerer,
+                                      Instant now, Effects& effects) {
+  const auto refuse = [&](ErrorCode error) {
+    effects.answer(std::move(answerer), ProducerReply{.error = error});
+    return Asked::kAnswered;
+  };
+  if (pending(command.transactional_id)) return refuse(ErrorCode::kConcurrentTransactions);
+  const Transaction* transaction = live(command.transactional_id);
+  if (transaction == nullptr && !fresh_id) return Asked::kNeedsProducerId;
+  TransactionMetadata from;
+  if (transaction != nullptr) {
+    from = transaction->metadata;
+  } else {
+    from.producer_id = *fresh_id;
+  }
+  if (from.preparing()) return refuse(ErrorCode::kConcurrentTransactions);
+  if (command.expected && !is_known(*command.expected, from)) return refuse(ErrorCode::kProducerFenced);
+
+  if (from.state == TransactionState::kOngoing) {
+    // Aborts the previous producer's transaction; the new producer retries until the abort is complete.
+    const std::int16_t version = version_;
+    if (needs_producer(from, version) && !fresh_id) return Asked::kNeedsProducerId;
+    fence(command.transactional_id, from, version, fresh_id, now, effects,
+          [answerer = std::move(answerer)](ErrorCode error, Instant, Effects& more) mutable {
+            if (error == ErrorCode::kNone) error = ErrorCode::kConcurrentTransactions;
+            more.answer(std::move(answerer), ProducerReply{.error = error});
+          });
+    return Asked::kAnswered;
+  }
+  TransactionMetadata next;
+  if (from.epochs_exhausted() && (!command.expected || command.expected->epoch == from.producer_epoch)) {
+    if (!fresh_id) return Asked::kNeedsProducerId;
+    next = with_new_producer(from, *fresh_id, command.timeout_ms, command.expected.has_value(), now.wall_ms);
+  } else {
+    const auto expected_epoch = command.expected ? std::optional(command.expected->epoch) : std::nullopt;
+    auto bumped = with_next_epoch(from, command.timeout_ms, expected_epoch, now.wall_ms);
+    if (!bumped) return refuse(bumped.error());
+    next = std::move(*bumped);
+  }
+  const ProducerReply reply{ErrorCode::kNone, next.producer_id, next.producer_epoch};
+  put(command.transactional_id, std::move(next), effects,
+      [this, id = command.transactional_id, reply, answerer = std::move(answerer)](ErrorCode error, Instant,
+                                                                                   Effects& more) mutable {
+        if (error == ErrorCode::kNone) {
+          init_producer_logger.info("Initialized transactionalId ", id, " with producerId ",
+                                    reply.producer_id, " and producer epoch ", reply.producer_epoch,
+                                    " on partition __transaction_state-", shard_);
+        }
+        more.answer(std::move(answerer), error == ErrorCode::kNone ? reply : ProducerReply{.error = error});
+      });
+  return Asked::kAnswered;
+}
+
+void TransactionShard::add_partitions(AddPartitionsCommand command, Answerer<ErrorCode> answerer, Instant now,
+                                      Effects& effects) {
+  const auto answer = [&](ErrorCode error) { effects.answer(std::move(answerer), std::move(error)); };
+  const Transaction* transaction = live(command.transactional_id);
+  if (pending(command.transactional_id)) return answer(ErrorCode::kConcurrentTransactions);
+  if (transaction == nullptr) return answer(ErrorCode::kInvalidProducerIdMapping);
+  const TransactionMetadata& from = transaction->metadata;
+  // As in Kafka, unwritten markers count as pending, which is checked before the producer.
+  if (from.preparing()) return answer(ErrorCode::kConcurrentTransactions);
+  if (from.producer_id != command.producer.id) return answer(ErrorCode::kInvalidProducerIdMapping);
+  if (from.producer_epoch != command.producer.epoch)
+    return answer(noted_fencing(command.transactional_id, command.producer));
+  // Unconfirmed partitions are written again, because a crash may lose them.
+  const bool known = from.state == TransactionState::kOngoing && transaction->committed;
+  if (known && from.contains_all(command.partitions)) return answer(ErrorCode::kNone);
+  put(command.transactional_id,
+      with_partitions(from, command.partitions, command.client_version, now.wall_ms), effects,
+      [this, id = command.transactional_id, answerer = std::move(answerer)](ErrorCode error, Instant,
+                                                                            Effects& more) mutable {
+        Transaction* added = live(id);
+        if (error != ErrorCode::kNone && added != nullptr) added->committed = false;
+        more.answer(std::move(answerer), std::move(error));
+      });
+}
+
+PartitionResults TransactionShard::verify(const AddPartitionsCommand& command) const {
+  PartitionResults results;
+  results.reserve(command.partitions.size());
+  const auto found = transactions_.find(command.transactional_id);
+  const TransactionMetadata* metadata = found == transactions_.end() ? nullptr : &found->second.metadata;
+  ErrorCode error = ErrorCode::kNone;
+  if (metadata == nullptr || metadata->producer_id != command.producer.id) {
+    error = ErrorCode::kInvalidProducerIdMapping;
+  } else if (metadata->producer_epoch != command.producer.epoch) {
+    error = noted_fencing(command.transactional_id, command.producer);
+  } else if (metadata->preparing() || !found->second.committed) {
+    error = ErrorCode::kConcurrentTransactions;
+  }
+  for (const TopicPartition& partition : command.partitions) {
+    ErrorCode own = error;
+    if (own == ErrorCode::kNone && !metadata->contains(partition)) own = ErrorCode::kTransactionAbortable;
+    results.emplace_back(partition, own);
+  }
+  return results;
+}
+
+// --- Decisions ---
+// Commits and aborts: EndTxn with and without epoch bump, fencing and time-outs (KIP-98, 588, 890).
+
+namespace {
+
+Asked answer(Answerer<ProducerReply>& answerer, const ProducerReply& reply,
+             coordination::Effects<TransactionRecord>& effects) {
+  effects.answer(std::move(answerer), ProducerReply(reply));
+  return Asked::kAnswered;
+}
+
+Asked refuse(Answerer<ProducerReply>& answerer, ErrorCode error,
+             coordination::Effects<TransactionRecord>& effects) {
+  return answer(answerer, {.error = error}, effects);
+}
+
+// Whether an EndTxn of transaction version 2 repeats a request whose response was lost.
+struct Retry {
+  bool of_bump = false;      // has the epoch from before the bump that ended the transaction
+  bool of_overflow = false;  // likewise, but the end assigned a new producer id
+  bool any() const { return of_bump || of_overflow; }
+};
+
+Retry retry_of(const EndCommand& command, const TransactionMetadata& metadata) {
+  Retry retry;
+  retry.of_overflow = metadata.previous_producer_id == command.producer.id &&
+                      command.producer.epoch == kExhaustedEpoch && metadata.producer_epoch == 0;
+  retry.of_bump = metadata.producer_epoch == command.producer.epoch + 1;
+  return retry;
+}
+
+}  // namespace
+
+Asked TransactionShard::end(const EndCommand& command, std::optional<std::int64_t> fresh_id,
+                            Answerer<ProducerReply>& answerer, Instant now, Effects& effects) {
+  const Transaction* transaction = live(command.transactional_id);
+  if (transaction == nullptr) return refuse(answerer, ErrorCode::kInvalidProducerIdMapping, effects);
+  const TransactionMetadata& from = transaction->metadata;
+  if (command.client_version >= kVersionWithEpochBump) {
+    return end_with_bump(command, from, fresh_id, answerer, now, effects);
+  }
+  return end_without_bump(command, from, answerer, now, effects);
+}
+
+Asked TransactionShard::end_without_bump(const EndCommand& command, const TransactionMetadata& from,
+                                         Answerer<ProducerReply>& answerer, Instant now, Effects& effects) {
+  if (from.producer_id != command.producer.id) {
+    return refuse(answerer, ErrorCode::kInvalidProducerIdMapping, effects);
+  }
+  if (from.producer_epoch != command.producer.epoch) {
+    return refuse(answerer, noted_fencing(command.transactional_id, command.producer), effects);
+  }
+  if (from.preparing() || pending(command.transactional_id)) {
+    return refuse(answerer, ErrorCode::kConcurrentTransactions, effects);
+  }
+  switch (from.state) {
+    case TransactionState::kOngoing:
+      return decide(command, from, false, std::nullopt, answerer, now, effects);
+    case TransactionState::kCompleteCommit:
+      return refuse(answerer, command.commit ? ErrorCode::kNone : ErrorCode::kInvalidTxnState, effects);
+    case TransactionState::kCompleteAbort:
+      return refuse(answerer, command.commit ? ErrorCode::kInvalidTxnState : ErrorCode::kNone, effects);
+    case TransactionState::kEmpty:
+    case TransactionState::kPrepareCommit:
+    case TransactionState::kPrepareAbort:
+    case TransactionState::kDead:
+    case TransactionState::kPrepareEpochFence:
+      break;
+  }
+  return refuse(answerer, ErrorCode::kInvalidTxnState, effects);
+}
+
+Asked TransactionShard::end_with_bump(const EndCommand& command, const TransactionMetadata& from,
+                                      std::optional<std::int64_t> fresh_id, Answerer<ProducerReply>& answerer,
+                                      Instant now, Effects& effects) {
+  // As in Kafka, unwritten markers count as pending, which is checked before the producer.
+  if (from.preparing() || pending(command.transactional_id)) {
+    return refuse(answerer, ErrorCode::kConcurrentTransactions, effects);
+  }
+  const Retry retry = retry_of(command, from);
+  if (from.producer_id != command.producer.id && !retry.of_overflow) {
+    return refuse(answerer, ErrorCode::kInvalidProducerIdMapping, effects);
+  }
+  const bool ended =
+      from.state == TransactionState::kCompleteCommit || from.state == TransactionState::kCompleteAbort;
+  if (from.producer_epoch != command.producer.epoch && !(ended && retry.any())) {
+    return refuse(answerer, noted_fencing(command.transactional_id, command.producer), effects);
+  }
+  const ProducerReply as_before{ErrorCode::kNone, from.producer_id, from.producer_epoch};
+  if (from.state == TransactionState::kOngoing) {
+    return decide(command, from, false, fresh_id, answerer, now, effects);
+  }
+  if (ended && retry.any()) {
+    const bool same = command.commit == (from.state == TransactionState::kCompleteCommit);
+    return same ? answer(answerer, as_before, effects)
+                : refuse(answerer, ErrorCode::kInvalidTxnState, effects);
+  }
+  // A commit without a transaction is an error. An abort still bumps the epoch, because the client may have
+  // written data with the old one.
+  if (command.commit) return refuse(answerer, ErrorCode::kInvalidTxnState, effects);
+  return decide(command, from, true, fresh_id, answerer, now, effects);
+}
+
+Asked TransactionShard::decide(const EndCommand& command, const TransactionMetadata& from, bool starts_here,
+                               std::optional<std::int64_t> fresh_id, Answerer<ProducerReply>& answerer,
+                               Instant now, Effects& effects) {
+  Decision decision{.commit = command.commit,
+                    .client_version = command.client_version >= kVersionWithEpochBump ? command.client_version
+                                                                                      : std::int16_t{0},
+                    .next_producer_id = -1,
+                    .starts_here = starts_here};
+  if (needs_producer(from, decision.client_version)) {
+    if (!fresh_id) return Asked::kNeedsProducerId;
+    decision.next_producer_id = *fresh_id;
+  }
+  TransactionMetadata next = prepared(from, decision, now.wall_ms);
+  const TransactionMetadata last = completed(next, now.wall_ms);
+  const ProducerReply reply{ErrorCode::kNone, last.producer_id, last.producer_epoch};
+  put(command.transactional_id, std::move(next), effects,
+      [this, id = command.transactional_id, reply, answerer = std::move(answerer)](
+          ErrorCode error, Instant at, Effects& more) mutable {
+        // Markers are sent before the response, so that a transaction with only local partitions is complete
+        // before the producer starts the next one.
+        begin_finish(id, error, at, more);
+        more.answer(std::move(answerer), error == ErrorCode::kNone ? reply : ProducerReply{.error = error});
+      });
+  return Asked::kAnswered;
+}
+
+ErrorCode TransactionShard::noted_fencing(const std::string& transactional_id,
+                                          ProducerIdentity producer) const {
+  ports_.note(
+      {.kind = ClientEvent::Kind::kFencedProducer, .subject = transactional_id, .number = producer.epoch});
+  return ErrorCode::kProducerFenced;
+}
+
+void TransactionShard::fence(const std::string& transactional_id, const TransactionMetadata& from,
+                             std::int16_t version, std::optional<std::int64_t> fresh_id, Instant now,
+                             Effects& effects, Then then) {
+  const std::int64_t next_id = needs_producer(from, version) ? fresh_id.value() : -1;
+  put(transactional_id, fenced(from, version, next_id, now.wall_ms), effects,
+      [this, transactional_id, then = std::move(then)](ErrorCode error, Instant at, Effects& more) mutable {
+        begin_finish(transactional_id, error, at, more);
+        then(error, at, more);
+      });
+}
+
+void TransactionShard::time_out(const std::string& transactional_id, ProducerIdentity producer,
+                                std::optional<std::int64_t> fresh_id, Instant now, Effects& effects) {
+  const Transaction* transaction = live(transactional_id);
+  if (transaction == nullptr || pending(transactional_id)) return;
+  const TransactionMetadata& metadata = transaction->metadata;
+  if (!is_late(metadata, now) || producer != ProducerIdentity{metadata.producer_id, metadata.producer_epoch})
+    return;
+  const std::int16_t version = version_;
+  if (needs_producer(metadata, version) && !fresh_id) {
+    effects.answers.emplace_back([&ports = ports_, shard = shard_, transactional_id, producer] {
+      ports.time_out_with_new_producer(shard, transactional_id, producer);
+    });
+    return;
+  }
+  ports_.note({.kind = ClientEvent::Kind::kExpiredTransaction,
+               .subject = transactional_id,
+               .detail = concat(metadata.timeout_ms, " ms"),
+               .number = producer.epoch});
+  fence(transactional_id, metadata, version, fresh_id, now, effects,
+        [this, transactional_id](ErrorCode error, Instant, Effects&) {
+          if (error == ErrorCode::kNone) {
+            ++timed_out_;
+            init_producer_logger.info("Completed rollback of ongoing transaction for transactionalId ",
+                                      transactional_id, " due to timeout");
+          } else {
+            init_producer_logger.warn("Rollback of ongoing transaction for transactionalId ",
+                                      transactional_id,
+                                      " due to timeout failed: ", protocol::error_name(error));
+          }
+        });
+}
+
+// --- Ends of transactions ---
+// Completes a transaction after its Prepare record: sends markers to all partitions, with retries, then
+// writes the Complete record. Independent of client requests.
+
+namespace {
+
+constexpr std::int64_t kRetryMinMs = 20;
+constexpr std::int64_t kRetryMaxMs = 1'000;
+constexpr std::int32_t kAttemptsBetweenWarnings = 60;
+
+// Whether the partition needs no further marker after this result.
+bool is_settled(ErrorCode error) {
+  switch (error) {
+    case ErrorCode::kNone:
+    case ErrorCode::kUnknownTopicOrPartition:  // deleted
+    case ErrorCode::kUnsupportedForMessageFormat:
+    // The partition has seen a later epoch, so this transaction already has its marker or wrote nothing
+    // there.
+    case ErrorCode::kInvalidProducerEpoch:
+    case ErrorCode::kProducerFenced:
+      return true;
+    default:  // all other errors are retried
+      return false;
+  }
+}
+
+}  // namespace
+
+void TransactionShard::begin_finish(const std::string& transactional_id, ErrorCode error, Instant now,
+                                    Effects& effects) {
+  Transaction* transaction = live(transactional_id);
+  // If the log rejected the Prepare record, the state is unchanged.
+  if (transaction == nullptr || !transaction->metadata.preparing()) return;
+  if (error == ErrorCode::kNone) return finish(transactional_id, now, effects);
+  // The Prepare record is in the log but unconfirmed; markers must wait until it is committed.
+  transaction->committed = false;
+  finish_later(transactional_id, *transaction, now);
+}
+
+void TransactionShard::finish(const std::string& transactional_id, Instant now, Effects& effects) {
+  Transaction* transaction = live(transactional_id);
+  if (transaction == nullptr || !transaction->metadata.preparing()) return;
+  if (transaction->sending || pending(transactional_id)) return;
+  if (!transaction->committed) return confirm(transactional_id, effects);
+  if (transaction->unmarked.empty()) return complete(transactional_id, now, effects);
+  transaction->sending = true;
+  const TransactionMetadata& metadata = transaction->metadata;
+  const Marker marker{metadata.producer_id, metadata.producer_epoch, coordinator_epoch_,
+                      metadata.state == TransactionState::kPrepareCommit, metadata.client_version};
+  effects.answers.emplace_back([&ports = ports_, shard = shard_, transactional_id, marker,
+                                partitions = transaction->unmarked]() mutable {
+    ports.send_marker(shard, transactional_id, marker, std::move(partitions));
+  });
+}
+
+void TransactionShard::markers_written(const std::string& transactional_id, const Marker& marker,
+                                       const PartitionResults& results, Instant now, Effects& effects) {
+  Transaction* transaction = live(transactional_id);
+  if (transaction == nullptr || !transaction->sending || !transaction->metadata.preparing() ||
+      transaction->metadata.producer_id != marker.producer_id ||
+      transaction->metadata.producer_epoch != marker.producer_epoch) {
+    return;
+  }
+  transaction->sending = false;
+  std::vector<TopicPartition> settled;
+  for (const auto& [partition, error] : results) {
+    if (error == ErrorCode::kTransactionCoordinatorFenced) transaction->fenced = true;
+    if (is_settled(error)) {
+      settled.push_back(partition);
+      if (error == ErrorCode::kNone) continue;
+    }
+    if (error == ErrorCode::kTransactionCoordinatorFenced) {
+      completion_logger.info("Sending ", transactional_id, "'s transaction marker for partition ",
+                             partition.to_string(), " has permanently failed with error ",
+                             protocol::error_name(error), " with the current coordinator epoch ",
+                             marker.coordinator_epoch, "; cancel sending any more transaction markers.");
+    } else if (transaction->attempts % kAttemptsBetweenWarnings == 0) {
+      completion_logger.warn("Writing the marker of transactionalId ", transactional_id, " to ",
+                             partition.to_string(), " failed: ", protocol::error_name(error),
+                             is_settled(error) ? "." : "; retrying.");
+    }
+  }
+  std::sort(settled.begin(), settled.end());
+  std::erase_if(transaction->unmarked, [&](const TopicPartition& partition) {
+    return std::binary_search(settled.begin(), settled.end(), partition);
+  });
+  if (transaction->unmarked.empty()) return complete(transactional_id, now, effects);
+  // A coordinator with a later epoch has taken over and completes the transaction.
+  if (transaction->fenced) return;
+  finish_later(transactional_id, *transaction, now);
+}
+
+void TransactionShard::led(std::int32_t leader_epoch) {
+  const bool later = leader_epoch > coordinator_epoch_;
+  coordinator_epoch_ = leader_epoch;
+  if (!later) return;
+  for (auto& [id, transaction] : transactions_) {
+    if (!std::exchange(transaction.fenced, false)) continue;
+    deadlines_.set(transaction.deadline, 0, {.kind = DeadlineKind::kFinish, .transactional_id = id});
+  }
+}
+
+void TransactionShard::complete(const std::string& transactional_id, Instant now, Effects& effects) {
+  const Transaction& ended = *live(transactional_id);
+  TransactionMetadata next = completed(ended.metadata, now.wall_ms);
+  if (ended.doubtful) use_up_epochs(next);
+  put(transactional_id, std::move(next), effects,
+      [this, transactional_id](ErrorCode error, Instant at, Effects&) {
+        Transaction* transaction = live(transactional_id);
+        if (error == ErrorCode::kNone || transaction == nullptr || !transaction->metadata.preparing()) return;
+        finish_later(transactional_id, *transaction, at);
+      });
+}
+
+// Writes the Prepare record again, because the commit of the first one is unconfirmed.
+void TransactionShard::confirm(const std::string& transactional_id, Effects& effects) {
+  put(transactional_id, live(transactional_id)->metadata, effects,
+      [this, transactional_id](ErrorCode error, Instant at, Effects& more) {
+        begin_finish(transactional_id, error, at, more);
+      });
+}
+
+void TransactionShard::finish_later(const std::string& transactional_id, Transaction& transaction,
+                                    Instant now) {
+  const std::int64_t delay_ms = std::min(kRetryMinMs << std::min(transaction.attempts, 6), kRetryMaxMs);
+  ++transaction.attempts;
+  deadlines_.set(transaction.deadline, now.mono_ms + delay_ms,
+                 {.kind = DeadlineKind::kFinish, .transactional_id = transactional_id});
+}
+
+// --- Damage ---
+// Recovery after damage to a shard's log. A transactional id whose latest record is before the damage may
+// have had later records. Its epochs must not be assigned twice, and open transactions that no shard knows
+// must be aborted.
+
+void TransactionShard::records_lost() {
+  looks_for_forgotten_ = true;
+  for (auto& [id, transaction] : transactions_) transaction.doubtful = true;
+}
+
+// Fences the producers with the last known epoch: a later epoch may be in use, and only one producer may
+// continue. A transaction in a Prepare state keeps its epoch for the markers; partitions with a later
+// transaction reject them.
+void TransactionShard::use_up_doubtful_epochs() {
+  std::size_t doubtful = 0;
+  for (auto& [id, transaction] : transactions_) {
+    if (!transaction.doubtful) continue;
+    ++doubtful;
+    if (!transaction.metadata.preparing()) use_up_epochs(transaction.metadata);
+  }
+  if (doubtful == 0) return;
+  txn_shard_logger.warn("Records of __transaction_state partition ", shard_,
+                        " are lost. Fencing the producers of ", doubtful,
+                        " transactional ids; they get new producer ids.");
+}
+
+void TransactionShard::await_forgotten(Instant now) {
+  if (!looks_for_forgotten_) return;
+  deadlines_.set(forgotten_, now.mono_ms + settings_.abort_check_interval_ms,
+                 {.kind = DeadlineKind::kLookForForgotten});
+}
+
+std::vector<std::size_t> TransactionShard::known_among(const std::vector<OpenTransaction>& open) const {
+  std::vector<std::size_t> known;
+  for (const auto& [id, transaction] : transactions_) {
+    const TransactionMetadata& metadata = transaction.metadata;
+    if (metadata.state != TransactionState::kOngoing && !metadata.preparing()) continue;
+    const auto [first, last] =
+        std::ranges::equal_range(open, metadata.producer_id, {}, &OpenTransaction::producer_id);
+    for (auto one = first; one != last; ++one)
+      if (metadata.contains(one->partition)) known.push_back(static_cast<std::size_t>(one - open.begin()));
+  }
+  return known;
+}
+
+// --- Queries ---
+
+TransactionDescription TransactionShard::describe(const std::string& transactional_id) const {
+  const TransactionMetadata* metadata = find(transactional_id);
+  if (metadata == nullptr) {
+    return {.error = ErrorCode::kTransactionalIdNotFound, .transactional_id = transactional_id};
+  }
+  return {.transactional_id = transactional_id, .metadata = *metadata};
+}
+
+std::vector<TransactionListing> TransactionShard::list(const TransactionFilter& filter, Instant now) const {
+  const auto among = [](const auto& wanted, const auto& value) {
+    return std::binary_search(wanted.begin(), wanted.end(), value);
+  };
+  std::vector<TransactionListing> listed;
+  for (const auto& [id, transaction] : transactions_) {
+    const TransactionMetadata& metadata = transaction.metadata;
+    if (!filter.producer_ids.empty() && !among(filter.producer_ids, metadata.producer_id)) continue;
+    if (!filter.any_state && !among(filter.states, metadata.state)) continue;
+    // As in Kafka, a producer without any transaction (start_ms -1) counts as running since 1970.
+    if (filter.longer_than_ms >= 0 && now.wall_ms - metadata.start_ms <= filter.longer_than_ms) continue;
+    if (filter.matches && !filter.matches(id)) continue;
+    listed.push_back({id, metadata.producer_id, metadata.state});
+  }
+  return listed;
+}
+
+TransactionCounts TransactionShard::counts() const {
+  TransactionCounts out{.committed = committed_, .aborted = aborted_, .timed_out = timed_out_};
+  for (const auto& [id, transaction] : transactions_) {
+    const TransactionMetadata& metadata = transaction.metadata;
+    ++out.ids_by_state[static_cast<std::size_t>(metadata.state)];
+    if (metadata.state == TransactionState::kOngoing)
+      out.oldest_start_ms = std::min(out.oldest_start_ms, metadata.start_ms);
+  }
+  return out;
 }
 
 }  // namespace barnabas::transactions

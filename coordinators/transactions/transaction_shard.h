@@ -77,7 +77,7 @@ class TransactionShard {
   TransactionShard(const TransactionShard&) = delete;
   TransactionShard& operator=(const TransactionShard&) = delete;
 
-  // --- Producers (init_producer.cc, end_transaction.cc). kNeedsProducerId leaves `answerer` untouched. ---
+  // --- Producers. kNeedsProducerId leaves `answerer` untouched. ---
   Asked init_producer(const InitProducerCommand& command, std::optional<std::int64_t> fresh_id,
                       Answerer<ProducerReply>& answerer, Instant now, Effects& effects);
   Asked end(const EndCommand& command, std::optional<std::int64_t> fresh_id,
@@ -87,7 +87,7 @@ class TransactionShard {
   // Checks whether the partitions are in the producer's open transaction (KIP-890).
   PartitionResults verify(const AddPartitionsCommand& command) const;
 
-  // --- Ends of transactions (completion.cc) ---
+  // --- Ends of transactions ---
   // Receives the results of a marker; failed ones are sent again.
   void markers_written(const std::string& transactional_id, const Marker& marker,
                        const PartitionResults& results, Instant now, Effects& effects);
@@ -95,7 +95,7 @@ class TransactionShard {
   void time_out(const std::string& transactional_id, ProducerIdentity producer,
                 std::optional<std::int64_t> fresh_id, Instant now, Effects& effects);
 
-  // --- Damage (lost_records.cc) ---
+  // --- Damage ---
   // Called during the replay, where records are lost.
   void records_lost();
   // Returns the indexes in `open` of the transactions that this shard knows and will end. `open` must be
@@ -103,7 +103,7 @@ class TransactionShard {
   std::vector<std::size_t> known_among(const std::vector<OpenTransaction>& open) const;
   void none_forgotten() { looks_for_forgotten_ = false; }
 
-  // --- Queries (transaction_queries.cc) ---
+  // --- Queries ---
   TransactionDescription describe(const std::string& transactional_id) const;
   std::vector<TransactionListing> list(const TransactionFilter& filter, Instant now) const;
 

@@ -1,20 +1,26 @@
 #include "proxy/relay/relayed_connection.h"
 
 #include <sys/socket.h>
-
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 #include <utility>
 
 #include "common/logging.h"
 #include "common/text.h"
+#include "network/outgoing.h"
+#include "protocol/api_list.h"
+#include "proxy/message_frame.h"
 
 namespace barnabas::proxy {
 namespace {
 
+using Versions = Result<protocol::ApiVersionsResponse, client::Error>;
+
 const Logger connection_logger("proxy.RelayedConnection");
+const Logger login_logger("proxy.Login");
 
 // Fits into the processor's cache, so that the bytes are still there when they are sent.
 constexpr std::size_t kReadBytes = 256 * 1024;
@@ -22,6 +28,17 @@ constexpr std::size_t kReadBytes = 256 * 1024;
 constexpr int kReadsPerTurn = 8;
 // With more outstanding requests than this, no further ones are read.
 constexpr std::size_t kPendingMax = 1000;
+
+constexpr std::chrono::milliseconds kConnectTimeout(10'000);
+
+bool is_of_handshake(std::int16_t key) {
+  return key == static_cast<std::int16_t>(protocol::ApiKey::kApiVersions) ||
+         key == static_cast<std::int16_t>(protocol::ApiKey::kSaslHandshake);
+}
+
+constexpr std::chrono::seconds kClientTimeout(60);  // as on a broker
+constexpr std::chrono::seconds kBrokerTimeout(10);
+constexpr std::int64_t kBetweenLinesNs = 60'000'000'000;
 
 }  // namespace
 
@@ -402,6 +419,297 @@ void RelayedConnection::end(std::string_view reason, bool is_error) {
     side->watch.reset();
   }
   group_->closed(self);
+}
+
+// --- The server that the connection goes to ---
+
+// The broker that the client expects, or -1. With names for the brokers, call when a frame of the client has
+// arrived: then its TLS handshake is complete.
+std::int32_t RelayedConnection::broker() const {
+  const auto& broker_of = route_.context.broker_of;
+  return broker_of ? broker_of(client_.transport->server_name())
+                   : route_.upstreams.brokers().broker_on(route_.port);
+}
+
+const security::ClientSecurity* RelayedConnection::upstream_security() const {
+  return credentials_ ? credentials_->security.get() : route_.context.upstream_security.get();
+}
+
+// Connects when the client sends its first bytes: a health check that only opens the port costs the upstream
+// nothing.
+void RelayedConnection::begin_upstream() {
+  if (!open_) return;
+  char first = 0;
+  const ssize_t got = ::recv(client_.watch->fd(), &first, 1, MSG_PEEK | MSG_DONTWAIT);
+  if (got == 0) return end("the client closed the connection", false);
+  if (got < 0 && errno != EAGAIN && errno != EINTR) return end(std::strerror(errno), false);
+  if (got < 0) return arm_read(client_);
+  connect();
+}
+
+void RelayedConnection::connect() {
+  if (!open_) return;
+  if (route_.upstreams.is_expected(broker())) {
+    group_->loop().after(std::chrono::milliseconds(10), [self = shared_from_this()] { self->connect(); });
+    return;
+  }
+  upstreams_ = route_.upstreams.addresses_for(broker(), route_.port);
+  std::ranges::reverse(upstreams_);
+  connect_next("no address is known");
+}
+
+void RelayedConnection::connect_next(std::string_view last_error) {
+  if (upstreams_.empty() && leads_here_ && !std::exchange(was_led_here_, true))
+    upstreams_.assign(route_.context.bootstrap_servers.rbegin(), route_.context.bootstrap_servers.rend());
+  if (upstreams_.empty()) {
+    route_.context.metrics.failed_connects.add();
+    return end(concat("cannot connect to the upstream: ", last_error), true);
+  }
+  upstream_ = std::move(upstreams_.back());
+  upstreams_.pop_back();
+  const bool has_other = route_.upstreams.has_other(broker(), route_.port, upstream_);
+  network::OutgoingOptions options{.host = upstream_.host,
+                                   .port = upstream_.port,
+                                   .timeout = has_other ? SilentServers::kPatience : kConnectTimeout,
+                                   .dialing = route_.upstreams.dialing()};
+  options.check = [self = shared_from_this()](const network::SocketAddress& to) {
+    return self->open_ ? self->check_upstream(to) : std::string("the client has left");
+  };
+  if (const ProxyHeaderVersion version = route_.context.sends_proxy_header;
+      version != ProxyHeaderVersion::kNone)
+    options.greeting = as_text(make_proxy_header(version, ends_));
+  network::connect_to(group_->threads(), group_->shared_loop(), std::move(options),
+                      [self = shared_from_this()](Result<network::UniqueSocket, std::string> socket) {
+                        if (!self->open_) return;
+                        if (socket) return self->connected(socket->release());
+                        if (!self->leads_here_) self->avoid(self->upstream_);
+                        self->connect_next(socket.error());
+                      });
+}
+
+// A broker that was behind another proxy may advertise this one's address: connecting there would never end.
+// Its connections go to the bootstrap servers, which is right while there is one broker.
+std::string RelayedConnection::check_upstream(const network::SocketAddress& address) {
+  if (!route_.upstreams.is_own(address)) return {};
+  leads_here_ = true;
+  if (route_.context.metrics.redirected.value() == 0) {
+    connection_logger.warn(
+        "A broker of ", route_.context.cluster, " advertises ", upstream_,
+        ", an address of this proxy. Connections for it go to the bootstrap servers; with several brokers, "
+        "change advertised.listeners of the brokers to their own addresses, or see upstream_addresses");
+  }
+  route_.context.metrics.redirected.add();
+  return "the address belongs to this proxy";
+}
+
+void RelayedConnection::connected(int socket) {
+  const security::ClientSecurity* security = upstream_security();
+  const bool is_secure = security != nullptr && security->make_transport;
+  server_.attach(group_->loop(), socket,
+                 is_secure ? security->make_transport(socket, upstream_.host) : nullptr);
+  upstreams_ = std::vector<Address>();
+  exchange_.live->set_upstream(upstream_.to_string());
+  if (!leaving_.empty()) return end(leaving_, false);
+  const std::int32_t expected = broker();
+  if (route_.upstreams.brokers().upstream_of(expected) == upstream_) upstream_broker_ = expected;
+  if (upstream_broker_ < 0) {
+    exchange_.stands_in = [this] { return stands_in() && !route_.upstreams.brokers().is_absent(broker()); };
+  }
+  expect_answer(upstream_);
+  arm_read(server_);
+  if (exchange_.gate) return log_in(upstream_.host);
+  read_from(client_);
+}
+
+// Lets later connections try `server` last. False if they have no choice.
+bool RelayedConnection::avoid(const Address& server) {
+  if (!route_.upstreams.has_other(broker(), route_.port, server)) return false;
+  route_.upstreams.avoid(server, upstream_security());
+  return true;
+}
+
+// A server that hangs still accepts connections. The client connects again, and then gets another one.
+void RelayedConnection::expect_answer(const Address& server) {
+  stop_expecting();
+  if (!route_.upstreams.has_other(broker(), route_.port, server)) return;
+  patience_ = group_->loop().after(SilentServers::kPatience, [weak = weak_from_this(), server] {
+    const auto self = weak.lock();
+    if (!self || !self->open_ || self->exchange_.pending.empty() || self->holds_ > 0) return;
+    // Other requests may take long, and so may the client to send one.
+    const PendingRequest& first = self->exchange_.pending.front();
+    const bool is_quick = first.is_of_proxy || is_of_handshake(first.key) ||
+                          first.key == static_cast<std::int16_t>(protocol::ApiKey::kMetadata);
+    if (is_quick && self->client_.splitter.at_boundary() && self->avoid(server))
+      self->end(concat(server, " does not answer"), true);
+  });
+}
+
+void RelayedConnection::stop_expecting() {
+  if (patience_ != 0) group_->loop().cancel(std::exchange(patience_, 0));
+}
+
+// Whether the client takes the upstream for a broker that it may not be.
+bool RelayedConnection::stands_in() const {
+  if (!server_.watch || leads_here_) return false;
+  const std::int32_t expected = broker();
+  return expected != upstream_broker_ && route_.upstreams.stands_in(upstream_, expected);
+}
+
+// Brokers with SASL close the connection of a client that begins without a login, and give no reason.
+void RelayedConnection::explain_end_of_upstream() {
+  const security::ClientSecurity* security = upstream_security();
+  if (credentials_ || security == nullptr || !security->begin_login || exchange_.pending.empty() ||
+      is_of_handshake(exchange_.pending.front().key))
+    return;
+  const auto is_versions = [](const LiveConnection::ApiLatency& answered) {
+    return answered.api == static_cast<std::int16_t>(protocol::ApiKey::kApiVersions);
+  };
+  if (std::ranges::all_of(exchange_.live->latencies(), is_versions))
+    route_.upstreams.explain_missing_login(ends_.client, group_->now_ns());
+}
+
+// --- Clients that the proxy identifies ---
+
+void RelayedConnection::open_gate() {
+  const LoginContext& login = *route_.context.login;
+  auto client = std::make_shared<ClientLogin>(
+      login.rules->current(),
+      ClientLogin::Environment{
+          .clock = route_.context.clock,
+          .scheduler = group_->threads(),
+          .subject = [this] { return client_.transport->peer_name(); },  // called while a frame is relayed
+          .answer =
+              [weak = weak_from_this()](network::ResponseOutcome outcome, bool is_late) {
+                if (const auto self = weak.lock()) self->answer_login(std::move(outcome), is_late);
+              },
+          .ended =
+              [weak = weak_from_this()](const std::string& principal, std::string_view refusal) {
+                const auto self = weak.lock();
+                if (!self) return;
+                self->route_.context.filters.get()->audit().write(
+                    {self->exchange_.live->names().client_id, self->exchange_.client_address, principal},
+                    {.event = "login",
+                     .result = refusal.empty() ? "accepted" : "refused",
+                     .detail = refusal});
+              }});
+  exchange_.gate = std::make_unique<LoginGate>(std::move(client), login.ends_sasl);
+  group_->loop().after(kClientTimeout, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (self && !self->exchange_.gate->client().was_done()) self->end("the client has not logged in", true);
+  });
+}
+
+void RelayedConnection::answer_login(network::ResponseOutcome outcome, bool is_late) {
+  if (!open_) return;
+  if (outcome.kind == network::ResponseOutcome::Kind::kSend) {
+    Buffer frame(kFrameLengthBytes);
+    const Buffer body = outcome.payload.to_buffer();
+    store_be(frame.data(), static_cast<std::int32_t>(body.size()));
+    frame.insert(frame.end(), body.begin(), body.end());
+    exchange_.answer({.answer = std::move(frame)});
+  }
+  if (farewell_.empty()) farewell_ = std::move(outcome.reason);
+  if (is_late && flush(client_)) close_if_done();
+}
+
+// The answer passes the relay as if the upstream had sent it.
+void RelayedConnection::ask_versions(bool may_ask_again) {
+  exchange_.gate->versions_asked();
+  const BrokerDirectory& brokers = route_.upstreams.brokers();
+  const std::vector<Address> servers = route_.upstreams.addresses_for(broker(), route_.port);
+  const auto known =
+      std::ranges::find_if(servers, [&](const Address& one) { return brokers.broker_at(one) >= 0; });
+  const Address server = known == servers.end() ? servers.front() : *known;
+  expect_answer(server);
+  auto take = [weak = weak_from_this(), server, may_ask_again](Versions versions) {
+    const auto self = weak.lock();
+    if (!self || !self->open_) return;
+    const bool is_away = !versions && versions.error().kind != client::Error::Kind::kNotAuthenticated;
+    if (is_away && may_ask_again && self->avoid(server)) return self->ask_versions(false);
+    self->take_versions(std::move(versions));
+  };
+  route_.context.login->ask_versions(
+      brokers.broker_at(server), [take = std::move(take), loop = group_->shared_loop()](Versions versions) {
+        loop->post([take, versions = std::move(versions)]() mutable { take(std::move(versions)); });
+      });
+}
+
+// Clients connect again if their connection is closed without an answer.
+void RelayedConnection::take_versions(Result<protocol::ApiVersionsResponse, client::Error> versions) {
+  stop_expecting();
+  if (!versions) return end(concat("the API versions are not known: ", versions.error().message), false);
+  const PendingRequest& request = exchange_.pending.front();
+  protocol::ResponseHeader header;
+  header.correlation_id = request.correlation_id;
+  const auto frame = encode_frame(header, *versions, request.version);
+  if (!frame) return end(frame.error(), true);
+  relay(server_, *frame);
+}
+
+// Connects to the upstream, or renews the login there, if the next request waits for that.
+void RelayedConnection::prepare_upstream() {
+  if (exchange_.gate->asks_versions()) ask_versions(true);
+  if (!open_ || !client_.splitter.paused() || exchange_.request_waits) return;
+  if (exchange_.gate->is_open()) return resume_client();
+  if (std::exchange(prepares_, true)) return;
+  if (server_.watch) return log_in({});
+  const LoginContext& login = *route_.context.login;
+  const std::string& principal = exchange_.gate->client().principal();
+  exchange_.live->set_principal(principal);
+  if (login.ends_sasl) {
+    credentials_ = login.credentials_of(principal);
+    if (!credentials_) return end(concat("upstream_identities has no credentials for ", principal), true);
+  }
+  connect();
+}
+
+// `host` is empty for a renewal.
+void RelayedConnection::log_in(const std::string& host) {
+  if (!credentials_ || !credentials_->security || !credentials_->security->begin_login) {
+    exchange_.gate->open();
+    return resume_client();
+  }
+  auto begin = [weak = weak_from_this(), loop = group_->shared_loop()](security::NewLogin exchange) {
+    loop->post([weak, exchange = std::move(exchange)]() mutable {
+      const auto self = weak.lock();
+      if (self && self->open_) self->begin_login(std::move(exchange));
+    });
+  };
+  if (host.empty()) return exchange_.gate->renew(std::move(begin));
+  exchange_.gate->log_in(std::make_unique<BrokerLogin>(credentials_->security, host, route_.context.clock),
+                         std::move(begin));
+}
+
+void RelayedConnection::begin_login(security::NewLogin exchange) {
+  const auto request = exchange_.gate->begin_login(std::move(exchange));
+  if (!request) return fail_login(request.error());
+  exchange_.send_for_login(*request);
+  if (!flush(server_) || exchange_.gate->was_open()) return;
+  group_->loop().after(kBrokerTimeout, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (self && self->open_ && !self->exchange_.gate->was_open())
+      self->fail_login("the broker does not answer");
+  });
+}
+
+// Clients connect again, so that this would be many lines.
+void RelayedConnection::fail_login(std::string_view reason) {
+  const std::int64_t now = group_->now_ns();
+  std::int64_t logged = credentials_->failure_logged_ns;
+  if ((logged == 0 || now - logged > kBetweenLinesNs) &&
+      credentials_->failure_logged_ns.compare_exchange_strong(logged, now)) {
+    login_logger.error("The proxy cannot log in to ", upstream_, " of ", route_.context.cluster, " with ",
+                       credentials_->file, ": ", reason, ". Its clients are disconnected and try again");
+  }
+  end("the proxy cannot log in to the broker", false);
+}
+
+void RelayedConnection::resume_client() {
+  prepares_ = false;
+  const Buffer waiting = client_.splitter.resume();
+  if (!relay(client_, waiting)) return;
+  pass_end_on();
+  read_from(client_);
 }
 
 }  // namespace barnabas::proxy

@@ -90,7 +90,7 @@ class RelayedConnection final : public network::GroupMember,
   void arm_write(Side& side);
   void end(std::string_view reason, bool is_error);
 
-  // In relayed_upstream.cc: which server the connection goes to.
+  // --- The server that the connection goes to ---
   std::int32_t broker() const;
   const security::ClientSecurity* upstream_security() const;
   void begin_upstream();
@@ -104,7 +104,7 @@ class RelayedConnection final : public network::GroupMember,
   bool stands_in() const;
   void explain_end_of_upstream();
 
-  // In relayed_login.cc: what happens if the proxy identifies the client.
+  // --- Clients that the proxy identifies ---
   void open_gate();
   void answer_login(network::ResponseOutcome outcome, bool is_late);
   void ask_versions(bool may_ask_again);

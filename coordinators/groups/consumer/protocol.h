@@ -1,10 +1,6 @@
 // The rules of consumer groups (KIP-848), as in Kafka 4.3's coordinator: ConsumerGroupHeartbeat 0-1, the
 // removal of members, and descriptions of groups. Rules read the state of the groups, write records and
 // answer. The state changes when the records are replayed.
-//
-// heartbeat.cc: joining and staying. steady.cc: the fast path for heartbeats that change nothing.
-// classic_members.cc: members of the classic protocol, and conversions. leaving.cc: leaving, sessions and all
-// deadlines. queries.cc: replay and descriptions.
 #pragma once
 
 #include <deque>
@@ -55,7 +51,7 @@ class Protocol : public ShardGroups<Group, SoftState> {
   // Answers a command for which is_partial_join() is true.
   HeartbeatReply answer_partial_join(const HeartbeatCommand& command) const;
 
-  // Requests of members that use the classic protocol (classic_members.cc).
+  // Requests of members that use the classic protocol.
   JoinReply join_classic(const JoinCommand& command, const Group& group, Instant now, Records& records);
   SyncReply sync_classic(const SyncCommand& command, const Group& group, Instant now);
   ErrorCode heartbeat_classic(const groups::HeartbeatCommand& command, const Group& group, Instant now);
@@ -115,7 +111,7 @@ class Protocol : public ShardGroups<Group, SoftState> {
 std::optional<MemberReply> refuse(const HeartbeatCommand& command, const Settings& settings);
 
 // Whether the only member of a group, which was assigned everything when it joined, should return at the next
-// assignment: members that started together with it may wait for its partitions (steady.cc).
+// assignment: members that started together with it may wait for its partitions.
 bool may_get_company(const Group& group, const Timing& timing, Instant now);
 
 // Whether a join omits fields that only the heartbeat of a current member may omit. Such a join is refused,

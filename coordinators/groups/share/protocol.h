@@ -1,9 +1,6 @@
 // State machine of share groups (KIP-932), with the behavior of Kafka 4.3: ShareGroupHeartbeat 1, session
 // timeouts, initialization of share partitions, and descriptions of groups. Requests read the state of the
 // groups and return records and an answer. The state changes when the records are replayed.
-//
-// heartbeat.cc: joins and heartbeats. leaving.cc: leaving members and sessions. states.cc: states of share
-// partitions and start offsets. queries.cc: descriptions of groups.
 #pragma once
 
 #include <functional>

@@ -1,10 +1,6 @@
 // The rules of streams groups (KIP-1071), as in Kafka 4.4's coordinator: StreamsGroupHeartbeat, the removal
 // of members, and descriptions of groups. Rules read the state of the groups, write records and answer. The
 // state changes when the records are replayed.
-//
-// heartbeat.cc: joining and staying. leaving.cc: leaving, sessions and all deadlines. endpoints.cc: endpoints
-// for interactive queries. queries.cc: replay and descriptions of groups. topology_description.cc:
-// descriptions of topologies.
 #pragma once
 
 #include <functional>

@@ -3,22 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/logging.h"
 #include "common/text.h"
 #include "coordinators/groups/heartbeats/refusals.h"
 #include "coordinators/groups/streams/protocol.h"
 
 namespace barnabas::groups::streams {
-namespace {
-
-const Logger streams_description_logger("broker.groups.streams.Protocol");
-
-MemberReply description_not_kept(const std::string& group_id, std::string reason) {
-  streams_description_logger.warn("[GroupId ", group_id, "] ", reason);
-  return {ErrorCode::kStreamsTopologyDescriptionUpdateFailed, std::move(reason)};
-}
-
-}  // namespace
 
 EncodedDescription DescriptionMemory::keep(ByteView description) {
   std::size_t free_bytes = free_bytes_.load();
@@ -57,31 +46,6 @@ std::optional<MemberReply> refuse(const DescriptionCommand& command, const Setti
   if (is_blank(command.member_id)) return invalid("MemberId can't be empty.");
   if (is_blank(command.group_id)) return invalid("GroupId can't be empty.");
   return std::nullopt;
-}
-
-MemberReply Protocol::take_description(const DescriptionCommand& command) {
-  const Group* group = find(command.group_id);
-  if (group == nullptr) return not_found("Group", command.group_id);
-  if (group->find(command.member_id) == nullptr) return unknown_member(command.member_id, group->id());
-  const std::int32_t epoch = group->topology() != nullptr ? group->topology()->epoch() : -1;
-  if (command.topology_epoch != epoch) {
-    return invalid(concat("Topology epoch ", command.topology_epoch,
-                          " does not match the group's current topology epoch ", epoch, "."));
-  }
-  if (!command.fault.empty()) return invalid(command.fault);
-  DescriptionSlot& slot = soft_[group->id()].description;
-  if (command.description.size() > kMaxDescriptionBytes) {
-    slot.settle(epoch, slot.of(epoch));
-    return description_not_kept(group->id(),
-                                concat("The topology description has ", command.description.size(),
-                                       " bytes, but the limit is ", kMaxDescriptionBytes, "."));
-  }
-  EncodedDescription kept = settings_.descriptions->keep(command.description);
-  if (kept == nullptr) {
-    return description_not_kept(group->id(), "The broker's memory for topology descriptions is full.");
-  }
-  slot.settle(epoch, std::move(kept));
-  return {};
 }
 
 }  // namespace barnabas::groups::streams

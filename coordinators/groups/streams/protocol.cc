@@ -1,21 +1,24 @@
-// StreamsGroupHeartbeat of members that join or stay.
+#include "coordinators/groups/streams/protocol.h"
+
 #include <algorithm>
+#include <utility>
 
 #include "common/logging.h"
 #include "common/text.h"
 #include "coordinators/groups/heartbeats/assignment.h"
+#include "coordinators/groups/heartbeats/descriptions.h"
 #include "coordinators/groups/heartbeats/heartbeat.h"
 #include "coordinators/groups/heartbeats/member_records.h"
 #include "coordinators/groups/heartbeats/next_heartbeat.h"
 #include "coordinators/groups/heartbeats/refusals.h"
-#include "coordinators/groups/streams/protocol.h"
 #include "coordinators/groups/streams/reconciliation.h"
 #include "coordinators/groups/streams/target_assignment.h"
+#include "coordinators/groups/streams/topology_description.h"
 
 namespace barnabas::groups::streams {
 namespace {
 
-const Logger streams_heartbeat_logger("broker.groups.streams.Protocol");
+const Logger streams_logger("broker.groups.streams.Protocol");
 
 std::optional<MemberReply> check_tasks(const std::optional<TaskSet>& owned,
                                        const std::map<std::string, ConfiguredSubtopology>& subtopologies) {
@@ -50,7 +53,24 @@ bool needs_assignment(const Member& before, const Member& after) {
          before.client_tags != after.client_tags || before.process_id != after.process_id;
 }
 
+// A static member keeps its tasks until its successor joins or its session ends.
+Member while_away(Member member) {
+  member.epoch = kStaticLeaveEpoch;
+  member.pending_revocation.clear();
+  for (auto& [subtopology, numbers] : member.assigned.active) {
+    for (auto& [number, since] : numbers) since = 0;
+  }
+  return member;
+}
+
+MemberReply description_not_kept(const std::string& group_id, std::string reason) {
+  streams_logger.warn("[GroupId ", group_id, "] ", reason);
+  return {ErrorCode::kStreamsTopologyDescriptionUpdateFailed, std::move(reason)};
+}
+
 }  // namespace
+
+// --- Members that join or stay ---
 
 class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
  public:
@@ -88,7 +108,7 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
 
   template <class... Parts>
   void log(const Parts&... parts) const {
-    streams_heartbeat_logger.info("[GroupId ", group_.id(), "][MemberId ", command_.member_id, "]", parts...);
+    streams_logger.info("[GroupId ", group_.id(), "][MemberId ", command_.member_id, "]", parts...);
   }
 
   // --- The member ---
@@ -400,6 +420,261 @@ HeartbeatReply Protocol::heartbeat(const HeartbeatCommand& command, Instant now,
   return join_or_stay<HeartbeatReply>(command, "Streams group", [&](const Group& group) {
     return run_heartbeat(Heartbeat(*this, command, group, now, records), records);
   });
+}
+
+// --- Members that leave, and deadlines ---
+
+HeartbeatReply Protocol::leave(const HeartbeatCommand& command, Instant now, Records& records) {
+  const Group* group = find(command.group_id);
+  if (group == nullptr) return not_found("Group", command.group_id);
+  if (command.shuts_application_down) ask_to_shut_down(group->id(), command.member_id);
+  const Member* member = group->find(command.member_id);
+  if (command.instance_id) {
+    member = group->static_member(*command.instance_id, command.member_id);
+    if (auto refused = refuse_instance(member, command.member_id, *command.instance_id)) return *refused;
+  }
+  if (member == nullptr) return unknown_member(command.member_id, group->id());
+  if (command.member_epoch == kStaticLeaveEpoch) {
+    streams_logger.info("[GroupId ", group->id(), "][MemberId ", member->id, "] Static member ", member->id,
+                        " with instance id ", *member->instance_id, " temporarily left the streams group.");
+    records.push_back(current_record(group->id(), while_away(*member)));
+    return accepted<HeartbeatReply>(command.member_id, command.member_epoch);
+  }
+  streams_logger.info("[GroupId ", group->id(), "][MemberId ", member->id, "] Member ", member->id,
+                      " left the streams group.");
+  note_left(group->id(), *member, now);
+  fence(*group, *member, now, records);
+  return accepted<HeartbeatReply>(command.member_id, command.member_epoch);
+}
+
+void Protocol::fence(const Group& group, const Member& member, Instant now, Records& records) {
+  add_member_tombstones<CurrentRecord, TargetRecord, MemberRecord>(group.id(), member.id, records);
+  records.push_back(
+      group.next_epoch_record(group.metadata_hash(), group.validated_topology_epoch(), group.last_configs()));
+  // The empty assignment is complete, and without a time it does not delay the next one.
+  if (group.members().size() == 1) {
+    records.push_back(target_epoch_record<TargetEpochRecord>(group.id(), group.epoch() + 1, 0));
+  }
+  end_session(group.id(), member.id, now);
+}
+
+void Protocol::ask_to_shut_down(const std::string& group_id, const std::string& member_id) {
+  auto& asked = soft_[group_id].shut_down_by;
+  if (asked) return;
+  streams_logger.info("[GroupId ", group_id, "][MemberId ", member_id,
+                      "] Shutdown requested for the streams application.");
+  asked = member_id;
+}
+
+// Runs without a request. Members learn of the assignment with their next heartbeat.
+void Protocol::assign_after_delay(const Group& group, Instant now, Records& records) {
+  if (group.members().empty()) {
+    streams_logger.info("[GroupId ", group.id(), "] Skipping delayed target assignment: group is empty");
+    return;
+  }
+  const auto topology = soft_[group.id()].topology;
+  if (topology == nullptr || group.epoch() <= group.target_epoch()) return;
+  if (group.is_too_early(view_()->streams_config(group.id()).assignment_interval_ms, now.wall_ms)) return;
+  assign_target({group, *topology, group.last_configs(), soft_[group.id()].reported}, group.epoch(),
+                now.wall_ms, records);
+  streams_logger.info("[GroupId ", group.id(), "] Computed a new target assignment for epoch ", group.epoch(),
+                      " with 'sticky' assignor.");
+}
+
+// --- Deadlines ---
+
+void Protocol::run(const TimerEvent& event, Instant now, Records& records) {
+  if (event.timer == Timer::kInitialDelay) {
+    const Group* group = find(event.group_id);
+    if (group == nullptr) return forget(event.group_id);
+    deadlines_.cancel(soft_[event.group_id].initial_delay());
+    return assign_after_delay(*group, now, records);
+  }
+  const Member* member = overdue_member(event);
+  if (member == nullptr) return forget_offsets(event.group_id, event.member_id);
+  streams_logger.info("[GroupId ", event.group_id,
+                      event.timer == Timer::kSession ? "] Streams member " : "] Member ", member->id,
+                      " fenced from the group because ", timeout_reason(event, *member));
+  note_timeout(event, *member, now);
+  fence(*find(event.group_id), *member, now, records);
+}
+
+void Protocol::loaded(Instant now) {
+  const auto timeout_ms = [this](const std::string& id) {
+    return view_()->streams_config(id).session_timeout_ms;
+  };
+  start_sessions(streams_logger, kGroupType, timeout_ms, now);
+  start_rebalances(now);
+}
+
+// --- Endpoints for interactive queries ---
+
+namespace {
+
+// Leaves out tasks without a partition: a topic may have fewer partitions than the subtopology has tasks.
+EndpointTopic partitions_of(const std::string& topic, std::int32_t count,
+                            const std::set<std::int32_t>& tasks) {
+  EndpointTopic out{topic, {}};
+  std::copy_if(tasks.begin(), tasks.end(), std::back_inserter(out.partitions),
+               [count](std::int32_t number) { return number < count; });
+  return out;
+}
+
+std::vector<EndpointTopic> topics_of(const TaskSet& tasks, const ConfiguredTopology& topology,
+                                     const consumer::ClusterView& cluster) {
+  std::vector<EndpointTopic> out;
+  if (!topology.subtopologies) return out;
+  for (const auto& [id, numbers] : tasks) {
+    const auto found = topology.subtopologies->find(id);
+    if (found == topology.subtopologies->end()) continue;
+    std::set<std::string> topics = found->second.source_topics;
+    for (const auto& [name, topic] : found->second.repartition_sources) topics.insert(name);
+    for (const std::string& topic : topics) {
+      const auto known = cluster.topic(topic);
+      EndpointTopic served = partitions_of(topic, known ? known->partitions : 0, numbers);
+      if (!served.partitions.empty()) out.push_back(std::move(served));
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+std::vector<EndpointPartitions> Protocol::endpoints_of(const Group& group, const Member& updated,
+                                                       std::string_view former_id,
+                                                       const ConfiguredTopology& topology,
+                                                       const consumer::ClusterView& cluster) {
+  std::vector<EndpointPartitions> out;
+  const auto add = [&](const Member& member) {
+    if (!member.endpoint) return;
+    out.push_back({*member.endpoint, topics_of(numbers_of(member.assigned.active), topology, cluster),
+                   topics_of(member.assigned.standby, topology, cluster)});
+  };
+  for (const auto& [id, member] : group.members()) {
+    if (id != former_id) add(member);
+  }
+  add(updated);
+  return out;
+}
+
+// --- Replay and descriptions ---
+
+namespace {
+
+std::vector<InternalTopic> values_of(const std::map<std::string, InternalTopic>& topics) {
+  std::vector<InternalTopic> out;
+  for (const auto& [name, topic] : topics) out.push_back(topic);
+  return out;
+}
+
+std::vector<InternalTopic> as_told(const std::vector<TopologyValue::TopicInfo>& topics) {
+  std::map<std::string, InternalTopic> out;
+  for (const auto& topic : topics) {
+    InternalTopic& added = out[topic.name];
+    added.name = topic.name;
+    added.partitions = topic.partitions;
+    added.replication_factor = topic.replication_factor;
+    for (const auto& config : topic.topic_configs) added.configs[config.key] = config.value;
+  }
+  return values_of(out);
+}
+
+std::vector<std::string> sorted(const std::vector<std::string>& names) {
+  const std::set<std::string> ordered(names.begin(), names.end());
+  return {ordered.begin(), ordered.end()};
+}
+
+DescribedSubtopology described(const std::string& id, const Subtopology& subtopology) {
+  return {id, sorted(subtopology.source_topics), sorted(subtopology.repartition_sink_topics),
+          as_told(subtopology.state_changelog_topics), as_told(subtopology.repartition_source_topics)};
+}
+
+DescribedSubtopology described(const std::string& id, const ConfiguredSubtopology& subtopology) {
+  return {id,
+          {subtopology.source_topics.begin(), subtopology.source_topics.end()},
+          {subtopology.repartition_sink_topics.begin(), subtopology.repartition_sink_topics.end()},
+          values_of(subtopology.changelogs),
+          values_of(subtopology.repartition_sources)};
+}
+
+}  // namespace
+
+void Protocol::replay(const Record& record) {
+  Group* group = group_for<EpochRecord>(record);
+  if (group == nullptr) return;
+  std::visit([&](const auto& one) { group->replay(one); }, record);
+  if (!is_tombstone(record)) return;
+  if (const auto* member = std::get_if<MemberRecord>(&record))
+    forget_offsets(group->id(), member->key.member_id);
+  if (!group->members().empty()) return;
+  const auto soft = soft_.find(group->id());
+  if (soft == soft_.end() || !soft->second.shut_down_by) return;
+  streams_logger.info("[GroupId ", group->id(), "] Clearing shutdown requested for the streams application.");
+  soft->second.shut_down_by.reset();
+}
+
+// Does nothing while the member is in the group.
+void Protocol::forget_offsets(const std::string& group_id, const std::string& member_id) {
+  const Group* group = find(group_id);
+  const auto soft = soft_.find(group_id);
+  if (group == nullptr || soft == soft_.end() || group->find(member_id) != nullptr) return;
+  soft->second.reported.erase(member_id);
+}
+
+std::uint64_t Protocol::hash_of(const Topology& topology, const consumer::ClusterView& cluster) {
+  consumer::Subscriptions topics;
+  for (const std::string& topic : topology.required_topics()) topics[topic].by_name = 1;
+  return hashes_.of(topics, cluster);
+}
+
+Description Protocol::describe(const Group& group) const {
+  auto out = describe_group<Description>(group);
+  const auto soft = soft_.find(group.id());
+  const auto configured = soft == soft_.end() ? nullptr : soft->second.topology;
+  if (configured != nullptr && configured->is_ready()) {
+    out.topology_epoch = configured->epoch;
+    for (const auto& [id, subtopology] : *configured->subtopologies) {
+      out.subtopologies.push_back(described(id, subtopology));
+    }
+  } else if (group.topology() != nullptr) {
+    out.topology_epoch = group.topology()->epoch();
+    for (const auto& [id, subtopology] : group.topology()->subtopologies()) {
+      out.subtopologies.push_back(described(id, subtopology));
+    }
+  }
+  for (const auto& [id, member] : group.members()) out.members.push_back({member, group.target(id), {}});
+  if (soft == soft_.end()) return out;
+  for (DescribedMember& one : out.members) {
+    const auto reported = soft->second.reported.find(one.member.id);
+    if (reported != soft->second.reported.end()) one.reported = reported->second;
+  }
+  if (out.topology_epoch) out.topology_description = soft->second.description.of(*out.topology_epoch);
+  return out;
+}
+
+MemberReply Protocol::take_description(const DescriptionCommand& command) {
+  const Group* group = find(command.group_id);
+  if (group == nullptr) return not_found("Group", command.group_id);
+  if (group->find(command.member_id) == nullptr) return unknown_member(command.member_id, group->id());
+  const std::int32_t epoch = group->topology() != nullptr ? group->topology()->epoch() : -1;
+  if (command.topology_epoch != epoch) {
+    return invalid(concat("Topology epoch ", command.topology_epoch,
+                          " does not match the group's current topology epoch ", epoch, "."));
+  }
+  if (!command.fault.empty()) return invalid(command.fault);
+  DescriptionSlot& slot = soft_[group->id()].description;
+  if (command.description.size() > kMaxDescriptionBytes) {
+    slot.settle(epoch, slot.of(epoch));
+    return description_not_kept(group->id(),
+                                concat("The topology description has ", command.description.size(),
+                                       " bytes, but the limit is ", kMaxDescriptionBytes, "."));
+  }
+  EncodedDescription kept = settings_.descriptions->keep(command.description);
+  if (kept == nullptr) {
+    return description_not_kept(group->id(), "The broker's memory for topology descriptions is full.");
+  }
+  slot.settle(epoch, std::move(kept));
+  return {};
 }
 
 }  // namespace barnabas::groups::streams
