@@ -12,7 +12,7 @@
 #include "broker/controller_apis/liveness.h"
 #include "broker/controller_apis/node_service.h"
 #include "broker/handlers/admin_service.h"
-#include "broker/handlers/config_service.h"
+#include "broker/handlers/configs/config_service.h"
 #include "broker/shared_parts.h"
 #include "controller/controller.h"
 #include "dispatch/dispatcher.h"

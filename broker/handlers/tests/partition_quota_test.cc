@@ -1,4 +1,4 @@
-#include "broker/handlers/partition_quota.h"
+#include "broker/handlers/topics/partition_quota.h"
 
 #include "broker/client_quotas.h"
 #include "broker/served_apis.h"

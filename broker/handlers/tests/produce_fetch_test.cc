@@ -1,11 +1,11 @@
-#include "broker/handlers/fetch.h"
+#include "broker/handlers/records/fetch.h"
 
 #include <fcntl.h>
 #include <unistd.h>
 
 #include <limits>
 
-#include "broker/handlers/produce.h"
+#include "broker/handlers/records/produce.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
 #include "broker/tests/support/stand_ins.h"

@@ -6,8 +6,8 @@
 
 #include "broker/configs/live_configs.h"
 #include "broker/group_cluster_view.h"
-#include "broker/handlers/share_group_offsets.h"
-#include "broker/handlers/share_groups.h"
+#include "broker/handlers/share/share_group_offsets.h"
+#include "broker/handlers/share/share_groups.h"
 #include "broker/options/all_options.h"
 #include "broker/served_apis.h"
 #include "broker/tests/support/partition_world.h"

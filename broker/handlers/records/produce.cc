@@ -1,0 +1,116 @@
+#include "broker/handlers/records/produce.h"
+
+#include "broker/produce/produce_appender.h"
+#include "broker/produce/produce_plan.h"
+#include "broker/produce/transactional_produce.h"
+#include "common/text.h"
+#include "protocol/error_code.h"
+
+namespace barnabas::broker {
+namespace {
+
+using protocol::ErrorCode;
+using protocol::ProduceRequest;
+using protocol::ProduceResponse;
+
+// The maximum number of requests that are processed together. librdkafka sends many requests before it waits
+// for a response.
+constexpr std::size_t kMostTogether = 64;
+
+// Requests that are processed together. The parts refer to each other, so they move to the pool as one.
+struct ProduceRun {
+  ProduceRun(ProduceService& service, ProduceSource&& source, std::vector<ProduceCall>&& calls,
+             const TransactionalWrites* transactional)
+      : from(std::move(source)),
+        appender(service, from, calls.front().request.acks),
+        plan(service, from, std::move(calls), transactional) {}
+
+  const ProduceSource from;
+  ProduceAppender appender;
+  ProducePlan plan;
+};
+
+// The producer gets its responses before the fetches are woken.
+void answer_produces(ProduceService& service, ProduceRun& run) {
+  for (ProduceAnswer& answer : run.plan.answers()) answer.send(service, run.from);
+  wake_fetches_after(run.plan.writes());
+}
+
+// Plans, appends and answers. Slow work runs on the pool. If a later request of the connection has already
+// been taken from its queue (`taken_behind`), it runs on the calling thread instead, to keep the order of
+// responses.
+void run_produces(ProduceService& service, ProduceSource from, std::vector<ProduceCall>&& calls,
+                  const TransactionalWrites* transactional, bool taken_behind = false) {
+  auto run = std::make_unique<ProduceRun>(service, std::move(from), std::move(calls), transactional);
+  const bool may_take_long = taken_behind || service.pool == nullptr;
+  if (run->appender.append(run->plan.writes(), may_take_long)) return answer_produces(service, *run);
+  // The connection processes no further request before this response.
+  service.pool->run_blocking([&service, run = std::move(run)] {
+    run->appender.append(run->plan.writes(), /*may_take_long=*/true);
+    answer_produces(service, *run);
+  });
+}
+
+// A produce request that waits for the transaction coordinator. Owned by the coordinator's callback.
+struct Parked {
+  explicit Parked(ProduceCall&& call) { calls.push_back(std::move(call)); }
+
+  std::vector<ProduceCall> calls;  // always one element
+  TransactionalWrites transactional;
+};
+
+Result<TransactionalWrites, ErrorCode> permitted_writes(const ProduceService& service,
+                                                        const ProduceSource& from,
+                                                        const ProduceRequest& request) {
+  if (request.transactional_id &&
+      !from.access.allows_transaction(Operation::kWrite, *request.transactional_id))
+    return unexpected(ErrorCode::kTransactionalIdAuthorizationFailed);
+  // The audit log gets the decisions when the request is run.
+  return transactional_writes(request, from.version, service.partitions, [&](const auto& topic) {
+    return write_refusal(service, from.access, topic, Audit::kNone);
+  });
+}
+
+void produce_in_transaction(ProduceService& service, ProduceSource from, ProduceCall&& call) {
+  auto writes = permitted_writes(service, from, call.request);
+  if (!writes) {
+    if (call.request.acks == 0)
+      return call.reply.close(
+          concat("a produce request with acks=0 failed: ", protocol::error_name(writes.error())));
+    return call.reply.send(refuse_produce(call.request, writes.error()));
+  }
+  auto question = writes->question;
+  auto asked = std::move(writes->writes);
+  auto parked = std::make_unique<Parked>(std::move(call));
+  parked->transactional = std::move(*writes);
+  service.verifier.verify(
+      std::move(question), std::move(asked),
+      [&service, from = std::move(from),
+       parked = std::move(parked)](std::vector<TransactionVerifier::Verdict> verdicts) mutable {
+        parked->transactional.take(std::move(verdicts));
+        run_produces(service, std::move(from), std::move(parked->calls), &parked->transactional);
+      });
+}
+
+}  // namespace
+
+void handle_produce(const dispatch::RequestContext& context, ProduceService& service,
+                    ProduceRequest&& request, dispatch::Reply<ProduceResponse> reply) {
+  const ProduceSource from{context.api_version, context.client, Access(context)};
+  std::optional<ProduceCall> call(ProduceCall{context.frame, std::move(request), std::move(reply)});
+  std::vector<ProduceCall> together;
+  while (call && !has_transactional_batches(call->request)) {
+    if (!together.empty() && together.front().request.acks != call->request.acks) {
+      run_produces(service, from, std::move(together), nullptr, true);
+      together.clear();
+    }
+    together.push_back(std::move(*call));
+    call = together.size() < kMostTogether ? dispatch::take_behind<ProduceRequest, ProduceResponse>(context)
+                                           : std::nullopt;
+  }
+  if (!together.empty()) run_produces(service, from, std::move(together), nullptr, call.has_value());
+  // A transactional request waits for the coordinator, so no later request may be taken before it.
+  if (call) produce_in_transaction(service, from, std::move(*call));
+}
+
+}  // namespace barnabas::broker
