@@ -23,7 +23,7 @@ constexpr std::string_view kOutcomeOfLoss =
     "The node finds this at its start or in its background check, and copies the records from another "
     "replica. Without one, it keeps the intact batches and moves the damaged bytes to a file *.damaged.";
 constexpr std::string_view kOutcomeOfMove =
-    "The node finds this at its start or in its background check, and copies the records from another "
+    "The node finds this before it serves the segment, and copies the records from another "
     "replica. Without one, the batch keeps its records at the changed offset.";
 constexpr std::string_view kOutcomeOfRebuild = "A start rebuilds the file.";
 constexpr std::string_view kOutcomeOfIoError =

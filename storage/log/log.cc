@@ -503,7 +503,22 @@ struct Log::ReadPlan {
     return segment->is_deleted() || std::any_of(from_here.begin(), from_here.end(), is_deleted);
   }
 
+  IoResult<void> check_sum(const Log& log) const {
+    const auto file = segment->file();
+    if (!file) return std::unexpected(file.error());
+    const auto has_moved =
+        segment->order().has_moved(**file, {0, segment_end, segment->base_offset(), next_base},
+                                   log.config()->cleanup_compact ? segment->offsets_sum() : std::nullopt);
+    if (!has_moved) return std::unexpected(has_moved.error());
+    if (!*has_moved) return {};
+    log.suspect(next_base - 1);
+    return std::unexpected(
+        IoError{EILSEQ, concat("a batch before offset ", next_base, " has another offset than it had")});
+  }
+
   IoResult<void> check_order(const Log& log, std::int64_t start, std::int64_t stop) const {
+    if (!last && segment->order().may_have_moved(segment_end))
+      if (auto done = check_sum(log); !done) return done;
     if (segment->order().is_checked(start, stop) || is_damaged) return {};
     const auto position = segment->position_before(std::max(offset - 1, log.local_start_offset()));
     if (!position) return std::unexpected(position.error());

@@ -1,8 +1,19 @@
 #include "storage/log/offset_order.h"
 
+#include <cerrno>
 #include <utility>
 
+#include "storage/files/cached_reads.h"
+
 namespace barnabas::storage {
+namespace {
+
+bool is_within(const records::BatchView& batch, std::int64_t from, std::int64_t to) {
+  return batch.last_offset_delta() >= 0 && batch.base_offset() >= from &&
+         batch.base_offset() < to - batch.last_offset_delta();
+}
+
+}  // namespace
 
 IoResult<std::optional<std::int64_t>> OffsetOrder::check(File& file, const FileRange& range,
                                                          std::int64_t offset, std::int64_t stop) {
@@ -16,7 +27,7 @@ IoResult<std::optional<std::int64_t>> OffsetOrder::check(File& file, const FileR
     const std::int64_t count = std::int64_t{batch.last_offset_delta()} + 1;
     // An append publishes its size before its offsets.
     const std::int64_t end = scanner.position() < unchecked_to_ ? range.end_offset : INT64_MAX;
-    if (count > 0 && batch.base_offset() >= next && batch.base_offset() <= end - count) {
+    if (is_within(batch, next, end)) {
       before = std::exchange(next, batch.next_offset());
     } else if (batch.base_offset() >= next || next + count > offset) {
       return before;
@@ -26,6 +37,32 @@ IoResult<std::optional<std::int64_t>> OffsetOrder::check(File& file, const FileR
   }
   if (continues) checked_to_ = std::max<std::int64_t>(checked_to_, scanner.batch_end());
   return std::nullopt;
+}
+
+IoResult<bool> OffsetOrder::has_moved(File& file, const FileRange& whole,
+                                      std::optional<std::uint32_t> expected_sum) {
+  constexpr std::int64_t kQuickBytes = 1 << 20;
+  if (!expected_sum) sum_ = Sum::kRight;
+  if (sum_ != Sum::kUnknown) return sum_ == Sum::kWrong;
+  if (auto* const hurried = CachedReadsOnly::current();
+      hurried != nullptr && whole.end_position > kQuickBytes) {
+    hurried->miss();
+    return std::unexpected(IoError{EAGAIN, "checking the offsets of a segment"});
+  }
+  BatchScanner scanner(file, 0, whole.end_position, BatchScanner::Depth::kHeaders);
+  std::uint32_t sum = 0;
+  auto outcome = scanner.next();
+  for (std::int64_t next = whole.offset; outcome == ScanOutcome::kBatch; outcome = scanner.next()) {
+    if (!is_within(scanner.batch(), next, whole.end_offset)) break;
+    next = scanner.batch().next_offset();
+    sum += static_cast<std::uint32_t>(next - 1);
+  }
+  if (!outcome) return std::unexpected(outcome.error());
+  // Other damage has a known place, and the records around it stay readable.
+  const bool is_in_order = *outcome == ScanOutcome::kEnd;
+  if (is_in_order) checked_to_ = whole.end_position;
+  sum_ = is_in_order && sum != expected_sum ? Sum::kWrong : Sum::kRight;
+  return sum_ == Sum::kWrong;
 }
 
 }  // namespace barnabas::storage

@@ -15,7 +15,10 @@ namespace barnabas::storage {
 class OffsetOrder {
  public:
   void distrust_first(std::int64_t bytes) { unchecked_to_ = bytes; }
-  void truncate(std::int64_t bytes) { unchecked_to_ = std::min<std::int64_t>(unchecked_to_, bytes); }
+  void truncate(std::int64_t bytes) {
+    unchecked_to_ = std::min<std::int64_t>(unchecked_to_, bytes);
+    sum_ = Sum::kRight;
+  }
   bool is_checked(std::int64_t start, std::int64_t stop) const {
     return start > unchecked_to_ || checked_to_ >= std::min<std::int64_t>(stop + 1, unchecked_to_);
   }
@@ -25,7 +28,18 @@ class OffsetOrder {
   IoResult<std::optional<std::int64_t>> check(File& file, const FileRange& range, std::int64_t offset,
                                               std::int64_t stop);
 
+  // In the gap that a compaction has left, a batch can move and stay in order. Only the sum of all offsets
+  // shows that; see Segment::offsets_sum(). Until this check has passed, may_have_moved() is true for a file
+  // that still has its size from the start.
+  bool may_have_moved(std::int64_t bytes) const {
+    return bytes > 0 && bytes == unchecked_to_ && sum_ != Sum::kRight;
+  }
+  IoResult<bool> has_moved(File& file, const FileRange& whole, std::optional<std::uint32_t> expected_sum);
+
  private:
+  enum class Sum : std::uint8_t { kUnknown, kRight, kWrong };
+
+  std::atomic<Sum> sum_{Sum::kUnknown};
   // Only a reader from the beginning of the segment spares later ones the work.
   std::atomic<std::int64_t> checked_to_{0}, unchecked_to_{0};
 };

@@ -193,6 +193,21 @@ TEST_F(CompactedFiles, ACompactionDoesNotHideAMovedBatch) {
   EXPECT_TRUE(log->is_damaged());
 }
 
+TEST_F(CompactedFiles, NoReaderGetsAMovedBatchWhileAnotherReplicaMayHaveIt) {
+  move_a_batch_in_its_gap(true);
+  LogChecker checker(harness.clock, {.bytes_per_second = 0});
+  harness.environment.on_suspicion = [&checker](const TopicPartition& partition, std::int64_t offset) {
+    checker.suspect(partition, offset);
+  };
+  start();
+  EXPECT_FALSE(log->read(0, 10'000, true, ReadBound::kLogEnd));
+  checker.step([this] { return std::vector{log}; });
+  ASSERT_TRUE(log->is_damaged());
+  EXPECT_FALSE(log->read(0, 10'000, true, ReadBound::kLogEnd));
+  ASSERT_EQ(LogRepair(*log).give_up(), true);
+  EXPECT_EQ(last_values(*log).size(), 4u);
+}
+
 TEST_F(CompactedFiles, TheBackgroundCheckLearnsTheOffsetsOfAnotherProgramsSegments) {
   write("abbbbccc|d");
   ASSERT_TRUE(compact(*log));
