@@ -29,8 +29,10 @@ void note_follower(const PartitionManager& manager, const std::vector<FetchParti
                                    log.log_end_offset());
       continue;
     }
-    auto proposal = (*found)->watermark().fetched(
-        {follower.broker, follower.epoch, want.fetch_offset, want.log_start_offset}, follower.session);
+    auto proposal =
+        (*found)->watermark().fetched({follower.broker, follower.epoch, want.fetch_offset,
+                                       want.log_start_offset, want.max_bytes == kBytesOfFullFollower},
+                                      follower.session);
     if (proposal && propose) propose(*found, std::move(*proposal));
   }
 }

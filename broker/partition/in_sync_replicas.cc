@@ -1,6 +1,7 @@
 #include "broker/partition/in_sync_replicas.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "common/assert.h"
 #include "common/contains.h"
@@ -18,6 +19,11 @@ constexpr std::int64_t kRetryMs = 500;
 // The high watermark waits this long for a follower that has fallen behind again before it was in sync.
 constexpr std::int64_t kJoinMs = 1'000;
 constexpr std::int64_t kRepeatsOfStuck = 3;
+
+// A partition with fewer replicas than min.insync.replicas requires all of them.
+std::size_t required(std::int32_t min_in_sync, std::size_t replicas) {
+  return std::min(static_cast<std::size_t>(std::max(min_in_sync, 1)), replicas);
+}
 
 }  // namespace
 
@@ -59,6 +65,8 @@ void InSyncReplicas::update(const controller::PartitionImage& image, std::int64_
   if (image.partition_epoch != partition_epoch_) proposed_.clear();
   partition_epoch_ = image.partition_epoch;
   isr_ = image.isr;
+  eligible_ = image.elr;
+  last_known_ = image.last_known_elr;
   removing_ = image.removing_replicas;
 }
 
@@ -89,6 +97,13 @@ std::optional<std::int64_t> InSyncReplicas::highest_follower_end(std::int64_t no
   return highest;
 }
 
+bool InSyncReplicas::is_catching_up(std::int64_t now_ms) const {
+  return std::ranges::any_of(followers_, [&](const Follower& follower) {
+    return follower.log_end_then >= 0 && follower.end < epoch_start_ &&
+           now_ms - follower.last_fetch_ms <= lag_max_ms_;
+  });
+}
+
 bool InSyncReplicas::is_stuck(std::int32_t broker) const {
   const auto found = std::ranges::find(followers_, broker, &Follower::broker);
   return found != followers_.end() && found->repeats == kRepeatsOfStuck;
@@ -115,6 +130,13 @@ bool InSyncReplicas::fetched(const FollowerFetch& fetch, std::int64_t log_end, s
   note_end(log_end);
   Follower* follower = find(fetch.broker);
   if (follower == nullptr) return false;
+  if (fetch.is_full && !counts(fetch.broker)) {
+    *follower = {.broker = fetch.broker,
+                 .end = fetch.offset,
+                 .start = fetch.log_start_offset,
+                 .last_fetch_ms = now_ms};
+    return true;
+  }
   // What its earlier process has fetched says nothing about its pace.
   if (follower->end >= 0 && fetch.broker_epoch != follower->broker_epoch && !contains(isr_, fetch.broker))
     *follower = {.broker = fetch.broker};
@@ -145,15 +167,30 @@ bool InSyncReplicas::counts(std::int32_t broker) const {
 }
 
 bool InSyncReplicas::is_short_of(std::int32_t min_in_sync) const {
-  // A partition with fewer replicas than min.insync.replicas requires all of them.
-  const std::size_t required =
-      std::min(static_cast<std::size_t>(std::max(min_in_sync, 1)), followers_.size() + 1);
-  return isr_.size() < required;
+  return isr_.size() < required(min_in_sync, followers_.size() + 1);
+}
+
+// An earlier leader may have acknowledged whatever enough replicas and all possible leaders have. If those
+// are too few, any log may win an election, so each must be known not to diverge from this one.
+std::int64_t InSyncReplicas::inherited(std::int32_t min_in_sync) const {
+  if (!eligible_) return -1;
+  const std::size_t enough = required(min_in_sync, followers_.size() + 1);
+  const bool needs_all = isr_.size() + eligible_->size() < enough;
+  std::int64_t shared = epoch_start_;
+  std::vector<std::int64_t> ends{epoch_start_};
+  for (const Follower& follower : followers_) {
+    if (follower.end < 0 && (needs_all || contains(last_known_, follower.broker))) return -1;
+    if (counts(follower.broker) || contains(*eligible_, follower.broker))
+      shared = std::min(shared, follower.end);
+    ends.push_back(follower.end);
+  }
+  std::ranges::sort(ends, std::greater());
+  return std::min(shared, ends[enough - 1]);
 }
 
 std::int64_t InSyncReplicas::committed(std::int64_t own_end, std::int64_t log_end, std::int32_t min_in_sync,
                                        std::int64_t now_ms, MayJoin may_join) const {
-  if (is_short_of(min_in_sync)) return -1;
+  if (is_short_of(min_in_sync)) return std::min(own_end, inherited(min_in_sync));
   std::int64_t lowest = own_end;
   for (const Follower& follower : followers_) {
     if (follower.end >= lowest) continue;
@@ -218,6 +255,7 @@ bool InSyncReplicas::altered(const AlterPartition& wanted, const AlteredPartitio
     case ErrorCode::kNone:
       proposed_.clear();
       isr_ = reply.state.isr;
+      eligible_.reset();  // until the metadata log tells them
       partition_epoch_ = std::max(partition_epoch_, reply.state.partition_epoch);
       return true;
     case ErrorCode::kIneligibleReplica:

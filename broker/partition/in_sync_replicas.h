@@ -21,7 +21,10 @@ struct FollowerFetch {
   std::int64_t broker_epoch = -1;      // -1: unknown
   std::int64_t offset = 0;             // the follower has all records below it
   std::int64_t log_start_offset = -1;  // -1: unknown
+  bool is_full = false;  // It only reports its offsets. In the ISR, it would hold up the next write.
 };
+// The PartitionMaxBytes that says so. No setting gives this value.
+inline constexpr std::int32_t kBytesOfFullFollower = -1;
 
 // The time of the last request in a fetch session. Each request repeats the follower's position in all
 // partitions of the session, although the leader reads only those that have changed.
@@ -53,6 +56,8 @@ class InSyncReplicas {
   bool has_follower(std::int32_t broker) const;
   // Whether an in-sync follower has not fetched in this leader epoch yet. Nothing is committed until it has.
   bool awaits_follower() const;
+  // Whether a follower has lately copied records of earlier leaders.
+  bool is_catching_up(std::int64_t now_ms) const;
   // The highest log end of all followers; nullopt until all have fetched in this leader epoch. Does not wait
   // for a follower that a reassignment removes, nor count it, once it has been silent for the longest lag.
   // Leaves out the followers that have no record below `offset`.
@@ -71,8 +76,9 @@ class InSyncReplicas {
   // Whether all in-sync followers have all records, so that time alone changes nothing.
   bool is_level(std::int64_t log_end) const;
 
-  // The offset below which all records are committed; -1 if that is unknown, or if there are fewer in-sync
-  // replicas than `min_in_sync`. `own_end` is the end of the leader's records that count: those on disk.
+  // The offset below which all records are committed; -1 if that is unknown. With fewer in-sync replicas than
+  // `min_in_sync`, it does not pass the records of earlier leaders. `own_end` is the end of the leader's
+  // records that count: those on disk.
   std::int64_t committed(std::int64_t own_end, std::int64_t log_end, std::int32_t min_in_sync,
                          std::int64_t now_ms, MayJoin may_join) const;
   // The lowest log start offset of all possible leaders, `own_start` included. With fewer in-sync replicas
@@ -125,6 +131,7 @@ class InSyncReplicas {
   void set_followers(const controller::PartitionImage& image, std::int64_t now_ms);
   Follower* find(std::int32_t broker);
   bool is_caught_up(const Follower& follower, std::int64_t log_end, std::int64_t now_ms) const;
+  std::int64_t inherited(std::int32_t min_in_sync) const;
   bool counts(std::int32_t broker) const;
   controller::AlterPartition propose(std::vector<std::int32_t> isr);
 
@@ -134,6 +141,9 @@ class InSyncReplicas {
   std::int32_t partition_epoch_ = -1;
   std::int64_t epoch_start_ = 0;  // the log end when the leader epoch began
   std::vector<std::int32_t> isr_;
+  // These are outside the ISR, but have all committed records, or had them before a crash (KIP-966).
+  std::optional<std::vector<std::int32_t>> eligible_;
+  std::vector<std::int32_t> last_known_;
   std::vector<std::int32_t> removing_;
   std::vector<std::int32_t> proposed_;  // empty: no proposal is open
   std::int64_t next_proposal_ms_ = kLongAgo;

@@ -142,6 +142,7 @@ void Partition::apply(const controller::PartitionImage& image) {
                      static_cast<std::int32_t>(image.isr.size())};
     }
     must_be_complete_ = controller::is_awaited_complete(image, broker_id_);
+    if (!leads && image.leader >= 0) watermark_->note_other_leader();
     is_new_epoch = image.leader_epoch != leader_epoch_ || !leading_;
     if (leader_epoch_ < 0 && (image.leader_epoch == 0 || !rules()->log->is_tiered))
       log_->tiering().mark_original();
@@ -546,6 +547,11 @@ storage::StorageResult<void> Partition::lead_after(std::int32_t leader_epoch,
   advance();
   wake_all();
   return {};
+}
+
+bool Partition::lacks_in_sync() const {
+  const Leadership known = leadership();
+  return known.isr_count < std::min(rules()->min_insync_replicas, known.replica_count);
 }
 
 }  // namespace barnabas::broker

@@ -185,6 +185,8 @@ class Partition {
   Position position() const;
   // False while the log has damage that must keep it out of the in-sync replicas.
   bool can_copy() const;
+  // Whether the metadata shows fewer in-sync replicas than min.insync.replicas.
+  bool lacks_in_sync() const;
   // What the leader has answered to a fetch.
   struct Copied {
     ByteView records;

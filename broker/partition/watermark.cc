@@ -22,6 +22,7 @@ void Watermark::lead(const controller::PartitionImage& image, std::int32_t self,
   const MutexLock lock(mutex_);
   if (!leads_ && image.leader_epoch > 0) new_until_ms_ = now_ms() + kNewLeaderMs;
   leads_ = true;
+  is_confirmed_ &= !is_new_epoch;
   replicated_ = image.replicas.size() > 1;
   if (is_new_epoch)
     replicas_.lead(image, self, log_->log_end_offset(), now_ms());
@@ -49,9 +50,15 @@ bool Watermark::lift() {
       own_end(), log_->log_end_offset(), min_in_sync_, now_ms(),
       [this](std::int32_t broker, std::int64_t broker_epoch) { return may_join(broker, broker_epoch); });
   ASSERT(committed <= log_->log_end_offset());
+  is_confirmed_ |= committed >= before;
   if (committed <= before) return false;
   log_->raise_high_watermark(committed);
   return true;
+}
+
+bool Watermark::has_come_to_rest() const {
+  const MutexLock lock(mutex_);
+  return is_confirmed_ && replicas_.is_short_of(min_in_sync_) && !replicas_.is_catching_up(now_ms());
 }
 
 void Watermark::ask_for_check() {
@@ -115,7 +122,7 @@ std::optional<controller::AlterPartition> Watermark::fetched(const FollowerFetch
     if (!leads_ || !replicas_.fetched(fetch, log_->log_end_offset(), now_ms(), session)) return std::nullopt;
     if (replicas_.is_stuck(fetch.broker)) log_->suspect(fetch.offset);
     // As the next leader, a follower that has missed a deletion would serve the deleted records.
-    if (fetch.log_start_offset < 0 || fetch.log_start_offset >= log_->log_start_offset())
+    if (!fetch.is_full && (fetch.log_start_offset < 0 || fetch.log_start_offset >= log_->log_start_offset()))
       proposal = replicas_.add(
           fetch.broker, log_->high_watermark(), now_ms(),
           [this](std::int32_t broker, std::int64_t broker_epoch) { return may_join(broker, broker_epoch); });

@@ -40,6 +40,8 @@ class Watermark {
   void lead(const controller::PartitionImage& image, std::int32_t self, bool is_new_epoch);
   // Another broker leads the partition, or it has no leader.
   void stop_leading();
+  // Another broker leads the partition.
+  void note_other_leader() { has_followed_ = true; }
   void set_min_in_sync(std::int32_t replicas) { min_in_sync_ = replicas; }
 
   // Raises the high watermark as far as the in-sync replicas allow. True if it has moved.
@@ -66,8 +68,10 @@ class Watermark {
   bool is_replicated() const { return replicated_.load(std::memory_order_relaxed); }
   // Whether this broker has taken over from another leader so recently that producers may still wait for that
   // one: for request.timeout.ms, 30 s by default.
-  bool is_new_leader() const { return is_replicated() && now_ms() < new_until_ms_.load(); }
+  bool is_new_leader() const { return (is_replicated() || has_followed_) && now_ms() < new_until_ms_.load(); }
   static constexpr std::int64_t kNewLeaderMs = 35'000;
+  // Whether the high watermark has reached that of the previous leader, and cannot rise for lack of replicas.
+  bool has_come_to_rest() const;
   // A follower has fetched. Returns the proposal to the controller that this allows.
   std::optional<controller::AlterPartition> fetched(const FollowerFetch& fetch,
                                                     const SessionTime& session = nullptr);
@@ -102,10 +106,11 @@ class Watermark {
   const std::shared_ptr<WatchList> consumers_;
   const ReplicaRules* const rules_;
   std::atomic<std::int32_t> min_in_sync_{1};
-  std::atomic<bool> replicated_{false};
+  std::atomic<bool> replicated_{false}, has_followed_{false};
   std::atomic<std::int64_t> new_until_ms_{INT64_MIN};
   mutable Mutex mutex_;  // also keeps the higher watermark of two concurrent appends
   bool leads_ GUARDED_BY(mutex_) = false;
+  bool is_confirmed_ GUARDED_BY(mutex_) = false;  // by enough followers, in this leader epoch
   bool awaits_check_ GUARDED_BY(mutex_) = false;
   InSyncReplicas replicas_ GUARDED_BY(mutex_);
   OffsetWaiters commits_;

@@ -29,6 +29,7 @@ constexpr int kFailuresToLog = 5;
 // this time, the leader's log is right.
 constexpr std::chrono::seconds kRefusalOfLowerEpoch(15);
 constexpr std::chrono::seconds kStartsInterval(1);
+constexpr std::chrono::seconds kReportInterval(2);
 constexpr std::int64_t kAskLatest = -1;
 constexpr std::int64_t kAskEarliest = -2;
 
@@ -98,28 +99,30 @@ void ReplicaFetcher::stop() {
 }
 
 std::optional<WantedRecords> ReplicaFetcher::wanted(const Source& source, Time now) const {
-  // Without space, a fetch would bring the replica back among the in-sync ones, to hold up the next write.
-  if (source.not_before > now || source.partition->log().folder().lacks_space() ||
-      !source.partition->can_copy())
-    return std::nullopt;
+  if (source.not_before > now || !source.partition->can_copy()) return std::nullopt;
+  // A full replica only reports its end, and only to a leader that may need it to find the committed records.
+  const bool is_full = source.partition->log().folder().lacks_space();
+  if (is_full && (source.next_report > now || !source.partition->lacks_in_sync())) return std::nullopt;
   if (!source.is_caught_up && source.partition->is_throttled_follower() && environment_.quota.is_exceeded())
     return std::nullopt;
   const Partition::Position from = source.partition->position();
   const std::int32_t last_epoch = source.epoch_check == EpochCheck::kOff ? -1 : from.last_epoch;
   return WantedRecords{source.leader_epoch, from.offset, last_epoch, from.log_start_offset,
-                       settings_.partition_bytes_max};
+                       is_full ? kBytesOfFullFollower : settings_.partition_bytes_max};
 }
 
 void ReplicaFetcher::update_session(Time now) {
   for (auto key = due_.begin(); key != due_.end();) {
     const auto found = sources_.find(*key);
-    const Source* source = found == sources_.end() ? nullptr : &found->second;
+    Source* source = found == sources_.end() ? nullptr : &found->second;
     const auto records = source == nullptr ? std::nullopt : wanted(*source, now);
     session_.want(*key, records);
+    const bool is_report = records && records->bytes_max == kBytesOfFullFollower;
+    if (is_report) source->next_report = now + kReportInterval;
     // The quota can hold back a replica that is behind at any time.
     const bool stays_due =
         source != nullptr &&
-        (!records || (!source->is_caught_up && source->partition->is_throttled_follower()));
+        (!records || is_report || (!source->is_caught_up && source->partition->is_throttled_follower()));
     key = stays_due ? std::next(key) : due_.erase(key);
   }
 }

@@ -89,6 +89,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
     int failures = 0;                            // in a row
     std::optional<Time> lowers_epoch_from = {};  // see Partition::Copied::may_lower_epoch
     bool is_caught_up = false;
+    Time next_report{};  // while the disk is full
     EpochCheck epoch_check = EpochCheck::kOpen;
   };
   using Work = std::vector<std::function<void()>>;  // that may block

@@ -47,7 +47,9 @@ void Replication::role_changed(const std::shared_ptr<Partition>& partition) {
   const auto known = copied_.find(partition.get());
   const bool is_copied = known != copied_.end();
   if (is_copied && from && known->second.from == *from) {
-    if (partition->log().is_damaged()) known->second.fetcher->refresh(*partition);  // see Partition::can_copy
+    // An idle replica would stay in the fetch session, and join the in-sync ones again and again.
+    if (partition->log().is_damaged() || partition->log().folder().lacks_space())
+      known->second.fetcher->refresh(*partition);
     return;
   }
   if (is_copied) {

@@ -68,19 +68,20 @@ std::int64_t bound_of(const storage::Log& log, Reader reader) {
 // A new leader knows the end of the committed records only when its followers have fetched (KIP-207). Until
 // then, a client could see the offsets go back. The last stable offset does not count here: an open
 // transaction holds it below the leader's first offset.
-bool is_known(const storage::Log& log, std::int32_t leader_epoch) {
+bool is_known(const Partition& partition) {
+  const storage::Log& log = partition.log();
   const auto epochs = log.leader_epochs().entries();
-  return epochs.empty() || epochs.back().epoch != leader_epoch ||
-         log.high_watermark() >= epochs.back().start_offset;
+  return epochs.empty() || epochs.back().epoch != partition.leader_epoch() ||
+         log.high_watermark() >= epochs.back().start_offset || partition.watermark().has_come_to_rest();
 }
 
 Found look_up(const Partition& partition, std::int64_t timestamp, Reader reader, std::int16_t version) {
   const storage::Log& log = partition.log();
-  const std::int64_t bound = bound_of(log, reader);
   const bool needs_end = timestamp == kLatest || timestamp == kMaxTimestamp || timestamp >= 0;
-  if (needs_end && reader != Reader::kFollower && !is_known(log, partition.leader_epoch()))
+  if (needs_end && reader != Reader::kFollower && !is_known(partition))
     return unexpected(version >= kFirstVersionWithUnavailable ? ErrorCode::kOffsetNotAvailable
                                                               : ErrorCode::kLeaderNotAvailable);
+  const std::int64_t bound = bound_of(log, reader);
   const std::int64_t start = log.log_start_offset();
   const std::int64_t copied_end = log.tiering().copied_end();
   const auto at = [&log](std::int64_t offset) {

@@ -193,6 +193,7 @@ TEST_F(ProducesTogether, ANewLeaderWaitsForTheFirstBatchesOfAProducer) {
     image.replicas = {1, 2};
     for (const std::int32_t leader : {2, 1}) {
       image.leader = leader;
+      if (leader == 1 && number == 1) image.replicas = {1};  // The only replica has moved here.
       ++image.leader_epoch;
       ++image.partition_epoch;
       partition->apply(image);

@@ -71,6 +71,41 @@ TEST_F(InSyncReplicasTest, ANewLeaderAwaitsOnlyTheFollowersInSync) {
   EXPECT_FALSE(replicas.awaits_follower());
 }
 
+TEST_F(InSyncReplicasTest, ANewLeaderThatIsAloneCommitsWhatTheEligibleReplicasHaveToo) {
+  controller::PartitionImage image = image_of({1}, 8);
+  image.elr = {2};
+  replicas.update(image, now);
+  EXPECT_EQ(committed(2), -1);
+  fetch(2, 90);
+  EXPECT_EQ(committed(2), 90);
+  EXPECT_EQ(committed(3), -1);
+  fetch(2, 105);
+  EXPECT_EQ(committed(2), 100) << "Its own records need in-sync replicas.";
+  image.last_known_elr = {3};
+  replicas.update(image, now);
+  EXPECT_EQ(committed(2), -1) << "Broker 3 may have other records, and win an election.";
+}
+
+TEST_F(InSyncReplicasTest, WithoutEligibleReplicasANewLeaderThatIsAloneAsksAll) {
+  replicas.update(image_of({1}, 8), now);
+  fetch(2, 90);
+  EXPECT_EQ(committed(2), -1);
+  fetch(3, 20);
+  EXPECT_EQ(committed(2), 90);
+  EXPECT_EQ(committed(3), 20);
+}
+
+TEST_F(InSyncReplicasTest, NothingWaitsForAFullFollower) {
+  replicas.update(image_of({1, 2}, 8), now);
+  fetch(3, 90);
+  EXPECT_TRUE(replicas.is_catching_up(now));
+  EXPECT_TRUE(replicas.fetched({3, 50, 90, 0, true}, log_end, now));
+  EXPECT_FALSE(replicas.is_catching_up(now));
+  EXPECT_TRUE(replicas.fetched({3, 50, log_end, 0, true}, log_end, now));
+  fetch(2, log_end = 120);
+  EXPECT_EQ(committed(2), 120);
+}
+
 TEST_F(InSyncReplicasTest, ADeletionStaysConfirmedWhenTheFollowersFail) {
   EXPECT_EQ(replicas.lowest_start(9, 2), 0);
   for (const std::int32_t broker : {2, 3}) replicas.fetched({broker, 50, 110, 5}, log_end, now);

@@ -110,6 +110,28 @@ def test_records_stay_readable_while_all_disks_are_full(cluster):
     cluster.wait_whole()
 
 
+def test_a_new_leader_beside_full_replicas_serves_all_records_and_comes_to_rest(cluster):
+    cluster.create("idle", [1, 2, 3])
+    cluster.write("idle", 1)
+    for node in cluster.nodes[1:]:
+        node.disk.fill()
+    assert calls.produce(cluster[1].address, "orders", size=LARGE) != 0
+
+    def is_at_rest():
+        before = cluster[1].log().count("In-sync replicas of")
+        time.sleep(2)
+        return cluster[1].log().count("In-sync replicas of") == before
+
+    eventually("the in-sync replicas stay as they are", is_at_rest)
+    for node in cluster.nodes:
+        node.kill()
+    cluster.launch()
+    assert cluster.count("orders") >= 100
+    for node in cluster.nodes[1:]:
+        node.disk.free()
+    cluster.wait_whole()
+
+
 @pytest.mark.quick
 def test_a_small_batch_after_a_refused_one_is_sent_again(new_cluster):
     """OUT_OF_ORDER_SEQUENCE_NUMBER would let librdkafka write other batches twice."""
