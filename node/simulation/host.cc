@@ -99,8 +99,7 @@ void Host::read_log(std::string_view line) {
   if (line.starts_with("FATAL")) last_words_ = line;
   for (const auto& [text, counter] : kMechanisms)
     if (line.contains(text)) reach(counter);
-  if (line.contains(" goes offline: ") ||
-      (line.contains("restart when this is solved") && is_excused(line))) {
+  if (line.contains(" goes offline: ")) {
     if (!is_excused(line)) violate("nodes_keep_running", concat("node ", id_, " logs ", line));
     has_offline_directory_ = true;
   }

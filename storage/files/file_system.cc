@@ -119,11 +119,11 @@ bool has_space(FileSystem& files, const std::string& path) {
   if (const auto space = files.disk_space(parent_path(path)); space && space->usable_bytes < kBytes)
     return false;
   auto file = files.open(path, OpenMode::kTruncate);
-  if (!file) return false;
-  const bool is_written = (*file)->write_at(0, Buffer(kBytes)).has_value();
+  if (!file) return !file.error().is_no_space() && !file.error().is_too_many_files();
+  const auto written = (*file)->write_at(0, Buffer(kBytes));
   file->reset();
   (void)files.remove_file(path);  // otherwise, the next attempt replaces it
-  return is_written;
+  return written || !written.error().is_no_space();
 }
 
 bool exists(FileSystem& files, const std::string& path) {

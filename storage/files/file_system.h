@@ -138,7 +138,7 @@ IoResult<void> make_directories(FileSystem& files, const std::string& path);
 // Removes the directory and everything in it. Succeeds if it does not exist.
 IoResult<void> remove_tree(FileSystem& files, const std::string& directory);
 // Whether a full disk has space again: tries to write 1 MiB to a temporary file at `path`. A write also
-// respects quotas.
+// respects quotas. A broken disk does not count as full, so that the next real write finds the failure.
 bool has_space(FileSystem& files, const std::string& path);
 bool exists(FileSystem& files, const std::string& path);
 // join_path("a", "b") is "a/b"; parent_path("a/b") is "a".

@@ -197,7 +197,9 @@ StorageResult<void> Journal::write_taken() {
   };
   auto done = write();
   // The logs have these records already, so they need no more space.
-  if (!done && !has_failed_) done = clear_locked();
+  // If one of them cannot sync, callers must still learn that space is lacking, so that they try again.
+  if (!done && !has_failed_)
+    if (auto cleared = clear_locked(); cleared || has_failed_) done = std::move(cleared);
   const MutexLock lock(mutex_);
   is_blocked_ = !done;
   return done;

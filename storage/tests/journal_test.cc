@@ -137,6 +137,21 @@ TEST(Journal, ALogThatCannotBeRestoredYetIsNotServedAndKeepsItsEntries) {
   EXPECT_EQ(disk.log(0)->log_end_offset(), 3);
 }
 
+// The broker repeats a creation only after this error.
+TEST(Journal, ACreationThatWaitsForAnUnloadedLogFailsForLackOfSpace) {
+  JournaledDisk disk;
+  disk.commit(0, 3);
+  disk.commit(1, 3);
+  disk.logs.reset();
+  disk.files.crash(CrashLoss::kAllUnsynced);
+  ASSERT_TRUE(remove_tree(disk.files, "/d1/t-1"));
+  disk.files.set_capacity(0);
+  disk.start();
+  const auto created = disk.logs->get_or_create({"t", 1}, Uuid::reserved(151), disk.config);
+  ASSERT_FALSE(created);
+  EXPECT_EQ(created.error().code, StorageErrorCode::kNoSpace) << created.error().to_string();
+}
+
 TEST(Journal, ItDoesNotCountAfterACleanStopOfAnotherProgram) {
   JournaledDisk disk;
   disk.commit(0, 3);
