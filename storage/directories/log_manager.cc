@@ -31,19 +31,30 @@ constexpr std::string_view kFuture = "-future";
 // Clean partitions per loading thread: fewer are not worth another thread.
 constexpr std::size_t kJobsPerThread = 32;
 
-// Whether the replica was made again in `successor`, as happens while its directory is offline. That is not
-// so if an operator has copied `successor` to `folder`, which may then be the only whole copy.
-bool is_replaced(FileSystem& files, const std::string& folder, const std::string& successor) {
-  if (folder == successor) return false;
-  const std::string old_path = join_path(folder, kPartitionMetadataName);
-  const std::string new_path = join_path(successor, kPartitionMetadataName);
+}  // namespace
+
+// One of several folders of a partition.
+struct FoundCopy {
+  std::string folder;
+  bool is_named;    // by the metadata
+  bool was_served;  // by the checkpoints of its directory
+};
+
+namespace {
+
+// Whether the broker has made the replica again. That is not so if an operator has copied `successor` to
+// `old`, which may then be the only whole copy.
+bool replaces(FileSystem& files, const FoundCopy& successor, const FoundCopy& old) {
+  const std::string old_path = join_path(old.folder, kPartitionMetadataName);
+  const std::string new_path = join_path(successor.folder, kPartitionMetadataName);
   const auto old_info = files.info(old_path), new_info = files.info(new_path);
   const auto old_id = read_file(files, old_path), new_id = read_file(files, new_path);
-  if (!old_info || !new_info || !old_id || !new_id || *old_id != *new_id) return false;
+  if (old.is_named || !old_info || !new_info || !old_id || !new_id || *old_id != *new_id) return false;
+  const bool is_marked = exists(files, join_path(successor.folder, kSuccessorName));
+  if (is_marked && !exists(files, join_path(old.folder, kSuccessorName))) return true;
   constexpr std::int64_t kCoarsestTimeMs = 1000;  // that tools keep when they copy a file
-  if (new_info->modified_ms < old_info->modified_ms + kCoarsestTimeMs) return false;
-  manager_logger.warn(folder, " is an older copy of ", successor, ", which the metadata names");
-  return true;
+  return successor.is_named && (old.was_served || is_marked) &&
+         new_info->modified_ms >= old_info->modified_ms + kCoarsestTimeMs;
 }
 
 }  // namespace
@@ -121,10 +132,27 @@ struct LogManager::Loading {
     const Checkpoints* offsets;
 
     bool is_future() const { return name.ends_with(kFuture); }
+    FoundCopy as_copy(const LoadPlan& plan) const {
+      return {join_path(directory->path(), name), plan.directory_of(partition) == directory->id(),
+              offsets->high_watermarks.contains(partition) || offsets->recovery_points.contains(partition)};
+    }
   };
+
+  bool is_outdated(const Job& job, const LoadPlan& plan, FileSystem& files) const {
+    const auto found = copies.find(job.partition);
+    if (job.is_future() || found == copies.end()) return false;
+    const FoundCopy own = job.as_copy(plan);
+    const auto successor = std::ranges::find_if(found->second, [&](const FoundCopy& other) {
+      return other.folder != own.folder && replaces(files, other, own);
+    });
+    if (successor == found->second.end()) return false;
+    manager_logger.warn(own.folder, " is an older copy of ", successor->folder);
+    return true;
+  }
+
   std::vector<std::unique_ptr<Checkpoints>> offsets;
   std::vector<Job> jobs;
-  std::unordered_map<TopicPartition, std::string> in_place;  // the folders that the metadata names
+  std::unordered_map<TopicPartition, std::vector<FoundCopy>> copies;  // if there are several directories
   mutable std::atomic<std::size_t> next{0}, loaded{0}, recovered{0}, strays{0};
   mutable Mutex mutex;
   mutable std::optional<StorageError> fatal GUARDED_BY(mutex);
@@ -203,9 +231,8 @@ StorageResult<LoadReport> LogManager::load(const LoadPlan& plan) {
     if (directory->is_online() && directory->holds_partitions)
       directories += prepare_directory(*directory, loading) ? 1 : 0;
   for (const Loading::Job& job : loading.jobs)
-    if (directories > 1 && plan.directory_of && !job.is_future() &&
-        plan.directory_of(job.partition) == job.directory->id())
-      loading.in_place[job.partition] = join_path(job.directory->path(), job.name);
+    if (directories > 1 && plan.directory_of && !job.is_future())
+      loading.copies[job.partition].push_back(job.as_copy(plan));
   const auto work = [&] {
     for (std::size_t job; (job = loading.next.fetch_add(1)) < loading.jobs.size();)
       load_partition(loading, job, plan);
@@ -252,11 +279,7 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
   const auto& [directory, partition, name, offsets] = loading.jobs[job];
   const bool is_future = loading.jobs[job].is_future();
   if (!directory->is_online()) return;
-  const bool was_served_here =
-      offsets->high_watermarks.contains(partition) || offsets->recovery_points.contains(partition);
-  const auto named = loading.in_place.find(partition);
-  const bool is_outdated = !is_future && named != loading.in_place.end() && was_served_here &&
-                           is_replaced(files_, join_path(directory->path(), name), named->second);
+  const bool is_outdated = loading.is_outdated(loading.jobs[job], plan, files_);
   if (!is_future && plan.is_stray && plan.is_stray(partition, {}))
     if (const auto entries = files_.list(join_path(directory->path(), name)); entries && entries->empty())
       return;  // nothing shows that it is a partition's
@@ -381,6 +404,9 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
     (void)remove_tree(files_, path);
     return log;
   }
+  // Without the mark, a start that finds both copies may ask the operator to choose.
+  if (!log_dirs_.offline_paths().empty())
+    (void)files_.open(join_path(path, kSuccessorName), OpenMode::kCreate);
   (*log)->journal().use(directory->journal.get(), config_.uses_journal);
   preferred_.erase(partition);
   table_.add({*log, directory}, Role::kCurrent);

@@ -12,6 +12,8 @@ namespace barnabas::storage {
 
 inline constexpr std::string_view kPartitionMetadataName = "partition.metadata";
 inline constexpr std::string_view kOriginalName = "barnabas.original";  // see LogTiering::mark_original
+// Marks a log that was created while another directory was offline, which may have an older copy.
+inline constexpr std::string_view kSuccessorName = "barnabas.successor";
 
 std::string partition_metadata_text(const Uuid& topic_id);
 // Fails with kInvalidFile for an unknown format, a negative version or the zero id.

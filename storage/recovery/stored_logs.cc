@@ -25,7 +25,8 @@ bool is_foreign_folder(FileSystem& files, const std::string& path) {
     constexpr std::size_t kDigitsOfName = 20;
     return entry.name.find_first_not_of("0123456789") == kDigitsOfName ||
            entry.name.starts_with(kPartitionMetadataName) || entry.name.starts_with(kInventoryName) ||
-           entry.name.starts_with("leader-epoch-checkpoint") || entry.name == kOriginalName;
+           entry.name.starts_with("leader-epoch-checkpoint") || entry.name == kOriginalName ||
+           entry.name == kSuccessorName;
   });
 }
 

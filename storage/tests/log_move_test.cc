@@ -384,6 +384,18 @@ TEST_F(LogMove, ALogThatHasLeftAFullDiskLacksNoSpace) {
   EXPECT_FALSE(log->folder().lacks_space());
 }
 
+TEST_F(LogMove, ACopyThatWasMadeWhileTheOtherWasOfflineIsLoaded) {
+  fill(*open_log(), 1);
+  logs.reset();
+  files.fail_reads_of("/d1");
+  ASSERT_NO_FATAL_FAILURE(start());
+  fill(*logs->get_or_create(kMoved, Uuid::reserved(150), log_config, {}, true).value(), 2);
+  files.fail_reads_of("");
+  ASSERT_NO_FATAL_FAILURE(restart(CrashLoss::kNothing));
+  EXPECT_EQ(open_log()->log_end_offset(), 6);
+  EXPECT_TRUE(partitions_in("/d1").at(0).ends_with("-stray"));
+}
+
 TEST_F(LogMove, OfTwoCopiesTheOneThatTheMetadataNamesIsLoadedIfItIsNewer) {
   fill(*open_log(), 2);
   assigned = logs->directory_of(kMoved).value();
