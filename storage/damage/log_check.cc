@@ -82,9 +82,9 @@ StorageResult<CheckedPart> check_records(Log& log, std::int64_t offset, std::int
   const FileRange whole{0, size, segment.base_offset(), view.end_of(index)};
   auto findings = check_from(segment, whole, offset, epochs, max_bytes);
   if (findings && findings->next_offset >= whole.end_offset) findings->is_complete = true;
-  // Only a compacted log has gaps, and is worth a second reading.
+  // Only a segment with gaps is worth a second reading.
   if (findings && findings->is_complete && !findings->damage && index + 1 < view.segments.size() &&
-      log.config()->cleanup_compact) {
+      (log.config()->cleanup_compact || segment.order().has_gaps())) {
     if (!segment.offsets_sum()) log.inventory().note_news();
     findings = check_offsets(segment, whole, *findings);
   }

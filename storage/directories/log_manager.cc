@@ -51,7 +51,8 @@ bool replaces(FileSystem& files, const FoundCopy& successor, const FoundCopy& ol
   const auto old_id = read_file(files, old_path), new_id = read_file(files, new_path);
   if (old.is_named || !old_info || !new_info || !old_id || !new_id || *old_id != *new_id) return false;
   const bool is_marked = exists(files, join_path(successor.folder, kSuccessorName));
-  if (is_marked && !exists(files, join_path(old.folder, kSuccessorName))) return true;
+  if (is_marked && !exists(files, join_path(old.folder, kSuccessorName)))
+    return successor.is_named || new_info->modified_ms >= old_info->modified_ms;
   constexpr std::int64_t kCoarsestTimeMs = 1000;  // that tools keep when they copy a file
   return successor.is_named && (old.was_served || is_marked) &&
          new_info->modified_ms >= old_info->modified_ms + kCoarsestTimeMs;

@@ -506,9 +506,8 @@ struct Log::ReadPlan {
   IoResult<void> check_sum(const Log& log) const {
     const auto file = segment->file();
     if (!file) return std::unexpected(file.error());
-    const auto has_moved =
-        segment->order().has_moved(**file, {0, segment_end, segment->base_offset(), next_base},
-                                   log.config()->cleanup_compact ? segment->offsets_sum() : std::nullopt);
+    const auto has_moved = segment->order().has_moved(
+        **file, {0, segment_end, segment->base_offset(), next_base}, segment->offsets_sum());
     if (!has_moved) return std::unexpected(has_moved.error());
     if (!*has_moved) return {};
     log.suspect(next_base - 1);
@@ -517,9 +516,15 @@ struct Log::ReadPlan {
   }
 
   IoResult<void> check_order(const Log& log, std::int64_t start, std::int64_t stop) const {
-    if (!last && segment->order().may_have_moved(segment_end))
-      if (auto done = check_sum(log); !done) return done;
-    if (segment->order().is_checked(start, stop) || is_damaged) return {};
+    if (!segment->order().is_checked(start, stop) && segment_end > 0) {
+      if (log.config()->cleanup_compact) segment->order().note_gap();
+      if (auto done = check_neighbors(log, stop); !done) return done;
+    }
+    return !last && segment->order().may_have_moved(segment_end) ? check_sum(log) : IoResult<void>();
+  }
+
+  IoResult<void> check_neighbors(const Log& log, std::int64_t stop) const {
+    if (is_damaged) return {};
     const auto position = segment->position_before(std::max(offset - 1, log.local_start_offset()));
     if (!position) return std::unexpected(position.error());
     const auto file = segment->file();

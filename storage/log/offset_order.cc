@@ -22,12 +22,15 @@ IoResult<std::optional<std::int64_t>> OffsetOrder::check(File& file, const FileR
   for (std::int64_t next = range.offset, before = next; scanner.batch_end() <= stop;) {
     const auto outcome = scanner.next();
     if (!outcome) return std::unexpected(outcome.error());
+    if (*outcome == ScanOutcome::kEnd && next < range.end_offset) note_gap();
     if (*outcome != ScanOutcome::kBatch) break;
     const records::BatchView& batch = scanner.batch();
     const std::int64_t count = std::int64_t{batch.last_offset_delta()} + 1;
     // An append publishes its size before its offsets.
     const std::int64_t end = scanner.position() < unchecked_to_ ? range.end_offset : INT64_MAX;
     if (is_within(batch, next, end)) {
+      if (batch.base_offset() > next && (scanner.position() > range.position || range.position == 0))
+        note_gap();
       before = std::exchange(next, batch.next_offset());
     } else if (batch.base_offset() >= next || next + count > offset) {
       return before;

@@ -30,15 +30,18 @@ class OffsetOrder {
 
   // In the gap that a compaction has left, a batch can move and stay in order. Only the sum of all offsets
   // shows that; see Segment::offsets_sum(). Until this check has passed, may_have_moved() is true for a file
-  // that still has its size from the start.
+  // that may have gaps and still has its size from the start.
+  void note_gap() { has_gaps_ = true; }
+  bool has_gaps() const { return has_gaps_; }
   bool may_have_moved(std::int64_t bytes) const {
-    return bytes > 0 && bytes == unchecked_to_ && sum_ != Sum::kRight;
+    return has_gaps_ && bytes == unchecked_to_ && sum_ != Sum::kRight;
   }
   IoResult<bool> has_moved(File& file, const FileRange& whole, std::optional<std::uint32_t> expected_sum);
 
  private:
   enum class Sum : std::uint8_t { kUnknown, kRight, kWrong };
 
+  std::atomic<bool> has_gaps_{false};
   std::atomic<Sum> sum_{Sum::kUnknown};
   // Only a reader from the beginning of the segment spares later ones the work.
   std::atomic<std::int64_t> checked_to_{0}, unchecked_to_{0};

@@ -195,6 +195,7 @@ TEST_F(CompactedFiles, ACompactionDoesNotHideAMovedBatch) {
 
 TEST_F(CompactedFiles, NoReaderGetsAMovedBatchWhileAnotherReplicaMayHaveIt) {
   move_a_batch_in_its_gap(true);
+  harness.config->cleanup_compact = false;  // The gaps stay when the policy changes.
   LogChecker checker(harness.clock, {.bytes_per_second = 0});
   harness.environment.on_suspicion = [&checker](const TopicPartition& partition, std::int64_t offset) {
     checker.suspect(partition, offset);
