@@ -106,6 +106,15 @@ TEST_F(InSyncReplicasTest, NothingWaitsForAFullFollower) {
   EXPECT_EQ(committed(2), 120);
 }
 
+TEST_F(InSyncReplicasTest, ALateFetchOfAFollowersEarlierProcessDoesNotCount) {
+  replicas.update(image_of({1, 2}, 8), now);
+  fetch(2, 105);
+  EXPECT_FALSE(replicas.fetched({2, 49, log_end, 0}, log_end, now));
+  EXPECT_EQ(committed(2), 105);
+  fetch(3, log_end);
+  EXPECT_EQ(replicas.add(3, 105, now, may_join).value().isr.at(1).broker_epoch, 50);
+}
+
 TEST_F(InSyncReplicasTest, ADeletionStaysConfirmedWhenTheFollowersFail) {
   EXPECT_EQ(replicas.lowest_start(9, 2), 0);
   for (const std::int32_t broker : {2, 3}) replicas.fetched({broker, 50, 110, 5}, log_end, now);
