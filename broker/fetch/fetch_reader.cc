@@ -164,9 +164,10 @@ FetchPass read_from(std::size_t start, const PartitionManager& manager,
     }
     fetched.partition = std::move(*found);
     const std::int64_t max_bytes = std::min<std::int64_t>(want.max_bytes, left);
+    const bool is_full = limits.follower >= 0 && want.max_bytes == kBytesOfFullFollower;
     const auto read_at = [&](const FetchPartition& position) {
-      read_one(fetched, position, limits, pass.lacks_files ? std::nullopt : std::optional(max_bytes),
-               min_one_batch);
+      read_one(fetched, position, limits,
+               pass.lacks_files || is_full ? std::nullopt : std::optional(max_bytes), min_one_batch);
       if (!room.hold(fetched.read.records) && !copy_records(fetched, position, limits, room, min_one_batch))
         pass.lacks_files = true;
     };

@@ -97,11 +97,8 @@ std::optional<std::int64_t> InSyncReplicas::highest_follower_end(std::int64_t no
   return highest;
 }
 
-bool InSyncReplicas::is_catching_up(std::int64_t now_ms) const {
-  return std::ranges::any_of(followers_, [&](const Follower& follower) {
-    return follower.log_end_then >= 0 && follower.end < epoch_start_ &&
-           now_ms - follower.last_fetch_ms <= lag_max_ms_;
-  });
+bool InSyncReplicas::has_enough_complete(std::int32_t min_in_sync) const {
+  return isr_.size() + (eligible_ ? eligible_->size() : 0) >= required(min_in_sync, followers_.size() + 1);
 }
 
 bool InSyncReplicas::is_stuck(std::int32_t broker) const {
@@ -178,7 +175,7 @@ bool InSyncReplicas::is_short_of(std::int32_t min_in_sync) const {
 std::int64_t InSyncReplicas::inherited(std::int32_t min_in_sync) const {
   if (!eligible_) return -1;
   const std::size_t enough = required(min_in_sync, followers_.size() + 1);
-  const bool needs_all = isr_.size() + eligible_->size() < enough;
+  const bool needs_all = !has_enough_complete(min_in_sync);
   std::int64_t shared = epoch_start_;
   std::vector<std::int64_t> ends{epoch_start_};
   for (const Follower& follower : followers_) {

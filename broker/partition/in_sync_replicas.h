@@ -56,8 +56,8 @@ class InSyncReplicas {
   bool has_follower(std::int32_t broker) const;
   // Whether an in-sync follower has not fetched in this leader epoch yet. Nothing is committed until it has.
   bool awaits_follower() const;
-  // Whether a follower has lately copied records of earlier leaders.
-  bool is_catching_up(std::int64_t now_ms) const;
+  // Whether that many replicas are known to have all committed records. Otherwise committed() may be too low.
+  bool has_enough_complete(std::int32_t min_in_sync) const;
   // The highest log end of all followers; nullopt until all have fetched in this leader epoch. Does not wait
   // for a follower that a reassignment removes, nor count it, once it has been silent for the longest lag.
   // Leaves out the followers that have no record below `offset`.
@@ -66,7 +66,7 @@ class InSyncReplicas {
   // Whether the follower keeps asking for records that it was sent, as it does if they are damaged. True
   // once for each offset.
   bool is_stuck(std::int32_t broker) const;
-  // False if the broker has no replica. `session` is null for a fetch without one.
+  // False if the broker has no replica, or a newer process. `session` is null for a fetch without one.
   bool fetched(const FollowerFetch& fetch, std::int64_t log_end, std::int64_t now_ms,
                const SessionTime& session = nullptr);
   // Call this soon after an append. A follower that had all records had them until its last request.

@@ -50,7 +50,7 @@ bool Watermark::lift() {
       own_end(), log_->log_end_offset(), min_in_sync_, now_ms(),
       [this](std::int32_t broker, std::int64_t broker_epoch) { return may_join(broker, broker_epoch); });
   ASSERT(committed <= log_->log_end_offset());
-  is_confirmed_ |= committed >= before;
+  is_confirmed_ = is_confirmed_ || (committed >= before && replicas_.has_enough_complete(min_in_sync_));
   if (committed <= before) return false;
   log_->raise_high_watermark(committed);
   return true;
@@ -58,7 +58,7 @@ bool Watermark::lift() {
 
 bool Watermark::has_come_to_rest() const {
   const MutexLock lock(mutex_);
-  return is_confirmed_ && replicas_.is_short_of(min_in_sync_) && !replicas_.is_catching_up(now_ms());
+  return is_confirmed_ && replicas_.is_short_of(min_in_sync_);
 }
 
 void Watermark::ask_for_check() {

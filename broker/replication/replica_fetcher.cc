@@ -30,6 +30,9 @@ constexpr int kFailuresToLog = 5;
 constexpr std::chrono::seconds kRefusalOfLowerEpoch(15);
 constexpr std::chrono::seconds kStartsInterval(1);
 constexpr std::chrono::seconds kReportInterval(2);
+// In one leader epoch. A leader whose metadata lags may miss the first. Older ones let the replica join after
+// each.
+constexpr int kReportsMax = 3;
 constexpr std::int64_t kAskLatest = -1;
 constexpr std::int64_t kAskEarliest = -2;
 
@@ -102,7 +105,9 @@ std::optional<WantedRecords> ReplicaFetcher::wanted(const Source& source, Time n
   if (source.not_before > now || !source.partition->can_copy()) return std::nullopt;
   // A full replica only reports its end, and only to a leader that may need it to find the committed records.
   const bool is_full = source.partition->log().folder().lacks_space();
-  if (is_full && (source.next_report > now || !source.partition->lacks_in_sync())) return std::nullopt;
+  if (is_full && (source.answered_reports >= kReportsMax || source.next_report > now ||
+                  !source.partition->lacks_in_sync()))
+    return std::nullopt;
   if (!source.is_caught_up && source.partition->is_throttled_follower() && environment_.quota.is_exceeded())
     return std::nullopt;
   const Partition::Position from = source.partition->position();
@@ -237,6 +242,7 @@ void ReplicaFetcher::take(const ReplicaKey& key, const protocol::FetchResponse::
   }
   switch (error) {
     case ErrorCode::kNone:
+      source.answered_reports += asked->second.bytes_max == kBytesOfFullFollower ? 1 : 0;
       return copy(source, asked->second.offset, data, work);
     case ErrorCode::kOffsetOutOfRange:
       return find_range(key, source);

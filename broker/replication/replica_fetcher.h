@@ -90,6 +90,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
     std::optional<Time> lowers_epoch_from = {};  // see Partition::Copied::may_lower_epoch
     bool is_caught_up = false;
     Time next_report{};  // while the disk is full
+    int answered_reports = 0;
     EpochCheck epoch_check = EpochCheck::kOpen;
   };
   using Work = std::vector<std::function<void()>>;  // that may block

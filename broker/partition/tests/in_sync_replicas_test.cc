@@ -93,14 +93,11 @@ TEST_F(InSyncReplicasTest, WithoutEligibleReplicasANewLeaderThatIsAloneAsksAll) 
   fetch(3, 20);
   EXPECT_EQ(committed(2), 90);
   EXPECT_EQ(committed(3), 20);
+  EXPECT_FALSE(replicas.has_enough_complete(2));
 }
 
 TEST_F(InSyncReplicasTest, NothingWaitsForAFullFollower) {
   replicas.update(image_of({1, 2}, 8), now);
-  fetch(3, 90);
-  EXPECT_TRUE(replicas.is_catching_up(now));
-  EXPECT_TRUE(replicas.fetched({3, 50, 90, 0, true}, log_end, now));
-  EXPECT_FALSE(replicas.is_catching_up(now));
   EXPECT_TRUE(replicas.fetched({3, 50, log_end, 0, true}, log_end, now));
   fetch(2, log_end = 120);
   EXPECT_EQ(committed(2), 120);

@@ -125,8 +125,10 @@ def test_a_new_leader_beside_full_replicas_serves_all_records_and_comes_to_rest(
     eventually("the in-sync replicas stay as they are", is_at_rest)
     for node in cluster.nodes:
         node.kill()
+    (cluster[1].data / "replication-offset-checkpoint").unlink(missing_ok=True)
     cluster.launch()
-    assert cluster.count("orders") >= 100
+    eventually("all records are readable",
+               lambda: requests.fetch(cluster[1].address, "orders", {0: 0})[0]["HighWatermark"] >= 100)
     for node in cluster.nodes[1:]:
         node.disk.free()
     cluster.wait_whole()
