@@ -46,6 +46,8 @@ StorageResult<void> check_sequence(const ProducerChanges::Update& known, const r
                 concat("producer ", updated.producer_id, " writes sequence ", sequence, " with epoch ",
                        batch.producer_epoch(), " at offset ", offset, ": ", why, ' ', expected));
   };
+  // A late write of a fenced producer says nothing about the sequences of its successor.
+  if (verification != nullptr && verification->epoch < batch.producer_epoch()) verification = nullptr;
   if (verification != nullptr && verification->supports_epoch_bump && sequence != 0 && !before.has_batches())
     return out_of_order("a producer without state begins with", 0);
   if (verification != nullptr && sequence > verification->lowest_sequence)

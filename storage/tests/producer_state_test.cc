@@ -74,6 +74,12 @@ TEST_F(Producers, WriteAboveTheLowestVerifiedSequenceIsOutOfOrder) {
   EXPECT_TRUE(write(data_batch(1, 1, 6)));
 }
 
+TEST_F(Producers, ALateWriteOfAFencedProducerDoesNotStopItsSuccessor) {
+  ASSERT_TRUE(write(data_batch(1, 8, 0, 1, true)));
+  state.begin_verification({.producer_id = 1, .producer_epoch = 6, .sequence = 0}, 0);
+  EXPECT_TRUE(write(data_batch(1, 8, 1, 1, true)));
+}
+
 TEST_F(Producers, TransactionRequiresItsGuard) {
   const VerificationRequest request{.producer_id = 1, .producer_epoch = 0, .sequence = 0};
   ProducerCheck how;
