@@ -83,6 +83,9 @@ StorageResult<void> exchange_directories(Log& log, Log& copy, const std::string&
 }
 
 StorageResult<void> complete_copy(const Log& log, Log& copy) {
+  // A crash at the beginning of the move may have left the copy without the id.
+  if (const Uuid id = log.topic_id(); !id.is_zero() && copy.topic_id() != id)
+    if (auto done = copy.folder().set_topic_id(id); !done) return done;
   for (;;) {
     const auto copied = extend_copy(log, copy, kRestChunkBytes);
     if (!copied) return std::unexpected(copied.error());

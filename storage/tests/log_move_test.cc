@@ -396,6 +396,15 @@ TEST_F(LogMove, ACopyThatWasMadeWhileTheOtherWasOfflineIsLoaded) {
   EXPECT_TRUE(partitions_in("/d1").at(0).ends_with("-stray"));
 }
 
+TEST_F(LogMove, ACopyThatAKillLeftWithoutItsTopicIdGetsIt) {
+  fill(*open_log(), 2);
+  ASSERT_TRUE(logs->begin_move(kMoved, "/d2"));
+  ASSERT_TRUE(files.remove_file(logs->move_of(kMoved)->copy->directory() + "/partition.metadata"));
+  ASSERT_NO_FATAL_FAILURE(restart(CrashLoss::kNothing));
+  ASSERT_TRUE(logs->finish_move(kMoved));
+  EXPECT_TRUE(files.content("/d2/moved.x-y-3/partition.metadata"));
+}
+
 TEST_F(LogMove, OfTwoCopiesTheOneThatTheMetadataNamesIsLoadedIfItIsNewer) {
   fill(*open_log(), 2);
   assigned = logs->directory_of(kMoved).value();
