@@ -36,6 +36,7 @@ bool BatchFilter::is_last_of_producer(const BatchView& batch) const {
   const auto found = rules_.producers.find(batch.producer_id());
   if (found == rules_.producers.end()) return false;
   const LastRecord& last = found->second;
+  if (!batch.is_transactional() && batch.last_offset() >= last.repeatable_from) return true;
   if (last.data_offset) return batch.last_offset() == *last.data_offset;
   return batch.is_control() && batch.producer_epoch() == last.epoch;
 }

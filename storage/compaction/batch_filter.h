@@ -23,6 +23,8 @@ inline constexpr records::RecordLimits kNoLimits{.max_batch_bytes = INT32_MAX, .
 struct LastRecord {
   std::optional<std::int64_t> data_offset;  // nullopt if the last batch is a marker
   std::int16_t epoch = -1;
+  // Outside transactions, it may repeat its batches from here on. After a restart, only they can show that.
+  std::int64_t repeatable_from = INT64_MAX;
 };
 using LastRecords = std::unordered_map<std::int64_t, LastRecord>;  // by producer id
 

@@ -46,11 +46,19 @@ StorageResult<CleaningReport> LogCleaning::run() {
   const auto groups =
       group_segments(segments_between(plan_.view.segments, 0, report_.end), *config_, plan_.end);
   if (!groups) return std::unexpected(log_.folder().report_io_error(groups.error()));
+  const auto recalled = [this] {
+    const MutexLock swap(log_.locks().swap());
+    return log_.producers().recall(log_.segment_list().copy());
+  }();
+  if (auto done = proceed(0); !done) return std::unexpected(done.error());
+  if (!recalled) return std::unexpected(log_.folder().report_io_error(recalled.error()));
   // The current state is sufficient: later batches are written after the range that is cleaned.
   for (const ActiveProducer& producer : log_.producers().active()) {
     LastRecord& last = producers_[producer.producer_id];
     last.epoch = static_cast<std::int16_t>(producer.producer_epoch);
     if (producer.last_data_offset >= 0) last.data_offset = producer.last_data_offset;
+    if (const auto known = log_.producers().find(producer.producer_id); known && known->has_batches())
+      last.repeatable_from = known->batches().front().last_offset;
   }
   CleanedTransactions transactions;
   transactions.add_aborted(aborted_);

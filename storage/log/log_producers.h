@@ -26,9 +26,9 @@ class LogProducers {
   std::size_t expire();
   // Completes the detection of duplicates after a restart. Kafka's producer snapshot has only the last batch
   // of each producer, but a client that missed the responses when the broker stopped may repeat up to five.
-  // The log has the others. They are read when the first batch arrives out of order, not at the start,
-  // because few restarts need them.
-  IoResult<bool> recall(std::span<const std::shared_ptr<Segment>> segments) REQUIRES(log_writer);
+  // The log has the others. They are read when the first batch arrives out of order, or before a compaction,
+  // because few restarts need them. The caller keeps truncations away with the swap or the writer lock.
+  IoResult<bool> recall(std::span<const std::shared_ptr<Segment>> segments);
 
   // For changes that must become visible together with the offsets.
   ProducerState& state() REQUIRES(log_state) { return producers_; }

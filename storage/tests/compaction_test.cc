@@ -204,6 +204,26 @@ TEST_F(Compaction, RemovesAbortedDataAndKeepsMarkerForDeleteRetention) {
   EXPECT_EQ(cleaned(kNow + 8 * kRetention), "0:a=1 4:c=1 5:d=1 6:e=1 7:f=1 8:g=1");
 }
 
+TEST_F(Compaction, ARepeatedBatchIsRecognizedAfterACompactionAndARestart) {
+  const auto batch = [](std::int32_t sequence) {
+    records::BatchOptions options;
+    options.producer_id = 9;
+    options.producer_epoch = 0;
+    options.base_sequence = sequence;
+    return keyed_batch({{"a", "1"}}, options);
+  };
+  for (std::int32_t sequence = 0; sequence < 7; ++sequence) add(batch(sequence));
+  for (int round = 0; round < 2; ++round) {
+    roll();
+    EXPECT_TRUE(cleaned().starts_with("[2] [3] [4] [5] 6:a=1")) << picture(*log);
+    add(keyed("b", "1"));
+    ASSERT_TRUE(log->close());
+    log = harness.open({.clean = true}).value();
+  }
+  add(batch(2));
+  EXPECT_EQ(log->log_end_offset(), 9);
+}
+
 TEST_F(Compaction, CommittedDataIsCleanedLikeAnyOther) {
   add(transactional(9, 0, "a", "1"));
   add(transactional(9, 1, "b", "1"));
@@ -254,7 +274,7 @@ TEST_F(Compaction, SequenceNumbersSurviveCleaningAndRestart) {
   add(keyed_batch({{"a", "2"}}, options));
   add(keyed("a", "3"));
   roll();
-  EXPECT_EQ(cleaned(), "[1] 2:a=3");
+  EXPECT_EQ(cleaned(), "[0] [1] 2:a=3");
   ASSERT_TRUE(log->close());
   for (const std::string& path : files.paths())
     if (path.ends_with(".snapshot")) {

@@ -9,6 +9,7 @@ import re
 import shutil
 import subprocess
 import time
+from collections import Counter
 
 import pytest
 
@@ -22,6 +23,7 @@ DUMP_LOG = Kafka.home / "bin/kafka-dump-log.sh"
 # Depends on the time of the cleaning, the codec's library or the position in the file.
 VARYING = [(r" position: \d+", ""), (r" size: \d+", ""), (r" crc: \d+", ""), (r"Dumping .*", ""),
            (r"deleteHorizonMs: OptionalLong\[\d+\]", "deleteHorizonMs: set")]
+EMPTY_BATCH = re.compile(r" count: 0 .* producerId: (\d+) .* isTransactional: false")
 QUIET = {"log.cleaner.min.cleanable.ratio": 1, "log.cleaner.backoff.ms": 100, "log.retention.ms": -1,
          "log.segment.delete.delay.ms": 0, "transaction.state.log.segment.bytes": 1048576}
 
@@ -89,7 +91,11 @@ def test_both_clean_alike(brokers, turn, note):
         sizes = [one.stat().st_size for one in segments(broker)]
         note(f"{broker.name}: {before} bytes became {sum(sizes)} in {len(sizes)} segments")
     assert [one.name for one in segments(ours)] == [one.name for one in segments(kafka)]
-    assert dump(ours) == dump(kafka)
+    expected, found = dump(kafka), dump(ours)
+    # Barnabas keeps the last five batches of an idempotent producer, and Kafka only the last one.
+    extra = {line: empty[1] for line in set(found) - set(expected) if (empty := EMPTY_BATCH.search(line))}
+    assert max(Counter(extra.values()).values(), default=0) <= 4
+    assert [line for line in found if line not in extra] == expected
 
 
 @pytest.mark.parametrize("kind, owner", [(Kafka, "barnabas"), (Broker, "kafka")], ids=["kafka", "barnabas"])
