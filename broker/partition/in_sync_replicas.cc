@@ -128,7 +128,9 @@ bool InSyncReplicas::fetched(const FollowerFetch& fetch, std::int64_t log_end, s
   Follower* follower = find(fetch.broker);
   if (follower == nullptr) return false;
   // The network has delayed a fetch of its earlier process. The controller would refuse that epoch.
-  if (fetch.broker_epoch >= 0 && fetch.broker_epoch < follower->broker_epoch) return false;
+  if (fetch.broker_epoch >= 0 && fetch.broker_epoch < follower->broker_epoch &&
+      now_ms - follower->last_request_ms() <= lag_max_ms_)
+    return false;
   if (fetch.is_full && !counts(fetch.broker)) {
     *follower = {.broker = fetch.broker,
                  .broker_epoch = fetch.broker_epoch,

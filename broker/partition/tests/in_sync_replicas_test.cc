@@ -109,7 +109,7 @@ TEST_F(InSyncReplicasTest, ALateFetchOfAFollowersEarlierProcessDoesNotCount) {
   EXPECT_FALSE(replicas.fetched({2, 49, log_end, 0}, log_end, now));
   EXPECT_EQ(committed(2), 105);
   fetch(3, log_end);
-  EXPECT_EQ(replicas.add(3, 105, now, may_join).value().isr.at(1).broker_epoch, 50);
+  EXPECT_EQ(replicas.add(3, 105, now, may_join).value().isr.at(1).epoch, 50);
 }
 
 TEST_F(InSyncReplicasTest, ADeletionStaysConfirmedWhenTheFollowersFail) {
