@@ -25,8 +25,13 @@ class ShareConsumer final : public Workload {
     client_.ask<protocol::UpdateFeaturesResponse>(client_.any_broker(), request, 2);
     configure(client_, Resource::kGroup, kShareGroup, "share.auto.offset.reset", "earliest");
     configure(client_, Resource::kGroup, kShareGroup, "errors.deadletterqueue.topic.name", kDeadLetters);
-    create_topic(client_, kDeadLetters, {dice_.sample(plan_.brokers, plan_.copies())},
-                 {{"errors.deadletterqueue.group.enable", "true"}});
+    try {
+      create_topic(client_, kDeadLetters, {dice_.sample(plan_.brokers, plan_.copies())},
+                   {{"errors.deadletterqueue.group.enable", "true"}});
+    } catch (const Setback& setback) {
+      // The creation is repeated if the operator has just removed the active controller.
+      if (setback.code != ErrorCode::kTopicAlreadyExists) throw;
+    }
     scheduler().sleep(500ms);  // until all brokers know the settings
   }
 
