@@ -169,8 +169,8 @@ StorageResult<AppendInfo> Log::write(std::span<const BatchView> batches,
     // After a restart, an out-of-order batch may be a duplicate that the producer snapshot does not contain.
     const auto recalled = producers_.recall(segment_list_.for_writer());
     if (!recalled) return folder_.io_failure(recalled.error());
-    if (*recalled)
-      if (const auto duplicate = find_duplicate(batches)) return *duplicate;
+    // The cleaner may just have recalled the batches, too.
+    if (const auto duplicate = find_duplicate(batches)) return *duplicate;
     return std::unexpected(done.error());
   }
   const std::int64_t bytes = bytes_of(batches);

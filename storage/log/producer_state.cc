@@ -172,6 +172,7 @@ void ProducerEntry::add_batch(std::int16_t batch_epoch, const ProducerBatch& bat
     --count_;
   }
   batches_[count_++] = batch;
+  if (count_ == kWindow) has_short_window = false;
 }
 
 void ProducerVerification::note(const VerificationRequest& request) {
