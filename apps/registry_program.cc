@@ -77,7 +77,7 @@ registry::Options registry_options(const SettingsReader& properties) {
 void serve_registry(const SettingsReader& properties, StopSignals& signals,
                     const std::function<void(const std::vector<std::string>&)>& on_ready) {
   const registry::Options options = registry_options(properties);
-  network::IoThreads timers({.threads = 1, .blocking_threads = 1, .name = "tls"});
+  network::IoThreads timers({.threads = 1, .name = "tls"});
   auto http = rest_server_options(properties, timers);
   if (!http) throw invalid_setting(http.error());
   if (tools::flag_property(properties, "size.limit.filter.enabled", false))

@@ -161,7 +161,7 @@ void await_brokers(client::Cluster& cluster) {
 
 void serve(const SettingsReader& properties, StopSignals& signals,
            const std::function<void(const std::vector<std::string>&)>& on_ready) {
-  network::IoThreads threads({.threads = 1, .blocking_threads = 1, .name = "rest"});
+  network::IoThreads threads({.threads = 1, .name = "rest"});
   const admin::rest::Options options = proxy_options(properties);
   auto http = rest_server_options(properties, threads);
   if (!http) refuse(http.error());

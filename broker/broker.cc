@@ -100,7 +100,8 @@ void Broker::make_cleaner() {
                                                    has_replica_behind);
   configs_.observe([this](const ConfigLayers&, const ConfigLayers& now) {
     if (const auto changed = log_cleaner_config(now))
-      environment_.scheduler.run_blocking([this, changed] { cleaner_->reconfigure(*changed); });
+      environment_.scheduler.run_blocking(work::kMaintenance,
+                                          [this, changed] { cleaner_->reconfigure(*changed); });
   });
 }
 
@@ -231,7 +232,7 @@ void Broker::make_comparisons() {
 void Broker::reopen_partitions() {
   constexpr std::chrono::seconds kInterval(5);
   environment_.scheduler.after(kInterval, [this] {
-    environment_.scheduler.run_blocking([this] {
+    environment_.scheduler.run_blocking(work::kMaintenance, [this] {
       if (stopped_) return;
       assign_directories(publisher_.reopen_partitions());
       reopen_partitions();
@@ -249,7 +250,7 @@ void Broker::directory_failed(const std::string& path) {
     else if (logs_.log_dirs().online_ids().empty())
       environment_.halt("Shutdown broker because all log dirs have failed");
   }
-  environment_.scheduler.run_blocking([this] {
+  environment_.scheduler.run_blocking(work::kReplication, [this] {
     if (broker_epoch() >= 0) membership_->directories_changed(logs_.log_dirs().online_ids());
   });
 }

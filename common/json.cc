@@ -6,7 +6,7 @@
 #include <spanstream>
 
 #include "common/large_work.h"
-#include "common/machine_limits.h"
+#include "common/memory_shares.h"
 #include "common/text.h"
 #include "common/text_encoding.h"
 
@@ -39,7 +39,7 @@ struct JsonBuilder final : Value::json_sax_t {
   std::vector<Level> open;
   Value value;
   std::string error;
-  const std::int64_t most_bytes = within_memory_limit(std::int64_t{1} << 30, 5);
+  const std::int64_t most_bytes = shares::kOneJsonDocument.bytes();
   std::int64_t used_bytes = 0;
 
   std::size_t bytes_read() {

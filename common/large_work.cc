@@ -2,15 +2,17 @@
 
 #include <algorithm>
 #include <ctime>
+#include <thread>
 #include <utility>
 
 #include "common/allocator.h"
-#include "common/machine_limits.h"
+#include "common/memory_shares.h"
 
 namespace barnabas {
 namespace {
 
 thread_local LargeWork* work_of_thread = nullptr;
+std::atomic<int> large_tasks_of_process = 0;
 
 constexpr std::uint32_t kNotesPerClock = 8;
 constexpr std::size_t kLeastCountedGrowth = 4096;
@@ -32,13 +34,9 @@ std::chrono::nanoseconds thread_cpu_time() {
 }
 
 LargeWork::Limits LargeWork::limits_of_machine() {
-  const auto share = [](std::int64_t mib, std::int64_t divisor) {
-    return static_cast<std::size_t>(within_memory_limit(mib << 20, divisor));
-  };
-  // The budgets of a task grow with the memory limit up to 2 GiB.
-  return {.small_bytes = share(16, 256),
-          .all_small_bytes = share(256, 16),
-          .large_turns = std::max<std::size_t>(share(16 << 10, 1) >> 31, 1)};
+  return {.small_bytes = shares::kOneSmallTask.size(),
+          .all_small = shares::kSmallTasks,
+          .large_turns = shares::kLargeTasks.size() / shares::kOneLargeTask.size()};
 }
 
 void LargeWork::Turns::stop() {
@@ -55,7 +53,10 @@ LargeWork::LargeWork(Turns& turns, void (*before_turn)())
 LargeWork::~LargeWork() {
   work_of_thread = outer_;
   turns_.small_bytes_ -= small_bytes_;
-  if (kind_ == Kind::kLarge) release_free_memory();  // the next task may need blocks of other sizes
+  if (kind_ == Kind::kLarge) {
+    release_free_memory();  // the next task may need blocks of other sizes
+    --large_tasks_of_process;
+  }
   end_turn();
 }
 
@@ -70,7 +71,8 @@ LargeWork::Kind LargeWork::kind_with(std::size_t bytes) {
   const Limits& limits = turns_.limits_;
   if (kind_ == Kind::kLarge || bytes > limits.small_bytes) return Kind::kLarge;
   if (bytes >= small_bytes_ + kLeastCountedGrowth) {
-    if (bytes > limits.small_bytes / 16 && turns_.small_bytes_ - small_bytes_ > limits.all_small_bytes)
+    if (bytes > limits.small_bytes / 16 &&
+        limits.all_small.is_spent(static_cast<std::int64_t>(turns_.small_bytes_ - small_bytes_)))
       return Kind::kLarge;
     turns_.small_bytes_ += bytes - small_bytes_;
     small_bytes_ = bytes;
@@ -91,7 +93,22 @@ void LargeWork::take_turn(Kind kind) {
   const std::uint64_t place = line.joined++;
   turns_.moved_.wait(
       lock, [&]() REQUIRES(turns_.mutex_) { return place < line.left + count || turns_.is_stopped_; });
-  if (kind == Kind::kLarge) turns_.small_bytes_ -= std::exchange(small_bytes_, 0);
+  if (kind != Kind::kLarge) return;
+  lock.unlock();
+  wait_for_memory();
+  turns_.small_bytes_ -= std::exchange(small_bytes_, 0);
+}
+
+// Each service has its own turns, but all share the memory. The wait is limited, because the other task may
+// be a route that waits for this one in the registry.
+void LargeWork::wait_for_memory() const {
+  using namespace std::chrono_literals;
+  const auto deadline = std::chrono::steady_clock::now() + 5s;
+  while (large_tasks_of_process++ > 0 && !turns_.is_stopped_ && std::chrono::steady_clock::now() < deadline &&
+         is_memory_short(shares::kOneLargeTask.bytes())) {
+    --large_tasks_of_process;
+    std::this_thread::sleep_for(5ms);
+  }
 }
 
 void LargeWork::end_turn() {

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "common/memory_shares.h"
 #include "common/mutex.h"
 
 namespace barnabas {
@@ -16,8 +17,8 @@ namespace barnabas {
 class LargeWork {
  public:
   struct Limits {
-    std::size_t small_bytes;      // a task with more is large
-    std::size_t all_small_bytes;  // if the other tasks have more together, a 16th of small_bytes is large
+    std::size_t small_bytes;  // a task with more is large
+    MemoryShare all_small;    // if the other tasks have more together, a 16th of small_bytes is large
     std::size_t large_turns;
     std::chrono::nanoseconds quick_time = std::chrono::milliseconds(50);  // of the processor
     std::size_t slow_turns = 8;
@@ -61,6 +62,7 @@ class LargeWork {
 
   Kind kind_with(std::size_t bytes);
   void take_turn(Kind kind);
+  void wait_for_memory() const;
   void end_turn();
 
   Turns& turns_;

@@ -1,6 +1,7 @@
 #include "common/machine_limits.h"
 
 #include <sched.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <fstream>
@@ -67,9 +68,14 @@ std::size_t usable_processors() {
   return std::max<std::size_t>(1, std::min(present, own_limits().processors.value_or(present)));
 }
 
-std::int64_t within_memory_limit(std::int64_t wanted_bytes, std::int64_t divisor) {
-  const auto limit = own_limits().memory_bytes;
-  return limit ? std::min(wanted_bytes, *limit / divisor) : wanted_bytes;
+std::optional<std::int64_t> memory_limit() {
+  return own_limits().memory_bytes;
+}
+
+std::int64_t anonymous_memory_bytes() {
+  std::int64_t mapped = 0, resident = 0, of_files = 0;
+  std::ifstream("/proc/self/statm") >> mapped >> resident >> of_files;
+  return (resident - of_files) * ::sysconf(_SC_PAGESIZE);
 }
 
 }  // namespace barnabas

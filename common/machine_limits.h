@@ -19,7 +19,9 @@ MachineLimits read_control_groups(const std::string& root);
 
 // At least 1: the processors that the process may run on, or its quota if that is lower.
 std::size_t usable_processors();
-// `wanted_bytes`, or the `divisor`th part of the process's memory limit if that is less.
-std::int64_t within_memory_limit(std::int64_t wanted_bytes, std::int64_t divisor);
+// Parts of the program take their limits from common/memory_shares.h.
+std::optional<std::int64_t> memory_limit();
+// The memory of the process that no file backs, so that the kernel cannot reclaim it; 0 if it is unknown.
+std::int64_t anonymous_memory_bytes();
 
 }  // namespace barnabas

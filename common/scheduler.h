@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <functional>
 
+#include "common/work.h"
+
 namespace barnabas {
 
 using Task = std::move_only_function<void()>;
@@ -17,8 +19,8 @@ class Scheduler {
   virtual TimerId after(std::chrono::milliseconds delay, Task task) = 0;
   // Returns true if the task was canceled; false if it has run, is running or is unknown.
   virtual bool cancel(TimerId timer) = 0;
-  // Queues `task` on the pool for blocking work (fsync, retention, cold reads).
-  virtual void run_blocking(Task task) = 0;
+  // Queues a task that may block. `kind` is one of work::kScheduled.
+  virtual void run_blocking(const Work& kind, Task task) = 0;
 };
 
 }  // namespace barnabas

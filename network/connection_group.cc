@@ -91,12 +91,13 @@ void ConnectionGroup::sweep() {
   const std::vector<std::shared_ptr<GroupMember>> all(connections_.begin(), connections_.end());
   // Read once for the whole sweep: closing the first connection frees memory, which similar ones would use up
   // at once.
+  budget()->release(0);
   const bool memory_short = budget()->exhausted();
   for (const auto& connection : all) connection->check_timeouts(now, memory_short);
   loop_->slabs()->trim();
   if (trims_left_ > 0) {
     --trims_left_;
-    threads().run_blocking(release_free_memory);
+    threads().run_blocking(work::kMaintenance, release_free_memory);
   }
   // Without connections nothing else wakes the thread, so sweep until all free memory is returned.
   if (!connections_.empty() || loop_->slabs()->free_count() > 0 || trims_left_ > 0) start_sweeping();

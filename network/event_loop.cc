@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "common/assert.h"
+#include "common/executor.h"
 #include "common/logging.h"
 #include "network/slab_pool.h"
 
@@ -48,14 +49,6 @@ void control_epoll(int epoll, int operation, int fd, std::uint32_t events, void*
 }
 
 }  // namespace
-
-void prepare_thread(const std::string& name) {
-  ::pthread_setname_np(::pthread_self(), name.substr(0, 15).c_str());
-  sigset_t pipe;
-  ::sigemptyset(&pipe);
-  ::sigaddset(&pipe, SIGPIPE);
-  ::pthread_sigmask(SIG_BLOCK, &pipe, nullptr);
-}
 
 EventLoop::EventLoop(std::uint8_t index, std::string thread_name)
     : index_(index),

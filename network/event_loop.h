@@ -23,9 +23,6 @@ namespace barnabas::network {
 class SlabPool;
 class Watch;
 
-// Names the calling thread and blocks SIGPIPE in it: sendfile has no flag against that signal.
-void prepare_thread(const std::string& name);
-
 // Callbacks for a descriptor that is ready, on the loop's thread.
 class Watcher {
  public:

@@ -9,7 +9,7 @@
 
 #include "common/allocator.h"
 #include "common/assert.h"
-#include "common/machine_limits.h"
+#include "common/memory_shares.h"
 #include "common/text.h"
 
 namespace barnabas::network {
@@ -89,7 +89,7 @@ void RawBuffer::grow(std::size_t capacity) {
   data_.reset(grown);
   capacity_ = capacity;
   // The allocator keeps the smaller blocks before this one. Together they can fill a small container.
-  if (std::cmp_greater(capacity, within_memory_limit(INT64_MAX, 32))) release_free_memory();
+  if (capacity > shares::kOutgrownBuffers.size()) release_free_memory();
 }
 
 std::uint8_t* FrameBuffer::base() const {

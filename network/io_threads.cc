@@ -6,15 +6,12 @@
 #include "common/assert.h"
 #include "common/machine_limits.h"
 #include "common/text.h"
-#include "network/blocking_pool.h"
 #include "network/event_loop.h"
 
 namespace barnabas::network {
 
-IoThreads::IoThreads(Options options)
-    : name_(std::move(options.name)),
-      pool_(std::make_unique<BlockingPool>(std::max<std::size_t>(1, options.blocking_threads),
-                                           name_ + "-work")) {
+IoThreads::IoThreads(Options options) : name_(std::move(options.name)) {
+  for (const Work& kind : work::kScheduled) queues_.try_emplace(kind.name, kind);
   resize(options.threads);
 }
 
@@ -48,8 +45,8 @@ bool IoThreads::cancel(TimerId timer) {
   return index < size() && loops_[index]->cancel(timer);
 }
 
-void IoThreads::run_blocking(Task task) {
-  pool_->run(std::move(task));
+void IoThreads::run_blocking(const Work& kind, Task task) {
+  queues_.at(kind.name).run(std::move(task));
 }
 
 void IoThreads::post(std::size_t index, Task task) {
@@ -65,7 +62,8 @@ void IoThreads::stop() {
     const MutexLock lock(resizing_);
     stopped_ = true;
   }
-  pool_->stop();
+  for (auto& [name, queue] : queues_) queue.close();
+  for (auto& [name, queue] : queues_) queue.stop();
   for (std::size_t index = 0; index < size(); ++index) loops_[index]->stop();
 }
 

@@ -1,18 +1,19 @@
-// The I/O threads with their timers, and a pool for blocking work.
+// The I/O threads with their timers, and the queues of blocking work.
 #pragma once
 
 #include <array>
 #include <atomic>
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <string>
 
 #include "common/mutex.h"
 #include "common/scheduler.h"
+#include "common/work_queue.h"
 
 namespace barnabas::network {
 
-class BlockingPool;
 class EventLoop;
 
 // Event loops with one thread each. A connection stays on one of them for its whole life: its requests are
@@ -20,9 +21,8 @@ class EventLoop;
 class IoThreads final : public Scheduler {
  public:
   struct Options {
-    std::size_t threads = 0;           // 0: one for each processor
-    std::size_t blocking_threads = 4;  // started when first needed
-    std::string name = "network";      // threads are called <name>-<index>
+    std::size_t threads = 0;       // 0: one for each processor
+    std::string name = "network";  // threads are called <name>-<index>
   };
   explicit IoThreads(Options options);
   ~IoThreads() override;  // stop()
@@ -30,7 +30,7 @@ class IoThreads final : public Scheduler {
   // Called on an I/O thread, the timer fires on that same thread; otherwise on any of them.
   TimerId after(std::chrono::milliseconds delay, Task task) override;
   bool cancel(TimerId timer) override;
-  void run_blocking(Task task) override;
+  void run_blocking(const Work& kind, Task task) override;
 
   // The number of threads. Never decreases.
   std::size_t size() const { return size_.load(std::memory_order_acquire); }
@@ -60,7 +60,7 @@ class IoThreads final : public Scheduler {
   std::array<std::shared_ptr<EventLoop>, kThreadsMax> loops_;  // the first size_ are set and never change
   std::atomic<std::size_t> size_{0};
   std::atomic<std::size_t> in_use_{0};
-  std::unique_ptr<BlockingPool> pool_;
+  std::map<std::string_view, WorkQueue> queues_;  // by the name of their work
   std::atomic<std::size_t> next_{0};
 };
 

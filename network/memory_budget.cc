@@ -19,7 +19,7 @@ bool MemoryBudget::wait(std::function<void()> resume) {
   waiters_.push_back(std::move(resume));
   has_waiters_ = true;
   // Check again: a release before has_waiters_ was set did not see this waiter. Later releases do.
-  if (limit_ > 0 && used_.load() >= limit_) return true;
+  if (exhausted()) return true;
   waiters_.pop_back();
   has_waiters_ = !waiters_.empty();
   return false;

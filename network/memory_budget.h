@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/memory_shares.h"
 #include "common/mutex.h"
 
 namespace barnabas::network {
@@ -17,17 +18,25 @@ namespace barnabas::network {
 // Held by shared_ptr, since frames may outlive their listener.
 class MemoryBudget {
  public:
-  // `limit_bytes` <= 0: no limit.
-  explicit MemoryBudget(std::int64_t limit_bytes) : limit_(limit_bytes) {}
+  struct Limits {
+    std::int64_t bytes;                   // 0 or less: no limit
+    std::int64_t bytes_if_short = bytes;  // for new frames, while the memory of the process is short
+  };
+  explicit MemoryBudget(Limits limits) : limit_(limits.bytes), limit_if_short_(limits.bytes_if_short) {}
+  explicit MemoryBudget(std::int64_t limit_bytes) : MemoryBudget(Limits{limit_bytes}) {}
 
   // At the limit, connections do not start to read new frames. Frames already begun may continue up to twice
   // the limit.
-  bool exhausted() const { return limit_ > 0 && used() >= limit_; }
+  bool exhausted() const {
+    const std::int64_t bytes = used_.load();
+    return bytes >= limit_if_short_ && limit_ > 0 && (bytes >= limit_ || is_memory_short());
+  }
   bool exhausted_for_begun_frames() const { return limit_ > 0 && used() >= 2 * limit_; }
   std::int64_t used() const { return used_.load(std::memory_order_relaxed); }
   std::int64_t limit() const { return limit_; }
 
   void charge(std::int64_t bytes) { used_.fetch_add(bytes, std::memory_order_relaxed); }
+  // A shortage can end without a release, so call it with 0 now and then.
   void release(std::int64_t bytes);
   // Calls `resume` once the budget is no longer exhausted. The call comes on the thread that releases memory,
   // so `resume` must only post to its own thread. Returns false and drops `resume` if the budget is not
@@ -35,7 +44,7 @@ class MemoryBudget {
   bool wait(std::function<void()> resume);
 
  private:
-  const std::int64_t limit_;
+  const std::int64_t limit_, limit_if_short_;
   std::atomic<std::int64_t> used_{0};
   std::atomic<bool> has_waiters_{false};
   Mutex mutex_;

@@ -171,7 +171,7 @@ void connect_to(IoThreads& threads, std::shared_ptr<EventLoop> loop, OutgoingOpt
   const auto attempt = std::make_shared<Attempt>(std::move(loop), std::move(options), std::move(done));
   if (const auto address = numeric_address(attempt->peer().host, attempt->peer().port))
     return attempt->start(std::vector{*address});
-  threads.run_blocking([attempt] { attempt->resolve(); });
+  threads.run_blocking(work::kLookups, [attempt] { attempt->resolve(); });
 }
 
 }  // namespace barnabas::network

@@ -32,7 +32,7 @@ struct OutgoingOptions {
 // Receives a connected, non-blocking socket, or the reason of the failure with the address.
 using Connected = std::move_only_function<void(Result<UniqueSocket, std::string>)>;
 
-// Resolves a name on the blocking pool and tries its addresses in turn. Calls `done` once on the thread of
+// Resolves a name on the executor and tries its addresses in turn. Calls `done` once on the thread of
 // `loop`, never before returning; destroys it without a call if the loop stops first. Any thread may call.
 void connect_to(IoThreads& threads, std::shared_ptr<EventLoop> loop, OutgoingOptions options, Connected done);
 

@@ -355,7 +355,7 @@ bool SocketConnection::flush() {
 
 void SocketConnection::fetch_cold_slice() {
   sending_ = Sending::kNeedsFile;
-  group_->threads().run_blocking([self = shared_from_this(), slice = output_.cold_slice()] {
+  group_->threads().run_blocking(work::kDiskReads, [self = shared_from_this(), slice = output_.cold_slice()] {
     read_through(slice);
     self->group_->loop().post([self] {
       self->sending_ = Sending::kReady;

@@ -71,7 +71,7 @@ class SocketConnection final : public Connection,
   enum class Sending : std::uint8_t {
     kReady,
     kNeedsRead,  // TLS must receive first
-    kNeedsFile,  // the blocking pool is reading a slice into the page cache
+    kNeedsFile,  // the executor is reading a slice into the page cache
   };
   struct Pending {
     std::optional<ResponseOutcome> outcome;

@@ -9,9 +9,9 @@
 #include "broker/configs/live_configs.h"
 #include "common/function_ref.h"
 #include "common/mutex.h"
+#include "common/work_queue.h"
 #include "dispatch/dispatcher.h"
 #include "dispatch/open_connections.h"
-#include "network/blocking_pool.h"
 #include "network/listener.h"
 #include "security/settings.h"
 
@@ -59,7 +59,7 @@ class ChangingListeners {
   const dispatch::Dispatcher* dispatcher_ GUARDED_BY(applying_) = nullptr;
   mutable Mutex mutex_;
   std::vector<Open> open_ GUARDED_BY(mutex_);
-  network::BlockingPool worker_{1, "listeners"};
+  WorkQueue worker_{work::kListenerChanges};
 };
 
 }  // namespace barnabas::node

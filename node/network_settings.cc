@@ -4,7 +4,7 @@
 #include <map>
 
 #include "common/letter_case.h"
-#include "common/machine_limits.h"
+#include "common/memory_shares.h"
 #include "common/text.h"
 #include "network/socket_address.h"
 
@@ -58,7 +58,7 @@ std::map<std::string, std::int64_t, std::less<>> limits_of_listeners(const broke
 // A growing frame briefly takes twice its size, and the node itself has about 24 MiB.
 std::int64_t largest_in_container() {
   constexpr std::int64_t kHalfOfNode = 12 << 20, kLeast = 4 << 20;
-  return std::max(within_memory_limit(INT64_MAX, 2) - kHalfOfNode, kLeast);
+  return std::max(shares::kOneRequest.bytes() - kHalfOfNode, kLeast);
 }
 
 }  // namespace
@@ -110,17 +110,19 @@ network::ListenerOptions listener_options(const broker::ConfigLayers& layers,
   // A frame larger than twice the request memory (MemoryBudget) would wait forever for memory.
   options.max_frame_bytes =
       static_cast<std::int32_t>(std::min({layers.integer("socket.request.max.bytes"),
-                                          2 * request_memory_bytes(layers), largest_in_container()}));
+                                          2 * request_memory(layers).bytes, largest_in_container()}));
   options.idle_timeout_ms = layers.integer("connections.max.idle.ms");
   options.frame_timeout_ms = layers.integer("barnabas.frame.timeout.ms");
   return options;
 }
 
-std::int64_t request_memory_bytes(const broker::ConfigLayers& layers) {
+network::MemoryBudget::Limits request_memory(const broker::ConfigLayers& layers) {
   const std::int64_t kafka = layers.integer("queued.max.request.bytes");
-  if (kafka > 0) return kafka;
+  if (kafka > 0) return {kafka};
   const std::int64_t own = layers.integer("barnabas.request.memory.bytes");
-  return layers.is_set("barnabas.request.memory.bytes") ? own : within_memory_limit(own, 4);
+  if (layers.is_set("barnabas.request.memory.bytes")) return {own};
+  const MemoryShare share = shares::kRequests.up_to(own);
+  return {share.bytes(), share.bytes_if_short()};
 }
 
 std::int64_t node_id(const broker::ConfigLayers& layers) {

@@ -18,7 +18,7 @@ network::ConnectionLimits::Limits connection_limits(const broker::ConfigLayers& 
                                                     std::int64_t most = INT64_MAX);
 network::ListenerOptions listener_options(const broker::ConfigLayers& layers,
                                           const broker::ListenerEndpoint& endpoint);
-std::int64_t request_memory_bytes(const broker::ConfigLayers& layers);
+network::MemoryBudget::Limits request_memory(const broker::ConfigLayers& layers);
 // node.id, else the older broker.id.
 std::int64_t node_id(const broker::ConfigLayers& layers);
 // barnabas.cluster.id; empty if it is not set.

@@ -79,7 +79,7 @@ class OwnNode final : public admin::Node {
   MetricsRegistry& metrics_;
   const dispatch::OpenConnections& connections_;
   // A scrape waits briefly for other brokers, and must not queue behind requests that wait for long.
-  mutable network::BlockingPool scrapes_{1, "metrics"};
+  mutable WorkQueue scrapes_{work::kScrapes};
 };
 
 }  // namespace

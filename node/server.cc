@@ -96,7 +96,7 @@ Result<void, std::string> Server::join() {
         limits->set(connection_limits(now, open_files_.connections));
         threads_->resize(io_thread_options(now).threads);
       });
-  resources_.budget = std::make_shared<network::MemoryBudget>(request_memory_bytes(*layers));
+  resources_.budget = std::make_shared<network::MemoryBudget>(request_memory(*layers));
   // Binds the ports first, so that a second broker on the same port fails before it touches the data.
   if (auto opened = open_listeners(); !opened) return opened;
 

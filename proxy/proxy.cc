@@ -288,7 +288,8 @@ void Proxy::retire(std::size_t index) {
     if (!cluster->settings().course.gate) uncounted = courses_[cluster->settings().name].gate->count();
   }
   cluster->drain();
-  threads_.run_blocking([cluster = std::move(cluster), uncounted] { cluster->stop(kRetirement); });
+  threads_.run_blocking(work::kMaintenance,
+                        [cluster = std::move(cluster), uncounted] { cluster->stop(kRetirement); });
 }
 
 void Proxy::stop(std::chrono::milliseconds grace) {
@@ -331,7 +332,7 @@ ProxyState Proxy::current_state() const {
 // Any thread. Changes that come together are written once.
 void Proxy::save_state() {
   if (!keeps_state_ || saves_.exchange(true)) return;
-  threads_.run_blocking([this] {
+  threads_.run_blocking(work::kMaintenance, [this] {
     const MutexLock saving(saving_);
     saves_ = false;
     if (const std::string error = write_state(state_file_, current_state()); !error.empty())

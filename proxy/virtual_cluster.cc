@@ -100,7 +100,8 @@ void VirtualCluster::take(FilterSettings wanted) {
   const Clock& clock = *resources_.clock;
   auto chain = std::make_shared<FilterChain>(settings_.name, std::move(wanted), faults_, traces_, clock,
                                              OwnClient(), filters().get(), settings_.course);
-  resources_.threads->run_blocking([unused = filters_.replace(std::move(chain), clock.monotonic_ns())] {});
+  resources_.threads->run_blocking(work::kMaintenance,
+                                   [unused = filters_.replace(std::move(chain), clock.monotonic_ns())] {});
 }
 
 bool VirtualCluster::is_stopped() const {

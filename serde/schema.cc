@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/large_work.h"
-#include "common/machine_limits.h"
+#include "common/memory_shares.h"
 #include "common/text_encoding.h"
 #include "serde/formats.h"
 
@@ -25,7 +25,7 @@ std::optional<Format> format_named(std::string_view name) {
 }
 
 std::size_t most_converted_bytes() {
-  return static_cast<std::size_t>(within_memory_limit(std::int64_t{64} << 20, 32));
+  return shares::kOneConvertedRecord.size();
 }
 
 std::size_t most_schema_memory() {

@@ -107,7 +107,7 @@ void Users::check(std::string authorization, http::UserAnswer answer) {
     waiting_.push_back(std::move(login));
     if (std::exchange(checks_, true)) return;
   }
-  scheduler_.run_blocking([self = shared_from_this()] { self->check_waiting(); });
+  scheduler_.run_blocking(work::kLogins, [self = shared_from_this()] { self->check_waiting(); });
 }
 
 void Users::check_waiting() {

@@ -189,7 +189,7 @@ void MetadataFollower::answered(const client::Address& from, const controller::H
   if (published_ >= 0) refuses_leader_ = false;
   if (asked_for.is_set()) return fetch();
   if (answer.snapshot) return fetch_snapshot(*answer.snapshot, std::make_shared<Buffer>());
-  threads_.run_blocking([this, answer = std::move(answer)] {
+  threads_.run_blocking(work::kReplication, [this, answer = std::move(answer)] {
     take(answer);
     fetch_more();
   });
@@ -304,7 +304,7 @@ void MetadataFollower::fetch_snapshot(controller::OffsetAndEpoch id, std::shared
         bytes->insert(bytes->end(), more.begin(), more.end());
         if (static_cast<std::int64_t>(bytes->size()) < part.size && !more.empty())
           return fetch_snapshot(id, bytes);
-        threads_.run_blocking([this, id, bytes] {
+        threads_.run_blocking(work::kReplication, [this, id, bytes] {
           {
             const MutexLock lock(copying_);
             if (stopped_) return;

@@ -6,7 +6,7 @@
 #include "broker/configs/static_checks.h"
 #include "common/host_port.h"
 #include "common/letter_case.h"
-#include "common/machine_limits.h"
+#include "common/memory_shares.h"
 #include "common/text.h"
 #include "coordinators/groups/consumer/assignor.h"
 #include "coordinators/groups/streams/topology_description.h"
@@ -90,8 +90,10 @@ std::optional<storage::LogCleanerConfig> log_cleaner_config(const ConfigLayers& 
   constexpr std::string_view kBuffer = "log.cleaner.dedupe.buffer.size";
   const std::int64_t buffer = layers.integer(kBuffer);
   // Smaller values are rejected now, but an earlier version may have stored one.
-  config.dedupe_buffer_bytes = std::max(layers.is_set(kBuffer) ? buffer : within_memory_limit(buffer, 8),
-                                        config.threads * kLeastDedupeBytesPerCleaner);
+  const std::int64_t least = config.threads * kLeastDedupeBytesPerCleaner;
+  const MemoryShare share = shares::kCompaction.up_to(buffer);
+  config.dedupe_buffer_bytes = std::max(layers.is_set(kBuffer) ? buffer : share.bytes(), least);
+  if (!layers.is_set(kBuffer)) config.dedupe_bytes_if_short = std::max(share.bytes_if_short(), least);
   config.load_factor = fraction("log.cleaner.io.buffer.load.factor");
   config.io_buffer_bytes = layers.integer("log.cleaner.io.buffer.size");
   config.io_max_bytes_per_second = fraction("log.cleaner.io.max.bytes.per.second");
@@ -224,7 +226,7 @@ FetchSessionCache::Limits fetch_session_limits(const ConfigLayers& layers) {
   limits.slots = static_cast<std::size_t>(layers.integer("max.incremental.fetch.session.cache.slots"));
   constexpr std::int64_t kEach = FetchSessionCache::kPartitionBytes;
   limits.partitions = static_cast<std::size_t>(
-      within_memory_limit(static_cast<std::int64_t>(limits.partitions) * kEach, 16) / kEach);
+      shares::kFetchSessions.up_to(static_cast<std::int64_t>(limits.partitions) * kEach).bytes() / kEach);
   return limits;
 }
 

@@ -63,7 +63,8 @@ void Liveness::watch(dispatch::ClientConnection& client, std::int32_t broker, Us
       if (connection.second == Use::kHeartbeats && image->broker(connection.first) != nullptr)
         closed_in_[connection.first] = image->epoch();
     }
-    scheduler_.run_blocking([this, id = connection.first] { check_later(id, kAttempts - 1); });
+    scheduler_.run_blocking(work::kLookups,
+                            [this, id = connection.first] { check_later(id, kAttempts - 1); });
   };
 }
 
@@ -86,8 +87,10 @@ void Liveness::fence(const controller::BrokerRegistration& broker, std::string_v
 }
 
 void Liveness::check_silent_brokers() {
-  scheduler_.run_blocking([this] { check_ended_controllers(); });
-  scheduler_.after(kFirstRound, [this] { scheduler_.run_blocking([this] { check_silent(kRounds - 1); }); });
+  scheduler_.run_blocking(work::kLookups, [this] { check_ended_controllers(); });
+  scheduler_.after(kFirstRound, [this] {
+    scheduler_.run_blocking(work::kLookups, [this] { check_silent(kRounds - 1); });
+  });
 }
 
 bool Liveness::is_connected(std::int32_t broker) const {
@@ -107,7 +110,7 @@ bool Liveness::check(std::int32_t broker) {
 void Liveness::check_later(std::int32_t broker, int attempts) {
   if (check(broker) || attempts == 0) return;
   scheduler_.after(kBetweenProbes, [this, broker, attempts] {
-    scheduler_.run_blocking([this, broker, attempts] { check_later(broker, attempts - 1); });
+    scheduler_.run_blocking(work::kLookups, [this, broker, attempts] { check_later(broker, attempts - 1); });
   });
 }
 
@@ -126,8 +129,9 @@ void Liveness::check_silent(int rounds) {
   for (const auto& [id, registration] : image->brokers())
     if (id != own_id_ && !is_connected(id) && !check(id)) all_known = false;
   if (all_known || rounds == 0) return;
-  scheduler_.after(kBetweenRounds,
-                   [this, rounds] { scheduler_.run_blocking([this, rounds] { check_silent(rounds - 1); }); });
+  scheduler_.after(kBetweenRounds, [this, rounds] {
+    scheduler_.run_blocking(work::kLookups, [this, rounds] { check_silent(rounds - 1); });
+  });
 }
 
 }  // namespace barnabas::broker

@@ -85,7 +85,7 @@ std::optional<FetchPass> ParkedFetch::read_first() {
 
 void ParkedFetch::begin_on_pool() {
   may_block_ = true;
-  service_.scheduler.run_blocking([self = shared_from_this(), wanted = plan_.partitions()] {
+  service_.scheduler.run_blocking(work::kDiskReads, [self = shared_from_this(), wanted = plan_.partitions()] {
     read_partitions(self->service_.partitions, wanted, self->wants_.limits);
     self->begin();
   });

@@ -58,7 +58,7 @@ void ReplicaMoves::add(const TopicPartition& partition) {
 
 void ReplicaMoves::run_after(milliseconds delay) {
   auto work = [self = shared_from_this()] {
-    self->environment_.scheduler.run_blocking([self] { self->run(); });
+    self->environment_.scheduler.run_blocking(work::kMaintenance, [self] { self->run(); });
   };
   if (delay.count() == 0) return work();
   environment_.scheduler.after(delay, std::move(work));

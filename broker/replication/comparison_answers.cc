@@ -32,7 +32,7 @@ void ComparisonAnswers::answer(const ComparisonQuestion& question,
     refusal.error_code = protocol::wire(protocol::ErrorCode::kThrottlingQuotaExceeded);
     return done(std::move(refusal));
   }
-  parts_.scheduler.run_blocking([this, question, done = std::move(done)]() mutable {
+  parts_.scheduler.run_blocking(work::kMaintenance, [this, question, done = std::move(done)]() mutable {
     ComparisonAnswer answer;
     answer.error_code = protocol::wire(fill(question, answer));
     --running_;

@@ -72,7 +72,7 @@ std::vector<ReplicaDifference> ReplicaComparisons::differences() const {
 
 // `work` runs with step_ locked, which the check of locks cannot follow through a function object.
 void ReplicaComparisons::continue_with(std::move_only_function<Next()> work) {
-  parts_.scheduler.run_blocking([this, work = std::move(work)]() mutable {
+  parts_.scheduler.run_blocking(work::kMaintenance, [this, work = std::move(work)]() mutable {
     const MutexLock lock(step_);
     if (stopped_) return;
     const auto go_on = [this] { continue_with([this]() NO_THREAD_SAFETY_ANALYSIS { return step(); }); };

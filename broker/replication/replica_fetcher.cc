@@ -204,7 +204,7 @@ void ReplicaFetcher::answered(Result<protocol::FetchResponse, client::Error> res
 void ReplicaFetcher::finish(Work work) {
   if (work.empty()) return fetch();
   busy_ = true;
-  environment_.pool.run_blocking([self = shared_from_this(), work = std::move(work)] {
+  environment_.pool.run_blocking(work::kReplication, [self = shared_from_this(), work = std::move(work)] {
     for (const auto& step : work) step();
     self->environment_.loop->post([self] {
       self->busy_ = false;
@@ -345,10 +345,11 @@ void ReplicaFetcher::ask_starts_for_full(Time now) {
       leader_, std::move(request), {.timeout = settings_.timeout},
       [self = shared_from_this(), full](Result<protocol::ListOffsetsResponse, client::Error> response) {
         if (self->stopped_) return;
-        self->environment_.pool.run_blocking([self, full, response = std::move(response)] {
-          if (response) follow_starts(*response, full);
-          self->environment_.loop->post([self] { self->next_starts_ = self->time() + kStartsInterval; });
-        });
+        self->environment_.pool.run_blocking(
+            work::kReplication, [self, full, response = std::move(response)] {
+              if (response) follow_starts(*response, full);
+              self->environment_.loop->post([self] { self->next_starts_ = self->time() + kStartsInterval; });
+            });
       });
 }
 
@@ -408,27 +409,29 @@ void ReplicaFetcher::skip_remote_part(const ReplicaKey& key, Source& source) {
 void ReplicaFetcher::match_range(const ReplicaKey& key, std::int32_t leader_epoch, std::int64_t start,
                                  std::int64_t end) {
   const auto partition = sources_.at(key).partition;
-  environment_.pool.run_blocking([self = shared_from_this(), key, partition, leader_epoch, start, end] {
-    const std::int64_t own_end = partition->log().log_end_offset();
-    const bool is_behind = own_end < start;
-    const std::int64_t new_end = std::min(end, end_for_epoch(partition->log(), leader_epoch));
-    const auto done = is_behind ? partition->restart(leader_epoch, start)
-                                : partition->truncate(leader_epoch, {-1, new_end});
-    const bool keeps_higher_epoch = done && partition->log().leader_epochs().latest() > leader_epoch;
-    fetcher_logger.warn("The leader of ", partition->name(), " has offsets ", start, " to ", end,
-                        ", this replica ended at ", own_end, ": continuing at ",
-                        partition->log().log_end_offset(),
-                        done ? std::string() : concat("; failed: ", done.error().message));
-    self->environment_.loop->post([self, key, leader_epoch, keeps_higher_epoch] {
-      self->due_.insert(key);
-      if (const auto found = self->sources_.find(key); found != self->sources_.end()) {
-        Source& source = found->second;
-        source.not_before = {};
-        if (keeps_higher_epoch && source.leader_epoch == leader_epoch) source.epoch_check = EpochCheck::kOff;
-      }
-      self->fetch();
-    });
-  });
+  environment_.pool.run_blocking(
+      work::kReplication, [self = shared_from_this(), key, partition, leader_epoch, start, end] {
+        const std::int64_t own_end = partition->log().log_end_offset();
+        const bool is_behind = own_end < start;
+        const std::int64_t new_end = std::min(end, end_for_epoch(partition->log(), leader_epoch));
+        const auto done = is_behind ? partition->restart(leader_epoch, start)
+                                    : partition->truncate(leader_epoch, {-1, new_end});
+        const bool keeps_higher_epoch = done && partition->log().leader_epochs().latest() > leader_epoch;
+        fetcher_logger.warn("The leader of ", partition->name(), " has offsets ", start, " to ", end,
+                            ", this replica ended at ", own_end, ": continuing at ",
+                            partition->log().log_end_offset(),
+                            done ? std::string() : concat("; failed: ", done.error().message));
+        self->environment_.loop->post([self, key, leader_epoch, keeps_higher_epoch] {
+          self->due_.insert(key);
+          if (const auto found = self->sources_.find(key); found != self->sources_.end()) {
+            Source& source = found->second;
+            source.not_before = {};
+            if (keeps_higher_epoch && source.leader_epoch == leader_epoch)
+              source.epoch_check = EpochCheck::kOff;
+          }
+          self->fetch();
+        });
+      });
 }
 
 }  // namespace barnabas::broker

@@ -167,7 +167,7 @@ std::vector<ReplicaDamage> ReplicaRepairs::damages() const {
 void ReplicaRepairs::run_after(std::chrono::milliseconds delay) {
   if (stopped_) return;
   environment_.scheduler.after(delay, [self = shared_from_this()] {
-    self->environment_.scheduler.run_blocking([self] { self->run(); });
+    self->environment_.scheduler.run_blocking(work::kMaintenance, [self] { self->run(); });
   });
 }
 

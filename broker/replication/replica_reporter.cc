@@ -15,7 +15,7 @@ void ReplicaReporter::role_changed(const Partition& partition) {
 }
 
 void ReplicaReporter::wake() {
-  if (!is_woken_.exchange(true)) scheduler_.run_blocking([this] { report(); });
+  if (!is_woken_.exchange(true)) scheduler_.run_blocking(work::kReplication, [this] { report(); });
 }
 
 void ReplicaReporter::stop() {

@@ -95,7 +95,7 @@ void DeadLetterQueue::enqueue(WorkPointer work) {
     if (attempts_ == kMostAttemptsAtOnce) return waiting_.push_back(std::move(work));
     ++attempts_;
   }
-  environment_.scheduler.run_blocking([this, work = std::move(work)] { attempt(work); });
+  environment_.scheduler.run_blocking(work::kDiskReads, [this, work = std::move(work)] { attempt(work); });
 }
 
 void DeadLetterQueue::leave() {

@@ -35,7 +35,7 @@ struct DeadLetterJob {
 };
 
 // Thread-safe; the mutex is never held during a callback. Each attempt of a job looks up the settings and the
-// leader, builds a batch on the blocking pool, and sends it in one Produce request with acks=all.
+// leader, builds a batch on the executor, and sends it in one Produce request with acks=all.
 // The queue and the referenced objects must outlive the last callback.
 class DeadLetterQueue {
  public:

@@ -127,7 +127,7 @@ void HostedPartition::on_loaded(PartitionState&& state, bool may_block) {
       const storage::Log& log = partition_->log();
       if (log.remote_tier() != nullptr && log.tiering().has_remote_part())
         return log.remote_tier()->run_search(std::move(again));
-      return environment_.scheduler.run_blocking(std::move(again));
+      return environment_.scheduler.run_blocking(work::kDiskReads, std::move(again));
     }
     if (offset) start = *offset;
     if (!offset) result = {broker::error_code_of(offset.error().code), offset.error().message};
@@ -235,18 +235,19 @@ HostedPartition::Taken HostedPartition::take(const Wants& wants) {
 // Makes the reads of take_once(), without the mutex. That call reports any errors.
 void HostedPartition::warm_up(std::int64_t max_bytes, std::int32_t max_records) {
   is_warming_ = true;
-  environment_.scheduler.run_blocking([self = shared_from_this(), offset = core_->next_fetch_offset(),
-                                       next_new = core_->next_new_offset(), max_bytes, max_records,
-                                       bound = bound_of(config_.read_committed)] {
-    if (const auto read = self->partition_->log().read(offset, max_bytes, true, bound))
-      log_batches(read->records, std::max(next_new, offset), max_records);
-    {
-      const MutexLock lock(self->mutex_);
-      self->is_warming_ = false;
-      self->may_block_until_ms_ = self->environment_.clock.monotonic_ms() + kWarmMs;
-    }
-    self->watchers_.wake();
-  });
+  environment_.scheduler.run_blocking(
+      work::kDiskReads,
+      [self = shared_from_this(), offset = core_->next_fetch_offset(), next_new = core_->next_new_offset(),
+       max_bytes, max_records, bound = bound_of(config_.read_committed)] {
+        if (const auto read = self->partition_->log().read(offset, max_bytes, true, bound))
+          log_batches(read->records, std::max(next_new, offset), max_records);
+        {
+          const MutexLock lock(self->mutex_);
+          self->is_warming_ = false;
+          self->may_block_until_ms_ = self->environment_.clock.monotonic_ms() + kWarmMs;
+        }
+        self->watchers_.wake();
+      });
 }
 
 // Returns true if it acquired nothing but skipped records, so that the next call can find more.

@@ -29,8 +29,8 @@ RemoteReads::RemoteReads(TieringParts& parts)
                 readers_.run([this, wanted = std::move(wanted)] { load(wanted); });
               }},
              {}),
-      readers_(parts.threads("remote.log.reader.threads"), "remote-read"),
-      searchers_(parts.threads("remote.log.reader.threads"), "remote-search") {}
+      readers_(work::kRemoteReads.with_threads(parts.threads("remote.log.reader.threads"))),
+      searchers_(work::kRemoteSearches.with_threads(parts.threads("remote.log.reader.threads"))) {}
 
 void RemoteReads::stop() {
   tidying_.stop();

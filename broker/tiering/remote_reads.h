@@ -2,9 +2,9 @@
 #pragma once
 
 #include "broker/replication_quota.h"
-#include "broker/tiering/repeated_task.h"
 #include "broker/tiering/tiering_parts.h"
-#include "network/blocking_pool.h"
+#include "common/repeated_task.h"
+#include "common/work_queue.h"
 #include "storage/log/remote_tier.h"
 #include "storage/remote/read_cache.h"
 
@@ -36,8 +36,8 @@ class RemoteReads final : public storage::RemoteTier {
   TieringParts& parts_;
   ReplicationQuota quota_;
   storage::ReadCache cache_;
-  RepeatedTask tidying_{[this] { tidy(); }};
-  network::BlockingPool readers_, searchers_;
+  RepeatedTask tidying_{work::kRemoteCache, [this] { tidy(); }};
+  WorkQueue readers_, searchers_;
 };
 
 }  // namespace barnabas::broker

@@ -1,8 +1,8 @@
 // Shows in the object store that this broker runs. Notices a restore of its topics, and another store.
 #pragma once
 
-#include "broker/tiering/repeated_task.h"
 #include "broker/tiering/tiering_parts.h"
+#include "common/repeated_task.h"
 
 namespace barnabas::broker {
 
@@ -26,7 +26,7 @@ class StoreHeartbeat {
   storage::Heartbeat written_;
   std::int64_t due_ms_ = 0;
   bool has_failed_ = false;
-  RepeatedTask task_{[this] { beat(); }};
+  RepeatedTask task_{work::kRemoteHeartbeats, [this] { beat(); }};
 };
 
 }  // namespace barnabas::broker

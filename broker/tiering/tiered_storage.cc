@@ -27,8 +27,10 @@ TieredStorage::TieredStorage(SharedParts& shared, const PartitionManager& partit
     : parts_(shared, partitions, own_client),
       creator_(creator),
       copy_quota_(parts_.clock, quota_samples(*shared.configs.layers(), "remote.log.manager.copy")),
-      copiers_(parts_.threads("remote.log.manager.copier.thread.pool.size"), "remote-copy"),
-      starters_(parts_.threads("remote.log.manager.follower.thread.pool.size"), "remote-start") {}
+      copiers_(
+          work::kRemoteCopies.with_threads(parts_.threads("remote.log.manager.copier.thread.pool.size"))),
+      starters_(
+          work::kRemoteStarts.with_threads(parts_.threads("remote.log.manager.follower.thread.pool.size"))) {}
 
 void TieredStorage::start(std::function<std::int64_t()> broker_epoch,
                           std::function<std::int64_t()> applied_offset) {
@@ -159,13 +161,13 @@ void TieredStorage::sweep_deleted_topics(const std::vector<SegmentTopic::Done>& 
   }
 }
 
-void TieredStorage::begin(network::BlockingPool& pool, const storage::RemotePartition& name, Step step) {
+void TieredStorage::begin(WorkQueue& pool, const storage::RemotePartition& name, Step step) {
   const MutexLock lock(mutex_);
   if (busy_.insert(name).second) take_steps(pool, name, std::move(step));
 }
 
 // Each step goes to the end of the queue, so that a long backlog does not hold up other partitions.
-void TieredStorage::take_steps(network::BlockingPool& pool, const storage::RemotePartition& name, Step step) {
+void TieredStorage::take_steps(WorkQueue& pool, const storage::RemotePartition& name, Step step) {
   pool.run([this, &pool, name, step = std::move(step)]() mutable {
     const TaskOutcome outcome = parts_.is_running ? step() : TaskOutcome();
     if (outcome.has_more) return take_steps(pool, name, std::move(step));

@@ -46,8 +46,8 @@ class TieredStorage {
   void tend(const std::shared_ptr<Partition>& partition);
   void sweep_deleted_topics(const std::vector<SegmentTopic::Done>& sources);
   // Runs steps until they are done, unless others of this partition still run.
-  void begin(network::BlockingPool& pool, const storage::RemotePartition& name, Step step);
-  void take_steps(network::BlockingPool& pool, const storage::RemotePartition& name, Step step);
+  void begin(WorkQueue& pool, const storage::RemotePartition& name, Step step);
+  void take_steps(WorkQueue& pool, const storage::RemotePartition& name, Step step);
   void retry_after(int failures);
 
   TieringParts parts_;
@@ -60,8 +60,8 @@ class TieredStorage {
   int failed_rounds_ = 0;
   Mutex mutex_;
   std::set<storage::RemotePartition> busy_ GUARDED_BY(mutex_);
-  network::BlockingPool copiers_, starters_;
-  RepeatedTask rounds_{[this] { round(); }};
+  WorkQueue copiers_, starters_;
+  RepeatedTask rounds_{work::kRemoteRounds, [this] { round(); }};
   MetricsRegistration metrics_;
 };
 

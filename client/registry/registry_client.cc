@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "common/machine_limits.h"
+#include "common/memory_shares.h"
 #include "network/http/urls.h"
 
 namespace barnabas::client {
@@ -87,7 +87,7 @@ bool RegistryClient::is_fresh(const Entry& entry) const {
 }
 
 void RegistryClient::make_room(std::size_t bytes) {
-  if (std::cmp_less_equal(cached_bytes_ += bytes, within_memory_limit(kMostCachedBytes, 16))) return;
+  if ((cached_bytes_ += bytes) <= shares::kSchemaCache.size()) return;
   cache_.clear();
   cached_bytes_ = 0;
 }

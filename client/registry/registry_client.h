@@ -59,7 +59,6 @@ class RegistryClient {
  public:
   static constexpr std::chrono::seconds kFreshTime{1};
   // Of texts and parsed schemas, beside the newest entry. Less in a container with little memory.
-  static constexpr std::int64_t kMostCachedBytes = 128 << 20;
 
   explicit RegistryClient(RegistryTransport transport) : transport_(std::move(transport)) {}
 

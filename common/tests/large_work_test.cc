@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr LargeWork::Limits kOneTurn = {.small_bytes = 160'000, .all_small_bytes = 100'000, .large_turns = 1};
+constexpr LargeWork::Limits kOneTurn = {.small_bytes = 160'000, .all_small = {100'000, 1}, .large_turns = 1};
 
 // The result of a note by a task on another thread.
 std::future<bool> note_elsewhere(LargeWork::Turns& turns, std::size_t bytes) {
@@ -60,7 +60,7 @@ TEST(LargeWork, SmallTasksHaveACommonLimit) {
 }
 
 TEST(LargeWork, ASlowTaskAsksForATurnOnce) {
-  LargeWork::Turns turns({.small_bytes = 1000, .all_small_bytes = 1000, .large_turns = 1, .quick_time = 1ms});
+  LargeWork::Turns turns({.small_bytes = 1000, .all_small = {1000, 1}, .large_turns = 1, .quick_time = 1ms});
   static int turns_asked = 0;
   turns_asked = 0;
   const LargeWork work(turns, [] { ++turns_asked; });

@@ -19,7 +19,7 @@ void RegexResolver::stop() {
 }
 
 void RegexResolver::run_next() {
-  scheduler_.run_blocking([self = shared_from_this()] { self->do_first(); });
+  scheduler_.run_blocking(work::kComputing, [self = shared_from_this()] { self->do_first(); });
 }
 
 void RegexResolver::do_first() {

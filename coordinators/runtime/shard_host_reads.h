@@ -70,7 +70,7 @@ template <Core C>
 void ShardHost<C>::watch_late_reads() {
   if (late_.empty() || std::exchange(watches_late_, true)) return;
   environment_.scheduler.after(kPatience, [weak = this->weak_from_this(), &pool = environment_.scheduler] {
-    pool.run_blocking([weak] {
+    pool.run_blocking(work::kDiskReads, [weak] {
       if (const auto self = weak.lock()) self->serve_late_reads();
     });
   });

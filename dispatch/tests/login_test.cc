@@ -31,7 +31,7 @@ class Immediately final : public Scheduler {
     return 1;
   }
   bool cancel(TimerId) override { return false; }
-  void run_blocking(Task task) override { task(); }
+  void run_blocking(const Work&, Task task) override { task(); }
   std::chrono::milliseconds longest{0};
 };
 

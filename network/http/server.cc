@@ -8,7 +8,6 @@
 #include "common/assert.h"
 #include "common/host_port.h"
 #include "common/logging.h"
-#include "common/machine_limits.h"
 #include "common/text.h"
 #include "network/http/session.h"
 
@@ -135,8 +134,6 @@ Server::~Server() {
 }
 
 Result<std::unique_ptr<Server>, std::string> Server::start(ServerOptions options, const Router& router) {
-  options.held_bytes_max =
-      static_cast<std::size_t>(within_memory_limit(static_cast<std::int64_t>(options.held_bytes_max), 16));
   auto impl = std::make_unique<Impl>(std::move(options), router);
   for (const std::string& listener : impl->options.listeners) {
     auto door = open_door(impl->core->context(), listener);

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "common/memory_shares.h"
 #include "common/result.h"
 #include "network/http/access.h"
 
@@ -42,11 +43,10 @@ struct ServerOptions {
   std::size_t body_bytes_max = 8 * 1024 * 1024;
   std::size_t connections_max = 256;  // at this limit, a new connection replaces the longest-idle one
   std::size_t tails_max = 64;         // endless responses; then 503
-  std::size_t held_bytes_max =
-      128 * 1024 * 1024;  // large bodies and responses of all connections together; then 503
-  std::chrono::milliseconds idle_timeout{60'000};     // between requests
-  std::chrono::milliseconds request_timeout{30'000};  // from a request's first byte to its last
-  std::chrono::milliseconds answer_timeout{60'000};   // for the handler, then 504; and for each write
+  std::size_t held_bytes_max = shares::kHttpBodies.size();  // large bodies and responses; then 503
+  std::chrono::milliseconds idle_timeout{60'000};           // between requests
+  std::chrono::milliseconds request_timeout{30'000};        // from a request's first byte to its last
+  std::chrono::milliseconds answer_timeout{60'000};         // for the handler, then 504; and for each write
 };
 
 // Runs on a thread of its own, so that slow requests and large documents do not delay the Kafka listeners.

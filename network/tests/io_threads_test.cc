@@ -106,10 +106,10 @@ TEST(IoThreads, TimersAreThreadSafe) {
 }
 
 TEST(IoThreads, BlockingWorkRunsOnSeparateThreads) {
-  IoThreads threads({.threads = 1, .blocking_threads = 2});
+  IoThreads threads({.threads = 1});
   std::promise<void> first_may_end, second_ran;
-  threads.run_blocking([&] { first_may_end.get_future().wait(); });
-  threads.run_blocking([&] {
+  threads.run_blocking(work::kMaintenance, [&] { first_may_end.get_future().wait(); });
+  threads.run_blocking(work::kMaintenance, [&] {
     EXPECT_FALSE(threads.shared_loop(0)->in_loop());
     second_ran.set_value();
   });
@@ -117,13 +117,25 @@ TEST(IoThreads, BlockingWorkRunsOnSeparateThreads) {
   first_may_end.set_value();
 }
 
+TEST(IoThreads, SyncsDoNotWaitForOtherBlockingWork) {
+  std::promise<void> release, synced;
+  const std::shared_future<void> released = release.get_future();
+  IoThreads threads({.threads = 1});
+  for (const Work& kind : work::kScheduled)
+    for (int task = 0; task < 10 && kind.name != work::kSyncs.name; ++task)
+      threads.run_blocking(kind, [released] { released.wait(); });
+  threads.run_blocking(work::kSyncs, [&] { synced.set_value(); });
+  EXPECT_EQ(synced.get_future().wait_for(std::chrono::seconds(5)), std::future_status::ready);
+  release.set_value();
+}
+
 TEST(IoThreads, StopFinishesBlockingWorkAndDropsTimers) {
   auto owned = std::make_shared<int>(0);
   std::atomic<int> finished{0};
   {
-    IoThreads threads({.threads = 2, .blocking_threads = 1});
+    IoThreads threads({.threads = 2});
     for (int task = 0; task < 10; ++task) {
-      threads.run_blocking([&] {
+      threads.run_blocking(work::kMaintenance, [&] {
         std::this_thread::sleep_for(milliseconds(2));
         ++finished;
       });
@@ -133,7 +145,7 @@ TEST(IoThreads, StopFinishesBlockingWorkAndDropsTimers) {
     EXPECT_EQ(finished, 10);
     EXPECT_EQ(owned.use_count(), 1);
     threads.post(0, [owned] { FAIL(); });
-    threads.run_blocking([owned] { FAIL(); });
+    threads.run_blocking(work::kMaintenance, [owned] { FAIL(); });
     threads.after(milliseconds(0), [owned] { FAIL(); });
     threads.stop();
   }

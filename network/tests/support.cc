@@ -180,7 +180,7 @@ std::size_t SlotBox::size() const {
 
 TestServer::TestServer(TestHandler& handler, ListenerOptions options, NetworkResources resources,
                        std::size_t thread_count)
-    : threads({.threads = thread_count, .blocking_threads = 2, .name = "test"}) {
+    : threads({.threads = thread_count, .name = "test"}) {
   if (options.host.empty()) options.host = "127.0.0.1";
   resources.threads = &threads;
   resources.clock = &clock;

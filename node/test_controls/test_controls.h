@@ -11,8 +11,8 @@
 
 #include "client/admin/admin.h"
 #include "common/topic_partition.h"
+#include "common/work_queue.h"
 #include "dispatch/faults/faults.h"
-#include "network/blocking_pool.h"
 #include "network/http/router.h"
 #include "node/local_cluster.h"
 #include "node/test_controls/emptied_logs.h"
@@ -93,7 +93,7 @@ class TestControls {
   const std::shared_future<void> opening_ = opened_.get_future().share();
   bool is_open_ = false;
   std::atomic<bool> is_closing_ = false;
-  network::BlockingPool thread_{1, "controls"};
+  WorkQueue thread_{work::kTestControls};
 };
 
 // Below /barnabas/v1/test.

@@ -118,7 +118,7 @@ class CountingScheduler final : public Scheduler {
     return 1;
   }
   bool cancel(TimerId) override { return false; }
-  void run_blocking(Task task) override {
+  void run_blocking(const Work&, Task task) override {
     ++checks;
     task();
   }

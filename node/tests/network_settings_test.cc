@@ -77,9 +77,9 @@ TEST(ConnectionLimits, HaveNoRateUnlessOneIsSet) {
 }
 
 TEST(RequestMemory, PrefersKafkasKey) {
-  EXPECT_EQ(request_memory_bytes(Layers({}).layers), 536'870'912);
+  EXPECT_EQ(request_memory(Layers({}).layers).bytes, 536'870'912);
   EXPECT_EQ(
-      request_memory_bytes(Layers(broker::ConfigTexts{{"queued.max.request.bytes", "200000000"}}).layers),
+      request_memory(Layers(broker::ConfigTexts{{"queued.max.request.bytes", "200000000"}}).layers).bytes,
       200'000'000);
 }
 

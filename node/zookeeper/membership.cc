@@ -159,16 +159,16 @@ void ZooKeeperMembership::let_neighbor_found() {
 
 // After ZooKeeper has lost its data, a broker with a new directory would otherwise keep a cluster of its own.
 void ZooKeeperMembership::claim_early() {
-  early_claim_.start(
-      [founding = Founding(session_.nodes()), self = self_]() -> std::optional<milliseconds> {
-        const auto outcome = founding.decide(self, {.replaces_lost = false});
-        if (!outcome) return std::nullopt;
-        // A failure is repeated with the next read.
-        if (outcome->kind == Kind::kJoins && outcome->founder.cluster_id != self.cluster_id)
-          (void)founding.note_rival(self);
-        return kBetweenUpdates;
-      },
-      {});
+  early_claim_.emplace(work::kZooKeeperReads, [this, founding = Founding(session_.nodes()), self = self_,
+                                               pause = milliseconds(50)]() mutable {
+    const auto outcome = founding.decide(self, {.replaces_lost = false});
+    // A failure is repeated with the next read.
+    if (outcome && outcome->kind == Kind::kJoins && outcome->founder.cluster_id != self.cluster_id)
+      (void)founding.note_rival(self);
+    if (outcome) pause = kBetweenUpdates;
+    early_claim_->within(pause);
+  });
+  early_claim_->within({});
 }
 
 // Without replication, the founder keeps the default id, as a broker without ZooKeeper does.
@@ -305,7 +305,7 @@ void ZooKeeperMembership::publish(Running running) {
 }
 
 void ZooKeeperMembership::keep_published() {
-  early_claim_.stop();
+  if (early_claim_) early_claim_->stop();
   bool is_done = false;
   while (const auto news = session_.wait_for_news(kBetweenUpdates)) {
     if (*news == ZooKeeperSession::News::kNewSession) {
@@ -372,7 +372,7 @@ void ZooKeeperMembership::withdraw() {
   arbiter_.use(nullptr);
   session_.close();
   if (publisher_.joinable()) publisher_.join();
-  early_claim_.stop();
+  if (early_claim_) early_claim_->stop();
   security_.stop();
   session_.release();
 }

@@ -13,11 +13,11 @@
 #include "broker/configs/config_layers.h"
 #include "broker/metadata_cache.h"
 #include "common/clock.h"
+#include "common/repeated_task.h"
 #include "common/result.h"
 #include "node/zookeeper/founding.h"
 #include "node/zookeeper/local_claim.h"
 #include "node/zookeeper/publication.h"
-#include "node/zookeeper/repeated_read.h"
 #include "node/zookeeper/role_settings.h"
 #include "node/zookeeper/session.h"
 #include "node/zookeeper/stack_arbiter.h"
@@ -110,7 +110,7 @@ class ZooKeeperMembership {
   ZooKeeperSession session_;
   StackSecurity security_;
   StackArbiter arbiter_;
-  RepeatedRead early_claim_;
+  std::optional<RepeatedTask> early_claim_;
   std::unique_ptr<Publication> publication_;
   std::unique_ptr<Running> running_;
   std::shared_ptr<const controller::MetadataImage> published_;

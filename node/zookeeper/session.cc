@@ -39,8 +39,8 @@ void stop_soon(std::unique_ptr<network::IoThreads> threads) {
 
 void ZooKeeperSession::open() {
   if (client_) return;
-  threads_ = std::make_unique<network::IoThreads>(
-      network::IoThreads::Options{.threads = 1, .blocking_threads = 1, .name = "zookeeper"});
+  threads_ =
+      std::make_unique<network::IoThreads>(network::IoThreads::Options{.threads = 1, .name = "zookeeper"});
   zookeeper::ClientOptions options;
   options.ensemble = settings_.ensemble;
   options.access = settings_.access;

@@ -59,6 +59,11 @@ void erase_rule(std::vector<security::AclRule>& rules, const security::AclRule& 
   });
 }
 
+// Returns 200 ms, or more if needed to stay below about 200 requests a second.
+std::chrono::milliseconds pause_after(std::size_t requests) {
+  return std::chrono::milliseconds(std::max<std::size_t>(200, 5 * requests));
+}
+
 }  // namespace
 
 bool StackSecurity::follow(const broker::ConfigTexts& texts, const client::zookeeper::Nodes* nodes,
@@ -74,9 +79,18 @@ bool StackSecurity::follow(const broker::ConfigTexts& texts, const client::zooke
   }
   if (nodes == nullptr && copy_.empty()) return false;
   const bool waits = nodes != nullptr && (acl_settings_ || offers_scram(texts));
-  reader_.start([this] { return update(); },
-                waits ? std::min(kTimeForSecurity, start_timeout) : std::chrono::milliseconds(0));
+  const auto answered = first_answer_->get_future();
+  reader_.within({});
+  if (waits) answered.wait_for(std::min(kTimeForSecurity, start_timeout));
   return true;
+}
+
+void StackSecurity::read_again() {
+  if (const auto pause = update()) {
+    pause_ = *pause;
+    first_answer_.reset();
+  }
+  reader_.within(pause_);
 }
 
 void StackSecurity::attach(Node& node) {
@@ -96,7 +110,7 @@ bool StackSecurity::requires_acls() const {
 
 Result<void, std::string> StackSecurity::settle() {
   has_started_ = true;
-  reader_.hurry(kTimeForSecurity);
+  reader_.run_and_wait(kTimeForSecurity);
   const auto deadline = std::chrono::steady_clock::now() + start_timeout_;
   if (acl_settings_ && !knows_acls() && !has_stand_in_)
     security_logger.warn(
@@ -186,7 +200,7 @@ std::optional<std::chrono::milliseconds> StackSecurity::update() {
   controller::Controller* controller = has_started ? &node_.load()->controller() : nullptr;
   const bool carries = has_started && controller->is_active();
   const std::int32_t epoch = carries ? controller->image()->epoch() : -1;
-  if (const MutexLock lock(mutex_); !applied_ && !carries) return RepeatedRead::pause_after(0);
+  if (const MutexLock lock(mutex_); !applied_ && !carries) return pause_after(0);
 
   if (nodes_ != nullptr && !has_imported(*image, kUsersRoot)) apply_first_users();
   std::optional<std::chrono::milliseconds> pause;
@@ -207,7 +221,7 @@ std::optional<std::chrono::milliseconds> StackSecurity::update() {
   if (applied_ && is_complete && nodes_ != nullptr && !is_foreign)
     security_logger.info("The cluster's metadata has the users and ACLs of ZooKeeper");
   if (applied_) apply(is_complete ? nullptr : roots);
-  return nodes_ != nullptr ? pause : RepeatedRead::pause_after(0);
+  return nodes_ != nullptr ? pause : pause_after(0);
 }
 
 // Logins must not wait for the ACLs, whose read can take longer than the start.
@@ -243,7 +257,7 @@ SecurityRoots StackSecurity::read(std::optional<std::chrono::milliseconds>& paus
     }
   }
   if (are_acls_refused) pause = kAfterTooMany;
-  if (acls && (users || users.error().kind == kRefused)) pause = RepeatedRead::pause_after(requests);
+  if (acls && (users || users.error().kind == kRefused)) pause = pause_after(requests);
   return roots;
 }
 

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <future>
 #include <map>
 #include <memory>
 #include <optional>
@@ -13,8 +14,8 @@
 
 #include "broker/configs/config_layers.h"
 #include "common/mutex.h"
+#include "common/repeated_task.h"
 #include "common/result.h"
-#include "node/zookeeper/repeated_read.h"
 #include "node/zookeeper/security_changes.h"
 #include "security/acl/acl_authorizer.h"
 
@@ -69,6 +70,7 @@ class StackSecurity {
   bool remove_from_zookeeper(const security::AclRule& rule);
   std::shared_ptr<const controller::MetadataImage> metadata() const;
   bool requires_acls() const;
+  void read_again();
   bool knows_acls() const;
   void warn(const std::string& text);
 
@@ -92,7 +94,10 @@ class StackSecurity {
   std::set<std::string> warnings_;
   std::set<std::string> unmarked_;                 // roots that were restored
   std::map<std::string, std::int64_t> marked_ms_;  // by ZooKeeper's clock
-  RepeatedRead reader_;
+  std::chrono::milliseconds pause_{50};            // before the next read
+  std::optional<std::promise<void>> first_answer_{
+      std::in_place};  // Its destruction ends the wait of follow().
+  RepeatedTask reader_{work::kZooKeeperReads, [this] { read_again(); }};
 };
 
 }  // namespace barnabas::node

@@ -11,7 +11,7 @@
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "common/once_a_second.h"
-#include "network/blocking_pool.h"
+#include "common/work_queue.h"
 #include "proxy/encryption/key_service.h"
 #include "proxy/filters/filter.h"
 
@@ -74,7 +74,7 @@ class KeyRing {
   std::atomic<std::uint64_t> generation_ = 0;
   std::atomic<bool> is_stopping_ = false;
   OnceASecond warning_;
-  network::BlockingPool thread_{1, "keys"};  // last, so that its tasks end first
+  WorkQueue thread_{work::kProxyKeys};  // last, so that its tasks end first
 };
 
 }  // namespace barnabas::proxy

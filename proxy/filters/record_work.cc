@@ -31,9 +31,8 @@ RecordsAt::RecordsAt(const Passage& passage, const Field& partition) {
 RecordWork::RecordWork(std::size_t quick_bytes, std::size_t full_bytes)
     : quick_bytes_(quick_bytes),
       full_bytes_(full_bytes),
-      threads_(
-          std::clamp<std::size_t>(usable_processors() / 2, 1, LargeWork::limits_of_machine().large_turns),
-          "records") {}
+      threads_(work::kProxyRecords.with_threads(
+          std::clamp<std::size_t>(usable_processors() / 2, 1, LargeWork::limits_of_machine().large_turns))) {}
 
 bool RecordWork::run(Passage& passage, const Resume& resume, Job job) {
   const auto began = std::chrono::steady_clock::now();

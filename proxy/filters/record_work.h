@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <functional>
 
-#include "network/blocking_pool.h"
+#include "common/work_queue.h"
 #include "proxy/filters/allowance.h"
 #include "proxy/filters/filter.h"
 
@@ -41,7 +41,7 @@ class RecordWork {
  private:
   const std::size_t quick_bytes_, full_bytes_;
   std::atomic<bool> is_stopping_ = false;
-  network::BlockingPool threads_;
+  WorkQueue threads_;
 };
 
 }  // namespace barnabas::proxy

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "client/registry/registry_client.h"
-#include "network/blocking_pool.h"
+#include "common/work_queue.h"
 #include "proxy/filters/filter.h"
 
 namespace barnabas::proxy {
@@ -43,7 +43,7 @@ class SchemaLookup {
   mutable SharedMutex mutex_;
   std::map<SchemaName, serde::SchemaPtr> known_ GUARDED_BY(mutex_);
   std::atomic<bool> is_stopping_ = false;
-  network::BlockingPool threads_{4, "schemas"};  // last, so that its tasks end first
+  WorkQueue threads_{work::kProxySchemas};  // last, so that its tasks end first
 };
 
 }  // namespace barnabas::proxy

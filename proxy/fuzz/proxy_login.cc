@@ -20,7 +20,7 @@ class AtOnce final : public Scheduler {
     return 1;
   }
   bool cancel(TimerId) override { return false; }
-  void run_blocking(Task task) override { task(); }
+  void run_blocking(const Work&, Task task) override { task(); }
 };
 
 class NoAddresses final : public AddressMap {

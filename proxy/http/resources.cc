@@ -110,7 +110,7 @@ class ProxyResources {
   Clusters update() {
     if (!threads_) {
       threads_ = std::make_unique<network::IoThreads>(
-          network::IoThreads::Options{.threads = 1, .blocking_threads = 2, .name = "proxy-admin"});
+          network::IoThreads::Options{.threads = 1, .name = "proxy-admin"});
     }
     const Clusters before = known();
     Clusters latest;

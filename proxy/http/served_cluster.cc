@@ -123,8 +123,8 @@ std::shared_ptr<client::Sender> ServedCluster::filtered(std::shared_ptr<client::
   return std::shared_ptr<FilteredSender>(
       new FilteredSender(std::move(upstream), filters_, who.address, who.principal),
       [&threads = threads_, own = client_, cluster = cluster_](FilteredSender* sender) mutable {
-        threads.run_blocking([ended = std::unique_ptr<FilteredSender>(sender), last = std::move(own),
-                              kept = std::move(cluster)] {});
+        threads.run_blocking(work::kMaintenance, [ended = std::unique_ptr<FilteredSender>(sender),
+                                                  last = std::move(own), kept = std::move(cluster)] {});
       });
 }
 

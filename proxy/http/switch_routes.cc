@@ -8,7 +8,7 @@
 
 #include "common/digest.h"
 #include "common/text.h"
-#include "network/blocking_pool.h"
+#include "common/work_queue.h"
 #include "proxy/http/own_routes.h"
 
 namespace barnabas::proxy {
@@ -81,7 +81,7 @@ http::Response serve_switch(Proxy& proxy, const Proxy::ClusterPtr& cluster, cons
 struct SwitchQueue {
   static constexpr int kWaitingMax = 8;
   std::atomic<int> waiting = 0;
-  network::BlockingPool thread{1, "proxy-switch"};
+  WorkQueue thread{work::kProxySwitch};
 };
 
 auto queued(const std::shared_ptr<SwitchQueue>& queue, Proxy& proxy, decltype(&serve_hold) serve) {

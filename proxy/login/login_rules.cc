@@ -97,7 +97,7 @@ void LoginRules::watch() {
   scheduler_.after(kBetweenLooks, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (!self) return;
-    self->scheduler_.run_blocking([weak] {
+    self->scheduler_.run_blocking(work::kLogins, [weak] {
       if (const auto same = weak.lock()) same->look();
     });
     self->watch();

@@ -84,7 +84,7 @@ Survey Proxy::survey(const VirtualCluster& cluster, const SwitchTarget& target, 
   ClusterSettings running = cluster.settings();
   running.filters = cluster.filters()->settings();
   // The threads of the relay must not wait for it, and may stop before it ends.
-  network::IoThreads threads({.threads = 1, .blocking_threads = 2, .name = "proxy-switch"});
+  network::IoThreads threads({.threads = 1, .name = "proxy-switch"});
   std::shared_ptr<Comparison> comparison;
   {
     const MutexLock lock(mutex_);

@@ -215,7 +215,7 @@ struct KeySet::State : std::enable_shared_from_this<State> {
   void load_regularly() {
     const auto soon = std::min<std::chrono::milliseconds>(kAfterFailure, refresh);
     scheduler.after(load() ? refresh : soon, [self = shared_from_this()] {
-      self->scheduler.run_blocking([self] { self->load_regularly(); });
+      self->scheduler.run_blocking(work::kLogins, [self] { self->load_regularly(); });
     });
   }
   // For a token with an unknown key, which the provider may have added.
@@ -226,7 +226,7 @@ struct KeySet::State : std::enable_shared_from_this<State> {
       if (asked_at_ns != 0 && now - asked_at_ns < kBetweenFetchesNs) return;
       asked_at_ns = now;
     }
-    scheduler.run_blocking([self = shared_from_this()] { self->load(); });
+    scheduler.run_blocking(work::kLogins, [self = shared_from_this()] { self->load(); });
   }
 
   const Fetch fetch;

@@ -138,7 +138,7 @@ std::function<std::shared_ptr<ssl_ctx_st>()> RenewedTls::native_contexts() {
 }
 
 void RenewedTls::look_soon() {
-  scheduler_->run_blocking([weak = weak_from_this()] {
+  scheduler_->run_blocking(work::kLogins, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->look();
   });
 }

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "common/large_work.h"
-#include "common/machine_limits.h"
+#include "common/memory_shares.h"
 #include "common/text.h"
 #include "serde/java_json.h"
 
@@ -18,7 +18,7 @@ std::chrono::nanoseconds Conversions::time_of_thread() {
 }
 
 std::size_t most_written_records() {
-  return static_cast<std::size_t>(within_memory_limit(std::int64_t{1} << 30, 4)) / 2048;
+  return shares::kWrittenRecords.size() / 2048;
 }
 
 std::string confluent_key(const json::Value& key) {

@@ -22,7 +22,7 @@ void Workers::note_stall() {
     step_aside();
 }
 
-void Workers::run(Work work) {
+void Workers::run(Task work) {
   {
     const MutexLock lock(mutex_);
     if (free_places_ == 0) return waiting_.push_back(std::move(work));
@@ -34,12 +34,12 @@ void Workers::run(Work work) {
 void Workers::stop() {
   turns_.stop();
   threads_.stop();
-  std::deque<Work> dropped;  // their destructors answer requests, so they run without the lock
+  std::deque<Task> dropped;  // their destructors answer requests, so they run without the lock
   const MutexLock lock(mutex_);
   dropped.swap(waiting_);
 }
 
-void Workers::start(Work work) {
+void Workers::start(Task work) {
   threads_.run([this, own = std::move(work)]() mutable {
     place_owner = this;
     place_taken_at = std::chrono::steady_clock::now();
@@ -53,7 +53,7 @@ void Workers::start(Work work) {
 }
 
 void Workers::pass_place() {
-  Work next;
+  Task next;
   {
     const MutexLock lock(mutex_);
     if (waiting_.empty()) {

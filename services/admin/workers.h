@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "common/large_work.h"
-#include "common/machine_limits.h"
+#include "common/memory_shares.h"
 #include "common/mutex.h"
-#include "network/blocking_pool.h"
+#include "common/work_queue.h"
 
 namespace barnabas::admin {
 
@@ -21,7 +21,6 @@ namespace barnabas::admin {
 class Workers {
  public:
   static constexpr std::size_t kPlaces = 8;
-  using Work = std::move_only_function<void()>;
 
   // Gives up the place of the task on this thread, if it has one.
   static void step_aside();
@@ -37,24 +36,24 @@ class Workers {
     };
   }
 
-  void run(Work work);
+  void run(Task work);
   // Finishes the tasks that have begun, and drops the others. Large and slow ones fail. Idempotent. Not from
   // a task.
   void stop();
 
  private:
-  void start(Work work);
+  void start(Task work);
   void pass_place();
 
   std::atomic<std::chrono::steady_clock::time_point> last_end_{};
   LargeWork::Turns turns_;
   Mutex mutex_;
-  std::deque<Work> waiting_ GUARDED_BY(mutex_);
+  std::deque<Task> waiting_ GUARDED_BY(mutex_);
   std::size_t free_places_ GUARDED_BY(mutex_) = kPlaces;
   // Threads start only when they are needed. When all of them wait, further tasks wait, too. A waiting
   // thread holds its stack and a part of its work, so a small container gets one for each 2 MiB.
-  network::BlockingPool threads_{
-      std::max(4 * kPlaces, static_cast<std::size_t>(within_memory_limit(256 << 20, 2) >> 20)), "admin"};
+  WorkQueue threads_{work::kRoutes.with_threads(
+      std::clamp(shares::kWaitingRoutes.size() >> 20, 4 * kPlaces, work::kRoutes.threads))};
 };
 
 }  // namespace barnabas::admin

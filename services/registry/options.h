@@ -5,9 +5,9 @@
 #include <string>
 #include <string_view>
 
-#include "common/machine_limits.h"
 #include "common/properties.h"
 
+#include "common/memory_shares.h"
 #include "security/authorizer.h"
 
 namespace barnabas::registry {
@@ -27,7 +27,7 @@ struct Options {
   const security::Authorizer* authorizer = nullptr;  // null: every user may do everything
   Properties topic_configs = {};                     // kafkastore.topic.config.*, for the topic's creation
   // Of State::bytes(). Requests cannot go beyond it, but the topic is always read whole.
-  std::int64_t most_state_bytes = within_memory_limit(INT64_MAX, 8);
+  std::int64_t most_state_bytes = shares::kRegistryState.bytes();
 };
 
 }  // namespace barnabas::registry

@@ -3,7 +3,7 @@
 #include <future>
 
 #include "common/letter_case.h"
-#include "common/machine_limits.h"
+#include "common/memory_shares.h"
 #include "services/registry/store.h"
 
 namespace barnabas::registry {
@@ -99,7 +99,7 @@ Service::~Service() {
 void Service::stop() {
   store_->stop();
   turns_.stop();
-  for (network::BlockingPool* pool : {&queries_, &waiting_, &costly_queries_, &costly_waiting_}) pool->stop();
+  for (WorkQueue* pool : {&queries_, &waiting_, &costly_queries_, &costly_waiting_}) pool->stop();
 }
 
 bool Service::wait_until_ready(std::chrono::milliseconds time) {
@@ -120,7 +120,7 @@ void Service::serve(const Route& route, http::RequestPtr request, http::Responde
   const bool is_large = request->body.size() > kMostSmallBodyBytes;
   const std::size_t bytes = request->body.size() + kRequestBytes, others = held_bytes_.fetch_add(bytes);
   std::shared_ptr<void> held(nullptr, [this, bytes](void*) { held_bytes_ -= bytes; });
-  const std::int64_t most_bytes = within_memory_limit(std::int64_t{128} << 20, 16);
+  const std::int64_t most_bytes = shares::kRegistryRequests.bytes();
   if (std::cmp_greater(others, is_large ? most_bytes : 2 * most_bytes))
     return responder.send(http::error_response(503, 50003, "Too many requests are waiting. Try again."));
   enqueue({route, std::move(request), std::move(responder), std::move(held), is_large});
@@ -130,7 +130,7 @@ void Service::enqueue(Job job) {
   const bool waits =
       job.route.kind == Route::Kind::kChange ||
       (!(may_be_late(job.route, *job.request) && store_->is_loaded()) && !store_->trouble().empty());
-  network::BlockingPool& pool =
+  WorkQueue& pool =
       job.is_costly ? (waits ? costly_waiting_ : costly_queries_) : (waits ? waiting_ : queries_);
   pool.run([this, own = std::move(job)]() mutable {
     Outcome<Reply> reply = run(own);

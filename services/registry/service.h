@@ -8,7 +8,7 @@
 #include "client/registry/registry_client.h"
 #include "client/sender.h"
 #include "common/large_work.h"
-#include "network/blocking_pool.h"
+#include "common/work_queue.h"
 #include "network/http/router.h"
 #include "services/registry/failure.h"
 #include "services/registry/options.h"
@@ -49,12 +49,10 @@ class Service {
   // Stopped from the start, so that a request gives up as soon as it is costly, and releases the state.
   LargeWork::Turns no_turns_;
   std::atomic<std::size_t> held_bytes_ = 0;  // of the requests in the pools
-  // Changes, and queries while the cluster is away, may wait for long. They must not delay other queries.
-  network::BlockingPool queries_{32, "registry"};
-  network::BlockingPool waiting_{8, "registry-wait"};
-  // The same for costly requests. They wait here, where they hold neither a thread nor a lock.
-  network::BlockingPool costly_queries_{2, "registry-costly"};
-  network::BlockingPool costly_waiting_{1, "registry-costly"};
+  WorkQueue queries_{work::kRegistryQueries};
+  WorkQueue waiting_{work::kRegistryChanges};
+  WorkQueue costly_queries_{work::kCostlyRegistryQueries};
+  WorkQueue costly_waiting_{work::kCostlyRegistryChanges};
   std::deque<std::string> paths_;  // of the routes with a context
   http::Router router_;
 };

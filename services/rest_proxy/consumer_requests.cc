@@ -7,6 +7,7 @@
 
 #include "common/large_work.h"
 #include "common/letter_case.h"
+#include "common/memory_shares.h"
 #include "common/text.h"
 #include "services/admin/cluster/errors.h"
 #include "services/admin/time_text.h"
@@ -20,7 +21,6 @@ using security::ResourceType;
 constexpr std::size_t kListedMax = 10'000;  // topics or partitions in a body
 constexpr std::size_t kTopicBytesMax = 249, kPatternBytesMax = 1'000;
 constexpr std::int64_t kLongestPollMs = 30'000;
-constexpr std::int64_t kPolledBytesMax = 8 << 20;
 constexpr std::size_t kConvertedBytesMax = 32 << 20;
 
 void refuse(ConsumerCall& call, std::unexpected<Response> why) {
@@ -321,7 +321,7 @@ void poll(ConsumerCall call) {
     return given;
   };
   const auto timeout_ms = number("timeout", call.consumer.poll_timeout.count(), kLongestPollMs);
-  const auto bytes = number("max_bytes", kPolledBytesMax, kPolledBytesMax);
+  const auto bytes = number("max_bytes", shares::kOneRestConsumer.bytes(), shares::kOneRestConsumer.bytes());
   if (!timeout_ms || !bytes)
     return call.responder.send(error_response(400, "'timeout' and 'max_bytes' must be numbers."));
   if (instance.is_idle() && !instance.has_failed())

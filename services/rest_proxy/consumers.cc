@@ -41,7 +41,7 @@ Checked<Instance::Settings> instance_settings(const Options& options, const std:
 
 Consumers::Consumers(const Parts& parts)
     : parts_(parts),
-      thread_(std::make_shared<network::BlockingPool>(1, "rest")),
+      thread_(std::make_shared<WorkQueue>(work::kRestConsumers)),
       post_([thread = thread_](Task task) { thread->run(std::move(task)); }) {}
 
 Checked<Json> Consumers::create(const Request& request) {

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "network/blocking_pool.h"
+#include "common/work_queue.h"
 #include "services/rest_proxy/consumer_requests.h"
 
 namespace barnabas::admin::rest {
@@ -44,7 +44,7 @@ class Consumers {
   void close(const Key& key, Task done);
 
   const Parts& parts_;
-  const std::shared_ptr<network::BlockingPool> thread_;
+  const std::shared_ptr<WorkQueue> thread_;
   const client::Post post_;
   std::map<Key, std::shared_ptr<Entry>> entries_;
   bool is_stopped_ = false;  // of the stopping thread

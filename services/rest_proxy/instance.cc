@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/logging.h"
+#include "common/memory_shares.h"
 #include "common/text.h"
 #include "serde/framing.h"
 
@@ -24,7 +25,7 @@ client::ConsumerOptions consumer_options(const Instance::Settings& settings) {
   return {.reset = settings.reset,
           .committed_only = settings.committed_only,
           .fetch_wait = milliseconds(250),  // a join or a seek waits for the fetch before it
-          .fetch_bytes = 4 << 20};
+          .fetch_bytes = static_cast<std::int32_t>(shares::kOneRestConsumer.bytes() / 2)};
 }
 
 std::optional<Buffer> copy_of(const std::optional<ByteView>& bytes) {

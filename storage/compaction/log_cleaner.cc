@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "common/logging.h"
+#include "common/memory_shares.h"
 #include "common/text.h"
 #include "storage/compaction/segment_swap.h"
 
@@ -156,7 +157,8 @@ CleaningLimits LogCleaner::limits(std::launch syncs) {
   const auto share = [&](std::int64_t bytes) REQUIRES(mutex_) {
     return static_cast<std::size_t>(std::max<std::int64_t>(0, bytes) / std::max(1, config_.threads));
   };
-  return {.key_bytes = share(config_.dedupe_buffer_bytes),
+  const std::int64_t usual = config_.dedupe_buffer_bytes, reduced = config_.dedupe_bytes_if_short;
+  return {.key_bytes = share(reduced < usual && is_memory_short(usual) ? reduced : usual),
           .load_factor = config_.load_factor,
           .io_bytes = share(config_.io_buffer_bytes),
           .secret = {random_.next(), random_.next()},

@@ -26,6 +26,7 @@ namespace barnabas::storage {
 struct LogCleanerConfig {
   int threads = 1;
   std::int64_t dedupe_buffer_bytes = 128 << 20;  // of all threads together; allocated only during a cleaning
+  std::int64_t dedupe_bytes_if_short = INT64_MAX;  // for a cleaning that begins while memory is short
   double load_factor = 0.9;
   std::int64_t io_buffer_bytes = 512 << 10;  // of all threads together
   double io_max_bytes_per_second = std::numeric_limits<double>::max();

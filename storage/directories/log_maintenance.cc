@@ -26,7 +26,7 @@ struct LogMaintenance::Shared {
   static void schedule(const std::shared_ptr<Shared>& shared, std::chrono::milliseconds delay,
                        std::chrono::milliseconds interval, void (LogManager::*work)()) {
     shared->scheduler.after(delay, [shared, interval, work] {
-      shared->scheduler.run_blocking([shared, interval, work] {
+      shared->scheduler.run_blocking(work::kMaintenance, [shared, interval, work] {
         // Does not wait for the mutex: a slow sync would then block a thread of the shared pool.
         if (!shared->mutex.try_lock()) return schedule(shared, kUntilFree, interval, work);
         {

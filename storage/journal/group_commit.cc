@@ -42,7 +42,7 @@ void GroupCommit::start() {
   covered_ = waiters_.size();
   const LogJournal::Commit commit = log_->journal().begin_commit();
   if (commit.journal == nullptr)
-    return scheduler_.run_blocking([self = shared_from_this()] { self->sync_log(); });
+    return scheduler_.run_blocking(work::kSyncs, [self = shared_from_this()] { self->sync_log(); });
   commit.journal->sync_later(scheduler_,
                              [self = shared_from_this(), commit](const StorageResult<void>& synced) {
                                self->finish(self->log_->journal().end_commit(commit, synced.has_value()));

@@ -208,7 +208,7 @@ StorageResult<void> Journal::write_taken() {
 void Journal::sync_later(Scheduler& pool, Done done) {
   const MutexLock lock(mutex_);
   waiting_.push_back(std::move(done));
-  if (!std::exchange(is_running_, true)) pool.run_blocking([this, &pool] { run_syncs(pool); });
+  if (!std::exchange(is_running_, true)) pool.run_blocking(work::kSyncs, [this, &pool] { run_syncs(pool); });
 }
 
 void Journal::run_syncs(Scheduler& pool) {
@@ -224,7 +224,7 @@ void Journal::run_syncs(Scheduler& pool) {
     for (Done& done : served) done(synced);
     served.clear();
   }
-  pool.run_blocking([this, &pool] { run_syncs(pool); });
+  pool.run_blocking(work::kSyncs, [this, &pool] { run_syncs(pool); });
 }
 
 // --- checkpoints ---

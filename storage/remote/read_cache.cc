@@ -120,7 +120,7 @@ void ReadCache::begin_loads() {
     auto& [key, entry] = *queue_.front();
     // A small load grows if its first batch is larger.
     const std::int64_t bytes = std::max(queue_.size() > 1 ? 0 : entry.load_bytes, limits_.load_bytes / 4);
-    if (!make_room(bytes, true) || *live_bytes_ > limits_.bytes_with_responses || !loader_.may_begin())
+    if (!make_room(bytes, true) || limits_.with_responses.is_spent(*live_bytes_) || !loader_.may_begin())
       return;
     queue_.pop_front();
     entry.state = State::kLoading;

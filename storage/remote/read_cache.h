@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "common/clock.h"
+#include "common/memory_shares.h"
 #include "common/mutex.h"
 #include "storage/log/remote_tier.h"
 #include "storage/remote/remote_reader.h"
@@ -34,9 +35,9 @@ class ReadCache {
     RemotePlace known = {};
   };
   struct Limits {
-    std::int64_t load_bytes = 4 << 20;  // at most; a quarter of it while other loads wait
-    std::int64_t bytes = 32 << 20;
-    std::int64_t bytes_with_responses = 256 << 20;  // unsent responses keep their stretches, too
+    std::int64_t load_bytes = shares::kRemoteCache.bytes() / 8;  // a quarter of it while other loads wait
+    std::int64_t bytes = shares::kRemoteCache.bytes();
+    MemoryShare with_responses = shares::kRemoteResponses;  // Unsent responses keep their stretches, too.
   };
   // Both are called under the cache's mutex. After `begin`, another thread calls loaded().
   struct Loader {

@@ -26,7 +26,7 @@ class SimulatedPool final : public Scheduler {
  public:
   TimerId after(std::chrono::milliseconds, Task) override { return 0; }
   bool cancel(TimerId) override { return false; }
-  void run_blocking(Task task) override { tasks_.push_back(std::move(task)); }
+  void run_blocking(const Work&, Task task) override { tasks_.push_back(std::move(task)); }
   void run();
   void forget() { tasks_.clear(); }
 

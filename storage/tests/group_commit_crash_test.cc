@@ -17,7 +17,7 @@ class CrashPool final : public Scheduler {
  public:
   TimerId after(std::chrono::milliseconds, Task) override { return 0; }
   bool cancel(TimerId) override { return false; }
-  void run_blocking(Task task) override { tasks_.push_back(std::move(task)); }
+  void run_blocking(const Work&, Task task) override { tasks_.push_back(std::move(task)); }
   void run() {
     while (!tasks_.empty()) {
       Task task = std::move(tasks_.front());

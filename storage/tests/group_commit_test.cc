@@ -16,7 +16,7 @@ class Pool final : public Scheduler {
  public:
   TimerId after(std::chrono::milliseconds, Task) override { return 0; }
   bool cancel(TimerId) override { return false; }
-  void run_blocking(Task task) override { tasks.push_back(std::move(task)); }
+  void run_blocking(const Work&, Task task) override { tasks.push_back(std::move(task)); }
   void run() {
     while (!tasks.empty()) {
       Task task = std::move(tasks.front());
@@ -68,7 +68,7 @@ TEST_F(Group, ABusyJournalLetsOtherWorkUseThePool) {
     });
   };
   ask();
-  pool.run_blocking([&] { done_before_other = done; });
+  pool.run_blocking(work::kMaintenance, [&] { done_before_other = done; });
   pool.run();
   EXPECT_EQ(done, 100);
   EXPECT_LT(done_before_other, 10);

@@ -450,7 +450,7 @@ class StepScheduler final : public Scheduler {
     return ++next_;
   }
   bool cancel(TimerId) override { return false; }
-  void run_blocking(Task task) override { task(); }
+  void run_blocking(const Work&, Task task) override { task(); }
   void advance(std::int64_t ms) {
     now_ += ms;
     while (!tasks_.empty() && tasks_.begin()->first <= now_) {

@@ -114,7 +114,7 @@ class AdminClient {
   void wait_for(const std::future<void>& arrival);
 
   AdminSettings settings_;
-  network::IoThreads threads_{{.threads = 1, .blocking_threads = 1, .name = "admin"}};
+  network::IoThreads threads_{{.threads = 1, .name = "admin"}};
   std::atomic<bool> has_nodes_ = false;  // a server has answered
   // One of the two is null.
   std::unique_ptr<client::Cluster> cluster_;

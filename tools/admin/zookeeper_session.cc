@@ -38,7 +38,7 @@ std::unique_ptr<ZooKeeperSession> ZooKeeperSession::open(const std::string& serv
 }
 
 ZooKeeperSession::ZooKeeperSession(client::zookeeper::Ensemble ensemble, client::zookeeper::Access access)
-    : threads_({.threads = 1, .blocking_threads = 1, .name = "zookeeper"}),
+    : threads_({.threads = 1, .name = "zookeeper"}),
       client_(
           client::zookeeper::Client::open(threads_, threads_.shared_loop(0),
                                           {.ensemble = std::move(ensemble), .access = std::move(access)})) {}

@@ -71,7 +71,7 @@ void handle_alter_replica_log_dirs(const dispatch::RequestContext&, const Replic
                                    protocol::AlterReplicaLogDirsRequest&& request,
                                    dispatch::Reply<protocol::AlterReplicaLogDirsResponse> reply) {
   service.scheduler.run_blocking(
-      [&service, request = std::move(request), reply = std::move(reply)]() mutable {
+      work::kMaintenance, [&service, request = std::move(request), reply = std::move(reply)]() mutable {
         reply.send(move_all(service, request));
       });
 }

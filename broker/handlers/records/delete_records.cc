@@ -84,22 +84,22 @@ void handle_delete_records(const dispatch::RequestContext& context, const Partit
       std::move(response), waiting.size(),
       [reply = std::move(reply)](protocol::DeleteRecordsResponse&& whole) mutable { reply.send(whole); });
   if (waiting.empty()) return;
-  scheduler.run_blocking(
-      [gathering, waiting = std::move(waiting), timeout_ms = std::max(request.timeout_ms, 0)] {
-        for (const Waiting& one : waiting) {
-          const auto answer = [gathering, one](ErrorCode error) {
-            gathering->part([&](protocol::DeleteRecordsResponse& whole) {
-              PartitionResult& result = whole.topics[one.topic].partitions[one.partition];
-              result.error_code = protocol::wire(error);
-              result.low_watermark = one.deleted.partition->watermark().low_watermark();
-            });
-          };
-          if (const ErrorCode error = delete_records(one.deleted); error != ErrorCode::kNone)
-            answer(error);
-          else
-            one.deleted.partition->watermark().when_deleted(one.deleted.offset, timeout_ms, answer);
-        }
-      });
+  scheduler.run_blocking(work::kMaintenance, [gathering, waiting = std::move(waiting),
+                                              timeout_ms = std::max(request.timeout_ms, 0)] {
+    for (const Waiting& one : waiting) {
+      const auto answer = [gathering, one](ErrorCode error) {
+        gathering->part([&](protocol::DeleteRecordsResponse& whole) {
+          PartitionResult& result = whole.topics[one.topic].partitions[one.partition];
+          result.error_code = protocol::wire(error);
+          result.low_watermark = one.deleted.partition->watermark().low_watermark();
+        });
+      };
+      if (const ErrorCode error = delete_records(one.deleted); error != ErrorCode::kNone)
+        answer(error);
+      else
+        one.deleted.partition->watermark().when_deleted(one.deleted.offset, timeout_ms, answer);
+    }
+  });
 }
 
 }  // namespace barnabas::broker

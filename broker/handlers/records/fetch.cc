@@ -59,7 +59,7 @@ void handle_fetch(const dispatch::RequestContext& context, FetchService& service
       (!access.is_limited() || access.allows_cluster(Operation::kClusterAction))) {
     reply.from_follower();
     return service.scheduler.run_blocking(
-        [&service, request = std::move(request), reply = std::move(reply)]() mutable {
+        work::kDiskReads, [&service, request = std::move(request), reply = std::move(reply)]() mutable {
           reply.send(read_for_repair(service, request));
         });
   }

@@ -281,7 +281,7 @@ struct TieredSearch {
 // The first look does without the object store. Its response, with REQUEST_TIMED_OUT for the partitions that
 // need the store, is sent if the second look takes too long.
 void search_both_tiers(storage::RemoteTier& tier, Scheduler& pool, std::shared_ptr<TieredSearch> search) {
-  pool.run_blocking([&tier, &pool, search = std::move(search)] {
+  pool.run_blocking(work::kDiskReads, [&tier, &pool, search = std::move(search)] {
     std::optional<storage::CachedReadsOnly> cached(std::in_place);
     ListOffsetsResponse first = search->look();
     const bool is_complete = !cached->has_missed();
@@ -320,10 +320,10 @@ void dispatch_list_offsets(const dispatch::RequestContext& context, const Partit
     return search_both_tiers(
         *tier, pool,
         std::make_shared<TieredSearch>(context, partitions, std::move(request), std::move(reply)));
-  pool.run_blocking(
-      [context, &partitions, &clock, request = std::move(request), reply = std::move(reply)]() mutable {
-        handle_list_offsets(context, partitions, clock, std::move(request), std::move(reply));
-      });
+  pool.run_blocking(work::kDiskReads, [context, &partitions, &clock, request = std::move(request),
+                                       reply = std::move(reply)]() mutable {
+    handle_list_offsets(context, partitions, clock, std::move(request), std::move(reply));
+  });
 }
 
 }  // namespace barnabas::broker

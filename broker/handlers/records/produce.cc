@@ -45,7 +45,7 @@ void run_produces(ProduceService& service, ProduceSource from, std::vector<Produ
   const bool may_take_long = taken_behind || service.pool == nullptr;
   if (run->appender.append(run->plan.writes(), may_take_long)) return answer_produces(service, *run);
   // The connection processes no further request before this response.
-  service.pool->run_blocking([&service, run = std::move(run)] {
+  service.pool->run_blocking(work::kComputing, [&service, run = std::move(run)] {
     run->appender.append(run->plan.writes(), /*may_take_long=*/true);
     answer_produces(service, *run);
   });

@@ -25,7 +25,7 @@ class VirtualScheduler final : public Scheduler {
     const std::scoped_lock lock(mutex_);
     return std::erase_if(timers_, [timer](const auto& entry) { return entry.first.second == timer; }) > 0;
   }
-  void run_blocking(Task task) override {
+  void run_blocking(const Work&, Task task) override {
     const std::scoped_lock lock(mutex_);
     blocking_.push_back(std::move(task));
   }

@@ -190,3 +190,11 @@ REPLACE(ssize_t, getrandom, std::uint8_t* bytes, std::size_t count, unsigned) {
 }
 
 }  // namespace barnabas::node::simulation
+
+// A thread belongs to one simulated process, so each has its own executor.
+std::shared_ptr<barnabas::Executor> barnabas::Executor::of_process() {
+  auto& current = node::simulation::scheduler().process().executor;
+  auto executor = current.lock();
+  if (!executor) current = executor = std::make_shared<Executor>();
+  return executor;
+}

@@ -10,6 +10,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "common/executor.h"
 #include "node/simulation/system/dice.h"
 
 namespace barnabas::node::simulation {
@@ -29,6 +30,7 @@ struct Process {
   Time clock_error{};  // of the time of day
   Time next_stall{};   // The next thread that is interrupted rests for so long.
   std::function<void()> exit;
+  std::weak_ptr<Executor> executor;
   std::map<int, std::shared_ptr<Descriptor>> descriptors;
   std::vector<Thread*> held;  // They could run if the process were not frozen.
 };

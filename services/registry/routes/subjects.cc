@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "common/large_work.h"
-#include "common/machine_limits.h"
+#include "common/memory_shares.h"
 #include "services/registry/routes/call.h"
 
 namespace barnabas::registry {
@@ -113,7 +113,7 @@ Outcome<Reply> list_schemas(Call& call) {
   }
   const auto limit = parse_number<std::size_t>(call.request.query_value("limit").value_or("")).value_or(0);
   const std::size_t end = first + (limit > 0 ? std::min(limit, kMostListedSchemas) : kMostListedSchemas);
-  const std::int64_t most_bytes = within_memory_limit(INT64_MAX, 12);
+  const std::int64_t most_bytes = shares::kOneSchemaList.bytes();
   std::size_t bytes = 0;
   Value list;
   for (const auto& [subject, versions] : call.state.subjects()) {
