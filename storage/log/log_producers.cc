@@ -47,8 +47,7 @@ std::size_t LogProducers::expire() {
       folder_.environment().clock.wall_ms() + folder_.environment().clock.skipped_ms(age_ms), age_ms);
 }
 
-// Returns false if no producer had a short window.
-IoResult<bool> LogProducers::recall(std::span<const std::shared_ptr<Segment>> segments) {
+IoResult<void> LogProducers::recall(std::span<const std::shared_ptr<Segment>> segments) {
   struct Recalled {
     std::int64_t known_from = 0;  // the offset of the first known batch
     ProducerEntry earlier;        // the last batches before it
@@ -62,7 +61,7 @@ IoResult<bool> LogProducers::recall(std::span<const std::shared_ptr<Segment>> se
       one.earlier.set_epoch(known.epoch);
     }
   }
-  if (recalled.empty()) return false;
+  if (recalled.empty()) return {};
   const auto note = [&](const records::BatchView& batch) {
     const auto found = recalled.find(batch.producer_id());
     if (found == recalled.end() || batch.is_control()) return;
@@ -95,7 +94,7 @@ IoResult<bool> LogProducers::recall(std::span<const std::shared_ptr<Segment>> se
   for (const auto& [id, one] : recalled) earlier.emplace(id, one.earlier);
   const MutexLock state(locks_.state());
   producers_.complete_windows(earlier);
-  return true;
+  return {};
 }
 
 std::int64_t LogProducers::end_offset() const {

@@ -28,7 +28,7 @@ class LogProducers {
   // of each producer, but a client that missed the responses when the broker stopped may repeat up to five.
   // The log has the others. They are read when the first batch arrives out of order, or before a compaction,
   // because few restarts need them. The caller keeps truncations away with the swap or the writer lock.
-  IoResult<bool> recall(std::span<const std::shared_ptr<Segment>> segments);
+  IoResult<void> recall(std::span<const std::shared_ptr<Segment>> segments);
 
   // For changes that must become visible together with the offsets.
   ProducerState& state() REQUIRES(log_state) { return producers_; }
