@@ -48,6 +48,7 @@ std::size_t LogProducers::expire() {
 }
 
 IoResult<void> LogProducers::recall(std::span<const std::shared_ptr<Segment>> segments) {
+  if (folder_.is_closed()) return {};  // the scan would open its files again
   struct Recalled {
     std::int64_t known_from = 0;  // the offset of the first known batch
     ProducerEntry earlier;        // the last batches before it

@@ -52,6 +52,14 @@ TEST_F(LogRecall, RecognizesFiveDuplicatesAfterKill) {
   for (int sequence = 2; sequence < 7; ++sequence) EXPECT_EQ(repeat(*log, 1, sequence), 2 * sequence);
 }
 
+TEST_F(LogRecall, OpensNoFileOfAClosedLog) {
+  fill(3);
+  const auto log = harness.open({.clean = true}).value();
+  ASSERT_TRUE(log->close());
+  EXPECT_TRUE(log->producers().recall(log->segment_list().copy()));
+  EXPECT_EQ(log->environment().descriptors.open_count(), 0u);
+}
+
 TEST_F(LogRecall, NewEpochHasNoDuplicates) {
   fill(6);
   const auto log = harness.open({.clean = true}).value();
