@@ -193,8 +193,8 @@ class LogManager {
   LogChecker checker_{clock_, config_.check};
   LogEnvironment environment_;
 
-  LogTable table_;
-  LogDirectories log_dirs_{files_, table_};
+  LogDirectories log_dirs_{files_, table_};  // only keeps the reference while it is constructed
+  LogTable table_;  // destroyed first: its logs refer to the directories and their journals
   LogCheckpoints checkpoints_{files_, log_dirs_, table_};
   bool loaded_ = false;  // fixed after load
   Mutex creation_;       // one creation or removal at a time
