@@ -32,7 +32,7 @@ RepairOutcome cut_replica(Partition& partition) {
 // After these three, `damage` has the offsets that are lost, if there are any.
 RepairOutcome end_cut(storage::Log& log, storage::Damage& damage) {
   storage::LogRepair repair(log);
-  const auto fillers = repair.find_fillers(damage.cut_at, INT64_MAX);
+  const auto fillers = repair.find_fillers(damage.copying.value().from, INT64_MAX);
   if (!fillers) return std::unexpected(fillers.error());
   std::optional<storage::Damage> lost = *fillers;
   if (log.log_end_offset() < damage.committed_end)
@@ -238,11 +238,11 @@ bool ReplicaRepairs::step(const TopicPartition& name,
   const RepairStep next = next_repair_step(*state, describe(*image, *state, partition, *damage, repair));
   const std::int32_t source = repair.patch ? repair.patch->source() : -1;
   // A cut that has failed for lack of space is tried again.
-  if (next != RepairStep::kPatch && (next != RepairStep::kCut || damage->is_cut)) repair.patch.reset();
+  if (next != RepairStep::kPatch && (next != RepairStep::kCut || damage->copying)) repair.patch.reset();
   if (next == RepairStep::kYield) assign(controller::kDirectoryLost);
   if (next == RepairStep::kReclaim) assign(*directory);
   if (now_ms < repair.not_before_ms) return true;
-  RepairOutcome reached = damage->is_cut ? RepairState::kCopying : RepairState::kWaiting;
+  RepairOutcome reached = damage->copying ? RepairState::kCopying : RepairState::kWaiting;
   if (next == RepairStep::kPatch) reached = patch(*image, *state, *found, repair, *damage);
   if (next == RepairStep::kCut) reached = cut_replica(partition);
   if (next == RepairStep::kFinish) reached = end_cut(log, *damage);
@@ -275,7 +275,7 @@ DamagedReplica ReplicaRepairs::describe(const controller::MetadataImage& image,
   const bool needs_cut = repair.patch && repair.patch->needs_cut(state.leader_epoch);
   return {.broker = environment_.broker_id,
           .can_yield = image.metadata_version() >= controller::kLevelDirectoryAssignment,
-          .is_cut = damage.is_cut,
+          .is_cut = damage.copying.has_value(),
           .has_caught_up = partition.has_caught_up(),
           .is_only_copy = is_only_copy,
           .risks_unclean_election =

@@ -89,9 +89,9 @@ class LogExamination {
     const bool has_loss = damage.from < damage.to && damage.to > known_.log_start_offset;
     result_.findings.push_back(
         {has_loss ? FindingKind::kLostRecords : FindingKind::kRebuilt, path_, damage.cause,
-         damage.is_cut ? "The log was cut before the damage. A start goes on copying from the leader."
-         : has_loss    ? kOutcomeOfLoss
-                       : "No record is affected. The node repairs the segment when it finds this.",
+         damage.copying ? "The log was cut before the damage. A start goes on copying from the leader."
+         : has_loss     ? kOutcomeOfLoss
+                        : "No record is affected. The node repairs the segment when it finds this.",
          damage.from, has_loss ? damage.to : damage.from});
   }
 

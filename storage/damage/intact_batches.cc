@@ -14,7 +14,7 @@ class IntactReader {
  public:
   IntactReader(const Log& log, std::int64_t offset, std::int64_t max_bytes)
       : log_(log), next_(offset), max_bytes_(max_bytes) {
-    if (const auto damage = log.damage(); damage && !damage->is_cut) damage_ = *damage;
+    if (const auto damage = log.damage(); damage && !damage->copying) damage_ = *damage;
   }
 
   // Returns false when the result is complete.

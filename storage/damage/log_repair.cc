@@ -89,7 +89,8 @@ StorageResult<Damage> LogRepair::widen(std::int64_t from, std::int64_t to) {
   const auto known = log_.damage();
   if (log_.folder().is_closed() || !known) return fail(StorageErrorCode::kClosed, "the log has changed");
   Damage wider = *known;
-  wider.from = wider.cut_at = std::min(wider.from, from);
+  wider.from = std::min(wider.from, from);
+  if (wider.copying) wider.copying->from = wider.from;
   wider.to = std::max(wider.to, to);
   // The log now withholds more than its removed segments, so it must not count as in sync.
   if (wider.to > known->to) wider.removed_bytes = 0;
@@ -213,7 +214,7 @@ StorageResult<void> LogRepair::leave_to_copies() {
   {
     const MutexLock swap(log_.locks().swap());
     std::optional<Damage> rest = log_.damage();
-    if (log_.folder().is_closed() || !rest || rest->is_cut) return {};
+    if (log_.folder().is_closed() || !rest || rest->copying) return {};
     const std::int64_t end = std::max(rest->to, rest->from + 1);
     std::int64_t start = -1;
     for (const auto& segment : log_.segment_list().copy())
@@ -270,7 +271,7 @@ StorageResult<void> LogRepair::add_to_snapshot(std::int64_t offset,
 std::int64_t LogRepair::end_after_cut() const {
   const std::optional<Damage> known = log_.damage();
   const CleaningView view = log_.cleaning_view();
-  if (!known || known->is_cut || view.segments.empty()) return view.log_end_offset;
+  if (!known || known->copying || view.segments.empty()) return view.log_end_offset;
   // In a compacted log, the leader may have removed the tombstones of older records that would stay here.
   return view.segments[log_.config()->cleanup_compact ? 0 : view.index_of(known->from)]->base_offset();
 }
@@ -280,7 +281,7 @@ StorageResult<void> LogRepair::cut() {
   const MutexLock writer(log_.locks().writer());
   if (auto done = log_.folder().check_open(); !done) return done;
   const std::optional<Damage> known = log_.damage();
-  if (!known || known->is_cut) return {};
+  if (!known || known->copying) return {};
   const CleaningView view = log_.cleaning_view();
   const std::int64_t offset = end_after_cut();
   const std::size_t first = view.index_of(offset);
@@ -292,7 +293,7 @@ StorageResult<void> LogRepair::cut() {
   cut.committed_end = std::max(cut.committed_end, log_.high_watermark());
   cut.removed_bytes = 0;
   // Keeps all readers away meanwhile.
-  log_.health().set_damage(Damage{std::min(offset, cut.from), view.log_end_offset, cut.cause, false,
+  log_.health().set_damage(Damage{std::min(offset, cut.from), view.log_end_offset, cut.cause, std::nullopt,
                                   cut.last_from, cut.committed_end});
   if (auto done = log_.inventory().write(offset, {}, true); !done) return done;
   for (std::size_t i = view.segments.size(); i-- > first;) {
@@ -313,14 +314,13 @@ StorageResult<void> LogRepair::cut() {
     log_.folder().note_new_names();
     if (auto done = log_.flusher().flush_locked(FlushExtent::kActiveIndexes); !done) return done;
   }
-  cut.is_cut = true;
-  cut.cut_at = offset;
+  cut.copying = Copying{offset};
   return store(std::move(cut));
 }
 
 StorageResult<void> LogRepair::end_cut(bool is_complete) {
   const MutexLock swap(log_.locks().swap());
-  if (const auto known = log_.damage(); log_.folder().is_closed() || !known || !known->is_cut) return {};
+  if (const auto known = log_.damage(); log_.folder().is_closed() || !known || !known->copying) return {};
   const auto entries = files().list(log_.directory());
   if (!entries) return log_.folder().io_failure(entries.error());
   // The old segments go only when their copies are on disk.
@@ -393,7 +393,7 @@ StorageResult<void> append_copies(Log& log, std::span<const records::BatchView> 
                         "the copied log had lost records"});
   // A log under repair reports its loss when the repair ends.
   const Damage known = lost ? log.damage().value_or(Damage()) : Damage();
-  if (lost && !known.is_cut && (lost->from < known.from || lost->to > known.to)) {
+  if (lost && !known.copying && (lost->from < known.from || lost->to > known.to)) {
     LogRepair(log).note_loss(*lost);
     log.health().report_damage();
   }

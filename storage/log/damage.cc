@@ -5,7 +5,7 @@
 namespace barnabas::storage {
 
 void add_damage(std::optional<Damage>& known, const Damage& found) {
-  if (!known || known->is_cut) {
+  if (!known || known->copying) {
     known = found;
     return;
   }

@@ -7,18 +7,24 @@
 
 namespace barnabas::storage {
 
+// The state of a log that was truncated before its damage, and gets the rest from its leader.
+struct Copying {
+  std::int64_t from = 0;
+  bool operator==(const Copying&) const = default;
+};
+
 struct Damage {
   // The records from `from` to below `to` may be lost. The range is empty if only other bytes are wrong.
   std::int64_t from = 0;
   std::int64_t to = 0;
-  std::string cause;    // one line for the operator, about the first damage that was found
-  bool is_cut = false;  // the log now ends before the damage, and gets the rest from its leader
+  std::string cause;                    // one line for the operator, about the first damage that was found
+  std::optional<Copying> copying = {};  // nullopt while the log has the damaged records
   // Where the last damaged range begins; the records before it may be intact.
   std::int64_t last_from = from;
-  // Of a log that is cut: its high watermark before. The copy is complete only if it gets that far.
+  // The high watermark before a truncation, or 0. It is stored before the truncation begins, because a copy
+  // is
+  // complete only if it gets that far.
   std::int64_t committed_end = 0;
-  // Of a log that is cut: the offset from which it copies.
-  std::int64_t cut_at = from;
   // If only the oldest segments are missing, as when an operator has removed them: their size. Otherwise 0.
   std::int64_t removed_bytes = 0;
 

@@ -57,10 +57,10 @@ bool read_inventory_line(InventoryLine line, Inventory& inventory, std::int64_t&
     return line.numbers(offset) && line.numbers(inventory.snapshots[offset]);
   if (kind != "damaged" && kind != "cut") return false;
   Damage& damage = inventory.damage.emplace();
-  damage.is_cut = kind == "cut";
   if (!line.numbers(damage.from, damage.to)) return false;
-  damage.last_from = damage.cut_at = damage.from;
-  if (!line.numbers(damage.is_cut ? damage.cut_at : damage.last_from, damage.committed_end)) return false;
+  damage.last_from = damage.from;
+  if (!line.numbers(kind == "cut" ? damage.copying.emplace().from : damage.last_from, damage.committed_end))
+    return false;
   damage.cause = line.rest();
   damage.removed_bytes = std::max<std::int64_t>(removed_bytes, 0);
   return true;
@@ -118,9 +118,9 @@ std::string Inventory::to_text() const {
                     segment.offsets_sum ? concat(' ', *segment.offsets_sum) : std::string(), '\n');
   for (const auto& [offset, crc] : snapshots) lines += concat("snapshot ", offset, ' ', crc, '\n');
   if (damage)
-    lines += concat(damage->is_cut ? "cut " : "damaged ", damage->from, ' ', damage->to, ' ',
-                    damage->is_cut ? damage->cut_at : damage->last_from, ' ', damage->committed_end, ' ',
-                    damage->cause, '\n');
+    lines += concat(damage->copying ? "cut " : "damaged ", damage->from, ' ', damage->to, ' ',
+                    damage->copying ? damage->copying->from : damage->last_from, ' ', damage->committed_end,
+                    ' ', damage->cause, '\n');
   return concat("1 ", lines.size(), ' ', crc32c(as_bytes(lines)), '\n', lines);
 }
 

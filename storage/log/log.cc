@@ -549,7 +549,7 @@ StorageResult<Log::ReadPlan> Log::plan_read(std::int64_t offset, ReadBound bound
                        partition()));
   if (bound == ReadBound::kHighWatermark) plan.bound = high_watermark();
   if (bound == ReadBound::kLastStable) plan.bound = last_stable_offset();
-  if (damage && !damage->is_cut && damage->from < damage->to &&
+  if (damage && !damage->copying && damage->from < damage->to &&
       offset < std::min(damage->to, log_end_offset())) {
     if (offset >= damage->from)
       return fail(StorageErrorCode::kDamaged,
@@ -576,7 +576,7 @@ StorageResult<Log::ReadPlan> Log::plan_read(std::int64_t offset, ReadBound bound
   plan.forgotten = segment_list_.forgotten();
   if (plan.last) plan.newest = segment_list_.newest();
   plan.next_base = plan.last ? log_end_offset() : (*above)->base_offset();
-  plan.is_damaged = damage && !damage->is_cut && damage->from <= plan.next_base &&
+  plan.is_damaged = damage && !damage->copying && damage->from <= plan.next_base &&
                     damage->to >= plan.segment->base_offset();
   if (bound == ReadBound::kLastStable) plan.from_here.assign(std::prev(above), segments.end());
   return plan;

@@ -18,7 +18,7 @@ void LogHealth::set_damage(std::optional<Damage> damage) {
   if (!damage) lost_no_abort_ = false;
   const MutexLock state(locks_.state());
   if (damage == damage_) return;
-  state_ = !damage ? State::kIntact : damage->is_cut ? State::kCopying : State::kDamaged;
+  state_ = !damage ? State::kIntact : damage->copying ? State::kCopying : State::kDamaged;
   damage_ = std::move(damage);
   folder_.report_change();
 }

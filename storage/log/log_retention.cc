@@ -45,7 +45,7 @@ StorageResult<std::size_t> count_deletable(const Log& log, const LogConfig& conf
     };
     // The age of damaged and lost records is unknown. They are not younger than the next intact ones.
     const auto has_damage = [&](std::size_t index) {
-      return index + 1 < segments.size() && known && !known->is_cut && known->from < known->to &&
+      return index + 1 < segments.size() && known && !known->copying && known->from < known->to &&
              segments[index]->base_offset() < known->to && known->from < segments[index + 1]->base_offset();
     };
     const auto is_hollow = [&](std::size_t index) {

@@ -195,7 +195,7 @@ TEST_P(DamagedFiles, ACutLogCopiesTheRestAndKeepsItsSegmentsUntilThen) {
   world.files.crash(CrashLoss::kAllUnsynced);
   world.stop = DamagedLog::Stop::kKill;
   ASSERT_TRUE(world.open());
-  ASSERT_TRUE(world.log->damage() && world.log->damage()->is_cut);
+  ASSERT_TRUE(world.log->damage() && world.log->damage()->copying);
   while (extend_copy(*source.log, *world.log, 1 << 20).value() > 0) continue;
   ASSERT_TRUE(LogRepair(*world.log).end_cut(true));
   world.harness.deletions.run(world.files, world.harness.clock.monotonic_ms());

@@ -14,8 +14,8 @@ namespace barnabas::storage {
 namespace {
 
 TEST(Inventory, KeepsItsFormat) {
-  const Inventory inventory{Uuid::reserved(200),      5, 20, 7, {{0, 100, 0}, {10, -1, 9}},
-                            Damage{6, 8, "a b", true}};
+  const Inventory inventory{
+      Uuid::reserved(200), 5, 20, 7, {{0, 100, 0}, {10, -1, 9}}, Damage{6, 8, "a b", Copying{6}}};
   const std::string text = inventory.to_text();
   EXPECT_EQ(text.substr(text.find('\n')),
             "\nlog AAAAAAAAAAAAAAAAAAAAyA 5 20 7\nsegment 0 100 0\nsegment 10 -1 9\ncut 6 8 6 0 a b\n");
@@ -206,8 +206,7 @@ TEST_F(InventoriedLog, ASuspicionIsCheckedWithoutTheBackgroundCheck) {
 
 TEST(Inventory, KeepsTheOffsetOfACutWhereItWas) {
   Inventory inventory;
-  inventory.damage = Damage{6, 8, "a", true};
-  inventory.damage->cut_at = 4;
+  inventory.damage = Damage{6, 8, "a", Copying{4}};
   EXPECT_TRUE(inventory.to_text().ends_with("\ncut 6 8 4 0 a\n"));
   EXPECT_EQ(Inventory::parse(inventory.to_text()), inventory);
 }
