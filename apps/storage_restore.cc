@@ -96,8 +96,8 @@ std::int64_t describe_stored(storage::ObjectStore& store, const StoredTopic& top
   }
   storage::RemoteLog remote({topic.id, name});
   for (const auto& event : missing_events(stored->second, remote)) remote.apply(event);
-  const storage::LogPast past =
-      restored_value(storage::newest_past(store, remote)).value_or(storage::LogPast());
+  const storage::RemotePrefix past =
+      restored_value(storage::newest_prefix(store, remote)).value_or(storage::RemotePrefix());
   const std::int64_t end = std::max(past.start, past.end);
   if (const std::size_t count = stored->second.before_start; count > 0)
     tools::print_line(name, ": ", count, " segments lie before offset ", past.start,

@@ -418,7 +418,7 @@ std::optional<controller::LeaderlessLog> Partition::leaderless_log() const {
   if (!damage) return log;
   log.damage_from = damage->from;
   log.damage_to = damage->to;
-  log.end_after_cut = storage::LogRepair(*log_).end_after_cut();
+  log.end_after_cut = storage::LogRepair(*log_).end_after_truncation();
   return log;
 }
 
@@ -508,7 +508,7 @@ storage::StorageResult<void> Partition::cut_damage() {
   const ExclusiveLock role(role_);
   if (!following() || leading_) return {};
   has_caught_up_ = false;
-  return storage::LogRepair(*log_).cut();
+  return storage::LogRepair(*log_).truncate();
 }
 
 Result<void, AppendRefusal> Partition::follow_start(std::int32_t leader_epoch, std::int64_t start) {
@@ -525,7 +525,8 @@ Result<void, AppendRefusal> Partition::restart(std::int32_t leader_epoch, std::i
   return as_follower(leader_epoch, [&] { return log_->truncate_fully_and_start_at(offset); });
 }
 
-Result<void, AppendRefusal> Partition::follow_after(std::int32_t leader_epoch, const storage::LogPast& past) {
+Result<void, AppendRefusal> Partition::follow_after(std::int32_t leader_epoch,
+                                                    const storage::RemotePrefix& past) {
   return as_follower(leader_epoch, [&] {
     // A repeated attempt must not remove records that were copied and confirmed meanwhile.
     return log_->log_end_offset() < past.end ? log_->tiering().continue_after(past)
@@ -534,7 +535,7 @@ Result<void, AppendRefusal> Partition::follow_after(std::int32_t leader_epoch, c
 }
 
 storage::StorageResult<void> Partition::lead_after(std::int32_t leader_epoch,
-                                                   const std::optional<storage::LogPast>& past) {
+                                                   const std::optional<storage::RemotePrefix>& past) {
   {
     const ExclusiveLock role(role_);
     if (!leading_ || leader_epoch != leader_epoch_ || !awaits_remote_part_) return {};

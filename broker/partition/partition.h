@@ -162,7 +162,7 @@ class Partition {
   // lead_after() has told it what the object store has, so that no offset is used twice.
   bool awaits_remote_part() const { return awaits_remote_part_.load(std::memory_order_acquire); }
   storage::StorageResult<void> lead_after(std::int32_t leader_epoch,
-                                          const std::optional<storage::LogPast>& past);
+                                          const std::optional<storage::RemotePrefix>& past);
 
   // --- on a follower ---
 
@@ -205,7 +205,7 @@ class Partition {
   // Removes all records; copying goes on at `offset`.
   Result<void, AppendRefusal> restart(std::int32_t leader_epoch, std::int64_t offset);
   // The same after records that only the object store has.
-  Result<void, AppendRefusal> follow_after(std::int32_t leader_epoch, const storage::LogPast& past);
+  Result<void, AppendRefusal> follow_after(std::int32_t leader_epoch, const storage::RemotePrefix& past);
   // See LogRepair::cut. Does nothing unless this broker follows another one.
   storage::StorageResult<void> cut_damage();
   // Whether the log has reached a leader's high watermark since cut_damage().

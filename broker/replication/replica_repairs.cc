@@ -30,7 +30,7 @@ RepairOutcome cut_replica(Partition& partition) {
 }
 
 // After these three, `damage` has the offsets that are lost, if there are any.
-RepairOutcome end_cut(storage::Log& log, storage::Damage& damage) {
+RepairOutcome end_copying(storage::Log& log, storage::Damage& damage) {
   storage::LogRepair repair(log);
   const auto fillers = repair.find_fillers(damage.copying.value().from, INT64_MAX);
   if (!fillers) return std::unexpected(fillers.error());
@@ -38,7 +38,7 @@ RepairOutcome end_cut(storage::Log& log, storage::Damage& damage) {
   if (log.log_end_offset() < damage.committed_end)
     storage::add_damage(lost, {log.log_end_offset(), damage.committed_end, {}});
   if (lost) repair.note_loss({lost->from, lost->to, damage.cause});
-  if (auto done = repair.end_cut(!lost); !done) return std::unexpected(done.error());
+  if (auto done = repair.end_copying(!lost); !done) return std::unexpected(done.error());
   if (lost) damage = {lost->from, lost->to, damage.cause};
   return lost ? RepairState::kLost : RepairState::kRepaired;
 }
@@ -245,7 +245,7 @@ bool ReplicaRepairs::step(const TopicPartition& name,
   RepairOutcome reached = damage->copying ? RepairState::kCopying : RepairState::kWaiting;
   if (next == RepairStep::kPatch) reached = patch(*image, *state, *found, repair, *damage);
   if (next == RepairStep::kCut) reached = cut_replica(partition);
-  if (next == RepairStep::kFinish) reached = end_cut(log, *damage);
+  if (next == RepairStep::kFinish) reached = end_copying(log, *damage);
   // The followers' ends are unknown again if the leader or the replicas have changed since the decision.
   if (const auto end = end_of_followers(partition, *state, *damage, source);
       next == RepairStep::kGiveUp && (end || state->replicas.size() == 1))

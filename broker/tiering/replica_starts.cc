@@ -42,7 +42,7 @@ storage::StoreResult<void> start_follower(TieringParts& parts, Partition& partit
     return storage::unavailable("The leader's offsets have changed");
   const auto segment = segment_before(parts, asked, *first);
   if (!segment) return unexpected(segment.error());
-  const auto past = storage::PartitionObjects(parts.store, remote_name(log)).past(*segment, start->offset);
+  const auto past = storage::PartitionObjects(parts.store, remote_name(log)).prefix(*segment, start->offset);
   if (!past) return unexpected(past.error());
   if (auto done = partition.follow_after(following.leader_epoch, *past); !done)
     return storage::unavailable(done.error().message);
@@ -69,9 +69,9 @@ storage::StoreResult<void> start_leader(TieringParts& parts, Partition& partitio
     if (auto done = adopt_stored(parts, name); !done) return done;
   const auto remote = parts.segments.log_of(name);
   const std::int64_t end = partition.log().log_end_offset();
-  storage::StoreResult<std::optional<storage::LogPast>> past;
+  storage::StoreResult<std::optional<storage::RemotePrefix>> past;
   if (const auto newest = remote->newest(); newest ? newest->end > end : replaces_lost_replica)
-    past = storage::newest_past(parts.store, *remote);
+    past = storage::newest_prefix(parts.store, *remote);
   if (!past) return unexpected(past.error());
   if (*past) (*past)->start = std::max((*past)->start, end);
   if (auto done = partition.lead_after(leader_epoch, *past); !done)

@@ -99,7 +99,7 @@ void LogCleaner::run_thread(int number) {
 bool LogCleaner::is_uncleanable(const std::shared_ptr<Log>& log) const {
   const auto found = uncleanable_.find(log->partition());
   return found != uncleanable_.end() && found->second.log.lock() == log &&
-         found->second.cuts == log->cleaning_view().cuts;
+         found->second.truncations == log->cleaning_view().truncations;
 }
 
 // Plans a cleaning. If the log was truncated or its checkpoint is invalid, also writes the corrected first
@@ -108,15 +108,15 @@ std::optional<CleaningPlan> LogCleaner::plan_of(Log& log, const OffsetMap& check
   std::optional<std::int64_t> checkpoint;
   if (const auto found = checkpoints.find(log.partition()); found != checkpoints.end())
     checkpoint = found->second;
-  const auto cut = log.segment_list().take_lowest_cut();
-  const bool cut_below = cut && checkpoint && *cut < *checkpoint;
-  if (cut_below) checkpoint = *cut;
+  const auto truncated_to = log.segment_list().take_lowest_truncation();
+  const bool is_truncated_below = truncated_to && checkpoint && *truncated_to < *checkpoint;
+  if (is_truncated_below) checkpoint = *truncated_to;
   auto plan = plan_cleaning(log, checkpoint, clock_.wall_ms());
   if (!plan) {
     cleaner_logger.error("Cannot check whether to compact ", log.partition(), ": ", plan.error().to_string());
     return std::nullopt;
   }
-  if (cut_below || plan->checkpoint_was_wrong)
+  if (is_truncated_below || plan->checkpoint_was_wrong)
     logs_.checkpoints().write_cleaner_offset(log.partition(), plan->first_dirty);
   return std::move(*plan);
 }
@@ -254,7 +254,7 @@ bool LogCleaner::failed(const Job& job, const StorageError& error) {
     default: {
       cleaner_logger.warn("Marking ", job.log->partition(), " as uncleanable: ", error.to_string());
       const MutexLock lock(mutex_);
-      uncleanable_[job.log->partition()] = {job.log, job.plan.view.cuts};
+      uncleanable_[job.log->partition()] = {job.log, job.plan.view.truncations};
     }
   }
   return false;

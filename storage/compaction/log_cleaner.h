@@ -114,7 +114,7 @@ class LogCleaner {
   std::unordered_set<const Log*> in_progress_ GUARDED_BY(mutex_);
   struct Marked {
     std::weak_ptr<Log> log;
-    std::uint64_t cuts = 0;  // a repair changes it
+    std::uint64_t truncations = 0;  // a repair changes it
   };
   std::unordered_map<TopicPartition, Marked> uncleanable_ GUARDED_BY(mutex_);
   LogCleanerStatus status_ GUARDED_BY(mutex_);

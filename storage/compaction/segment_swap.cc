@@ -11,7 +11,8 @@ namespace {
 bool are_in_place(const Log& log, const CleaningView& view, std::span<const SegmentPtr> sources)
     REQUIRES(log_state) {
   const auto& segments = log.segment_list().all();
-  if (log.folder().is_closed() || log.folder().is_moving() || log.segment_list().cuts() != view.cuts)
+  if (log.folder().is_closed() || log.folder().is_moving() ||
+      log.segment_list().truncations() != view.truncations)
     return false;
   const auto first = std::find(segments.begin(), segments.end(), sources.front());
   // At least the active segment must follow the last source.
@@ -78,7 +79,7 @@ StorageResult<void> finish_swap(Log& log, std::span<const SegmentPtr> sources,
 bool allows_cleaning(const Log& log, const CleaningView& view) {
   const MutexLock state(log.locks().state());
   return !log.folder().is_closed() && !log.folder().is_moving() && !log.is_offline() && !log.is_damaged() &&
-         log.segment_list().cuts() == view.cuts && log.config_locked().cleanup_compact;
+         log.segment_list().truncations() == view.truncations && log.config_locked().cleanup_compact;
 }
 
 StorageResult<std::shared_ptr<Segment>> make_cleaned_segment(Log& log, std::int64_t base_offset,

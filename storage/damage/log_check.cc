@@ -70,7 +70,7 @@ StorageResult<CheckedPart> check_records(Log& log, std::int64_t offset, std::int
     const MutexLock state(log.locks().state());
     if (log.folder().is_closed() || log.is_offline())
       return fail(StorageErrorCode::kClosed, log.partition().to_string());
-    view = {log.segment_list().all(), log.segment_list().cuts(), log.local_start_offset(),
+    view = {log.segment_list().all(), log.segment_list().truncations(), log.local_start_offset(),
             log.log_end_offset()};
     offset = std::max(offset, view.log_start_offset);
     if (view.segments.empty() || offset >= view.log_end_offset) return CheckedPart{view.log_end_offset, 0};

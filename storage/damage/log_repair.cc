@@ -103,7 +103,7 @@ StorageResult<bool> LogRepair::replace_with_markers(const CleaningView& view,
                                                     const std::shared_ptr<Segment>& segment,
                                                     const PatchedContent& content) {
   const CleaningView now = log_.cleaning_view();
-  if (now.cuts != view.cuts || std::ranges::count(now.segments, segment) == 0) return false;
+  if (now.truncations != view.truncations || std::ranges::count(now.segments, segment) == 0) return false;
   const std::int64_t end = now.end_of(now.index_of(segment->base_offset()));
   SalvagePlan plan{segment, {0, content.bytes, segment->base_offset(), end}, end, end, epochs_of(log_)};
   plan.patched = &content;
@@ -125,7 +125,7 @@ StorageResult<bool> LogRepair::end_patch(const Damage& patched, const std::optio
   const MutexLock swap(log_.locks().swap());
   const MutexLock writer(log_.locks().writer());
   view = log_.cleaning_view();
-  if (log_.folder().is_closed() || log_.damage() != patched || view.cuts != before.cuts ||
+  if (log_.folder().is_closed() || log_.damage() != patched || view.truncations != before.truncations ||
       log_.directory() != directory ||
       std::ranges::mismatch(before.segments, view.segments).in1 != before.segments.end())
     return false;
@@ -151,7 +151,7 @@ StorageResult<bool> LogRepair::end_patch(const Damage& patched, const std::optio
       log_.update_stable_offset();
     }
   }
-  log_.note_cut(patched.from);  // compaction looks at these segments again
+  log_.note_truncation(patched.from);  // compaction looks at these segments again
   if (patched.removed_bytes > 0 && view.log_start_offset <= patched.from)
     (void)files().remove_file(join_path(directory, kRemovedName));  // a leftover only keeps deleted segments
   if (auto done = store(rest); !done) return std::unexpected(done.error());
@@ -187,7 +187,8 @@ StorageResult<bool> LogRepair::salvage() {
     if (auto done = add_to_snapshot(plan.range.offset, unended_before); !done)
       return std::unexpected(done.error());
     const CleaningView now = log_.cleaning_view();
-    if (now.cuts != view.cuts || now.segments.front()->base_offset() != view.segments.front()->base_offset())
+    if (now.truncations != view.truncations ||
+        now.segments.front()->base_offset() != view.segments.front()->base_offset())
       return false;
     view = now;
   }
@@ -202,7 +203,7 @@ StorageResult<bool> LogRepair::give_up(std::int64_t offset) {
   if (log_.folder().is_closed() || log_.damage() != known) return false;
   if (log_.tiering().has_remote_part())
     if (auto done = store_first_snapshot(); !done) return std::unexpected(done.error());
-  log_.note_cut(known->from);  // compaction looks at these segments again
+  log_.note_truncation(known->from);  // compaction looks at these segments again
   std::optional<Damage> rest;
   if (offset > known->from) rest = Damage{known->from, std::min(offset, known->to), known->cause};
   if (rest) rest->removed_bytes = known->removed_bytes;
@@ -247,11 +248,11 @@ std::vector<ProducerEntry> LogRepair::open_in_copies(std::int64_t offset) const 
 
 StorageResult<void> LogRepair::store_first_snapshot() {
   const std::int64_t start = log_.local_start_offset();
-  const auto past = log_.tiering().past_until(start);
-  if (!past) return std::unexpected(past.error());
+  const auto prefix = log_.tiering().prefix_until(start);
+  if (!prefix) return std::unexpected(prefix.error());
   const Buffer copied = log_.tiering().copied_producers_at(start);
   const auto done = replace_file(files(), snapshot_path(log_.directory(), start),
-                                 copied.empty() ? past->producers : copied);
+                                 copied.empty() ? prefix->producers : copied);
   return done ? StorageResult<void>() : log_.folder().io_failure(done.error());
 }
 
@@ -268,7 +269,7 @@ StorageResult<void> LogRepair::add_to_snapshot(std::int64_t offset,
   return done ? StorageResult<void>() : log_.folder().io_failure(done.error());
 }
 
-std::int64_t LogRepair::end_after_cut() const {
+std::int64_t LogRepair::end_after_truncation() const {
   const std::optional<Damage> known = log_.damage();
   const CleaningView view = log_.cleaning_view();
   if (!known || known->copying || view.segments.empty()) return view.log_end_offset;
@@ -276,25 +277,25 @@ std::int64_t LogRepair::end_after_cut() const {
   return view.segments[log_.config()->cleanup_compact ? 0 : view.index_of(known->from)]->base_offset();
 }
 
-StorageResult<void> LogRepair::cut() {
+StorageResult<void> LogRepair::truncate() {
   const MutexLock swap(log_.locks().swap());
   const MutexLock writer(log_.locks().writer());
   if (auto done = log_.folder().check_open(); !done) return done;
   const std::optional<Damage> known = log_.damage();
   if (!known || known->copying) return {};
   const CleaningView view = log_.cleaning_view();
-  const std::int64_t offset = end_after_cut();
+  const std::int64_t offset = end_after_truncation();
   const std::size_t first = view.index_of(offset);
   std::int64_t needed = 0;
   for (std::size_t i = first; i < view.segments.size(); ++i) needed += view.segments[i]->size();
   if (auto done = check_room(files(), log_.directory(), needed); !done) return done;
   if (auto done = log_.journal().leave(); !done) return done;
-  Damage cut = *known;
-  cut.committed_end = std::max(cut.committed_end, log_.high_watermark());
-  cut.removed_bytes = 0;
+  Damage truncated = *known;
+  truncated.committed_end = std::max(truncated.committed_end, log_.high_watermark());
+  truncated.removed_bytes = 0;
   // Keeps all readers away meanwhile.
-  log_.health().set_damage(Damage{std::min(offset, cut.from), view.log_end_offset, cut.cause, std::nullopt,
-                                  cut.last_from, cut.committed_end});
+  log_.health().set_damage(Damage{std::min(offset, truncated.from), view.log_end_offset, truncated.cause,
+                                  std::nullopt, truncated.last_from, truncated.committed_end});
   if (auto done = log_.inventory().write(offset, {}, true); !done) return done;
   for (std::size_t i = view.segments.size(); i-- > first;) {
     Segment& segment = *view.segments[i];
@@ -314,11 +315,11 @@ StorageResult<void> LogRepair::cut() {
     log_.folder().note_new_names();
     if (auto done = log_.flusher().flush_locked(FlushExtent::kActiveIndexes); !done) return done;
   }
-  cut.copying = Copying{offset};
-  return store(std::move(cut));
+  truncated.copying = Copying{offset};
+  return store(std::move(truncated));
 }
 
-StorageResult<void> LogRepair::end_cut(bool is_complete) {
+StorageResult<void> LogRepair::end_copying(bool is_complete) {
   const MutexLock swap(log_.locks().swap());
   if (const auto known = log_.damage(); log_.folder().is_closed() || !known || !known->copying) return {};
   const auto entries = files().list(log_.directory());

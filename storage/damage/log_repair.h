@@ -60,13 +60,13 @@ class LogRepair {
 
   // --- if the leader's records do not fit into the log ---
 
-  // The offset at which cut() would end the log.
-  std::int64_t end_after_cut() const;
+  // The offset at which truncate() would end the log.
+  std::int64_t end_after_truncation() const;
   // Ends the log before the damage, so that replication copies the rest. The segments stay as *.cut, so this
   // needs room for a second copy of them.
-  StorageResult<void> cut();
-  // Ends the damage of a log that was cut. The *.cut files stay unless the copy `is_complete`.
-  StorageResult<void> end_cut(bool is_complete);
+  StorageResult<void> truncate();
+  // Ends the damage of a log that was truncated. The *.cut files stay unless the copy `is_complete`.
+  StorageResult<void> end_copying(bool is_complete);
 
   // --- reports ---
 

@@ -18,8 +18,8 @@ constexpr std::int64_t kRestChunkBytes = 4 << 20;
 StorageResult<void> cut_to_common(const Log& log, Log& copy) {
   const auto restart = [&]() -> StorageResult<void> {
     if (!log.tiering().has_remote_part()) return copy.truncate_fully_and_start_at(log.log_start_offset());
-    const auto past = log.tiering().past_until(log.local_start_offset());
-    return past ? copy.tiering().continue_after(*past) : std::unexpected(past.error());
+    const auto prefix = log.tiering().prefix_until(log.local_start_offset());
+    return prefix ? copy.tiering().continue_after(*prefix) : std::unexpected(prefix.error());
   };
   for (;;) {
     const std::int64_t end = copy.log_end_offset();
@@ -171,7 +171,7 @@ StorageResult<void> continue_in(Log& log, Log& copy, const std::string& director
     log.folder().set_directory(std::make_shared<const std::string>(directory));
     log.journal().switch_to(journal);
     log.leader_epochs().mark_dirty();
-    log.segment_list().note_cut(std::nullopt);  // ends a compaction of the old files
+    log.segment_list().note_truncation(std::nullopt);  // ends a compaction of the old files
     log.offsets().set_recovery_point(copy.recovery_point());
   }
   const auto old_directory = std::make_shared<const std::string>(retired);

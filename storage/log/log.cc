@@ -101,7 +101,7 @@ std::vector<SegmentInfo> Log::segments() const {
 
 CleaningView Log::cleaning_view() const {
   const MutexLock state(locks_.state());
-  return {segment_list_.all(), segment_list_.cuts(), local_start_offset(), log_end_offset(),
+  return {segment_list_.all(), segment_list_.truncations(), local_start_offset(), log_end_offset(),
           last_stable_offset()};
 }
 
@@ -370,7 +370,7 @@ StorageResult<void> Log::write_batches(std::span<const BatchView> batches,
     }
     if (auto done = (*file)->write_at(position, std::span<const ByteView>(pieces).first(count)); !done) {
       // The written bytes are beyond the published end; after a full disk the log is thus unchanged.
-      if (auto cut = (*file)->truncate(active.size()); !cut) return folder_.io_failure(cut.error());
+      if (auto undone = (*file)->truncate(active.size()); !undone) return folder_.io_failure(undone.error());
       return folder_.io_failure(done.error());
     }
     position += bytes;
@@ -496,7 +496,7 @@ struct Log::ReadPlan {
   RecentBatches::Link newest = {};  // if `last`
   bool is_damaged = false;          // The segment has known damage, which `bound` leaves out.
   bool is_remote = false;
-  std::uint64_t cuts = 0;  // if `is_remote`
+  std::uint64_t truncations = 0;  // if `is_remote`
 
   bool lost_a_segment() const {
     const auto is_deleted = [](const SegmentPtr& one) { return one->is_deleted(); };
@@ -563,7 +563,7 @@ StorageResult<Log::ReadPlan> Log::plan_read(std::int64_t offset, ReadBound bound
           bound == ReadBound::kLogEnd ? StorageErrorCode::kOnlyRemote : StorageErrorCode::kOffsetOutOfRange,
           concat("offset ", offset, " of ", partition(), " is only in the object store"));
     plan.is_remote = true;
-    plan.cuts = segment_list_.cuts();
+    plan.truncations = segment_list_.truncations();
     return plan;
   }
   const auto above = std::upper_bound(
@@ -598,7 +598,7 @@ StorageResult<ReadResult> Log::read(std::int64_t offset, std::int64_t max_bytes,
     if (!plan) return std::unexpected(plan.error());
     if (plan->is_remote) {
       const RemoteRead wanted{
-          from, plan->bound, max_bytes, min_one_batch, bound == ReadBound::kLastStable, plan->cuts};
+          from, plan->bound, max_bytes, min_one_batch, bound == ReadBound::kLastStable, plan->truncations};
       if (auto done = environment().remote->read(*this, wanted, result); !done)
         return std::unexpected(done.error());
       if (!result.records.empty() || result.next_offset <= from) return result;
@@ -746,9 +746,9 @@ StorageResult<std::int64_t> Log::delete_records_before(std::int64_t offset) {
 }
 
 // Invalidates the view of a compaction in progress.
-void Log::note_cut(std::int64_t offset) {
+void Log::note_truncation(std::int64_t offset) {
   const MutexLock state(locks_.state());
-  segment_list_.note_cut(offset);
+  segment_list_.note_truncation(offset);
   tiering_.forget_copies();
 }
 
@@ -771,7 +771,7 @@ StorageResult<void> Log::truncate_locked(std::int64_t offset) {
   const MutexLock flusher(locks_.flusher());
   journal_.suspend();
   segment_list_.touch();
-  note_cut(offset);
+  note_truncation(offset);
   const auto& segments = segment_list_.for_writer();
   // The log start must not rise, because a leader deletes the objects below it.
   if (tiering_.has_remote_part() && offset < local_start_offset())
@@ -794,11 +794,11 @@ StorageResult<void> Log::truncate_segments(std::int64_t offset) {
   if (auto done = segment_list_.remove(std::vector<SegmentPtr>(above, segments.end()), *config()); !done)
     return done;
   active.set_durable(false);
-  const auto cut = active.find(offset, active.size());
-  if (!cut) return folder_.fatal_failure(cut.error());
+  const auto found = active.find(offset, active.size());
+  if (!found) return folder_.fatal_failure(found.error());
   const std::int64_t before = active.size();
   // Without a batch to remove, the indexes may still have entries of records that were lost.
-  const FoundBatch first = cut->value_or(FoundBatch{.position = before, .base_offset = offset});
+  const FoundBatch first = found->value_or(FoundBatch{.position = before, .base_offset = offset});
   if (auto done = active.truncate(first.base_offset, first.position); !done)
     return folder_.fatal_failure(done.error());
   segment_list_.subtract_bytes(before - active.size());
@@ -831,15 +831,15 @@ StorageResult<void> Log::truncate_segments(std::int64_t offset) {
 StorageResult<void> Log::truncate_fully_and_start_at(std::int64_t offset) {
   const MutexLock swap(locks_.swap());
   const MutexLock writer(locks_.writer());
-  return cut_all(offset);
+  return truncate_fully_locked(offset);
 }
 
-StorageResult<void> Log::cut_all(std::int64_t offset) {
+StorageResult<void> Log::truncate_fully_locked(std::int64_t offset) {
   if (auto done = folder_.check_open(); !done) return done;
   if (auto done = journal_.leave(); !done) return done;
   const MutexLock flusher(locks_.flusher());
   journal_.suspend();
-  note_cut(offset);
+  note_truncation(offset);
   return restart_at(offset);
 }
 

@@ -39,7 +39,7 @@ class Log {
   std::string directory() const EXCLUDES(log_state) { return folder_.directory(); }
   bool is_offline() const { return folder_.is_offline(); }
   std::optional<Damage> damage() const EXCLUDES(log_state) { return health_.damage(); }
-  bool is_damaged() const { return health_.is_damaged(); }  // and not cut yet
+  bool is_damaged() const { return health_.is_damaged(); }  // and not truncated yet
   LogEnvironment& environment() const { return folder_.environment(); }
   FileSystem& files() const { return environment().files; }
   const Clock& clock() const { return environment().clock; }
@@ -144,9 +144,9 @@ class Log {
   StorageResult<void> add_segment(std::int64_t base_offset) REQUIRES(log_writer);
   StorageResult<void> roll_to(std::int64_t base_offset) REQUIRES(log_writer);
   void advance_log_start(std::int64_t offset);
-  void note_cut(std::int64_t offset);
+  void note_truncation(std::int64_t offset);
   StorageResult<void> truncate_locked(std::int64_t offset) REQUIRES(log_swap, log_writer);
-  StorageResult<void> cut_all(std::int64_t offset) REQUIRES(log_swap, log_writer);
+  StorageResult<void> truncate_fully_locked(std::int64_t offset) REQUIRES(log_swap, log_writer);
   StorageResult<void> restart_at(std::int64_t offset) REQUIRES(log_swap, log_writer, log_flusher);
   // Call this after a change of the offsets or the producers.
   void update_stable_offset() REQUIRES(log_state);

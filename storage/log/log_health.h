@@ -15,8 +15,8 @@ class LogHealth {
  public:
   LogHealth(const LogLocks& locks, LogFolder& folder) : locks_(locks), folder_(folder) {}
 
-  // Known damage stays through restarts until it is given up or repaired. Before the log is cut, reads of the
-  // damaged offsets fail with kDamaged, and the log is not compacted.
+  // Known damage stays through restarts until it is given up or repaired. Before the log is truncated, reads
+  // of the damaged offsets fail with kDamaged, and the log is not compacted.
   std::optional<Damage> damage() const EXCLUDES(log_state);
   const std::optional<Damage>& damage_locked() const REQUIRES(log_state) { return damage_; }
   bool is_damaged() const { return state_ == State::kDamaged; }
@@ -33,7 +33,7 @@ class LogHealth {
   enum class State : std::uint8_t {
     kIntact,
     kDamaged,
-    kCopying,  // the log was cut before the damage, and gets the rest from its leader
+    kCopying,  // the log was truncated before the damage, and gets the rest from its leader
   };
 
   const LogLocks& locks_;

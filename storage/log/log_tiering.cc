@@ -20,7 +20,7 @@ std::optional<std::int64_t> LogTiering::remote_start() const {
 
 void LogTiering::set_copied_end(const CleaningView& view, std::int64_t offset, Buffer producers) {
   const MutexLock state(log_.locks().state());
-  if (view.cuts != log_.segment_list().cuts() || !log_.config_locked().is_tiered) return;
+  if (view.truncations != log_.segment_list().truncations() || !log_.config_locked().is_tiered) return;
   copied_end_ = offset;
   copied_producers_ = std::move(producers);
 }
@@ -59,19 +59,19 @@ StorageResult<std::vector<AbortedEntry>> LogTiering::local_aborts(std::int64_t f
   return found;
 }
 
-StorageResult<LogPast> LogTiering::past_until(std::int64_t end) const {
-  LogPast past{log_.log_start_offset(), end};
+StorageResult<RemotePrefix> LogTiering::prefix_until(std::int64_t end) const {
+  RemotePrefix prefix{log_.log_start_offset(), end};
   {
     const MutexLock state(log_.locks().state());
-    past.epochs = log_.leader_epochs().cache();
+    prefix.epochs = log_.leader_epochs().cache();
   }
-  past.epochs.truncate_from_end(end);
+  prefix.epochs.truncate_from_end(end);
   auto snapshot = read_file(log_.files(), concat(log_.directory(), '/', offset_name(end), ".snapshot"));
   if (!snapshot && !snapshot.error().is_not_found())
     return std::unexpected(to_storage_error(snapshot.error()));
   if (snapshot && ProducerState().load_snapshot(*snapshot, 0, INT64_MAX)) {
-    past.producers = std::move(*snapshot);
-    return past;
+    prefix.producers = std::move(*snapshot);
+    return prefix;
   }
   // Without the snapshot, a replica must at least learn where the aborted transactions began.
   const auto aborts = local_aborts(end, end);
@@ -79,54 +79,54 @@ StorageResult<LogPast> LogTiering::past_until(std::int64_t end) const {
   ProducerState producers;
   for (const AbortedEntry& entry : *aborts)
     producers.add_open_transaction(entry.producer_id, entry.first_offset);
-  past.producers = producers.to_snapshot();
-  return past;
+  prefix.producers = producers.to_snapshot();
+  return prefix;
 }
 
-StorageResult<void> LogTiering::continue_after(const LogPast& past) {
+StorageResult<void> LogTiering::continue_after(const RemotePrefix& prefix) {
   ProducerState producers;
-  if (auto done = producers.load_snapshot(past.producers, log_.clock().wall_ms(),
+  if (auto done = producers.load_snapshot(prefix.producers, log_.clock().wall_ms(),
                                           log_.environment().producer_expiration_ms);
       !done)
     return done;
   const MutexLock swap(log_.locks().swap());
   const MutexLock writer(log_.locks().writer());
-  if (auto done = log_.cut_all(past.start); !done || past.start >= past.end) return done;
+  if (auto done = log_.truncate_fully_locked(prefix.start); !done || prefix.start >= prefix.end) return done;
   const MutexLock flusher(log_.locks().flusher());
-  auto stored = store_past(past);
+  auto stored = store_prefix(prefix);
   {
     const MutexLock state(log_.locks().state());
     if (!stored) {
       log_.leader_epochs().replace({});
       return stored;
     }
-    log_.offsets().reset(past.start, past.end, past.end, past.end);
+    log_.offsets().reset(prefix.start, prefix.end, prefix.end, prefix.end);
     log_.producers().state() = std::move(producers);
-    log_.producers().state().set_end_offset(past.end);
+    log_.producers().state().set_end_offset(prefix.end);
     log_.update_stable_offset();
   }
-  log_.producers().set_snapshot_offset(past.end);
+  log_.producers().set_snapshot_offset(prefix.end);
   log_.folder().report_change();
   if (auto done = log_.folder().sync_metadata_locked(); !done) return done;
   return log_.inventory().refresh();
 }
 
 // The new segment comes last. After a crash without it, the log is empty and ends at its start.
-StorageResult<void> LogTiering::store_past(const LogPast& past) {
+StorageResult<void> LogTiering::store_prefix(const RemotePrefix& prefix) {
   if (auto done = log_.inventory().write(INT64_MAX, {}, true); !done) return done;
   if (auto done = log_.segment_list().remove(log_.segment_list().copy(), *log_.config()); !done) return done;
-  const std::string snapshot = concat(log_.directory(), '/', offset_name(past.end), ".snapshot");
-  if (auto done = replace_file(log_.files(), snapshot, past.producers); !done)
+  const std::string snapshot = concat(log_.directory(), '/', offset_name(prefix.end), ".snapshot");
+  if (auto done = replace_file(log_.files(), snapshot, prefix.producers); !done)
     return log_.folder().io_failure(done.error());
   {
     const MutexLock state(log_.locks().state());
-    log_.leader_epochs().replace(past.epochs);
-    log_.leader_epochs().truncate_from_start(past.start);
-    log_.leader_epochs().truncate_from_end(past.end);
+    log_.leader_epochs().replace(prefix.epochs);
+    log_.leader_epochs().truncate_from_start(prefix.start);
+    log_.leader_epochs().truncate_from_end(prefix.end);
   }
   if (auto done = log_.leader_epochs().write(true); !done) return done;
   if (auto done = log_.folder().sync_metadata_locked(); !done) return done;
-  return log_.add_segment(past.end);
+  return log_.add_segment(prefix.end);
 }
 
 }  // namespace barnabas::storage

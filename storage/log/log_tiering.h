@@ -37,12 +37,12 @@ class LogTiering {
   void drop_unwanted_remote_part();
   // The aborted transactions that overlap [from, until) and have a local marker.
   StorageResult<std::vector<AbortedEntry>> local_aborts(std::int64_t from, std::int64_t until) const;
-  StorageResult<LogPast> past_until(std::int64_t end) const;
-  // Removes all local records, and continues after `past`.
-  StorageResult<void> continue_after(const LogPast& past);
+  StorageResult<RemotePrefix> prefix_until(std::int64_t end) const;
+  // Removes all local records, and continues after `prefix`.
+  StorageResult<void> continue_after(const RemotePrefix& prefix);
 
  private:
-  StorageResult<void> store_past(const LogPast& past) REQUIRES(log_swap, log_writer, log_flusher);
+  StorageResult<void> store_prefix(const RemotePrefix& prefix) REQUIRES(log_swap, log_writer, log_flusher);
 
   Log& log_;
   std::atomic<std::int64_t> copied_end_{-1};

@@ -106,11 +106,11 @@ struct SegmentInfo {
   std::int64_t max_timestamp = -1;
 };
 
-// The state of a log that a compaction starts from. Closed segments do not change while `cuts` stays the
-// same.
+// The state of a log that a compaction starts from. Closed segments do not change while `truncations` stays
+// the same.
 struct CleaningView {
   std::vector<std::shared_ptr<Segment>> segments;  // the last one is active
-  std::uint64_t cuts = 0;
+  std::uint64_t truncations = 0;
   std::int64_t log_start_offset = 0;  // of the local records
   std::int64_t log_end_offset = 0;
   std::int64_t last_stable_offset = 0;
@@ -123,7 +123,7 @@ struct CleaningView {
 };
 
 // What a log must know about the records before `end` if it does not have them.
-struct LogPast {
+struct RemotePrefix {
   std::int64_t start = 0;
   std::int64_t end = 0;
   LeaderEpochCache epochs = {};
@@ -134,7 +134,7 @@ struct LogPast {
 struct ExportedSegment {
   std::shared_ptr<File> records;
   Buffer offset_index = {}, time_index = {}, transaction_index = {};
-  LogPast past = {};  // up to the end of the segment
+  RemotePrefix prefix = {};  // up to the end of the segment
 };
 
 }  // namespace barnabas::storage

@@ -18,7 +18,7 @@ struct RemoteRead {
   std::int64_t max_bytes = 0;
   bool min_one_batch = true;
   bool wants_aborted = false;
-  std::uint64_t cuts = 0;  // of the log; after a truncation, its offsets may stand for other records
+  std::uint64_t truncations = 0;  // of the log; after a truncation, its offsets may stand for other records
 };
 
 // One for all logs of a broker. Any thread.

@@ -49,15 +49,15 @@ void SegmentList::replace(std::span<const SegmentPtr> sources, std::span<const S
   forget_positions();
 }
 
-void SegmentList::note_cut(std::optional<std::int64_t> offset) {
-  ++cuts_;
+void SegmentList::note_truncation(std::optional<std::int64_t> offset) {
+  ++truncations_;
   forget_positions();
-  if (offset) lowest_cut_ = std::min(lowest_cut_.value_or(*offset), *offset);
+  if (offset) lowest_truncation_ = std::min(lowest_truncation_.value_or(*offset), *offset);
 }
 
-std::optional<std::int64_t> SegmentList::take_lowest_cut() {
+std::optional<std::int64_t> SegmentList::take_lowest_truncation() {
   const MutexLock state(locks_.state());
-  return std::exchange(lowest_cut_, std::nullopt);
+  return std::exchange(lowest_truncation_, std::nullopt);
 }
 
 // Readers that hold a segment continue to read its files under their new names.
@@ -65,9 +65,9 @@ StorageResult<void> SegmentList::remove(std::span<const SegmentPtr> removed, con
   if (removed.empty()) return {};
   const std::int64_t due = folder_.environment().clock.monotonic_ms() + config.file_delete_delay_ms;
   // Files that stay beyond the new end would return at the next start, with records that were cut off.
-  const bool cuts_end = removed.back() == for_writer().back();
+  const bool truncates_end = removed.back() == for_writer().back();
   const auto failure = [&](const IoError& error) {
-    return cuts_end ? folder_.fatal_failure(error) : folder_.io_failure(error);
+    return truncates_end ? folder_.fatal_failure(error) : folder_.io_failure(error);
   };
   {
     const MutexLock state(locks_.state());
@@ -78,7 +78,7 @@ StorageResult<void> SegmentList::remove(std::span<const SegmentPtr> removed, con
   for (const SegmentPtr& segment : removed) subtract_bytes(segment->size());
   // What a kill leaves of a cut log is its beginning, so that no segments seem to be missing before it.
   for (std::size_t i = 0; i < removed.size(); ++i) {
-    const SegmentPtr& segment = removed[cuts_end ? removed.size() - 1 - i : i];
+    const SegmentPtr& segment = removed[truncates_end ? removed.size() - 1 - i : i];
     auto renamed = segment->mark_deleted();
     if (!renamed) return failure(renamed.error());
     const std::string snapshot =

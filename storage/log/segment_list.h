@@ -52,11 +52,11 @@ class SegmentList {
   void touch() REQUIRES(log_writer) { touched_ = true; }
 
   // Invalidates all views and positions. `offset` is that of the first changed record, if there is one.
-  void note_cut(std::optional<std::int64_t> offset) REQUIRES(log_state);
-  std::uint64_t cuts() const REQUIRES(log_state) { return cuts_; }
+  void note_truncation(std::optional<std::int64_t> offset) REQUIRES(log_state);
+  std::uint64_t truncations() const REQUIRES(log_state) { return truncations_; }
   // Returns the lowest offset that the log was truncated to since the last call. Records from there on are
   // dirty.
-  std::optional<std::int64_t> take_lowest_cut();
+  std::optional<std::int64_t> take_lowest_truncation();
 
   // --- known positions of batches ---
 
@@ -84,8 +84,8 @@ class SegmentList {
   std::vector<SegmentPtr> segments_ GUARDED_BY(log_state);
   std::atomic<std::int64_t> size_bytes_{0};
   bool touched_ GUARDED_BY(log_writer) = false;
-  std::uint64_t cuts_ GUARDED_BY(log_state) = 0;  // truncations so far
-  std::optional<std::int64_t> lowest_cut_ GUARDED_BY(log_state);
+  std::uint64_t truncations_ GUARDED_BY(log_state) = 0;
+  std::optional<std::int64_t> lowest_truncation_ GUARDED_BY(log_state);
   mutable std::array<PositionHint, 4> hints_ GUARDED_BY(log_state);
   mutable std::size_t next_hint_ GUARDED_BY(log_state) = 0;
   std::uint32_t forgotten_ GUARDED_BY(log_state) = 0;  // calls of forget_positions

@@ -355,7 +355,7 @@ bool LogLoader::accepts_gap_before(std::int64_t base_offset) {
   }
   if (const auto known = log_.damage(); known && known->removed_bytes > 0 && base_offset <= known->to)
     return true;
-  if (may_have_cut_ || syncs_gaps_) return false;
+  if (may_have_truncated_ || syncs_gaps_) return false;
   // Apache Kafka does not note its gaps, and a lost checkpoint tells nothing.
   const bool accepts = log_.config()->cleanup_compact || !options_.recovery_point_known;
   has_unsynced_gap_ |= accepts;
@@ -560,7 +560,7 @@ StorageResult<void> LogLoader::find_damage(std::size_t first_recovered) {
     file->reset();  // a shared folder may not rename it while it is open
     if (const auto done = salvage_segment(log_, log_.environment(), view, plan); !done)
       return std::unexpected(done.error());
-    if (plan.range.end_offset > synced_) may_have_cut_ = true;
+    if (plan.range.end_offset > synced_) may_have_truncated_ = true;
     view.segments = log_.segment_list().copy();
   }
   return {};

@@ -71,7 +71,7 @@ class LogLoader {
   std::int64_t end_offset_ = 0;
   std::optional<Inventory> inventory_;
   std::int64_t synced_ = INT64_MAX;  // records below it cannot have been lost in a crash
-  bool may_have_cut_ = false;        // a salvaged segment had unsynced records
+  bool may_have_truncated_ = false;  // a salvaged segment had unsynced records
   bool syncs_gaps_ = false;          // the log was written by a program that lists its gaps in the inventory
   bool has_unsynced_gap_ = false;    // that was accepted
   std::size_t empty_front_ = 0;      // the number of closed segments without bytes at the start of the log

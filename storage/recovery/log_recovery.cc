@@ -235,7 +235,8 @@ StorageResult<void> LogLoader::Recovery::finish(Scan& scan) {
                             segment.size());
       !done && !done.error().is_no_space())
     return log_.folder().io_failure(done.error());
-  if (auto cut = (*file)->truncate(scan.good_bytes); !cut) return log_.folder().io_failure(cut.error());
+  if (auto truncated = (*file)->truncate(scan.good_bytes); !truncated)
+    return log_.folder().io_failure(truncated.error());
   log_.segment_list().subtract_bytes(segment.size() - scan.good_bytes);
   segment.set_size(scan.good_bytes);
   segment.order().truncate(scan.good_bytes);

@@ -43,8 +43,8 @@ StoreResult<void> PartitionObjects::upload(const RemoteSegment& segment, const E
   if (auto done = put_verified(store_, key(segment), segment.bytes, from_file); !done) return done;
 
   Manifest described{partition_, segment, now_ms};
-  const std::string epochs = files.past.epochs.to_text();
-  const std::array<ByteView, 5> parts{files.offset_index, files.time_index, files.past.producers,
+  const std::string epochs = files.prefix.epochs.to_text();
+  const std::array<ByteView, 5> parts{files.offset_index, files.time_index, files.prefix.producers,
                                       as_bytes(epochs), files.transaction_index};
   Buffer indexes;
   for (std::size_t i = 0; i < parts.size(); ++i) {
@@ -112,7 +112,7 @@ StoreResult<Buffer> PartitionObjects::index(const RemoteSegment& segment, IndexK
   return content;
 }
 
-StoreResult<LogPast> PartitionObjects::past(const RemoteSegment& segment, std::int64_t start) const {
+StoreResult<RemotePrefix> PartitionObjects::prefix(const RemoteSegment& segment, std::int64_t start) const {
   const auto text = index(segment, IndexKind::kEpochs);
   auto snapshot = text ? index(segment, IndexKind::kProducers) : text;
   if (!snapshot) return std::unexpected(snapshot.error());
@@ -128,7 +128,7 @@ StoreResult<LogPast> PartitionObjects::past(const RemoteSegment& segment, std::i
         open.add_open_transaction(entry.producer_id, entry.transaction_first_offset);
     *snapshot = open.to_snapshot();
   }
-  return LogPast{start, segment.end, std::move(*epochs), std::move(*snapshot)};
+  return RemotePrefix{start, segment.end, std::move(*epochs), std::move(*snapshot)};
 }
 
 StoreResult<void> PartitionObjects::write_state(const LogState& state) const {

@@ -40,7 +40,7 @@ class PartitionObjects {
   StoreResult<Manifest> manifest(const RemoteSegment& segment) const;
   StoreResult<Buffer> index(const RemoteSegment& segment, IndexKind kind) const;
   // For a log that begins at `start` and continues after the segment.
-  StoreResult<LogPast> past(const RemoteSegment& segment, std::int64_t start) const;
+  StoreResult<RemotePrefix> prefix(const RemoteSegment& segment, std::int64_t start) const;
 
   StoreResult<void> write_state(const LogState& state) const;
   // Nullopt if there is none: Apache Kafka writes none.

@@ -44,19 +44,21 @@ ReadCache::Entries::iterator ReadCache::last_until(const Key& key) {
   auto found = entries_.upper_bound(key);
   if (found == entries_.begin()) return entries_.end();
   --found;
-  return found->first.partition == key.partition && found->first.cuts == key.cuts ? found : entries_.end();
+  return found->first.partition == key.partition && found->first.truncations == key.truncations
+             ? found
+             : entries_.end();
 }
 
 StoreResult<void> ReadCache::read(const RemotePartition& partition, const RemoteRead& wanted,
                                   std::int64_t remote_end, ReadResult& result) {
-  const Key key{partition, wanted.cuts, wanted.offset};
+  const Key key{partition, wanted.truncations, wanted.offset};
   const MutexLock lock(mutex_);
   // A look at a few records, as in the console, loads little. The loads grow while a reader continues.
   Entry fresh{.used_ms = clock_.monotonic_ms(),
               .is_awaited = true,
               .load_bytes = std::clamp(wanted.max_bytes, limits_.load_bytes / 16, limits_.load_bytes),
               .remote_end = remote_end};
-  const auto before = last_until({partition, wanted.cuts, wanted.offset - 1});
+  const auto before = last_until({partition, wanted.truncations, wanted.offset - 1});
   const bool continues = before != entries_.end() && before->second.stretch.end.offset == wanted.offset;
   if (continues) {
     before->second.is_passed = true;
@@ -99,7 +101,7 @@ void ReadCache::enqueue(const Key& key, Entry entry) {
 
 void ReadCache::read_ahead(Entries::iterator from) {
   const Entry& entry = from->second;
-  const Key key{from->first.partition, from->first.cuts, entry.stretch.end.offset};
+  const Key key{from->first.partition, from->first.truncations, entry.stretch.end.offset};
   if (entry.state != State::kReady || entry.ahead == 0 || key.offset >= entry.remote_end) return;
   if (const auto next = entries_.find(key); next != entries_.end()) {
     next->second.ahead = std::max(next->second.ahead, entry.ahead - 1);

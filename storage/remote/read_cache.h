@@ -25,7 +25,7 @@ class ReadCache {
  public:
   struct Key {
     RemotePartition partition;
-    std::uint64_t cuts = 0;
+    std::uint64_t truncations = 0;
     std::int64_t offset = 0;
     auto operator<=>(const Key&) const = default;
   };

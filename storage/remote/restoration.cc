@@ -7,7 +7,7 @@
 
 namespace barnabas::storage {
 
-StoreResult<std::optional<LogPast>> newest_past(ObjectStore& store, RemoteLog& remote) {
+StoreResult<std::optional<RemotePrefix>> newest_prefix(ObjectStore& store, RemoteLog& remote) {
   const auto newest = remote.newest();
   const PartitionObjects objects(store, remote.partition());
   const auto state = objects.state();
@@ -21,19 +21,19 @@ StoreResult<std::optional<LogPast>> newest_past(ObjectStore& store, RemoteLog& r
                objects.in_folder(kStateName),
                ", but note the settings and the log start in it: a restore then lacks them."));
   if (!newest && !(state && *state)) return std::nullopt;
-  if (!newest) return LogPast{known.start, known.start, {}, ProducerState().to_snapshot()};
-  auto past = objects.past(*newest, known.start);
-  if (!past) return std::unexpected(past.error());
-  const auto epochs = past->epochs.entries();
-  remote.align(past->start, past->end, {epochs.begin(), epochs.end()});
+  if (!newest) return RemotePrefix{known.start, known.start, {}, ProducerState().to_snapshot()};
+  auto prefix = objects.prefix(*newest, known.start);
+  if (!prefix) return std::unexpected(prefix.error());
+  const auto epochs = prefix->epochs.entries();
+  remote.align(prefix->start, prefix->end, {epochs.begin(), epochs.end()});
   // With a known start, missing first segments are a gap. They may still be put back.
-  if (const auto first = remote.at_or_after(past->start); first && !(state && *state))
-    past->start = std::max(past->start, first->start);
-  return std::move(*past);
+  if (const auto first = remote.at_or_after(prefix->start); first && !(state && *state))
+    prefix->start = std::max(prefix->start, first->start);
+  return std::move(*prefix);
 }
 
-StorageResult<void> lead_after(Log& log, const LogPast& past, std::int32_t leader_epoch) {
-  if (auto done = log.tiering().continue_after(past); !done) return done;
+StorageResult<void> lead_after(Log& log, const RemotePrefix& prefix, std::int32_t leader_epoch) {
+  if (auto done = log.tiering().continue_after(prefix); !done) return done;
   for (const ActiveProducer& producer : log.producers().active()) {
     if (producer.transaction_start_offset < 0) continue;
     records::BatchOptions options;

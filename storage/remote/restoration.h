@@ -12,9 +12,9 @@ namespace barnabas::storage {
 
 // The newest log that the copied segments form; without any, an empty one at the last known start, or else
 // nullopt. Aligns `remote` with it.
-StoreResult<std::optional<LogPast>> newest_past(ObjectStore& store, RemoteLog& remote);
+StoreResult<std::optional<RemotePrefix>> newest_prefix(ObjectStore& store, RemoteLog& remote);
 
-// Lets a leader's log continue after `past`. Aborts the transactions whose markers were not copied.
-StorageResult<void> lead_after(Log& log, const LogPast& past, std::int32_t leader_epoch);
+// Lets a leader's log continue after `prefix`. Aborts the transactions whose markers were not copied.
+StorageResult<void> lead_after(Log& log, const RemotePrefix& prefix, std::int32_t leader_epoch);
 
 }  // namespace barnabas::storage

@@ -27,11 +27,11 @@ StorageResult<ExportedSegment> export_segment(Log& log, const Segment& segment, 
   const MutexLock swap(log.locks().swap());
   if (log.folder().is_closed() || segment.is_deleted())
     return fail(StorageErrorCode::kClosed, "the segment was deleted");
-  auto past = log.tiering().past_until(end);
-  if (!past) return std::unexpected(past.error());
+  auto prefix = log.tiering().prefix_until(end);
+  if (!prefix) return std::unexpected(prefix.error());
   auto file = segment.file();
   if (!file) return std::unexpected(to_storage_error(file.error()));
-  ExportedSegment files{.records = std::move(*file), .past = std::move(*past)};
+  ExportedSegment files{.records = std::move(*file), .prefix = std::move(*prefix)};
   for (const auto& [extension, into] :
        {std::pair(".index", &files.offset_index), {".timeindex", &files.time_index}}) {
     auto content = read_file(log.files(), segment.path(extension));

@@ -81,7 +81,7 @@ StoreResult<void> Uploader::upload(Log& log, const CleaningView& view, std::size
   if (!files) return unavailable(files.error().message);
   const auto newest_ms = local.verified_newest_ms();
   if (!newest_ms) return unavailable(newest_ms.error().to_string());
-  LeaderEpochCache epochs = files->past.epochs;
+  LeaderEpochCache epochs = files->prefix.epochs;
   const std::int64_t first = std::max(local.base_offset(), view.log_start_offset);
   epochs.truncate_from_start(first);
   if (!epochs.latest()) epochs.assign(0, first);
@@ -99,7 +99,7 @@ StoreResult<void> Uploader::upload(Log& log, const CleaningView& view, std::size
     attempt_ = segment;
   }
   auto done = objects_.upload(segment, *files, log.clock().wall_ms());
-  if (!environment_.is_leader() || log.damage() || log.cleaning_view().cuts != view.cuts) {
+  if (!environment_.is_leader() || log.damage() || log.cleaning_view().truncations != view.truncations) {
     (void)objects_.remove(segment);  // the leader tries that, too
     return unavailable("The replica has changed during the copy");
   }

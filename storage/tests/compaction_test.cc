@@ -390,7 +390,7 @@ TEST_F(Compaction, TruncationStopsCleaning) {
   ASSERT_FALSE(report);
   EXPECT_EQ(report.error().code, StorageErrorCode::kClosed);
   EXPECT_EQ(picture(*log), "0:a=0 1:a=1 2:a=2 3:a=3");
-  EXPECT_EQ(log->segment_list().take_lowest_cut(), 4);
+  EXPECT_EQ(log->segment_list().take_lowest_truncation(), 4);
   for (const std::string& path : files.paths()) EXPECT_FALSE(path.ends_with(".cleaned")) << path;
 }
 

@@ -24,7 +24,7 @@ class Tiering : public testing::Test {
   static std::vector<AbortedTransaction> aborted_at(const Log& log, std::int64_t offset) {
     return log.read(offset, 1, true, ReadBound::kLastStable).value().aborted;
   }
-  LogPast newest() { return newest_past(world.store, *world.remote).value().value(); }
+  RemotePrefix newest() { return newest_prefix(world.store, *world.remote).value().value(); }
 
   TieredWorld world;
   TieredReplica leader{world};
@@ -181,10 +181,10 @@ TEST_F(Tiering, RecordsThatWereLoadedBeforeTheirAbortMarkerAreLoadedAgain) {
   ASSERT_TRUE(append(*leader.log, make_batch({.count = 3})));
   write_long_abort();
   leader.tier();
-  const LogPast past = newest();
+  const RemotePrefix prefix = newest();
   ASSERT_GT(world.remote->at_or_after(0)->end, 5);
   TieredReplica follower(world);
-  ASSERT_TRUE(follower.log->tiering().continue_after(past));
+  ASSERT_TRUE(follower.log->tiering().continue_after(prefix));
   ASSERT_EQ(follower.log->last_stable_offset(), 3);
   std::vector<ReadCache::Load> loads;
   ReadCache cache(follower.harness->clock,
@@ -202,7 +202,7 @@ TEST_F(Tiering, RecordsThatWereLoadedBeforeTheirAbortMarkerAreLoadedAgain) {
   EXPECT_EQ(read_committed(0).next_offset, 3);
   EXPECT_EQ(read_committed(0).next_offset, 3);
   const Buffer rest =
-      leader.log->read(past.end, 1 << 20, true, ReadBound::kLogEnd).value().records.to_buffer();
+      leader.log->read(prefix.end, 1 << 20, true, ReadBound::kLogEnd).value().records.to_buffer();
   ASSERT_TRUE(append_copies(*follower.log, split_all(rest)));
   follower.log->set_high_watermark(INT64_MAX);
   for (const std::int64_t offset : {3, 3, 0})
@@ -228,20 +228,20 @@ TEST_F(Tiering, NewFollowerLearnsOpenTransactionsAlsoWithoutSnapshotsAndAfterACr
   for (const std::string& path : leader.files.paths())
     if (path.ends_with(".snapshot")) leader.files.remove_file(path).value();
   leader.tier();
-  const LogPast past = newest();
+  const RemotePrefix prefix = newest();
   const Buffer rest =
-      leader.log->read(past.end, 1 << 20, true, ReadBound::kLogEnd).value().records.to_buffer();
+      leader.log->read(prefix.end, 1 << 20, true, ReadBound::kLogEnd).value().records.to_buffer();
   for (std::uint64_t step = 1, is_done = 0; is_done == 0; ++step)
     for (const CrashLoss loss : {CrashLoss::kNothing, CrashLoss::kAllUnsynced, CrashLoss::kRandom}) {
       TieredReplica follower(world, 1000, step);
       follower.files.stop_at(follower.files.operations() + step);
-      is_done = follower.log->tiering().continue_after(past) ? 1 : 0;
+      is_done = follower.log->tiering().continue_after(prefix) ? 1 : 0;
       follower.files.crash(loss);
       follower.open();
       ASSERT_EQ(follower.log->log_start_offset(), 0) << step;
       if (is_done == 0 && follower.log->log_end_offset() == 0)
-        follower.log->tiering().continue_after(past).value();
-      ASSERT_EQ(follower.log->log_end_offset(), past.end) << step;
+        follower.log->tiering().continue_after(prefix).value();
+      ASSERT_EQ(follower.log->log_end_offset(), prefix.end) << step;
       ASSERT_TRUE(append_copies(*follower.log, split_all(rest)));
       follower.log->set_high_watermark(INT64_MAX);
       ASSERT_EQ(follower.log->leader_epochs().entries(), leader.log->leader_epochs().entries()) << step;
@@ -345,7 +345,7 @@ TEST_F(Tiering, LogDoesNotContinueWhileItsNewestCopiesAreMissing) {
   leader.write(50);
   leader.tier();
   ASSERT_TRUE(world.objects.write_state({.copied_end = 150}));
-  EXPECT_THAT(newest_past(world.store, *world.remote).error().message, testing::HasSubstr("144 to 149"));
+  EXPECT_THAT(newest_prefix(world.store, *world.remote).error().message, testing::HasSubstr("144 to 149"));
 }
 
 TEST_F(Tiering, CopyOfFillersHidesNoRecordOfOtherCopies) {

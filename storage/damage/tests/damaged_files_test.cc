@@ -179,7 +179,7 @@ TEST_P(DamagedFiles, ALogIsNotCutWithoutRoomForBothCopies) {
   ASSERT_TRUE(world.files.remove_file(paths_with(world, ".log")[1]));
   ASSERT_TRUE(world.open());
   world.files.set_capacity(1 << 20);
-  EXPECT_EQ(LogRepair(*world.log).cut().error().code, StorageErrorCode::kNoSpace);
+  EXPECT_EQ(LogRepair(*world.log).truncate().error().code, StorageErrorCode::kNoSpace);
   EXPECT_EQ(world.log->log_end_offset(), world.end_offset);
 }
 
@@ -188,7 +188,7 @@ TEST_P(DamagedFiles, ACutLogCopiesTheRestAndKeepsItsSegmentsUntilThen) {
   ASSERT_TRUE(source.open());
   ASSERT_TRUE(world.files.remove_file(paths_with(world, ".log")[1]));
   ASSERT_TRUE(world.open());
-  ASSERT_TRUE(LogRepair(*world.log).cut());
+  ASSERT_TRUE(LogRepair(*world.log).truncate());
   EXPECT_EQ(world.log->log_end_offset(), source.log->segments()[1].base_offset);
   EXPECT_EQ(paths_with(world, ".cut").size(), 2u);
   world.log.reset();
@@ -197,7 +197,7 @@ TEST_P(DamagedFiles, ACutLogCopiesTheRestAndKeepsItsSegmentsUntilThen) {
   ASSERT_TRUE(world.open());
   ASSERT_TRUE(world.log->damage() && world.log->damage()->copying);
   while (extend_copy(*source.log, *world.log, 1 << 20).value() > 0) continue;
-  ASSERT_TRUE(LogRepair(*world.log).end_cut(true));
+  ASSERT_TRUE(LogRepair(*world.log).end_copying(true));
   world.harness.deletions.run(world.files, world.harness.clock.monotonic_ms());
   EXPECT_EQ(paths_with(world, ".cut").size(), 0u);
   EXPECT_FALSE(world.log->damage());
