@@ -15,9 +15,9 @@ constexpr std::int64_t kInt32Max = std::numeric_limits<std::int32_t>::max();
 
 CleanedOutput::~CleanedOutput() {
   for (const auto& segment : segments_) {
-    segment->close_files();
+    segment->files().close();
     // Files that cannot be removed now are removed by the next cleaning or start.
-    (void)segment->remove_files();
+    (void)segment->files().remove();
   }
 }
 
@@ -92,9 +92,9 @@ StorageResult<void> CleanedOutput::write() {
 StorageResult<void> CleanedOutput::finish(std::int64_t modified_ms) {
   for (const auto& segment : segments_) {
     auto done = segment->store_indexes();
-    if (done) done = segment->sync_log();
-    if (done) done = segment->sync_indexes();
-    if (done) done = segment->set_modified_ms(modified_ms);
+    if (done) done = segment->files().sync_log();
+    if (done) done = segment->files().sync_indexes();
+    if (done) done = segment->files().set_modified_ms(modified_ms);
     if (!done) return std::unexpected(log_.folder().report_io_error(done.error()));
     segment->set_durable(true);
   }

@@ -215,7 +215,7 @@ StorageResult<void> LogCleaning::finish_exchange() {
 StorageResult<void> LogCleaning::exchange() {
   const SegmentRun& group = exchanged_group_;
   CleanedOutput& output = *exchanged_output_;
-  const auto modified = group.back()->modified_ms();
+  const auto modified = group.back()->files().modified_ms();
   if (!modified) return read_failure(*group.back(), modified.error());
   if (auto done = output.finish(*modified); !done) return done;
   if (auto done = settle(); !done) return done;

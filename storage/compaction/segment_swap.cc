@@ -24,7 +24,7 @@ bool are_in_place(const Log& log, const CleaningView& view, std::span<const Segm
 StorageResult<void> retire_source(Log& log, const SegmentPtr& source, bool keeps_snapshot)
     REQUIRES(log_swap) {
   const std::int64_t due = log.environment().clock.monotonic_ms() + log.config()->file_delete_delay_ms;
-  auto renamed = source->mark_deleted();
+  auto renamed = source->files().mark_deleted();
   if (!renamed) return log.folder().fatal_failure(renamed.error());
   if (!keeps_snapshot) {
     const std::string snapshot =
@@ -35,7 +35,7 @@ StorageResult<void> retire_source(Log& log, const SegmentPtr& source, bool keeps
       return log.folder().fatal_failure(done.error());
   }
   for (std::string& path : *renamed) log.environment().deletions.add_file(std::move(path), due);
-  source->close_files();
+  source->files().close();
   return {};
 }
 
@@ -67,7 +67,7 @@ StorageResult<void> finish_swap(Log& log, std::span<const SegmentPtr> sources,
   if (auto done = files.sync_directory(log.directory()); !done)
     return log.folder().fatal_failure(done.error());
   for (const SegmentPtr& segment : cleaned)
-    if (auto renamed = segment->change_suffix(""); !renamed)
+    if (auto renamed = segment->files().change_suffix(""); !renamed)
       return log.folder().fatal_failure(renamed.error());
   if (auto done = files.sync_directory(log.directory()); !done)
     return log.folder().fatal_failure(done.error());
@@ -86,9 +86,9 @@ StorageResult<std::shared_ptr<Segment>> make_cleaned_segment(Log& log, std::int6
                                                              std::string_view suffix) {
   SegmentPtr segment = log.new_segment(base_offset, suffix);
   // Removes leftovers of an aborted cleaning, whose transaction index must not be used for this segment.
-  if (auto done = segment->remove_files(); !done) return log.folder().io_failure(done.error());
+  if (auto done = segment->files().remove(); !done) return log.folder().io_failure(done.error());
   segment->start_empty();
-  if (auto file = segment->create_file(); !file)
+  if (auto file = segment->files().create_log(); !file)
     return std::unexpected(log.folder().report_io_error(file.error()));
   return segment;
 }
@@ -109,7 +109,7 @@ StorageResult<bool> replace_segments(Log& log, const CleaningView& view, std::sp
   // The first segment is renamed last: LogLoader ignores all .swap files until every file of the set is
   // renamed.
   for (std::size_t i = cleaned.size(); i-- > 0;)
-    if (auto renamed = cleaned[i]->change_suffix(".swap"); !renamed)
+    if (auto renamed = cleaned[i]->files().change_suffix(".swap"); !renamed)
       return log.folder().fatal_failure(renamed.error());
   if (auto done = log.files().sync_directory(log.directory()); !done)
     return log.folder().fatal_failure(done.error());

@@ -91,7 +91,7 @@ StorageResult<CheckedPart> check_records(Log& log, std::int64_t offset, std::int
   if (!findings && findings.error().is_too_many_files()) return log.folder().io_failure(findings.error());
   if (!findings) {
     // An unreadable segment counts as damage of this log. The log directory stays online.
-    if (findings.error().is_not_found()) (void)segment.create_file();
+    if (findings.error().is_not_found()) (void)segment.files().create_log();
     findings = SegmentFindings{Damage{whole.offset, whole.end_offset, findings.error().to_string()}};
   }
   if (findings->damage) {

@@ -331,7 +331,7 @@ StorageResult<bool> LogPatch::replace_source() {
   if (!rewrite.content.fillers.empty() && rewrite.output.segments().size() == 1) {
     Segment& written = *rewrite.output.segments().front();
     // A start would take the result for incomplete beside these names.
-    const auto renamed = written.change_suffix(".patch.deleted");
+    const auto renamed = written.files().change_suffix(".patch.deleted");
     auto file = renamed ? written.file() : std::unexpected(renamed.error());
     if (!file) return std::unexpected(log_.folder().report_io_error(file.error()));
     rewrite.content.file = std::move(*file);
@@ -340,7 +340,8 @@ StorageResult<bool> LogPatch::replace_source() {
     rewrite.content.file.reset();
     return replaced;
   }
-  if (auto done = rewrite.output.finish(rewrite.source->modified_ms().value_or(log_.clock().wall_ms()));
+  if (auto done =
+          rewrite.output.finish(rewrite.source->files().modified_ms().value_or(log_.clock().wall_ms()));
       !done)
     return std::unexpected(done.error());
   const auto replaced = replace_segments(log_, *view_, {&rewrite.source, 1}, rewrite.output.segments());

@@ -116,7 +116,7 @@ IoResult<void> ProducerReplay::store() {
     const auto& [segment, snapshot, aborted] = derived_[i];
     if (segment->aborted() != aborted) {
       auto done = segment->replace_aborted(aborted);
-      if (done) done = segment->sync_aborted();
+      if (done) done = segment->files().sync_index(SegmentFiles::kTransactions);
       if (done) done = files_.sync_directory(directory_);
       if (!done) return done;
     }

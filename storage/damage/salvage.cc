@@ -199,7 +199,7 @@ class Salvager {
         return done;
     }
     if (auto done = output_.write(); !done) return done;
-    return output_.finish(segment_.modified_ms().value_or(log_.clock().wall_ms()));
+    return output_.finish(segment_.files().modified_ms().value_or(log_.clock().wall_ms()));
   }
 
   StorageResult<void> bridge(const Hole& hole) {

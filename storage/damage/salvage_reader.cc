@@ -54,7 +54,7 @@ StorageResult<bool> SalvageReader::open_segment() {
     const auto& segment = *std::prev(above);
     const std::int64_t from = segment == segment_ ? segment_bytes_ : 0;
     auto file = segment->file();
-    if (!file && file.error().is_not_found() && segment->is_deleted()) continue;
+    if (!file && file.error().is_not_found() && segment->files().are_deleted()) continue;
     if (!file) return std::unexpected(log_.folder().report_io_error(file.error()));
     segment_ = segment;
     segment_bytes_ = segment->size();

@@ -176,8 +176,8 @@ StorageResult<void> continue_in(Log& log, Log& copy, const std::string& director
   }
   const auto old_directory = std::make_shared<const std::string>(retired);
   for (const SegmentPtr& segment : old) {
-    segment->set_directory(old_directory);
-    segment->close_files();
+    segment->files().set_directory(old_directory);
+    segment->files().close();
   }
   log.producers().set_snapshot_offset(files.last_snapshot_offset);
   log.inventory().forget();

@@ -2,6 +2,7 @@
 // newest are still in memory.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -9,13 +10,14 @@
 #include <vector>
 
 #include "common/bytes.h"
-#include "storage/files/file_cache.h"
+#include "storage/log/segment_files.h"
 
 namespace barnabas::storage {
 
 // An entry of .index: the batch whose last offset is base + relative_offset starts at `position`.
 struct OffsetEntry {
   static constexpr std::size_t kBytes = 8;
+  static constexpr auto kFile = SegmentFiles::kOffsets;
   std::int32_t relative_offset = 0;
   std::int32_t position = 0;
 
@@ -33,6 +35,7 @@ struct OffsetEntry {
 // + relative_offset.
 struct TimeEntry {
   static constexpr std::size_t kBytes = 12;
+  static constexpr auto kFile = SegmentFiles::kTimes;
   std::int64_t timestamp = -1;
   std::int32_t relative_offset = 0;
 
@@ -52,7 +55,7 @@ struct TimeEntry {
 template <class Entry>
 class IndexFile {
  public:
-  explicit IndexFile(FileCache& cache) : file_(cache) {}
+  explicit IndexFile(SegmentFiles& files) : files_(files) {}
 
   // Starts without entries and ignores the file's content; the next store() empties the file.
   void start_empty() {
@@ -62,9 +65,9 @@ class IndexFile {
     tail_.clear();
   }
   // Takes the number of entries from the file's size, at the first call only. A missing file has none.
-  IoResult<void> load(const std::string& path) {
+  IoResult<void> load() REQUIRES(segment_mutex) {
     if (loaded_) return {};
-    auto file = file_.open(path, OpenMode::kReadWrite);
+    auto file = files_.open(Entry::kFile);
     if (!file && file.error().is_not_found()) {
       start_empty();
       return {};
@@ -77,64 +80,55 @@ class IndexFile {
     return {};
   }
 
-  bool is_loaded() const { return loaded_; }
-
   // After load() or start_empty():
   std::int64_t size() const { return stored_ + static_cast<std::int64_t>(tail_.size()); }
   std::size_t unstored() const { return tail_.size(); }
   void append(const Entry& entry) { tail_.push_back(entry); }
 
-  IoResult<Entry> at(const std::string& path, std::int64_t place) {
-    if (place >= stored_) return tail_[static_cast<std::size_t>(place - stored_)];
-    std::array<std::uint8_t, Entry::kBytes> bytes;
-    if (auto done = read(path, place, bytes); !done) return std::unexpected(done.error());
-    return Entry::decode(bytes.data());
-  }
-  IoResult<std::optional<Entry>> last(const std::string& path) {
-    if (size() == 0) return std::optional<Entry>();
-    auto entry = at(path, size() - 1);
-    if (!entry) return std::unexpected(entry.error());
-    return std::optional<Entry>(*entry);
+  // The look-ups load the index.
+  IoResult<std::optional<Entry>> last() REQUIRES(segment_mutex) {
+    if (auto done = load(); !done) return std::unexpected(done.error());
+    return last_of(size());
   }
   // Returns how many entries satisfy `holds`, which must be true for a prefix of the entries and false for
   // the rest.
   template <class Holds>
-  IoResult<std::int64_t> count_while(const std::string& path, Holds holds);
+  IoResult<std::int64_t> count_while(Holds holds) REQUIRES(segment_mutex);
   // Returns the last entry of that prefix.
   template <class Holds>
-  IoResult<std::optional<Entry>> last_while(const std::string& path, Holds holds) {
-    const auto count = count_while(path, holds);
+  IoResult<std::optional<Entry>> last_while(Holds holds) REQUIRES(segment_mutex) {
+    const auto count = count_while(holds);
     if (!count) return std::unexpected(count.error());
-    if (*count == 0) return std::optional<Entry>();
-    auto entry = at(path, *count - 1);
-    if (!entry) return std::unexpected(entry.error());
-    return std::optional<Entry>(*entry);
+    return last_of(*count);
   }
 
   // Writes the entries that are only in memory. Creates the file if it is missing.
-  IoResult<void> store(const std::string& path);
-  // Keeps the first `count` entries.
-  IoResult<void> truncate(const std::string& path, std::int64_t count);
-  IoResult<void> sync(const std::string& path) {
-    auto file = file_.open(path, OpenMode::kCreate);
-    if (!file) return std::unexpected(file.error());
-    return (*file)->sync();
-  }
-  void close_file() { file_.close(); }
+  IoResult<void> store() REQUIRES(segment_mutex);
+  // Drops the entries from this offset on.
+  IoResult<void> truncate(std::int32_t relative_offset) REQUIRES(segment_mutex);
 
  private:
   static constexpr std::int64_t kBlockEntries = 4096 / Entry::kBytes;
 
-  IoResult<void> read(const std::string& path, std::int64_t place, std::span<std::uint8_t> into) {
-    auto file = file_.open(path, OpenMode::kReadWrite);
+  // The last of the first `count` entries.
+  IoResult<std::optional<Entry>> last_of(std::int64_t count) REQUIRES(segment_mutex) {
+    if (count == 0) return std::nullopt;
+    if (count > stored_) return tail_[static_cast<std::size_t>(count - 1 - stored_)];
+    std::array<std::uint8_t, Entry::kBytes> bytes;
+    if (auto done = read(count - 1, bytes); !done) return std::unexpected(done.error());
+    return Entry::decode(bytes.data());
+  }
+  IoResult<void> read(std::int64_t place, std::span<std::uint8_t> into) REQUIRES(segment_mutex) {
+    auto file = files_.open(Entry::kFile);
     if (!file) return std::unexpected(file.error());
     const auto got = (*file)->read_at(place * static_cast<std::int64_t>(Entry::kBytes), into);
     if (!got) return std::unexpected(got.error());
-    if (*got != into.size()) return std::unexpected(IoError{5 /* EIO */, "index ends early: " + path});
+    if (*got != into.size())
+      return std::unexpected(IoError{5 /* EIO */, "index ends early: " + files_.path_locked(Entry::kFile)});
     return {};
   }
 
-  CachedFile file_;
+  SegmentFiles& files_;
   std::int64_t stored_ = 0;
   bool loaded_ = false;
   bool stale_ = false;  // the file may hold outdated entries, which store() removes
@@ -143,25 +137,17 @@ class IndexFile {
 
 template <class Entry>
 template <class Holds>
-IoResult<std::int64_t> IndexFile<Entry>::count_while(const std::string& path, Holds holds) {
-  if (!tail_.empty() && (stored_ == 0 || holds(tail_.front()))) {
-    std::size_t low = 0, high = tail_.size();
-    while (low < high) {
-      const std::size_t middle = (low + high) / 2;
-      if (holds(tail_[middle]))
-        low = middle + 1;
-      else
-        high = middle;
-    }
-    return stored_ + static_cast<std::int64_t>(low);
-  }
+IoResult<std::int64_t> IndexFile<Entry>::count_while(Holds holds) {
+  if (auto done = load(); !done) return std::unexpected(done.error());
+  if (!tail_.empty() && (stored_ == 0 || holds(tail_.front())))
+    return stored_ + (std::ranges::partition_point(tail_, holds) - tail_.begin());
   std::int64_t low = 0, high = stored_;
   std::array<std::uint8_t, kBlockEntries * Entry::kBytes> block;
   while (high - low > kBlockEntries) {
     const std::int64_t middle = low + (high - low) / 2;
-    const auto entry = at(path, middle);
+    const auto entry = last_of(middle + 1);
     if (!entry) return std::unexpected(entry.error());
-    if (holds(*entry))
+    if (holds(**entry))
       low = middle + 1;
     else
       high = middle;
@@ -169,7 +155,7 @@ IoResult<std::int64_t> IndexFile<Entry>::count_while(const std::string& path, Ho
   if (low == high) return low;
   const std::int64_t first = low;
   const auto held = std::span(block).first(static_cast<std::size_t>(high - low) * Entry::kBytes);
-  if (auto done = read(path, first, held); !done) return std::unexpected(done.error());
+  if (auto done = read(first, held); !done) return std::unexpected(done.error());
   while (low < high) {
     const std::int64_t middle = low + (high - low) / 2;
     if (holds(Entry::decode(held.data() + static_cast<std::size_t>(middle - first) * Entry::kBytes)))
@@ -181,8 +167,8 @@ IoResult<std::int64_t> IndexFile<Entry>::count_while(const std::string& path, Ho
 }
 
 template <class Entry>
-IoResult<void> IndexFile<Entry>::store(const std::string& path) {
-  auto file = file_.open(path, OpenMode::kCreate);
+IoResult<void> IndexFile<Entry>::store() {
+  auto file = files_.open(Entry::kFile, OpenMode::kCreate);
   if (!file) return std::unexpected(file.error());
   if (stale_) {
     if (auto done = (*file)->truncate(0); !done) return done;
@@ -200,17 +186,18 @@ IoResult<void> IndexFile<Entry>::store(const std::string& path) {
 }
 
 template <class Entry>
-IoResult<void> IndexFile<Entry>::truncate(const std::string& path, std::int64_t count) {
-  if (count >= stored_) {
-    tail_.resize(
-        static_cast<std::size_t>(std::min(count - stored_, static_cast<std::int64_t>(tail_.size()))));
+IoResult<void> IndexFile<Entry>::truncate(std::int32_t relative_offset) {
+  const auto count = count_while([&](const Entry& entry) { return entry.relative_offset < relative_offset; });
+  if (!count) return std::unexpected(count.error());
+  if (*count >= stored_) {
+    tail_.resize(static_cast<std::size_t>(*count - stored_));
     return {};
   }
   tail_.clear();
-  auto file = file_.open(path, OpenMode::kReadWrite);
+  auto file = files_.open(Entry::kFile);
   if (!file) return std::unexpected(file.error());
-  stored_ = count;
-  return (*file)->truncate(count * static_cast<std::int64_t>(Entry::kBytes));
+  stored_ = *count;
+  return (*file)->truncate(stored_ * static_cast<std::int64_t>(Entry::kBytes));
 }
 
 }  // namespace barnabas::storage

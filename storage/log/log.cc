@@ -293,7 +293,7 @@ SegmentPtr Log::new_segment(std::int64_t base_offset, std::string_view suffix) c
 StorageResult<void> Log::add_segment(std::int64_t base_offset) {
   SegmentPtr segment = new_segment(base_offset);
   segment->start_empty();
-  if (auto file = segment->create_file(); !file) return folder_.io_failure(file.error());
+  if (auto file = segment->files().create_log(); !file) return folder_.io_failure(file.error());
   segment_list_.touch();
   folder_.note_new_names();
   segment_list_.push_back(std::move(segment));
@@ -499,8 +499,8 @@ struct Log::ReadPlan {
   std::uint64_t truncations = 0;  // if `is_remote`
 
   bool lost_a_segment() const {
-    const auto is_deleted = [](const SegmentPtr& one) { return one->is_deleted(); };
-    return segment->is_deleted() || std::any_of(from_here.begin(), from_here.end(), is_deleted);
+    const auto is_deleted = [](const SegmentPtr& one) { return one->files().are_deleted(); };
+    return segment->files().are_deleted() || std::any_of(from_here.begin(), from_here.end(), is_deleted);
   }
 
   IoResult<void> check_sum(const Log& log) const {
@@ -821,7 +821,7 @@ StorageResult<void> Log::truncate_segments(std::int64_t offset) {
   folder_.report_change();
   // After a power loss, the removed records must not return beside those that follow.
   if (auto done = folder_.sync_metadata_locked(); !done) return done;
-  if (auto done = active.sync_log(); !done) return folder_.sync_failure(done.error());
+  if (auto done = active.files().sync_log(); !done) return folder_.sync_failure(done.error());
   // The offset lies in a gap, or was inside a batch. The name of a new segment preserves it.
   if (records_end >= offset) return {};
   if (auto done = roll_to(offset); !done) return done;
@@ -901,7 +901,7 @@ StorageResult<void> Log::close(bool sync) {
     if (auto done = leader_epochs_.write(false); !done) return done;
   }
   folder_.close();
-  for (const SegmentPtr& segment : segments) segment->close_files();
+  for (const SegmentPtr& segment : segments) segment->files().close();
   if (sync && !segments.empty()) segments.back()->set_durable(true);
   return {};
 }
@@ -933,7 +933,7 @@ StorageResult<void> Log::rename_directory(const std::string& directory) {
   {
     const MutexLock state(locks_.state());
     folder_.set_directory(shared);
-    for (const SegmentPtr& segment : segment_list_.all()) segment->set_directory(shared);
+    for (const SegmentPtr& segment : segment_list_.all()) segment->files().set_directory(shared);
   }
   folder_.note_rename();
   return {};
@@ -944,7 +944,7 @@ void Log::abandon() {
   const MutexLock writer(locks_.writer());
   const MutexLock flusher(locks_.flusher());
   folder_.abandon();
-  for (const SegmentPtr& segment : segment_list_.copy()) segment->close_files();
+  for (const SegmentPtr& segment : segment_list_.copy()) segment->files().close();
 }
 
 }  // namespace barnabas::storage

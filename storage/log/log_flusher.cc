@@ -116,8 +116,8 @@ StorageResult<void> LogFlusher::sync_files(FlushExtent extent) {
   for (const SegmentPtr& segment : unsynced) {
     if (auto done = segment->store_indexes(); !done) return log_.folder().io_failure(done.error());
     if (syncs_all) continue;
-    if (auto done = segment->sync_log(); !done) return log_.folder().sync_failure(done.error());
-    if (auto done = segment->sync_indexes(); !done) return log_.folder().sync_failure(done.error());
+    if (auto done = segment->files().sync_log(); !done) return log_.folder().sync_failure(done.error());
+    if (auto done = segment->files().sync_indexes(); !done) return log_.folder().sync_failure(done.error());
     // The producer snapshot taken when this segment was closed.
     auto file = log_.files().open(concat(log_.directory(), '/', offset_name(snapshot), ".snapshot"),
                                   OpenMode::kReadWrite);
@@ -137,9 +137,9 @@ StorageResult<void> LogFlusher::sync_files(FlushExtent extent) {
   if (syncs_active) {
     if (with_active_indexes)
       if (auto done = active->store_indexes(); !done) return log_.folder().io_failure(done.error());
-    if (auto done = active->sync_log(); !done) return log_.folder().sync_failure(done.error());
+    if (auto done = active->files().sync_log(); !done) return log_.folder().sync_failure(done.error());
     if (with_active_indexes)
-      if (auto done = active->sync_indexes(); !done) return log_.folder().sync_failure(done.error());
+      if (auto done = active->files().sync_indexes(); !done) return log_.folder().sync_failure(done.error());
   }
   if (auto done = log_.leader_epochs().write(true); !done) return done;
   if (auto done = log_.folder().sync_metadata_locked(); !done) return done;

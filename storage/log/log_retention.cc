@@ -40,7 +40,7 @@ StorageResult<std::size_t> count_deletable(const Log& log, const LogConfig& conf
       // A damaged time index must not delete records.
       if (newest && now - *newest > most_ms) newest = one.verified_newest_ms();
       // One timestamp in the future must not keep all later segments on the disk.
-      if (copies && newest && *newest > now) newest = one.modified_ms();
+      if (copies && newest && *newest > now) newest = one.files().modified_ms();
       return newest ? IoResult<bool>(now - *newest > most_ms) : std::unexpected(newest.error());
     };
     // The age of damaged and lost records is unknown. They are not younger than the next intact ones.

@@ -50,7 +50,7 @@ StorageResult<std::optional<TimestampOffset>> search_local(const Log& log, std::
                           : IoResult<std::optional<TimestampOffset>>(std::unexpected(largest.error()));
     if (largest && largest->timestamp >= timestamp)
       record = search_segment(*segment, timestamp, log.local_start_offset());
-    if (!record && segment->is_deleted()) continue;
+    if (!record && segment->files().are_deleted()) continue;
     if (!record && record.error().code == EBADMSG)
       return fail(StorageErrorCode::kCorruptRecord, record.error().to_string());
     if (!record && log.folder().moved_since(renames, record.error())) return search_local(log, timestamp);
@@ -96,7 +96,7 @@ StorageResult<std::optional<TimestampOffset>> offset_of_max_timestamp(const Log&
   TimestampMark mark;
   for (const SegmentPtr& segment : log.segment_list().copy()) {
     const auto largest = segment->largest_timestamp();
-    if (!largest && segment->is_deleted()) continue;
+    if (!largest && segment->files().are_deleted()) continue;
     if (!largest && log.folder().moved_since(renames, largest.error())) return offset_of_max_timestamp(log);
     if (!largest) return log.folder().io_failure(largest.error());
     if (largest->timestamp > mark.timestamp) {
@@ -128,7 +128,8 @@ bool may_have_expired(const Log& log, std::int64_t producer_id) {
   const auto oldest = search_local(log, 0);
   const auto segments = log.segment_list().copy();
   if (!oldest || segments.empty()) return true;
-  const std::int64_t since_ms = *oldest ? (*oldest)->timestamp : segments.front()->modified_ms().value_or(0);
+  const std::int64_t since_ms =
+      *oldest ? (*oldest)->timestamp : segments.front()->files().modified_ms().value_or(0);
   return log.environment().clock.wall_ms() - since_ms >= log.environment().producer_expiration_ms;
 }
 

@@ -42,7 +42,7 @@ IoResult<void> rename_partition_folder(FileSystem& files, std::span<const std::s
                                        const std::string& from, const std::string& to, FolderFate fate) {
   auto renamed = files.rename(from, to);
   if (!may_be_in_use(renamed)) return renamed;
-  for (const auto& segment : segments) segment->close_files();
+  for (const auto& segment : segments) segment->files().close();
   renamed = files.rename(from, to);
   if (!may_be_in_use(renamed)) return renamed;
   if (fate == FolderFate::kDiscarded) return move_each_file(files, from, to);

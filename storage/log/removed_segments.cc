@@ -48,7 +48,7 @@ StorageResult<std::int64_t> close_removed_oldest(Log& log, const CleaningView& v
     const std::int64_t bytes = segment.size();
     closed_bytes += found.removed_bytes = std::max<std::int64_t>(bytes, 1);
     log.health().note_damage(found);
-    segment.close_files();
+    segment.files().close();
     auto done = segment.move_records_to({});
     log.segment_list().subtract_bytes(bytes - segment.size());
     if (!done && !done.error().is_no_space()) return log.folder().io_failure(done.error());
@@ -77,7 +77,7 @@ StorageResult<void> put_back_active(Log& log) {
   if (auto done = log.folder().restore(); !done) return done;
   if (active.size() == 0) {
     // Its name is all that keeps the offsets of an emptied log.
-    active.close_files();
+    active.files().close();
     if (auto done = active.move_records_to({}); !done) return log.folder().io_failure(done.error());
     log.folder().note_new_names();
     return {};
@@ -119,7 +119,7 @@ StorageResult<void> notice_removed_segments(Log& log, std::optional<std::int64_t
     Segment& segment = *view.segments[i];
     if (segment.size() == 0 || !is_removed(log.files(), segment)) continue;
     if (const auto file = segment.file(); !file && file.error().is_not_found())
-      (void)segment.create_file();  // the repair reports a failure
+      (void)segment.files().create_log();  // the repair reports a failure
     log.health().note_damage(removal_of(view, i));
   }
   if (*closed_bytes == 0 && log.damage() == known) return {};

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <charconv>
 #include <limits>
 #include <utility>
 
@@ -12,8 +11,6 @@
 namespace barnabas::storage {
 namespace {
 
-constexpr std::string_view kLog = ".log", kOffsets = ".index", kTimes = ".timeindex",
-                           kTransactions = ".txnindex";
 // New index entries are written to the files in groups of this size, one per about 2 MiB of records.
 constexpr std::size_t kUnstoredEntries = 512;
 
@@ -29,7 +26,7 @@ FoundBatch found(const BatchScanner& scanner) {
 
 std::unexpected<IoError> invalid_batch(std::int64_t base_offset, std::int64_t position) {
   return std::unexpected(
-      IoError{EBADMSG, concat("no batch at position ", position, " of ", offset_name(base_offset), kLog)});
+      IoError{EBADMSG, concat("no batch at position ", position, " of ", offset_name(base_offset), ".log")});
 }
 
 // Leaves no file if it fails.
@@ -49,25 +46,6 @@ IoResult<void> write_copy(FileSystem& files, File& source, std::int64_t bytes, c
   return done;
 }
 
-// ".1.deleted" and so on. They are constants, because a segment keeps a view of its suffix.
-const std::vector<std::string>& numbered_suffixes() {
-  static const auto kAll = [] {
-    std::vector<std::string> all;
-    for (int number = 1; number < 10'000; ++number) all.push_back(concat(".", number, ".deleted"));
-    return all;
-  }();
-  return kAll;
-}
-
-constexpr std::size_t kOffsetDigits = 20;
-
-void append_offset_name(std::string& to, std::int64_t offset) {
-  std::array<char, kOffsetDigits> digits;
-  char* const end = std::to_chars(digits.data(), digits.data() + digits.size(), offset).ptr;
-  const auto count = static_cast<std::size_t>(end - digits.data());
-  to.append(kOffsetDigits - count, '0').append(digits.data(), count);
-}
-
 // Whether `ascends` holds for all neighbors in the file. A missing file has no entries.
 template <class Entry, class Ascends>
 IoResult<bool> entries_ascend(FileSystem& files, const std::string& path, Ascends ascends) {
@@ -81,58 +59,24 @@ IoResult<bool> entries_ascend(FileSystem& files, const std::string& path, Ascend
 
 }  // namespace
 
-std::string offset_name(std::int64_t offset) {
-  std::string name;
-  append_offset_name(name, offset);
-  return name;
-}
-
-std::optional<std::int64_t> offset_of_name(std::string_view name) {
-  if (name.size() < 20 || (name.size() > 20 && name[20] != '.')) return std::nullopt;
-  for (const char digit : name.substr(0, 20))
-    if (digit < '0' || digit > '9') return std::nullopt;
-  return parse_number<std::int64_t>(name.substr(0, 20));
-}
-
 Segment::Segment(FileSystem& files, FileCache& cache, std::shared_ptr<const std::string> directory,
                  std::int64_t base_offset, std::int32_t index_interval_bytes, std::int64_t opened_ms,
                  std::string_view suffix)
-    : files_(files),
-      base_offset_(base_offset),
+    : base_offset_(base_offset),
       index_interval_bytes_(index_interval_bytes),
       opened_ms_(opened_ms),
-      log_(cache),
-      directory_(std::move(directory)),
-      suffix_(suffix),
-      offsets_(cache),
-      times_(cache),
-      transactions_(cache) {}
-
-std::string Segment::path_locked(std::string_view extension) const {
-  // One allocation, because appends and reads need the paths of the indexes.
-  std::string path;
-  path.reserve(directory_->size() + 1 + kOffsetDigits + extension.size() + suffix_.size());
-  path.append(*directory_).push_back('/');
-  append_offset_name(path, base_offset_);
-  path.append(extension).append(suffix_);
-  return path;
-}
-
-std::string Segment::path(std::string_view extension) const {
-  const MutexLock lock(mutex_);
-  return path_locked(extension);
-}
+      files_(files, cache, std::move(directory), base_offset, suffix) {}
 
 void Segment::start_empty() {
   reset_indexes();
-  const MutexLock lock(mutex_);
+  const MutexLock lock(files_.mutex());
   first_timestamp_.reset();
-  deleted_.store(false, std::memory_order_release);
+  files_.forget_deletion();
   set_size(0);
 }
 
 void Segment::reset_indexes() {
-  const MutexLock lock(mutex_);
+  const MutexLock lock(files_.mutex());
   offsets_.start_empty();
   times_.start_empty();
   transactions_.start_empty();
@@ -143,29 +87,9 @@ void Segment::reset_indexes() {
   indexes_changed_ = true;
 }
 
-IoResult<std::shared_ptr<File>> Segment::file() const {
-  if (auto open = log_.get()) return open;
-  // Opened with the mutex locked: a compaction may give this file name to another segment, whose file must
-  // not be opened here.
-  const MutexLock lock(mutex_);
-  return file_locked();
-}
-
-IoResult<std::shared_ptr<File>> Segment::file_locked() const {
-  if (auto open = log_.get()) return open;
-  return log_.open(path_locked(kLog), OpenMode::kReadWrite);
-}
-
-IoResult<std::shared_ptr<File>> Segment::create_file() {
-  return log_.open(path(kLog), OpenMode::kTruncate);
-}
-
 IoResult<void> Segment::append_time_entry() {
   if (largest_.timestamp < 0) return {};
-  // An index with entries in memory needs no file for this.
-  const std::string path = times_.unstored() > 0 ? std::string() : path_locked(kTimes);
-  if (auto done = times_.load(path); !done) return done;
-  const auto last = times_.last(path);
+  const auto last = times_.last();
   if (!last) return std::unexpected(last.error());
   if (*last && (*last)->timestamp >= largest_.timestamp) return {};
   times_.append({largest_.timestamp, static_cast<std::int32_t>(largest_.offset - base_offset_)});
@@ -175,13 +99,13 @@ IoResult<void> Segment::append_time_entry() {
 
 IoResult<void> Segment::note_batch(std::int64_t position, std::int64_t size, std::int64_t last_offset,
                                    std::int64_t max_timestamp) {
-  const MutexLock lock(mutex_);
+  const MutexLock lock(files_.mutex());
   if (auto done = load_largest(); !done) return done;
   if (position == 0) first_timestamp_ = max_timestamp, offsets_sum_ = 0;
   if (offsets_sum_) *offsets_sum_ += static_cast<std::uint32_t>(last_offset);
   if (max_timestamp > largest_.timestamp) largest_ = {max_timestamp, last_offset};
   if (bytes_since_entry_ > index_interval_bytes_) {
-    auto loaded = offsets_.is_loaded() ? IoResult<void>() : offsets_.load(path_locked(kOffsets));
+    auto loaded = offsets_.load();
     if (loaded) loaded = append_time_entry();
     // The batch is already written, so this must not fail. The index is sparse: a later batch gets the entry.
     if (!loaded && loaded.error().is_too_many_files()) {
@@ -196,8 +120,8 @@ IoResult<void> Segment::note_batch(std::int64_t position, std::int64_t size, std
     // Only limits memory. Entries that cannot be written now are written at the next attempt or when the
     // segment is closed.
     if (offsets_.unstored() >= kUnstoredEntries && offsets_.unstored() % kUnstoredEntries == 0) {
-      (void)offsets_.store(path_locked(kOffsets));
-      (void)times_.store(path_locked(kTimes));
+      (void)offsets_.store();
+      (void)times_.store();
     }
   }
   bytes_since_entry_ += size;
@@ -205,44 +129,43 @@ IoResult<void> Segment::note_batch(std::int64_t position, std::int64_t size, std
 }
 
 std::optional<std::uint32_t> Segment::offsets_sum() const {
-  const MutexLock lock(mutex_);
+  const MutexLock lock(files_.mutex());
   return offsets_sum_;
 }
 
 void Segment::set_offsets_sum(std::optional<std::uint32_t> sum) {
-  const MutexLock lock(mutex_);
+  const MutexLock lock(files_.mutex());
   offsets_sum_ = sum;
 }
 
 IoResult<void> Segment::note_aborted(const AbortedEntry& entry) {
-  const MutexLock lock(mutex_);
-  const std::string path = path_locked(kTransactions);
-  if (auto done = transactions_.load(path); !done) return done;
+  const MutexLock lock(files_.mutex());
+  if (auto done = transactions_.load(); !done) return done;
   transactions_.append(entry);
   indexes_changed_ = true;
   // For tools that read the files of a running broker. If this fails, the entry is written with the other
   // indexes.
-  (void)transactions_.store(path);
+  (void)transactions_.store();
   return {};
 }
 
 IoResult<void> Segment::replace_aborted(std::span<const AbortedEntry> entries) {
-  const MutexLock lock(mutex_);
+  const MutexLock lock(files_.mutex());
   transactions_.start_empty();
   for (const AbortedEntry& entry : entries) transactions_.append(entry);
   indexes_changed_ = true;
-  return transactions_.store(path_locked(kTransactions));
+  return transactions_.store();
 }
 
 IoResult<void> Segment::prepare(bool ends_transactions) {
-  const MutexLock lock(mutex_);
+  const MutexLock lock(files_.mutex());
   if (auto done = load_largest(); !done) return done;
   if (!ends_transactions) return {};
-  return transactions_.load(path_locked(kTransactions));
+  return transactions_.load();
 }
 
 bool Segment::index_full(std::int64_t index_bytes) const {
-  const MutexLock lock(mutex_);
+  const MutexLock lock(files_.mutex());
   const auto times_max = index_bytes / static_cast<std::int64_t>(TimeEntry::kBytes);
   const auto offsets_max = index_bytes / static_cast<std::int64_t>(OffsetEntry::kBytes);
   // Reserves one slot of the time index for the entry that is added when the segment is closed.
@@ -250,29 +173,15 @@ bool Segment::index_full(std::int64_t index_bytes) const {
 }
 
 IoResult<void> Segment::store_indexes() {
-  const MutexLock lock(mutex_);
+  const MutexLock lock(files_.mutex());
   if (!indexes_changed_ && bytes_since_entry_ == 0) return {};
   if (auto done = load_largest(); !done) return done;
   if (auto done = append_time_entry(); !done) return done;
-  if (auto done = offsets_.store(path_locked(kOffsets)); !done) return done;
-  if (auto done = times_.store(path_locked(kTimes)); !done) return done;
-  if (auto done = transactions_.store(path_locked(kTransactions)); !done) return done;
+  if (auto done = offsets_.store(); !done) return done;
+  if (auto done = times_.store(); !done) return done;
+  if (auto done = transactions_.store(); !done) return done;
   indexes_changed_ = false;
   return {};
-}
-
-IoResult<void> Segment::sync_indexes() {
-  // Runs without the mutex, so that look-ups do not wait for the disk. These calls only use the CachedFile of
-  // each index, which is thread-safe.
-  if (auto done = offsets_.sync(path(kOffsets)); !done) return done;
-  if (auto done = times_.sync(path(kTimes)); !done) return done;
-  return sync_aborted();
-}
-
-IoResult<void> Segment::sync_aborted() {
-  auto done = transactions_.sync(path(kTransactions));
-  if (!done && done.error().is_not_found()) return {};
-  return done;
 }
 
 IoResult<void> Segment::truncate(std::int64_t offset, std::int64_t position) {
@@ -282,23 +191,14 @@ IoResult<void> Segment::truncate(std::int64_t offset, std::int64_t position) {
   order_.truncate(position);
   set_offsets_sum(std::nullopt);
   if (auto done = (*log)->truncate(position); !done) return done;
-  const MutexLock lock(mutex_);
+  const MutexLock lock(files_.mutex());
   const auto relative = static_cast<std::int32_t>(
       std::clamp<std::int64_t>(offset - base_offset_, 0, std::numeric_limits<std::int32_t>::max()));
-  const std::string offsets_path = path_locked(kOffsets), times_path = path_locked(kTimes);
-  if (auto done = offsets_.load(offsets_path); !done) return done;
-  if (auto done = times_.load(times_path); !done) return done;
-  const auto offsets = offsets_.count_while(
-      offsets_path, [&](const OffsetEntry& entry) { return entry.relative_offset < relative; });
-  if (!offsets) return std::unexpected(offsets.error());
-  if (auto done = offsets_.truncate(offsets_path, *offsets); !done) return done;
-  const auto times = times_.count_while(
-      times_path, [&](const TimeEntry& entry) { return entry.relative_offset < relative; });
-  if (!times) return std::unexpected(times.error());
-  if (auto done = times_.truncate(times_path, *times); !done) return done;
-  const std::string transactions_path = path_locked(kTransactions);
-  if (auto done = transactions_.load(transactions_path); !done) return done;
-  if (auto done = transactions_.truncate(transactions_path, offset); !done) return done;
+  if (auto done = offsets_.load(); !done) return done;
+  if (auto done = times_.load(); !done) return done;
+  if (auto done = offsets_.truncate(relative); !done) return done;
+  if (auto done = times_.truncate(relative); !done) return done;
+  if (auto done = transactions_.truncate(offset); !done) return done;
   bytes_since_entry_ = 0;
   indexes_changed_ = true;
   largest_known_ = largest_verified_ = false;
@@ -330,17 +230,13 @@ IoResult<std::optional<FoundBatch>> Segment::search(File& file, const Entry& ent
 
 IoResult<Segment::Entry> Segment::entry_before(std::int64_t offset) const {
   if (offset <= base_offset_) return std::nullopt;
-  const std::string path = path_locked(kOffsets);
-  if (auto done = offsets_.load(path); !done) return std::unexpected(done.error());
   return offsets_.last_while(
-      path, [&](const OffsetEntry& at) { return at.relative_offset <= offset - base_offset_; });
+      [&](const OffsetEntry& at) { return at.relative_offset <= offset - base_offset_; });
 }
 
 IoResult<Segment::Entry> Segment::entry_at_or_below(std::int64_t position) const {
   if (position <= 0) return std::nullopt;
-  const std::string path = path_locked(kOffsets);
-  if (auto done = offsets_.load(path); !done) return std::unexpected(done.error());
-  return offsets_.last_while(path, [&](const OffsetEntry& at) { return at.position <= position; });
+  return offsets_.last_while([&](const OffsetEntry& at) { return at.position <= position; });
 }
 
 IoResult<std::int64_t> Segment::position_of(const IoResult<Entry>& entry) const {
@@ -354,14 +250,14 @@ IoResult<std::int64_t> Segment::position_of(const IoResult<Entry>& entry) const 
 }
 
 IoResult<std::int64_t> Segment::position_before(std::int64_t offset) const {
-  ReleasableLock lock(mutex_);
+  ReleasableLock lock(files_.mutex());
   const auto entry = entry_before(offset);
   lock.unlock();
   return position_of(entry);
 }
 
 IoResult<std::int64_t> Segment::boundary_before(std::int64_t position) const {
-  ReleasableLock lock(mutex_);
+  ReleasableLock lock(files_.mutex());
   const auto entry = entry_at_or_below(position);
   lock.unlock();
   return position_of(entry);
@@ -369,7 +265,7 @@ IoResult<std::int64_t> Segment::boundary_before(std::int64_t position) const {
 
 IoResult<std::optional<FoundBatch>> Segment::find(std::int64_t offset, std::int64_t end) const {
   if (end == 0) return std::nullopt;
-  ReleasableLock lock(mutex_);
+  ReleasableLock lock(files_.mutex());
   const auto entry = entry_before(offset);
   lock.unlock();
   if (!entry) return std::unexpected(entry.error());
@@ -393,7 +289,7 @@ IoResult<std::optional<FoundBatch>> Segment::batch_at(std::int64_t position, std
 IoResult<std::optional<FoundBatch>> Segment::first_beyond(std::int64_t start, std::int64_t limit,
                                                           std::int64_t end) const {
   if (end <= limit) return std::nullopt;
-  ReleasableLock lock(mutex_);
+  ReleasableLock lock(files_.mutex());
   const auto entry = entry_at_or_below(limit);
   lock.unlock();
   if (!entry) return std::unexpected(entry.error());
@@ -405,25 +301,26 @@ IoResult<std::optional<FoundBatch>> Segment::first_beyond(std::int64_t start, st
 
 IoResult<std::int64_t> Segment::first_batch_timestamp() const {
   {
-    const MutexLock lock(mutex_);
+    const MutexLock lock(files_.mutex());
     if (first_timestamp_) return *first_timestamp_;
   }
   if (size() == 0) return -1;
   const auto first = batch_at(0, size());
   if (!first) return std::unexpected(first.error());
-  const MutexLock lock(mutex_);
+  const MutexLock lock(files_.mutex());
   first_timestamp_ = *first ? (*first)->max_timestamp : -1;
   return *first_timestamp_;
 }
 
 IoResult<std::vector<AbortedEntry>> Segment::aborted(std::int64_t from, std::int64_t until) const {
-  const MutexLock lock(mutex_);
-  if (auto done = transactions_.load(path_locked(kTransactions)); !done) return std::unexpected(done.error());
+  const MutexLock lock(files_.mutex());
+  if (auto done = transactions_.load(); !done) return std::unexpected(done.error());
   const auto entries = transactions_.entries();
   // Most segments never had a .txnindex file. For a removed segment, a missing file proves this only while
   // the .log file exists, which is deleted first.
-  if (entries.empty() && is_deleted())
-    if (const auto log = files_.info(path_locked(kLog)); !log) return std::unexpected(log.error());
+  if (entries.empty() && files_.are_deleted())
+    if (const auto log = files_.system().info(files_.path_locked(SegmentFiles::kLog)); !log)
+      return std::unexpected(log.error());
   // Entries ascend by marker offset and by last stable offset.
   const auto first = std::partition_point(entries.begin(), entries.end(),
                                           [&](const auto& entry) { return entry.last_offset < from; });
@@ -436,7 +333,7 @@ IoResult<std::vector<AbortedEntry>> Segment::aborted(std::int64_t from, std::int
 IoResult<std::optional<std::int64_t>> Segment::find_end() const {
   std::int64_t end = base_offset_;
   if (size() == 0) return end;
-  ReleasableLock lock(mutex_);
+  ReleasableLock lock(files_.mutex());
   const auto entry = entry_before(INT64_MAX);
   lock.unlock();
   if (!entry) return std::unexpected(entry.error());
@@ -452,97 +349,22 @@ IoResult<std::optional<std::int64_t>> Segment::find_end() const {
   return end;
 }
 
-IoResult<std::int64_t> Segment::modified_ms() const {
-  const auto info = files_.info(path(kLog));
-  if (!info) return std::unexpected(info.error());
-  return info->modified_ms;
-}
-
-IoResult<void> Segment::sync_log() const {
-  auto log = file();
-  if (!log) return std::unexpected(log.error());
-  return (*log)->sync_data();
-}
-
-IoResult<void> Segment::set_modified_ms(std::int64_t modified_ms) {
-  return files_.set_modified_ms(path(kLog), modified_ms);
-}
-
 IoResult<Segment::IndexBytes> Segment::index_bytes() const {
-  const MutexLock lock(mutex_);
-  if (auto done = offsets_.load(path_locked(kOffsets)); !done) return std::unexpected(done.error());
-  if (auto done = times_.load(path_locked(kTimes)); !done) return std::unexpected(done.error());
+  const MutexLock lock(files_.mutex());
+  if (auto done = offsets_.load(); !done) return std::unexpected(done.error());
+  if (auto done = times_.load(); !done) return std::unexpected(done.error());
   return IndexBytes{offsets_.size() * static_cast<std::int64_t>(OffsetEntry::kBytes),
                     times_.size() * static_cast<std::int64_t>(TimeEntry::kBytes)};
 }
 
-IoResult<std::vector<std::string>> Segment::rename_files(std::string_view suffix) {
-  if (files_.is_shared(*directory_)) close_locked();
-  std::vector<std::string> renamed;
-  for (const auto extension : {kLog, kOffsets, kTimes, kTransactions}) {
-    const std::string stem = concat(*directory_, '/', offset_name(base_offset_), extension);
-    auto done = files_.rename(concat(stem, suffix_), concat(stem, suffix));
-    if (!done && !done.error().is_not_found()) return std::unexpected(done.error());
-    if (done) renamed.push_back(concat(stem, suffix));
-  }
-  suffix_ = suffix;
-  return renamed;
-}
-
-IoResult<std::vector<std::string>> Segment::change_suffix(std::string_view suffix) {
-  const MutexLock lock(mutex_);
-  return rename_files(suffix);
-}
-
-IoResult<std::vector<std::string>> Segment::mark_deleted() {
-  const MutexLock lock(mutex_);
-  // A slow reader may still have the file that an earlier compaction has replaced.
-  std::string_view suffix = ".deleted";
-  if (files_.is_shared(*directory_)) {
-    const std::string log = concat(*directory_, '/', offset_name(base_offset_), kLog);
-    for (const std::string& next : numbered_suffixes()) {
-      if (!exists(files_, concat(log, suffix))) break;
-      suffix = next;
-    }
-  }
-  auto renamed = rename_files(suffix);
-  if (renamed) deleted_.store(true, std::memory_order_release);
-  return renamed;
-}
-
 IoResult<void> Segment::move_records_to(const std::string& path) {
-  {
-    const MutexLock lock(mutex_);
-    if (files_.is_shared(*directory_)) log_.close();
-    if (!path.empty())
-      if (auto done = files_.rename(path_locked(kLog), path); !done) return done;
-    set_size(0);
-    log_.close();
-    if (auto made = log_.open(path_locked(kLog), OpenMode::kTruncate); !made)
-      return std::unexpected(made.error());
-  }
+  if (auto done = files_.replace_log(path, [this] { set_size(0); }); !done) return done;
   start_empty();
   return {};
 }
 
-IoResult<void> Segment::remove_files() {
-  const MutexLock lock(mutex_);
-  if (files_.is_shared(*directory_)) close_locked();
-  for (const auto extension : {kLog, kOffsets, kTimes, kTransactions}) {
-    auto done = files_.remove_file(path_locked(extension));
-    if (!done && !done.error().is_not_found()) return done;
-  }
-  deleted_.store(true, std::memory_order_release);
-  return {};
-}
-
-void Segment::set_directory(std::shared_ptr<const std::string> directory) {
-  const MutexLock lock(mutex_);
-  directory_ = std::move(directory);
-}
-
 IoResult<bool> Segment::put_back() {
-  const auto removed = log_.get();
+  const auto removed = files_.log_if_open();
   if (!removed) return false;
   // On a folder of Windows, a removed file has no size, but can still be read.
   std::array<std::uint8_t, 1> last{};
@@ -550,35 +372,22 @@ IoResult<bool> Segment::put_back() {
   const auto aborts = aborted();
   if (!aborts) return std::unexpected(aborts.error());
   std::string aside = path(".log.damaged");
-  while (exists(files_, aside)) aside += ".damaged";
-  if (auto done = files_.rename(path(kLog), aside); !done && !done.error().is_not_found())
+  while (exists(files_.system(), aside)) aside += ".damaged";
+  if (auto done = files_.system().rename(path(".log"), aside); !done && !done.error().is_not_found())
     return std::unexpected(done.error());
-  if (auto done = write_copy(files_, *removed, size(), path(kLog)); !done)
+  if (auto done = write_copy(files_.system(), *removed, size(), path(".log")); !done)
     return std::unexpected(done.error());
   {
-    const MutexLock lock(mutex_);
+    const MutexLock lock(files_.mutex());
     offsets_.start_empty();
     times_.start_empty();
   }
-  close_files();
+  files_.close();
   auto done = replace_aborted(*aborts);
   if (done) done = rebuild_indexes();
-  if (done) done = files_.sync_directory(parent_path(path(kLog)));
+  if (done) done = files_.system().sync_directory(parent_path(path(".log")));
   if (!done) return std::unexpected(done.error());
   return true;
-}
-
-void Segment::close_files() {
-  log_.close();  // without the mutex, because freeing a removed file takes long
-  const MutexLock lock(mutex_);
-  close_locked();
-}
-
-void Segment::close_locked() {
-  log_.close();
-  offsets_.close_file();
-  times_.close_file();
-  transactions_.close_file();
 }
 
 // --- what the time index tells, and the repair of damaged indexes ---
@@ -587,7 +396,7 @@ IoResult<std::optional<FoundBatch>> Segment::batch_of(const TimeEntry& entry) co
   const std::int64_t offset = base_offset_ + entry.relative_offset;
   const auto near = entry_before(offset);
   if (!near) return std::unexpected(near.error());
-  const auto log = file_locked();
+  const auto log = files_.open(SegmentFiles::kLog);
   if (!log) return std::unexpected(log.error());
   const auto batch =
       search(**log, *near, 0, size(), [offset](const FoundBatch& one) { return one.next_offset > offset; });
@@ -611,13 +420,11 @@ IoResult<TimestampMark> Segment::largest_from(File& file, const Entry& entry, Ti
 // the last batches usually have a larger one.
 IoResult<void> Segment::load_largest() const {
   if (largest_known_) return {};
-  const std::string path = path_locked(kTimes);
-  if (auto done = times_.load(path); !done) return done;
-  const auto last = times_.last(path);
+  const auto last = times_.last();
   if (!last) return std::unexpected(last.error());
   const auto named = *last ? batch_of(**last) : IoResult<std::optional<FoundBatch>>();
   if (!named) return std::unexpected(named.error());
-  const auto log = file_locked();
+  const auto log = files_.open(SegmentFiles::kLog);
   if (!log) return std::unexpected(log.error());
   TimestampMark indexed;
   if (*named) indexed = {(*last)->timestamp, base_offset_ + (*last)->relative_offset};
@@ -633,7 +440,7 @@ IoResult<void> Segment::load_largest() const {
 }
 
 IoResult<TimestampMark> Segment::largest_timestamp() const {
-  const MutexLock lock(mutex_);
+  const MutexLock lock(files_.mutex());
   if (auto done = load_largest(); !done) return std::unexpected(done.error());
   return largest_;
 }
@@ -641,17 +448,17 @@ IoResult<TimestampMark> Segment::largest_timestamp() const {
 IoResult<std::int64_t> Segment::newest_ms() const {
   const auto largest = largest_timestamp();
   if (!largest) return std::unexpected(largest.error());
-  return largest->timestamp >= 0 ? IoResult<std::int64_t>(largest->timestamp) : modified_ms();
+  return largest->timestamp >= 0 ? IoResult<std::int64_t>(largest->timestamp) : files_.modified_ms();
 }
 
 IoResult<std::int64_t> Segment::verified_newest_ms() const {
-  ReleasableLock lock(mutex_);
+  ReleasableLock lock(files_.mutex());
   if (auto done = load_largest(); !done) return std::unexpected(done.error());
   if (!largest_verified_) {
     const TimestampMark known = largest_;
     const auto from = entry_before(known.offset);
     if (!from) return std::unexpected(from.error());
-    const auto log = file_locked();
+    const auto log = files_.open(SegmentFiles::kLog);
     if (!log) return std::unexpected(log.error());
     lock.unlock();
     const auto largest = largest_from(**log, *from, known);
@@ -664,8 +471,7 @@ IoResult<std::int64_t> Segment::verified_newest_ms() const {
     largest_verified_ = true;
   }
   // If the index and the batches disagree, it may be a batch that is damaged.
-  const std::string path = path_locked(kTimes);
-  const auto last = times_.last(path);
+  const auto last = times_.last();
   if (!last) return std::unexpected(last.error());
   if (*last && (*last)->timestamp > largest_.timestamp) return (*last)->timestamp;
   lock.unlock();
@@ -673,11 +479,9 @@ IoResult<std::int64_t> Segment::verified_newest_ms() const {
 }
 
 IoResult<std::int64_t> Segment::offset_before_timestamp(std::int64_t timestamp) const {
-  const MutexLock lock(mutex_);
-  const std::string path = path_locked(kTimes);
-  if (auto done = times_.load(path); !done) return std::unexpected(done.error());
+  const MutexLock lock(files_.mutex());
   // An entry names the first batch with its timestamp; all earlier batches have lower ones.
-  const auto entry = times_.last_while(path, [&](const TimeEntry& at) { return at.timestamp <= timestamp; });
+  const auto entry = times_.last_while([&](const TimeEntry& at) { return at.timestamp <= timestamp; });
   if (!entry) return std::unexpected(entry.error());
   if (!*entry) return base_offset_;
   const auto batch = batch_of(**entry);
@@ -690,17 +494,18 @@ IoResult<bool> Segment::has_sound_indexes() const {
   if (has_wrong_entry_) return false;
   {
     // The files are outdated until the indexes are stored.
-    const MutexLock lock(mutex_);
+    const MutexLock lock(files_.mutex());
     if (indexes_changed_) return true;
   }
   const auto offsets =
-      entries_ascend<OffsetEntry>(files_, path(kOffsets), [](const auto& one, const auto& next) {
+      entries_ascend<OffsetEntry>(files_.system(), path(".index"), [](const auto& one, const auto& next) {
         return one.relative_offset < next.relative_offset && one.position < next.position;
       });
   if (!offsets || !*offsets) return offsets;
-  return entries_ascend<TimeEntry>(files_, path(kTimes), [](const auto& one, const auto& next) {
-    return one.timestamp < next.timestamp && one.relative_offset <= next.relative_offset;
-  });
+  return entries_ascend<TimeEntry>(
+      files_.system(), path(".timeindex"), [](const auto& one, const auto& next) {
+        return one.timestamp < next.timestamp && one.relative_offset <= next.relative_offset;
+      });
 }
 
 IoResult<void> Segment::rebuild_indexes() {
@@ -723,7 +528,7 @@ IoResult<void> Segment::rebuild_indexes() {
   });
   if (!end) return std::unexpected(end.error());
   {
-    const MutexLock lock(mutex_);
+    const MutexLock lock(files_.mutex());
     offsets_.start_empty();
     times_.start_empty();
     for (const OffsetEntry& entry : offsets) offsets_.append(entry);
@@ -733,7 +538,7 @@ IoResult<void> Segment::rebuild_indexes() {
     has_wrong_entry_ = false;
   }
   if (auto done = store_indexes(); !done) return done;
-  return sync_indexes();
+  return files_.sync_indexes();
 }
 
 }  // namespace barnabas::storage

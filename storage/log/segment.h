@@ -13,18 +13,13 @@
 #include "common/function_ref.h"
 #include "common/mutex.h"
 #include "records/batch.h"
-#include "storage/files/file_cache.h"
 #include "storage/log/batch_scanner.h"
 #include "storage/log/index_file.h"
 #include "storage/log/offset_order.h"
+#include "storage/log/segment_files.h"
 #include "storage/log/transaction_index.h"
 
 namespace barnabas::storage {
-
-// Returns "00000000000000000042" for 42.
-std::string offset_name(std::int64_t offset);
-// Returns the offset that a file name begins with (20 digits); nullopt if there is none.
-std::optional<std::int64_t> offset_of_name(std::string_view name);
 
 struct TimestampMark {
   std::int64_t timestamp = -1;
@@ -42,11 +37,9 @@ struct FoundBatch {
 };
 
 // Owned by its Log and by reads in progress. One thread writes at a time (the Log's writer mutex). Any thread
-// may look up published batches. The segment's own mutex guards the indexes. Files are opened on demand; the
-// FileCache may close them between two uses.
+// may look up published batches. The mutex of its files guards the indexes.
 class Segment {
  public:
-  // `suffix`: the end of its file names, after the extension; a string literal.
   Segment(FileSystem& files, FileCache& cache, std::shared_ptr<const std::string> directory,
           std::int64_t base_offset, std::int32_t index_interval_bytes, std::int64_t opened_ms,
           std::string_view suffix = "");
@@ -57,14 +50,14 @@ class Segment {
   // Call this once the file holds `size` bytes of whole batches.
   void set_size(std::int64_t size) { size_.store(size, std::memory_order_release); }
   std::int64_t opened_ms() const { return opened_ms_; }
-  std::string path(std::string_view extension) const;
+  SegmentFiles& files() const { return files_; }
+  std::string path(std::string_view extension) const { return files_.path(extension); }
+  IoResult<std::shared_ptr<File>> file() const { return files_.log(); }
 
   // Starts a new segment; existing index files are ignored.
   void start_empty();
 
   // --- writing ---
-  IoResult<std::shared_ptr<File>> file() const;   // must exist
-  IoResult<std::shared_ptr<File>> create_file();  // created and empty
   // Loads what note_batch() and, with `ends_transactions`, note_aborted() need. A read error thus occurs
   // before the batches are written.
   IoResult<void> prepare(bool ends_transactions);
@@ -74,12 +67,9 @@ class Segment {
   IoResult<void> note_aborted(const AbortedEntry& entry);
   // Replaces all entries of the transaction index.
   IoResult<void> replace_aborted(std::span<const AbortedEntry> entries);
-  IoResult<void> sync_aborted() NO_THREAD_SAFETY_ANALYSIS;
   bool index_full(std::int64_t index_bytes) const;
   // Adds the last entry of the time index and writes the indexes to their files.
   IoResult<void> store_indexes();
-  // Makes the stored indexes durable. Any thread.
-  IoResult<void> sync_indexes() NO_THREAD_SAFETY_ANALYSIS;
   // Drops the indexes' content, for rebuilding.
   void reset_indexes();
   // Truncates at `position`, the start of the batch that contains `offset`, and drops index entries from
@@ -117,9 +107,6 @@ class Segment {
   // The offset after the last batch, found from the last index entry on; nullopt if the file does not end
   // with whole batches in ascending order.
   IoResult<std::optional<std::int64_t>> find_end() const;
-  // When the .log file was last written.
-  IoResult<std::int64_t> modified_ms() const;
-  IoResult<void> set_modified_ms(std::int64_t modified_ms);
   struct IndexBytes {
     std::int64_t offsets = 0;
     std::int64_t times = 0;
@@ -146,28 +133,15 @@ class Segment {
   // is still open. Another file with its name gets the ending ".damaged". False if no open file has all
   // records.
   IoResult<bool> put_back();
-  IoResult<void> sync_log() const;
-  // Renames all files to end with ".deleted". Returns their new paths.
-  IoResult<std::vector<std::string>> mark_deleted();
-  // Replaces the suffix of all files with `suffix`, the .log file first. Returns their new paths.
-  IoResult<std::vector<std::string>> change_suffix(std::string_view suffix);
   // True once log and indexes of a closed segment were made durable.
   bool is_durable() const { return durable_.load(std::memory_order_acquire); }
   void set_durable(bool durable) { durable_.store(durable, std::memory_order_release); }
-  bool is_deleted() const { return deleted_.load(std::memory_order_acquire); }
-  IoResult<void> remove_files();
-  void set_directory(std::shared_ptr<const std::string> directory);
-  void close_files();
 
  private:
-  std::string path_locked(std::string_view extension) const REQUIRES(mutex_);
-  IoResult<std::vector<std::string>> rename_files(std::string_view suffix) REQUIRES(mutex_);
-  void close_locked() REQUIRES(mutex_);
-  IoResult<std::shared_ptr<File>> file_locked() const REQUIRES(mutex_);
   // The last entry of the offset index at or below an offset, or a position.
   using Entry = std::optional<OffsetEntry>;
-  IoResult<Entry> entry_before(std::int64_t offset) const REQUIRES(mutex_);
-  IoResult<Entry> entry_at_or_below(std::int64_t position) const REQUIRES(mutex_);
+  IoResult<Entry> entry_before(std::int64_t offset) const REQUIRES(segment_mutex);
+  IoResult<Entry> entry_at_or_below(std::int64_t position) const REQUIRES(segment_mutex);
   // Returns the first batch below `end` for which `stops` is true. Begins at the entry, or at `start` if the
   // entry is missing or wrong.
   using Stops = FunctionRef<bool(const FoundBatch&)>;
@@ -175,36 +149,31 @@ class Segment {
                                              std::int64_t end, Stops stops) const;
   IoResult<std::int64_t> position_of(const IoResult<Entry>& entry) const;
   // The batch that the entry of the time index names; nullopt if the entry is wrong.
-  IoResult<std::optional<FoundBatch>> batch_of(const TimeEntry& entry) const REQUIRES(mutex_);
+  IoResult<std::optional<FoundBatch>> batch_of(const TimeEntry& entry) const REQUIRES(segment_mutex);
   // Returns the largest timestamp of `known` and the batches from the entry on, up to any damage.
   IoResult<TimestampMark> largest_from(File& file, const Entry& entry, TimestampMark known) const;
-  IoResult<void> append_time_entry() REQUIRES(mutex_);
-  IoResult<void> load_largest() const REQUIRES(mutex_);
+  IoResult<void> append_time_entry() REQUIRES(segment_mutex);
+  IoResult<void> load_largest() const REQUIRES(segment_mutex);
 
-  FileSystem& files_;
   const std::int64_t base_offset_;
   const std::int32_t index_interval_bytes_;
   const std::int64_t opened_ms_;
   std::atomic<std::int64_t> size_{0};
-  std::atomic<bool> deleted_{false};
   std::atomic<bool> durable_{false};
   mutable std::atomic<bool> has_wrong_entry_{false};
   mutable OffsetOrder order_;
-  mutable CachedFile log_;
+  mutable SegmentFiles files_;
 
-  mutable Mutex mutex_;
-  std::shared_ptr<const std::string> directory_ GUARDED_BY(mutex_);
-  std::string_view suffix_ GUARDED_BY(mutex_);
-  mutable IndexFile<OffsetEntry> offsets_ GUARDED_BY(mutex_);
-  mutable IndexFile<TimeEntry> times_ GUARDED_BY(mutex_);
-  mutable TransactionIndex transactions_ GUARDED_BY(mutex_);
-  std::int64_t bytes_since_entry_ GUARDED_BY(mutex_) = 0;
-  mutable TimestampMark largest_ GUARDED_BY(mutex_);
-  mutable bool largest_known_ GUARDED_BY(mutex_) = false;
-  mutable bool largest_verified_ GUARDED_BY(mutex_) = false;
-  mutable std::optional<std::int64_t> first_timestamp_ GUARDED_BY(mutex_);
-  std::optional<std::uint32_t> offsets_sum_ GUARDED_BY(mutex_);
-  bool indexes_changed_ GUARDED_BY(mutex_) = false;
+  mutable IndexFile<OffsetEntry> offsets_ GUARDED_BY(segment_mutex){files_};
+  mutable IndexFile<TimeEntry> times_ GUARDED_BY(segment_mutex){files_};
+  mutable TransactionIndex transactions_ GUARDED_BY(segment_mutex){files_};
+  std::int64_t bytes_since_entry_ GUARDED_BY(segment_mutex) = 0;
+  mutable TimestampMark largest_ GUARDED_BY(segment_mutex);
+  mutable bool largest_known_ GUARDED_BY(segment_mutex) = false;
+  mutable bool largest_verified_ GUARDED_BY(segment_mutex) = false;
+  mutable std::optional<std::int64_t> first_timestamp_ GUARDED_BY(segment_mutex);
+  std::optional<std::uint32_t> offsets_sum_ GUARDED_BY(segment_mutex);
+  bool indexes_changed_ GUARDED_BY(segment_mutex) = false;
 };
 
 }  // namespace barnabas::storage

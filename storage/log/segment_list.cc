@@ -79,7 +79,7 @@ StorageResult<void> SegmentList::remove(std::span<const SegmentPtr> removed, con
   // What a kill leaves of a cut log is its beginning, so that no segments seem to be missing before it.
   for (std::size_t i = 0; i < removed.size(); ++i) {
     const SegmentPtr& segment = removed[truncates_end ? removed.size() - 1 - i : i];
-    auto renamed = segment->mark_deleted();
+    auto renamed = segment->files().mark_deleted();
     if (!renamed) return failure(renamed.error());
     const std::string snapshot =
         concat(folder_.directory(), '/', offset_name(segment->base_offset()), ".snapshot");
@@ -88,7 +88,7 @@ StorageResult<void> SegmentList::remove(std::span<const SegmentPtr> removed, con
     else if (!done.error().is_not_found())
       return failure(done.error());
     for (std::string& path : *renamed) folder_.environment().deletions.add_file(std::move(path), due);
-    segment->close_files();
+    segment->files().close();
   }
   folder_.note_new_names();
   return {};

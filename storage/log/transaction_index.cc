@@ -25,9 +25,9 @@ void TransactionIndex::start_empty() {
   stale_ = true;
 }
 
-IoResult<void> TransactionIndex::load(const std::string& path) {
+IoResult<void> TransactionIndex::load() {
   if (loaded_) return {};
-  auto file = file_.open(path, OpenMode::kReadWrite);
+  auto file = files_.open(SegmentFiles::kTransactions);
   if (!file && file.error().is_not_found()) {
     loaded_ = true;
     return {};
@@ -43,7 +43,8 @@ IoResult<void> TransactionIndex::load(const std::string& path) {
     if (!AbortedEntry::decode(bytes.data() + at, entry) ||
         (!entries_.empty() && entry.last_offset <= entries_.back().last_offset)) {
       entries_.clear();
-      return std::unexpected(IoError{EINVAL, "corrupt transaction index " + path});
+      return std::unexpected(
+          IoError{EINVAL, "corrupt transaction index " + files_.path_locked(SegmentFiles::kTransactions)});
     }
     entries_.push_back(entry);
   }
@@ -52,9 +53,10 @@ IoResult<void> TransactionIndex::load(const std::string& path) {
   return {};
 }
 
-IoResult<void> TransactionIndex::store(const std::string& path) {
+IoResult<void> TransactionIndex::store() {
   if (!stale_ && stored_ == entries_.size()) return {};
-  auto file = file_.open(path, entries_.empty() ? OpenMode::kReadWrite : OpenMode::kCreate);
+  auto file =
+      files_.open(SegmentFiles::kTransactions, entries_.empty() ? OpenMode::kReadWrite : OpenMode::kCreate);
   if (!file && file.error().is_not_found()) {
     stale_ = false;
     return {};
@@ -73,19 +75,14 @@ IoResult<void> TransactionIndex::store(const std::string& path) {
   return {};
 }
 
-IoResult<void> TransactionIndex::truncate(const std::string& path, std::int64_t offset) {
+IoResult<void> TransactionIndex::truncate(std::int64_t offset) {
+  if (auto done = load(); !done) return done;
   while (!entries_.empty() && entries_.back().last_offset >= offset) entries_.pop_back();
   if (entries_.size() >= stored_) return {};
-  auto file = file_.open(path, OpenMode::kReadWrite);
+  auto file = files_.open(SegmentFiles::kTransactions);
   if (!file) return std::unexpected(file.error());
   stored_ = entries_.size();
   return (*file)->truncate(static_cast<std::int64_t>(stored_ * AbortedEntry::kBytes));
-}
-
-IoResult<void> TransactionIndex::sync(const std::string& path) {
-  auto file = file_.open(path, OpenMode::kReadWrite);
-  if (!file) return std::unexpected(file.error());
-  return (*file)->sync();
 }
 
 }  // namespace barnabas::storage

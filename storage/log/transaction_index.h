@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/files/file_cache.h"
+#include "storage/log/segment_files.h"
 
 namespace barnabas::storage {
 
@@ -28,25 +28,22 @@ struct AbortedEntry {
 // exists only once it has an entry. Guarded by its segment's mutex.
 class TransactionIndex {
  public:
-  explicit TransactionIndex(FileCache& cache) : file_(cache) {}
+  explicit TransactionIndex(SegmentFiles& files) : files_(files) {}
 
   // Starts without entries and ignores the file's content; the next store() empties the file.
   void start_empty();
   // Ignores an incomplete last entry. EINVAL for an unknown version or entries out of order.
-  IoResult<void> load(const std::string& path);
+  IoResult<void> load() REQUIRES(segment_mutex);
   // Requires load() or start_empty(). Marker offsets must ascend.
   void append(const AbortedEntry& entry) { entries_.push_back(entry); }
   // Writes the entries that the file does not have yet.
-  IoResult<void> store(const std::string& path);
+  IoResult<void> store() REQUIRES(segment_mutex);
   std::span<const AbortedEntry> entries() const { return entries_; }
   // Drops entries whose marker is at or above `offset`.
-  IoResult<void> truncate(const std::string& path, std::int64_t offset);
-  // ENOENT if there never was an entry. Does not need the mutex.
-  IoResult<void> sync(const std::string& path);
-  void close_file() { file_.close(); }
+  IoResult<void> truncate(std::int64_t offset) REQUIRES(segment_mutex);
 
  private:
-  CachedFile file_;
+  SegmentFiles& files_;
   bool loaded_ = false;
   bool stale_ = false;  // an existing file is outdated; store() empties it
   std::vector<AbortedEntry> entries_;

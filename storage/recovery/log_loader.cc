@@ -368,11 +368,11 @@ StorageResult<void> LogLoader::drop_segments(std::size_t first, bool keeps_recor
     loader_logger.warn("Removing segment ", segments[i]->base_offset(), " of ", log_.partition(),
                        ", because records next to it are invalid or missing");
     log_.segment_list().subtract_bytes(segments[i]->size());
-    segments[i]->close_files();
+    segments[i]->files().close();
     if (const std::string name = file_name(segments[i]->base_offset(), kLogSuffix);
         keeps_records && segments[i]->size() > 0)
       if (auto done = listing_.rename(name, name + ".damaged"); !done) return done;
-    if (auto done = segments[i]->remove_files(); !done) return log_.folder().io_failure(done.error());
+    if (auto done = segments[i]->files().remove(); !done) return log_.folder().io_failure(done.error());
     log_.folder().note_new_names();
     const MutexLock state(log_.locks().state());
     log_.segment_list().pop_back();

@@ -25,7 +25,7 @@ StorageResult<ExportedSegment> export_segment(Log& log, const Segment& segment, 
     return fail(StorageErrorCode::kDamaged, concat("this replica of ", log.partition(), " is damaged"));
 
   const MutexLock swap(log.locks().swap());
-  if (log.folder().is_closed() || segment.is_deleted())
+  if (log.folder().is_closed() || segment.files().are_deleted())
     return fail(StorageErrorCode::kClosed, "the segment was deleted");
   auto prefix = log.tiering().prefix_until(end);
   if (!prefix) return std::unexpected(prefix.error());

@@ -32,16 +32,16 @@ Buffer unhex(std::string_view text) {
   return bytes;
 }
 
-class SegmentFiles : public ::testing::Test {
+class SegmentIndexes : public ::testing::Test {
  protected:
-  SegmentFiles() { EXPECT_TRUE(make_directories(files, "/p")); }
+  SegmentIndexes() { EXPECT_TRUE(make_directories(files, "/p")); }
   SimulatedFileSystem files;
   const ChosenFolder traits_of_files{files};
   FileCache cache{files, 10};
   Segment segment{files, cache, std::make_shared<const std::string>("/p"), 50, 4096, 0};
 };
 
-TEST_F(SegmentFiles, OffsetAndTimeIndexHaveKafkasBytes) {
+TEST_F(SegmentIndexes, OffsetAndTimeIndexHaveKafkasBytes) {
   segment.start_empty();
   // A batch gets an entry when more than 4096 bytes lie before its start.
   ASSERT_TRUE(segment.note_batch(0, 4100, 54, 1'600'000'000'000));
@@ -55,7 +55,7 @@ TEST_F(SegmentFiles, OffsetAndTimeIndexHaveKafkasBytes) {
             "0000018bcfe56800000000050000018bcfe568010000000a");
 }
 
-TEST_F(SegmentFiles, EqualTimestampsAddNoTimeEntry) {
+TEST_F(SegmentIndexes, EqualTimestampsAddNoTimeEntry) {
   segment.start_empty();
   for (int i = 0; i < 5; ++i) ASSERT_TRUE(segment.note_batch(i * 5000, 5000, 50 + i, 1'700'000'000'000));
   ASSERT_TRUE(segment.store_indexes());
@@ -63,21 +63,21 @@ TEST_F(SegmentFiles, EqualTimestampsAddNoTimeEntry) {
   EXPECT_EQ(files.content("/p/00000000000000000050.timeindex")->size(), 12u);
 }
 
-TEST_F(SegmentFiles, BatchesWithoutTimestampLeaveTheTimeIndexEmpty) {
+TEST_F(SegmentIndexes, BatchesWithoutTimestampLeaveTheTimeIndexEmpty) {
   segment.start_empty();
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(segment.note_batch(i * 5000, 5000, 50 + i, -1));
   ASSERT_TRUE(segment.store_indexes());
   EXPECT_EQ(files.content("/p/00000000000000000050.timeindex")->size(), 0u);
 }
 
-TEST_F(SegmentFiles, TransactionIndexHasKafkasBytes) {
+TEST_F(SegmentIndexes, TransactionIndexHasKafkasBytes) {
   segment.start_empty();
   ASSERT_TRUE(segment.note_aborted({1000, 52, 58, 59}));
   EXPECT_EQ(hex(*files.content("/p/00000000000000000050.txnindex")),
             "000000000000000003e80000000000000034000000000000003a000000000000003b");
 }
 
-TEST_F(SegmentFiles, TransactionIndexIgnoresIncompleteLastEntry) {
+TEST_F(SegmentIndexes, TransactionIndexIgnoresIncompleteLastEntry) {
   files.put("/p/00000000000000000050.txnindex",
             unhex("0000 00000000000003e8 0000000000000034 000000000000003a 000000000000003b 0000 00"));
   const auto entries = segment.aborted();
@@ -86,7 +86,7 @@ TEST_F(SegmentFiles, TransactionIndexIgnoresIncompleteLastEntry) {
   EXPECT_EQ(entries->front(), (AbortedEntry{1000, 52, 58, 59}));
 }
 
-TEST_F(SegmentFiles, TransactionIndexRefusesAnUnknownVersion) {
+TEST_F(SegmentIndexes, TransactionIndexRefusesAnUnknownVersion) {
   files.put("/p/00000000000000000050.txnindex",
             unhex("0001 00000000000003e8 0000000000000034 000000000000003a 000000000000003b"));
   EXPECT_FALSE(segment.aborted());
@@ -96,18 +96,18 @@ TEST(IndexFile, LooksUpInTheFileAndInMemoryAlike) {
   SimulatedFileSystem files;
   const ChosenFolder traits_of_files{files};
   FileCache cache(files, 10);
-  IndexFile<OffsetEntry> index(cache);
+  SegmentFiles segment(files, cache, std::make_shared<const std::string>(), 0, "");
+  IndexFile<OffsetEntry> index(segment);
   index.start_empty();
   constexpr int kEntries = 3000;  // several blocks
   for (int i = 0; i < kEntries; ++i) {
     index.append({10 * i, 100 * i});
     if (i == 1000 || i == 2500) {
-      ASSERT_TRUE(index.store("/x"));
+      ASSERT_TRUE(index.store());
     }
   }
   for (int target = -5; target < 10 * kEntries + 20; target += 7) {
-    const auto entry =
-        index.last_while("/x", [&](const OffsetEntry& at) { return at.relative_offset <= target; });
+    const auto entry = index.last_while([&](const OffsetEntry& at) { return at.relative_offset <= target; });
     ASSERT_TRUE(entry);
     if (target < 0) {
       EXPECT_FALSE(*entry);
@@ -122,16 +122,17 @@ TEST(IndexFile, TruncatesInTheFileAndInMemory) {
   SimulatedFileSystem files;
   const ChosenFolder traits_of_files{files};
   FileCache cache(files, 10);
-  IndexFile<TimeEntry> index(cache);
+  SegmentFiles segment(files, cache, std::make_shared<const std::string>(), 0, "");
+  IndexFile<TimeEntry> index(segment);
   index.start_empty();
   for (int i = 0; i < 10; ++i) index.append({i, i});
-  ASSERT_TRUE(index.store("/x"));
+  ASSERT_TRUE(index.store());
   for (int i = 10; i < 20; ++i) index.append({i, i});
-  ASSERT_TRUE(index.truncate("/x", 15));
+  ASSERT_TRUE(index.truncate(15));
   EXPECT_EQ(index.size(), 15);
-  ASSERT_TRUE(index.truncate("/x", 4));
+  ASSERT_TRUE(index.truncate(4));
   EXPECT_EQ(index.size(), 4);
-  EXPECT_EQ(files.content("/x")->size(), 48u);
+  EXPECT_EQ(files.content(segment.path(".timeindex"))->size(), 48u);
 }
 
 TEST(ProducerSnapshot, HasKafkasBytes) {

@@ -299,7 +299,7 @@ TEST_F(Tiering, RetentionDeletesSegmentsWithoutACopy) {
 TEST_F(Tiering, FutureTimestampKeepsNoSegmentOnTheDisk) {
   ASSERT_TRUE(append(*leader.log, make_batch({.timestamp = 9'000'000'000'000})));
   leader.write(30);
-  ASSERT_TRUE(leader.log->cleaning_view().segments[0]->set_modified_ms(0));
+  ASSERT_TRUE(leader.log->cleaning_view().segments[0]->files().set_modified_ms(0));
   leader.config.local_retention_bytes = -1;
   leader.config.local_retention_ms = leader.config.remote_copy_lag_ms = 1000;
   leader.reconfigure();

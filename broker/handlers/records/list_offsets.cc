@@ -144,7 +144,7 @@ Offsets offsets_until(const storage::Log& log, std::int64_t timestamp, std::int6
   for (const auto& segment : view.segments) {
     offsets.push_back(std::max(segment->base_offset(), view.log_start_offset));
     if (timestamp < 0) continue;
-    const auto modified_ms = segment->modified_ms();
+    const auto modified_ms = segment->files().modified_ms();
     if (!modified_ms) return unexpected(ErrorCode::kKafkaStorageError);
     if (*modified_ms <= timestamp) count = offsets.size();
   }
