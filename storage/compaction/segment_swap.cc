@@ -27,8 +27,7 @@ StorageResult<void> retire_source(Log& log, const SegmentPtr& source, bool keeps
   auto renamed = source->files().mark_deleted();
   if (!renamed) return log.folder().fatal_failure(renamed.error());
   if (!keeps_snapshot) {
-    const std::string snapshot =
-        concat(log.directory(), '/', offset_name(source->base_offset()), ".snapshot");
+    const std::string snapshot = snapshot_path(log.directory(), source->base_offset());
     if (auto done = log.files().rename(snapshot, snapshot + ".deleted"); done)
       renamed->push_back(snapshot + ".deleted");
     else if (!done.error().is_not_found())

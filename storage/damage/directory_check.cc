@@ -77,10 +77,6 @@ class LogExamination {
   }
 
  private:
-  static std::string name_of(std::int64_t base, std::string_view ending) {
-    return concat(offset_name(base), ending);
-  }
-
   void add(FindingKind kind, std::string_view name, std::string problem, std::string_view outcome) {
     result_.findings.push_back({kind, join_path(path_, name), std::move(problem), outcome});
   }
@@ -117,16 +113,15 @@ class LogExamination {
       add(known_.clean ? FindingKind::kRebuilt : FindingKind::kTornEnd, kInventoryName,
           "the checksum is wrong", "The node writes a new inventory. Files that are missing go unnoticed.");
     std::optional<Damage> mark = inventory_ ? inventory_->damage : std::nullopt;
-    if (inventory_ && inventory_->has_only_damage()) inventory_.reset();
+    synced_ = apply_inventory(known_, inventory_);
     if (inventory_)
       std::erase_if(inventory_->segments, [this](const Inventory::Listed& listed) {
-        if (!names_.contains(name_of(listed.base_offset, ".log.swap"))) return false;
+        if (!names_.contains(file_name(listed.base_offset, ".log.swap"))) return false;
         swap_bytes_[listed.base_offset] = listed.bytes;
         inventory_->is_whole = false;
         return true;
       });
     result_.has_inventory = inventory_.has_value();
-    synced_ = apply_inventory(known_, inventory_);
     settled_ = known_.clean ? INT64_MAX : known_.recovery_point;
     // The files of a segment are replaced one by one.
     if (std::ranges::any_of(names_, [](const std::string& name) { return name.ends_with(".swap"); }))
@@ -151,37 +146,32 @@ class LogExamination {
   }
 
   void check_epochs() {
-    constexpr std::string_view kName = "leader-epoch-checkpoint";
-    const auto content = content_of(kName);
+    const auto content = content_of(kEpochsName);
     if (!content) return;
     auto epochs = LeaderEpochCache::parse(as_text(*content));
-    if (!epochs) return add(FindingKind::kRebuilt, kName, epochs.error().message, kOutcomeOfRebuild);
+    if (!epochs) return add(FindingKind::kRebuilt, kEpochsName, epochs.error().message, kOutcomeOfRebuild);
     if (!inventory_) return;
-    if (inventory_->crc_of(*epochs) != inventory_->epochs_crc) {
-      inventory_->is_whole = false;
-      return add(FindingKind::kRebuilt, kName, "the leader epochs differ from the inventory",
+    if (!confirm_epochs(*inventory_, *epochs))
+      return add(FindingKind::kRebuilt, kEpochsName, "the leader epochs differ from the inventory",
                  kOutcomeOfRebuild);
-    }
     epochs_ = std::move(*epochs);
   }
 
   void check_segments() {
-    std::map<std::int64_t, const Inventory::Listed*> segments;  // by base offset; null if not listed
+    std::set<std::int64_t> segments;  // their base offsets
     for (const std::string& name : names_)
-      if (const auto base = offset_of_name(name); base && name == name_of(*base, ".log"))
-        if (!check_stray(*base, name)) segments[*base];
+      if (const auto base = offset_of_file(name, ".log"); base && !check_stray(*base, name))
+        segments.insert(*base);
     if (inventory_)
-      for (const Inventory::Listed& listed : inventory_->segments) segments[listed.base_offset] = &listed;
+      for (const Inventory::Listed& listed : inventory_->segments) segments.insert(listed.base_offset);
     const std::int64_t start = known_.log_start_offset;
-    result_.start_offset = segments.empty() ? start : std::max(start, segments.begin()->first);
+    result_.start_offset = segments.empty() ? start : std::max(start, *segments.begin());
     result_.end_offset = result_.start_offset;
     for (auto at = segments.begin(); at != segments.end() && !is_torn_; ++at) {
-      const auto next = std::next(at) == segments.end() ? std::nullopt : std::optional(std::next(at)->first);
-      if (!next || *next > start) check_one_segment(at->first, next, at->second);
+      const auto next = std::next(at) == segments.end() ? std::nullopt : std::optional(*std::next(at));
+      if (!next || *next > start) check_one_segment(*at, next);
     }
-    if (const std::int64_t ended = checkpointed_end(known_); result_.end_offset < ended)
-      add_records({result_.end_offset, ended,
-                   concat("the log ends at offset ", result_.end_offset, ", but ended at ", ended)});
+    if (const auto lost = find_lost_end(known_, result_.end_offset)) add_records(*lost);
   }
 
   // Returns whether a start removes the segment.
@@ -198,12 +188,12 @@ class LogExamination {
   void check_swaps() {
     std::optional<bool> has_sources;
     for (const std::string& name : names_) {
-      const auto base = offset_of_name(name);
-      if (!base || name != name_of(*base, ".log.swap")) continue;
-      if (!has_sources) has_sources = names_.contains(name_of(*base, ".log"));  // the first source goes first
+      const auto base = offset_of_file(name, ".log.swap");
+      if (!base) continue;
+      if (!has_sources)
+        has_sources = names_.contains(file_name(*base, ".log"));  // the first source goes first
       const auto file = files_.open(join_path(path_, name), OpenMode::kRead);
-      if (!is_readable(name, file)) continue;
-      const auto size = (*file)->size();
+      const auto size = file ? (*file)->size() : std::unexpected(file.error());
       if (!is_readable(name, size)) continue;
       StoredSegment stored{*base, *size, {}};
       if (inventory_ && inventory_->next_base(*base) != INT64_MAX)
@@ -223,16 +213,14 @@ class LogExamination {
   }
 
   // `next`: the base offset of the following segment.
-  void check_one_segment(std::int64_t base, std::optional<std::int64_t> next,
-                         const Inventory::Listed* listed) {
-    const std::string name = name_of(base, ".log");
+  void check_one_segment(std::int64_t base, std::optional<std::int64_t> next) {
+    const std::string name = file_name(base, ".log");
     StoredSegment stored{base, 0, next, inventory_ ? &*inventory_ : nullptr, synced_};
     const std::int64_t reached = stored.reached_offset();
     result_.end_offset = std::max(result_.end_offset, reached);
     if (!names_.contains(name)) return add_records({base, reached, concat(name, " is missing")});
     const auto file = files_.open(join_path(path_, name), OpenMode::kRead);
-    if (!is_readable(name, file)) return;
-    const auto size = (*file)->size();
+    const auto size = file ? (*file)->size() : std::unexpected(file.error());
     if (!is_readable(name, size)) return;
     stored.bytes = *size;
     const auto found = stored.check(**file, epochs_);
@@ -251,7 +239,7 @@ class LogExamination {
       check_unsynced(**file, name, {found->bytes, *size, end, stored.range().end_offset});
     // A start rebuilds the indexes of segments above the recovery point, so they need no check.
     if (next.value_or(INT64_MAX) > settled_) return;
-    check_aborts(base, listed);
+    check_aborts(base);
     if (!damage && *size > 0) check_indexes(**file, {0, *size, base, end});
   }
 
@@ -269,25 +257,21 @@ class LogExamination {
         "It was not synced when the node stopped. A start ends the log there.");
   }
 
-  void check_aborts(std::int64_t base, const Inventory::Listed* listed) {
-    const std::string name = name_of(base, ".txnindex");
+  void check_aborts(std::int64_t base) {
+    const std::string name = file_name(base, ".txnindex");
     const auto bytes = content_of(name);
     if (!bytes) return;
-    std::vector<AbortedEntry> aborted(bytes->size() / AbortedEntry::kBytes);
-    bool is_sound = true;
-    for (std::size_t i = 0; i < aborted.size() && is_sound; ++i)
-      is_sound = AbortedEntry::decode(bytes->data() + i * AbortedEntry::kBytes, aborted[i]) &&
-                 (i == 0 || aborted[i - 1].last_offset < aborted[i].last_offset);
-    if (!is_sound)
+    const auto aborted = parse_aborted(*bytes);
+    if (!aborted)
       add(FindingKind::kRebuilt, name, "an entry is invalid", kOutcomeOfRebuild);
-    else if (listed != nullptr && listed->aborted_crc != inventory_->crc_of(aborted))
+    else if (!lists_aborts(inventory_, base, *aborted).value_or(true))
       add(FindingKind::kRebuilt, name, "the aborted transactions differ from the inventory",
           kOutcomeOfRebuild);
   }
 
   void check_indexes(File& file, const FileRange& range) {
     const std::int64_t base = range.offset;
-    const std::string offsets_name = name_of(base, ".index"), times_name = name_of(base, ".timeindex");
+    const std::string offsets_name = file_name(base, ".index"), times_name = file_name(base, ".timeindex");
     auto offset_bytes = content_of(offsets_name), time_bytes = content_of(times_name);
     if (!offset_bytes || !time_bytes) return;
     IndexWalk<OffsetEntry> offsets(std::move(*offset_bytes));
@@ -296,7 +280,7 @@ class LogExamination {
     BatchScanner scanner(file, 0, range.end_position, BatchScanner::Depth::kHeaders, 1 << 16);
     for (;;) {
       const auto outcome = scanner.next();
-      if (!is_readable(name_of(base, ".log"), outcome)) return;
+      if (!is_readable(file_name(base, ".log"), outcome)) return;
       if (*outcome == ScanOutcome::kEnd) break;
       if (*outcome != ScanOutcome::kBatch) return;  // messages of magic 0 or 1
       const records::BatchView& batch = scanner.batch();
@@ -329,8 +313,8 @@ class LogExamination {
 
   void check_producer_snapshots() {
     for (const std::string& name : names_) {
-      const auto offset = offset_of_name(name);
-      if (!offset || *offset >= settled_ || name != name_of(*offset, ".snapshot")) continue;
+      const auto offset = offset_of_file(name, ".snapshot");
+      if (!offset || *offset >= settled_) continue;
       const auto bytes = content_of(name);
       if (!bytes) continue;
       if (const auto loaded = ProducerState().load_snapshot(*bytes, 0, INT64_MAX); !loaded)
@@ -388,7 +372,7 @@ IoResult<ExaminedDirectory> examine_directory(FileSystem& files, const std::stri
   std::map<TopicPartition, std::int64_t> absent(known.recovery_points.begin(), known.recovery_points.end());
   for (const DirectoryEntry& entry : *entries) {
     const auto partition = entry.is_directory ? partition_of_directory(entry.name) : std::nullopt;
-    if (!partition || entry.name == "__cluster_metadata-0") continue;
+    if (!partition || entry.name == kMetadataLog) continue;
     if (!absent.contains(*partition) && is_foreign_folder(files, join_path(path, entry.name))) continue;
     ++result.logs;
     absent.erase(*partition);
@@ -408,7 +392,7 @@ IoResult<ExaminedDirectory> examine_directory(FileSystem& files, const std::stri
   if (!identity)
     result.findings.push_back({FindingKind::kUnusable, identity_path, identity.error().message,
                                "The node does not use this directory until you restore the file."});
-  else if (!*identity && (result.logs > 0 || exists(files, join_path(path, "__cluster_metadata-0"))))
+  else if (!*identity && (result.logs > 0 || exists(files, join_path(path, kMetadataLog))))
     result.findings.push_back({FindingKind::kUnusable, identity_path, "the file is missing",
                                "A start gives the directory a new id, and needs the cluster's id from "
                                "elsewhere. Restore the file."});

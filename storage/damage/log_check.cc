@@ -16,7 +16,7 @@ const Logger log_check_logger("storage.Log");
 // Checks about `max_bytes` from `offset` on, or the whole segment if there is damage among them.
 IoResult<SegmentFindings> check_from(const Segment& segment, const FileRange& whole, std::int64_t offset,
                                      const LeaderEpochCache& epochs, std::int64_t max_bytes) {
-  const std::string name = concat(offset_name(segment.base_offset()), ".log");
+  const std::string name = file_name(segment.base_offset(), ".log");
   const auto file = segment.file();
   if (!file) return std::unexpected(file.error());
   // An index entry leads near the offset. Reading from there also checks the headers that a look-up passes.
@@ -34,7 +34,7 @@ IoResult<SegmentFindings> check_offsets(Segment& segment, const FileRange& whole
                                         const SegmentFindings& last) {
   const auto file = segment.file();
   if (!file) return std::unexpected(file.error());
-  const std::string name = concat(offset_name(segment.base_offset()), ".log");
+  const std::string name = file_name(segment.base_offset(), ".log");
   auto findings = last.offsets_sum ? last : check_segment(**file, name, whole, {});
   if (!findings) return findings;
   if (!segment.offsets_sum()) segment.set_offsets_sum(findings->offsets_sum);

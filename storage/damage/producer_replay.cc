@@ -9,10 +9,6 @@
 
 namespace barnabas::storage {
 
-std::string snapshot_path(const std::string& directory, std::int64_t offset) {
-  return concat(directory, '/', offset_name(offset), ".snapshot");
-}
-
 std::optional<ProducerState> read_producers(FileSystem& files, const std::string& directory,
                                             std::int64_t offset) {
   const auto bytes = read_file(files, snapshot_path(directory, offset));

@@ -12,7 +12,6 @@
 
 namespace barnabas::storage {
 
-std::string snapshot_path(const std::string& directory, std::int64_t offset);
 // The content of the producer snapshot at this offset; nullopt if that is missing or damaged.
 std::optional<ProducerState> read_producers(FileSystem& files, const std::string& directory,
                                             std::int64_t offset);

@@ -11,17 +11,13 @@
 namespace barnabas::storage {
 namespace {
 
-std::string segment_path(const std::string& directory, std::int64_t base_offset) {
-  return concat(directory, '/', offset_name(base_offset), ".log");
-}
-
 // True if the batches may go on at the inventory's end. Those that a truncation has removed there have an
 // earlier leader epoch than the batches that replaced them.
 IoResult<bool> may_continue(FileSystem& files, const std::string& directory, const Inventory& inventory) {
   if (inventory.segments.empty()) return true;
   std::int32_t epoch = -1;
   for (const std::int64_t base : {inventory.segments.back().base_offset, inventory.end}) {
-    const auto file = files.open(segment_path(directory, base), OpenMode::kRead);
+    const auto file = files.open(join_path(directory, file_name(base, ".log")), OpenMode::kRead);
     if (!file && file.error().is_not_found()) return base != inventory.end;
     const auto size = file ? (*file)->size() : std::unexpected(file.error());
     if (!size) return std::unexpected(size.error());
@@ -40,12 +36,12 @@ IoResult<bool> may_continue(FileSystem& files, const std::string& directory, con
 }  // namespace
 
 bool StoredSegment::is_resized() const {
-  const Inventory::Listed* listed = inventory == nullptr ? nullptr : inventory->find(base_offset);
+  const Inventory::Listed* listed = this->listed();
   return listed != nullptr && listed->bytes >= 0 && listed->bytes != bytes;
 }
 
 std::optional<std::uint32_t> StoredSegment::offsets_sum() const {
-  const Inventory::Listed* listed = inventory == nullptr ? nullptr : inventory->find(base_offset);
+  const Inventory::Listed* listed = this->listed();
   return listed != nullptr && listed->bytes == bytes ? listed->offsets_sum : std::nullopt;
 }
 
@@ -61,7 +57,7 @@ std::int64_t StoredSegment::reached_offset() const {
 }
 
 IoResult<SegmentFindings> StoredSegment::check(File& file, const LeaderEpochCache& epochs) const {
-  const std::string name = concat(offset_name(base_offset), ".log");
+  const std::string name = file_name(base_offset, ".log");
   auto findings = check_segment(file, name, range(), epochs, INT64_MAX, synced_offset);
   if (!findings) return findings;
   findings->compare_offsets(offsets_sum(), base_offset);
@@ -79,7 +75,7 @@ IoResult<SegmentFindings> StoredSegment::check(File& file, const LeaderEpochCach
   }
   // A closed segment of the right size may end early because of a compaction. One that was the last when the
   // inventory was written has no size there, and has had records up to the inventory's end.
-  const Inventory::Listed* listed = inventory == nullptr ? nullptr : inventory->find(base_offset);
+  const Inventory::Listed* listed = this->listed();
   const bool was_last = listed != nullptr && listed->bytes < 0 && reached == inventory->end;
   if (!is_resized() && (inventory == nullptr || (reached == next_base && !was_last) || end >= reached))
     return findings;
@@ -133,12 +129,13 @@ IoResult<bool> is_stray_segment(FileSystem& files, const std::string& directory,
   }
   const Inventory::Listed* before = inventory->listed_around(base_offset);
   if (before == nullptr || bytes == 0) return before != nullptr;
-  const auto file = files.open(segment_path(directory, before->base_offset), OpenMode::kRead);
+  const auto file = files.open(join_path(directory, file_name(before->base_offset, ".log")), OpenMode::kRead);
   if (!file && file.error().is_not_found()) return false;
   const auto size = file ? (*file)->size() : std::unexpected(file.error());
   if (!size) return std::unexpected(size.error());
   const std::int64_t end = std::min(inventory->next_base(base_offset), inventory->end);
-  if (inventory->is_whole && before->bytes == *size && exists(files, segment_path(directory, end)))
+  if (inventory->is_whole && before->bytes == *size &&
+      exists(files, join_path(directory, file_name(end, ".log"))))
     return true;
   SoundBatches batches(**file, {0, *size, before->base_offset, end});
   // The sources of an interrupted compaction are not listed either. A single batch before them may have a

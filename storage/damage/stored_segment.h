@@ -19,6 +19,7 @@ struct StoredSegment {
   // Records below this offset cannot have been lost in a crash. INT64_MAX after a clean stop.
   std::int64_t synced_offset = INT64_MAX;
 
+  const Inventory::Listed* listed() const { return inventory ? inventory->find(base_offset) : nullptr; }
   bool is_resized() const;
   // What the inventory has for a file of this size.
   std::optional<std::uint32_t> offsets_sum() const;

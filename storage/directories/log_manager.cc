@@ -26,7 +26,7 @@ std::vector<std::string> with_metadata_directory(const LogManagerConfig& config)
   return paths;
 }
 
-constexpr std::string_view kMetadataLog = "__cluster_metadata-0", kRemoteCache = "remote-log-index-cache";
+constexpr std::string_view kRemoteCache = "remote-log-index-cache";
 constexpr std::string_view kFuture = "-future";
 // Clean partitions per loading thread: fewer are not worth another thread.
 constexpr std::size_t kJobsPerThread = 32;

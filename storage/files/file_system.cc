@@ -37,11 +37,14 @@ IoResult<void> File::allocate(std::int64_t bytes) {
 
 IoResult<Buffer> read_file(FileSystem& files, const std::string& path) {
   auto file = files.open(path, OpenMode::kRead);
-  if (!file) return std::unexpected(file.error());
-  const auto size = (*file)->size();
+  return file ? read_whole(**file) : std::unexpected(file.error());
+}
+
+IoResult<Buffer> read_whole(File& file) {
+  const auto size = file.size();
   if (!size) return std::unexpected(size.error());
   Buffer content(static_cast<std::size_t>(*size));
-  const auto got = (*file)->read_at(0, content);
+  const auto got = file.read_at(0, content);
   if (!got) return std::unexpected(got.error());
   content.resize(*got);
   return content;

@@ -123,6 +123,7 @@ class FileSystem {
 };
 
 // Helpers that work with every implementation.
+IoResult<Buffer> read_whole(File& file);
 IoResult<Buffer> read_file(FileSystem& files, const std::string& path);
 // Replaces the file's content durably: after a crash the file has either the old or the new content. Writes
 // and syncs a temporary file in the same directory, renames it and syncs the directory.

@@ -30,10 +30,8 @@ std::int64_t fitting_reserve(FileSystem& files, const std::string& directory, st
                                          : needed;
 }
 
-constexpr std::string_view kReservedEpochsName = "leader-epoch-checkpoint";
-
 bool is_new_and_empty(FileSystem& files, const std::string& partition_directory) {
-  if (files.info(join_path(partition_directory, kReservedEpochsName))) return false;
+  if (files.info(join_path(partition_directory, kEpochsName))) return false;
   const auto entries = files.list(partition_directory);
   return entries && std::ranges::none_of(*entries, [&](const DirectoryEntry& entry) {
            return entry.name.ends_with(".log") &&
@@ -162,7 +160,7 @@ std::optional<Urgency> ReservedFileSystem::urgency_of(std::string_view folder, s
   if (topic == kMetadataTopic)
     return name.ends_with(".snapshot") || name.ends_with("index") ? Urgency::kUpkeep : Urgency::kMetadata;
   // It replaces a file of the same size. Without it, a log cannot be synced and the journal stays.
-  if (name.starts_with(kReservedEpochsName)) return Urgency::kMetadata;
+  if (name.starts_with(kEpochsName)) return Urgency::kMetadata;
   if (std::ranges::count(config_.own_topics, topic) > 0) return Urgency::kUpkeep;
   if (name.ends_with(".log")) return Urgency::kRecords;
   // Producers can create any number of topics.
@@ -182,8 +180,8 @@ ReservedFileSystem::Claim ReservedFileSystem::claim_of(std::string_view path) co
   const std::string_view name = path.substr(path.rfind('/') + 1);
   const auto urgency = reserve ? urgency_of(folder, name) : std::nullopt;
   // These files of many new partitions would leave no space for a start.
-  const bool is_log_state = name.starts_with(kReservedEpochsName) || name.starts_with(kInventoryName) ||
-                            name.ends_with(".snapshot");
+  const bool is_log_state =
+      name.starts_with(kEpochsName) || name.starts_with(kInventoryName) || name.ends_with(".snapshot");
   if (urgency && is_log_state && is_new_and_empty(files_, parent)) return {reserve, Urgency::kCoordinator};
   return urgency ? Claim{reserve, *urgency} : Claim();
 }

@@ -1,14 +1,9 @@
 #include "storage/log/folder_listing.h"
 
-#include "common/text.h"
 #include "storage/log/inventory.h"
 #include "storage/log/segment.h"
 
 namespace barnabas::storage {
-
-std::string file_name(std::int64_t offset, std::string_view extension) {
-  return concat(offset_name(offset), extension);
-}
 
 std::string FolderListing::path_of(const std::string& name) const {
   return join_path(directory_, name);
@@ -23,8 +18,7 @@ StorageResult<void> FolderListing::scan() {
     // The controller deletes the snapshots of the metadata log.
     if (name.ends_with(".deleted") && !name.ends_with(".checkpoint.deleted") && name != kInventoryName)
       if (auto done = remove(name); !done) return done;
-    if (const auto offset = offset_of_name(name); offset && name == file_name(*offset, kSnapshotSuffix))
-      snapshots_.insert(*offset);
+    if (const auto offset = offset_of_file(name, kSnapshotSuffix)) snapshots_.insert(*offset);
   }
   return {};
 }

@@ -36,6 +36,5 @@ class FolderListing {
 };
 
 inline constexpr std::string_view kSnapshotSuffix = ".snapshot";
-std::string file_name(std::int64_t offset, std::string_view extension);
 
 }  // namespace barnabas::storage

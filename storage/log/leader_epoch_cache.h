@@ -12,6 +12,8 @@
 
 namespace barnabas::storage {
 
+inline constexpr std::string_view kEpochsName = "leader-epoch-checkpoint";
+
 struct EpochEntry {
   std::int32_t epoch = 0;
   std::int64_t start_offset = 0;

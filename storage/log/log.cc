@@ -885,7 +885,7 @@ StorageResult<void> Log::close(bool sync) {
   if (snapshot) inventory_.note_news();
   if (sync) {
     if (snapshot) {
-      auto file = files().open(concat(directory(), '/', offset_name(end), ".snapshot"), OpenMode::kReadWrite);
+      auto file = files().open(snapshot_path(directory(), end), OpenMode::kReadWrite);
       if (!file) return folder_.io_failure(file.error());
       if (auto done = (*file)->sync(); !done) return folder_.io_failure(done.error());
     }

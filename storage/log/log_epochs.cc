@@ -32,7 +32,7 @@ StorageResult<void> LogEpochs::write(bool sync) {
     dirty_ = false;
     text = epochs_.to_text();
   }
-  const std::string path = join_path(folder_.directory(), "leader-epoch-checkpoint");
+  const std::string path = join_path(folder_.directory(), kEpochsName);
   auto done = sync ? replace_file(folder_.files(), path, as_bytes(text))
                    : exchange_file(folder_.files(), path, as_bytes(text));
   if (done) return {};

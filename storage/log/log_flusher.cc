@@ -119,8 +119,7 @@ StorageResult<void> LogFlusher::sync_files(FlushExtent extent) {
     if (auto done = segment->files().sync_log(); !done) return log_.folder().sync_failure(done.error());
     if (auto done = segment->files().sync_indexes(); !done) return log_.folder().sync_failure(done.error());
     // The producer snapshot taken when this segment was closed.
-    auto file = log_.files().open(concat(log_.directory(), '/', offset_name(snapshot), ".snapshot"),
-                                  OpenMode::kReadWrite);
+    auto file = log_.files().open(snapshot_path(log_.directory(), snapshot), OpenMode::kReadWrite);
     if (!file && !file.error().is_not_found()) return log_.folder().io_failure(file.error());
     if (file)
       if (auto done = (*file)->sync(); !done) return log_.folder().sync_failure(done.error());

@@ -68,8 +68,7 @@ StorageResult<void> LogInventory::write(std::int64_t end, std::span<const Segmen
        {inventory.segments.empty() ? 0 : inventory.segments.back().base_offset, inventory.end}) {
     if (offset == 0) continue;
     std::array<std::uint8_t, 6> head{};
-    const auto file =
-        files.open(concat(log_.directory(), '/', offset_name(offset), ".snapshot"), OpenMode::kRead);
+    const auto file = files.open(snapshot_path(log_.directory(), offset), OpenMode::kRead);
     if (file && (*file)->read_at(0, head)) inventory.snapshots[offset] = snapshot_crc(head);
   }
   const auto done = write_file(files, log_.directory(), inventory, sync);

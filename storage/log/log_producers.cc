@@ -115,8 +115,7 @@ StorageResult<void> LogProducers::take_snapshot(std::int64_t offset) {
     const MutexLock state(locks_.state());
     bytes = producers_.to_snapshot();
   }
-  auto file = folder_.files().open(concat(folder_.directory(), '/', offset_name(offset), ".snapshot"),
-                                   OpenMode::kTruncate);
+  auto file = folder_.files().open(snapshot_path(folder_.directory(), offset), OpenMode::kTruncate);
   if (!file) return folder_.io_failure(file.error());
   if (auto done = (*file)->write_at(0, ByteView(bytes)); !done) return folder_.io_failure(done.error());
   folder_.note_new_names();

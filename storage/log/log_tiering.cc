@@ -66,7 +66,7 @@ StorageResult<RemotePrefix> LogTiering::prefix_until(std::int64_t end) const {
     prefix.epochs = log_.leader_epochs().cache();
   }
   prefix.epochs.truncate_from_end(end);
-  auto snapshot = read_file(log_.files(), concat(log_.directory(), '/', offset_name(end), ".snapshot"));
+  auto snapshot = read_file(log_.files(), snapshot_path(log_.directory(), end));
   if (!snapshot && !snapshot.error().is_not_found())
     return std::unexpected(to_storage_error(snapshot.error()));
   if (snapshot && ProducerState().load_snapshot(*snapshot, 0, INT64_MAX)) {
@@ -115,7 +115,7 @@ StorageResult<void> LogTiering::continue_after(const RemotePrefix& prefix) {
 StorageResult<void> LogTiering::store_prefix(const RemotePrefix& prefix) {
   if (auto done = log_.inventory().write(INT64_MAX, {}, true); !done) return done;
   if (auto done = log_.segment_list().remove(log_.segment_list().copy(), *log_.config()); !done) return done;
-  const std::string snapshot = concat(log_.directory(), '/', offset_name(prefix.end), ".snapshot");
+  const std::string snapshot = snapshot_path(log_.directory(), prefix.end);
   if (auto done = replace_file(log_.files(), snapshot, prefix.producers); !done)
     return log_.folder().io_failure(done.error());
   {

@@ -31,6 +31,19 @@ std::optional<std::int64_t> offset_of_name(std::string_view name) {
   return parse_number<std::int64_t>(name.substr(0, 20));
 }
 
+std::optional<std::int64_t> offset_of_file(std::string_view name, std::string_view extension) {
+  const auto offset = offset_of_name(name);
+  return offset && name.substr(20) == extension ? offset : std::nullopt;
+}
+
+std::string file_name(std::int64_t offset, std::string_view extension) {
+  return concat(offset_name(offset), extension);
+}
+
+std::string snapshot_path(const std::string& directory, std::int64_t offset) {
+  return concat(directory, '/', offset_name(offset), ".snapshot");
+}
+
 std::string SegmentFiles::path_with(std::string_view extension, std::string_view suffix) const {
   return concat(*directory_, '/', offset_name(base_offset_), extension, suffix);
 }

@@ -14,6 +14,10 @@ namespace barnabas::storage {
 std::string offset_name(std::int64_t offset);
 // Returns the offset that a file name begins with (20 digits); nullopt if there is none.
 std::optional<std::int64_t> offset_of_name(std::string_view name);
+// The same if exactly `extension` follows the digits.
+std::optional<std::int64_t> offset_of_file(std::string_view name, std::string_view extension);
+std::string file_name(std::int64_t offset, std::string_view extension);
+std::string snapshot_path(const std::string& directory, std::int64_t offset);
 
 // Stands for the mutex of any segment in annotations, like the names in log_locks.h.
 extern Mutex segment_mutex;

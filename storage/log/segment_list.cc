@@ -81,8 +81,7 @@ StorageResult<void> SegmentList::remove(std::span<const SegmentPtr> removed, con
     const SegmentPtr& segment = removed[truncates_end ? removed.size() - 1 - i : i];
     auto renamed = segment->files().mark_deleted();
     if (!renamed) return failure(renamed.error());
-    const std::string snapshot =
-        concat(folder_.directory(), '/', offset_name(segment->base_offset()), ".snapshot");
+    const std::string snapshot = snapshot_path(folder_.directory(), segment->base_offset());
     if (auto done = folder_.files().rename(snapshot, snapshot + ".deleted"); done)
       renamed->push_back(snapshot + ".deleted");
     else if (!done.error().is_not_found())

@@ -18,6 +18,15 @@ bool AbortedEntry::decode(const std::uint8_t* from, AbortedEntry& entry) {
   return load_be<std::int16_t>(from) == 0;
 }
 
+std::optional<std::vector<AbortedEntry>> parse_aborted(ByteView content) {
+  std::vector<AbortedEntry> entries(content.size() / AbortedEntry::kBytes);
+  for (std::size_t i = 0; i < entries.size(); ++i)
+    if (!AbortedEntry::decode(content.data() + i * AbortedEntry::kBytes, entries[i]) ||
+        (i > 0 && entries[i].last_offset <= entries[i - 1].last_offset))
+      return std::nullopt;
+  return entries;
+}
+
 void TransactionIndex::start_empty() {
   entries_.clear();
   stored_ = 0;
@@ -33,21 +42,13 @@ IoResult<void> TransactionIndex::load() {
     return {};
   }
   if (!file) return std::unexpected(file.error());
-  const auto size = (*file)->size();
-  if (!size) return std::unexpected(size.error());
-  Buffer bytes(static_cast<std::size_t>(*size));
-  const auto got = (*file)->read_at(0, bytes);
-  if (!got) return std::unexpected(got.error());
-  for (std::size_t at = 0; at + AbortedEntry::kBytes <= *got; at += AbortedEntry::kBytes) {
-    AbortedEntry entry;
-    if (!AbortedEntry::decode(bytes.data() + at, entry) ||
-        (!entries_.empty() && entry.last_offset <= entries_.back().last_offset)) {
-      entries_.clear();
-      return std::unexpected(
-          IoError{EINVAL, "corrupt transaction index " + files_.path_locked(SegmentFiles::kTransactions)});
-    }
-    entries_.push_back(entry);
-  }
+  const auto content = read_whole(**file);
+  if (!content) return std::unexpected(content.error());
+  auto entries = parse_aborted(*content);
+  if (!entries)
+    return std::unexpected(
+        IoError{EINVAL, "corrupt transaction index " + files_.path_locked(SegmentFiles::kTransactions)});
+  entries_ = std::move(*entries);
   stored_ = entries_.size();
   loaded_ = true;
   return {};

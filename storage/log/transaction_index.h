@@ -23,6 +23,9 @@ struct AbortedEntry {
   bool operator==(const AbortedEntry&) const = default;
 };
 
+// Ignores an incomplete last entry. Nullopt for an unknown version or entries out of order.
+std::optional<std::vector<AbortedEntry>> parse_aborted(ByteView content);
+
 // Loaded whole at first use and kept in memory, since aborts are rare. New entries are in memory until
 // store() writes them. Markers in the log are authoritative: recovery rebuilds this file from them. The file
 // exists only once it has an entry. Guarded by its segment's mutex.
@@ -32,7 +35,7 @@ class TransactionIndex {
 
   // Starts without entries and ignores the file's content; the next store() empties the file.
   void start_empty();
-  // Ignores an incomplete last entry. EINVAL for an unknown version or entries out of order.
+  // EINVAL if parse_aborted() refuses the file.
   IoResult<void> load() REQUIRES(segment_mutex);
   // Requires load() or start_empty(). Marker offsets must ascend.
   void append(const AbortedEntry& entry) { entries_.push_back(entry); }

@@ -18,7 +18,7 @@ namespace barnabas::storage {
 namespace {
 
 const Logger loader_logger("storage.LogLoader");
-constexpr std::string_view kLogSuffix = ".log", kEpochs = "leader-epoch-checkpoint";
+constexpr std::string_view kLogSuffix = ".log";
 
 bool is_index_name(std::string_view name) {
   return name.ends_with(".index") || name.ends_with(".timeindex") || name.ends_with(".txnindex");
@@ -176,15 +176,13 @@ StorageResult<void> LogLoader::read_topic_id() {
 
 StorageResult<void> LogLoader::read_epochs() {
   StorageResult<LeaderEpochCache> epochs;
-  if (listing_.names().contains(std::string(kEpochs))) {
-    const auto content = read_file(log_.files(), listing_.path_of(std::string(kEpochs)));
+  if (listing_.names().contains(std::string(kEpochsName))) {
+    const auto content = read_file(log_.files(), listing_.path_of(std::string(kEpochsName)));
     if (!content) return log_.folder().io_failure(content.error());
     epochs = LeaderEpochCache::parse(as_text(*content));
   }
-  if (epochs && inventory_ && inventory_->crc_of(*epochs) != inventory_->epochs_crc) {
+  if (epochs && inventory_ && !confirm_epochs(*inventory_, *epochs))
     epochs = fail(StorageErrorCode::kInvalidFile, "they differ from the inventory");
-    inventory_->is_whole = false;  // it may be a copy from before a truncation
-  }
   const MutexLock state(log_.locks().state());
   if (epochs) {
     log_.leader_epochs().assume(std::move(*epochs));
@@ -224,8 +222,8 @@ StorageResult<void> LogLoader::open_segments() {
   const auto config = log_.config();
   std::map<std::int64_t, std::int64_t> sizes;  // by base offset
   for (const std::string& name : std::set<std::string>(listing_.names())) {
-    const auto base = offset_of_name(name);
-    if (!base || name != file_name(*base, kLogSuffix)) continue;
+    const auto base = offset_of_file(name, kLogSuffix);
+    if (!base) continue;
     const auto info = environment.files.info(listing_.path_of(name));
     if (!info) return log_.folder().io_failure(info.error());
     const auto is_stray =
@@ -250,8 +248,7 @@ StorageResult<void> LogLoader::open_segments() {
     sizes.erase(sizes.begin());
   }
   if (sizes.size() < count_before)
-    if (auto done = environment.files.sync_directory(directory_); !done)
-      return log_.folder().io_failure(done.error());
+    if (auto done = sync(); !done) return done;
   for (const std::string& name : std::set<std::string>(listing_.names()))
     if (const auto offset = offset_of_name(name); offset && is_index_name(name) && !sizes.contains(*offset))
       if (auto done = listing_.remove(name); !done) return done;
@@ -448,8 +445,6 @@ StorageResult<void> LogLoader::read_inventory() {
                                    Inventory::is_blank(*content);
   }
   if (inventory_) log_.health().set_damage(inventory_->damage);
-  // The earlier start has ended before it knew which records were synced.
-  if (inventory_ && inventory_->has_only_damage()) inventory_.reset();
   synced_ = apply_inventory(options_, inventory_);
   return {};
 }
@@ -459,9 +454,7 @@ StorageResult<void> LogLoader::restore_missing_segments() {
   for (const Inventory::Listed& listed : inventory_ ? inventory_->segments : std::vector<Inventory::Listed>())
     if (auto done = restore_segment(listed.base_offset); !done) return done;
   // The log start rises only after the inventory has, so segments that it did not list yet are missed, too.
-  const auto is_segment = [](const std::string& name) {
-    return name == file_name(offset_of_name(name).value_or(0), ".log");
-  };
+  const auto is_segment = [](const std::string& name) { return offset_of_file(name, ".log").has_value(); };
   const auto first = std::ranges::find_if(listing_.names(), is_segment);
   const std::int64_t start = options_.log_start_offset;
   if (!knows_start_ || remote_start() || options_.is_always_synced || first == listing_.names().end() ||
@@ -507,8 +500,7 @@ StorageResult<void> LogLoader::restore_topic_id(Uuid& found) {
 bool LogLoader::has_sound_aborts(const Segment& segment) const {
   const bool has_file = listing_.names().contains(file_name(segment.base_offset(), ".txnindex"));
   const auto aborted = has_file ? segment.aborted() : IoResult<std::vector<AbortedEntry>>();
-  const Inventory::Listed* listed = inventory_ ? inventory_->find(segment.base_offset()) : nullptr;
-  return aborted && (listed == nullptr || listed->aborted_crc == inventory_->crc_of(*aborted));
+  return aborted && lists_aborts(inventory_, segment.base_offset(), *aborted).value_or(true);
 }
 
 StorageResult<void> LogLoader::find_damage(std::size_t first_recovered) {
@@ -527,7 +519,7 @@ StorageResult<void> LogLoader::find_damage(std::size_t first_recovered) {
         segment->base_offset(), segment->size(), {}, inventory_ ? &*inventory_ : nullptr, synced_};
     if (i + 1 < view.segments.size()) stored.next_base = view.segments[i + 1]->base_offset();
     if (std::max(stored.base_offset, options_.log_start_offset) >= synced_) break;
-    const Inventory::Listed* listed = inventory_ ? inventory_->find(segment->base_offset()) : nullptr;
+    const Inventory::Listed* listed = stored.listed();
     const bool lacks_size = listed != nullptr && listed->bytes < 0 && stored.next_base == synced_;
     if (i < first_recovered && !stored.is_resized() && !lacks_size) continue;
     if (const auto known = log_.damage();
@@ -570,8 +562,7 @@ StorageResult<void> LogLoader::find_damage(std::size_t first_recovered) {
 StorageResult<void> LogLoader::check_rebuilt_aborts() {
   const auto is_unchanged = [this](const SegmentPtr& segment) {
     const auto aborted = segment->aborted();
-    const Inventory::Listed* listed = inventory_ ? inventory_->find(segment->base_offset()) : nullptr;
-    return aborted && listed != nullptr && listed->aborted_crc == inventory_->crc_of(*aborted);
+    return aborted && lists_aborts(inventory_, segment->base_offset(), *aborted).value_or(false);
   };
   if (!lacked_snapshot_ || !log_.tiering().has_remote_part() || log_.local_start_offset() == end_offset_ ||
       (options_.clean && std::ranges::all_of(log_.segment_list().copy(), is_unchanged)))
@@ -595,12 +586,11 @@ StorageResult<void> LogLoader::store_damage() {
 }
 
 StorageResult<void> LogLoader::settle_inventory() {
-  if (const std::int64_t ended = checkpointed_end(options_); end_offset_ < ended) {
-    log_.health().note_damage(
-        {end_offset_, ended, concat("the log ends at offset ", end_offset_, ", but ended at ", ended)});
+  if (const auto lost = find_lost_end(options_, end_offset_)) {
+    log_.health().note_damage(*lost);
     if (auto done = store_damage(); !done) return done;
     const Buffer filler =
-        filler_batch(end_offset_, std::min(ended, end_offset_ + INT32_MAX), log_.leader_epochs().latest());
+        filler_batch(end_offset_, std::min(lost->to, end_offset_ + INT32_MAX), log_.leader_epochs().latest());
     const records::BatchView batch(filler);
     if (auto done = log_.append_as_follower({&batch, 1}); !done) return std::unexpected(done.error());
   }

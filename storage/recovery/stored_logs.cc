@@ -25,8 +25,7 @@ bool is_foreign_folder(FileSystem& files, const std::string& path) {
     constexpr std::size_t kDigitsOfName = 20;
     return entry.name.find_first_not_of("0123456789") == kDigitsOfName ||
            entry.name.starts_with(kPartitionMetadataName) || entry.name.starts_with(kInventoryName) ||
-           entry.name.starts_with("leader-epoch-checkpoint") || entry.name == kOriginalName ||
-           entry.name == kSuccessorName;
+           entry.name.starts_with(kEpochsName) || entry.name == kOriginalName || entry.name == kSuccessorName;
   });
 }
 
@@ -52,7 +51,9 @@ LogOpenOptions Checkpoints::options_of(const TopicPartition& partition, bool is_
           .cleaned_offset = offset_in(cleaned_offsets)};
 }
 
-std::int64_t apply_inventory(LogOpenOptions& options, const std::optional<Inventory>& inventory) {
+std::int64_t apply_inventory(LogOpenOptions& options, std::optional<Inventory>& inventory) {
+  // The earlier start has ended before it knew which records were synced.
+  if (inventory && inventory->has_only_damage()) inventory.reset();
   if (inventory) options.log_start_offset = inventory->start;
   if (options.clean) return INT64_MAX;
   if (!inventory) return options.is_always_synced ? INT64_MAX - 1 : options.recovery_point;
@@ -60,8 +61,22 @@ std::int64_t apply_inventory(LogOpenOptions& options, const std::optional<Invent
   return inventory->end;
 }
 
-std::int64_t checkpointed_end(const LogOpenOptions& options) {
-  return options.clean ? std::min(options.recovery_point, options.high_watermark) : 0;
+bool confirm_epochs(Inventory& inventory, const LeaderEpochCache& epochs) {
+  const bool are_same = inventory.crc_of(epochs) == inventory.epochs_crc;
+  if (!are_same) inventory.is_whole = false;
+  return are_same;
+}
+
+std::optional<bool> lists_aborts(const std::optional<Inventory>& inventory, std::int64_t base_offset,
+                                 std::span<const AbortedEntry> aborted) {
+  const Inventory::Listed* listed = inventory ? inventory->find(base_offset) : nullptr;
+  return listed == nullptr ? std::nullopt : std::optional(listed->aborted_crc == inventory->crc_of(aborted));
+}
+
+std::optional<Damage> find_lost_end(const LogOpenOptions& options, std::int64_t end) {
+  const std::int64_t ended = options.clean ? std::min(options.recovery_point, options.high_watermark) : 0;
+  if (end >= ended) return std::nullopt;
+  return Damage{end, ended, concat("the log ends at offset ", end, ", but ended at ", ended)};
 }
 
 }  // namespace barnabas::storage

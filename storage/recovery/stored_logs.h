@@ -12,6 +12,8 @@
 
 namespace barnabas::storage {
 
+inline constexpr std::string_view kMetadataLog = "__cluster_metadata-0";
+
 // The partition of a directory "topic-7" or "topic-7.<id>-future". The last dash separates the two parts.
 std::optional<TopicPartition> partition_of_directory(std::string_view name);
 // Whether a folder with such a name is something else: the log directory of another node, or a folder with
@@ -27,12 +29,19 @@ struct Checkpoints {
   LogOpenOptions options_of(const TopicPartition& partition, bool is_clean) const;
 };
 
-// Corrects `options` by the inventory, which has a checksum and changes before the log does. Returns the
-// offset below which no record can have been lost in a crash.
-std::int64_t apply_inventory(LogOpenOptions& options, const std::optional<Inventory>& inventory);
+// Corrects `options` by the inventory, which has a checksum and changes before the log does. Drops an
+// inventory that has only damage. Returns the offset below which no record can have been lost in a crash.
+std::int64_t apply_inventory(LogOpenOptions& options, std::optional<Inventory>& inventory);
+// False if the inventory has other epochs. It then counts as partial, because it may be a copy from before a
+// truncation.
+bool confirm_epochs(Inventory& inventory, const LeaderEpochCache& epochs);
+// Whether the inventory has these aborted transactions for a segment; nullopt if it does not list the
+// segment.
+std::optional<bool> lists_aborts(const std::optional<Inventory>& inventory, std::int64_t base_offset,
+                                 std::span<const AbortedEntry> aborted);
 
-// The offset that the log had reached at a clean stop; otherwise 0. If the whole directory is an old copy,
-// the checkpoints are the only witnesses. One alone may be damaged itself.
-std::int64_t checkpointed_end(const LogOpenOptions& options);
+// The damage of a log that had gone beyond `end` at a clean stop. If the whole directory is an old copy, the
+// checkpoints are the only witnesses. One alone may be damaged itself.
+std::optional<Damage> find_lost_end(const LogOpenOptions& options, std::int64_t end);
 
 }  // namespace barnabas::storage
