@@ -11,7 +11,7 @@
 #include "controller/log/metadata_log.h"
 #include "controller/log/snapshot_file.h"
 #include "controller/quorum/election_state.h"
-#include "storage/damage/directory_check.h"
+#include "storage/directories/directory_check.h"
 #include "storage/directories/log_directory.h"
 #include "storage/files/posix_file_system.h"
 

@@ -28,7 +28,7 @@
 #include "client/sender.h"
 #include "coordinators/delivery/share_session.h"
 #include "dispatch/dispatcher.h"
-#include "storage/compaction/log_cleaner.h"
+#include "storage/directories/log_cleaner.h"
 #include "storage/directories/log_maintenance.h"
 
 namespace barnabas::broker {

@@ -19,7 +19,7 @@
 #include "coordinators/share/settings.h"
 #include "coordinators/transactions/transaction_settings.h"
 #include "records/types.h"
-#include "storage/compaction/log_cleaner.h"
+#include "storage/directories/log_cleaner.h"
 #include "storage/directories/log_maintenance.h"
 #include "storage/directories/log_manager.h"
 

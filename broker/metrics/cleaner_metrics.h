@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/metrics.h"
-#include "storage/compaction/log_cleaner.h"
+#include "storage/directories/log_cleaner.h"
 
 namespace barnabas::broker {
 

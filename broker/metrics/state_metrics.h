@@ -18,7 +18,7 @@
 #include "coordinators/groups/group_coordinator.h"
 #include "coordinators/share/coordinator.h"
 #include "coordinators/transactions/transaction_coordinator.h"
-#include "storage/compaction/log_cleaner.h"
+#include "storage/directories/log_cleaner.h"
 #include "storage/directories/log_manager.h"
 
 namespace barnabas::broker {

@@ -8,7 +8,7 @@
 #include "controller/managers/partition_change.h"
 #include "records/legacy/up_conversion.h"
 #include "storage/damage/log_repair.h"
-#include "storage/files/reserved_file_system.h"
+#include "storage/directories/reserved_file_system.h"
 #include "storage/remote/restoration.h"
 
 namespace barnabas::broker {

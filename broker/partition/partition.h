@@ -20,7 +20,7 @@
 #include "common/uuid.h"
 #include "controller/image/topic_image.h"
 #include "protocol/error_code.h"
-#include "storage/journal/group_commit.h"
+#include "storage/log/group_commit.h"
 #include "storage/log/log.h"
 
 namespace barnabas::broker {

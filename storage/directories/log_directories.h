@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "storage/directories/log_table.h"
-#include "storage/files/reserved_file_system.h"
+#include "storage/directories/reserved_file_system.h"
 
 namespace barnabas::storage {
 

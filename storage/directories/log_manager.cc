@@ -93,10 +93,10 @@ StorageResult<void> LogManager::open_directories(const std::string& cluster_id, 
     if (log_dirs_.find(path) != nullptr)
       return fail(StorageErrorCode::kAlreadyExists, concat("duplicate log directory: ", path));
     LogDirectory& directory = log_dirs_.add(path);
-    directory.journal =
-        std::make_unique<Journal>(environment_, path, [this, &directory](const TopicPartition& partition) {
-          return flush_for_journal(directory, partition);
-        });
+    directory.journal = std::make_unique<Journal>(
+        files_, path,
+        [this, &directory](const TopicPartition& one) { return flush_for_journal(directory, one); },
+        Journal::Listeners{environment_.on_full, environment_.on_io_error});
     directory.holds_partitions =
         std::find(config_.directories.begin(), config_.directories.end(), path) != config_.directories.end();
     if (auto done = directory.open(); !done) {

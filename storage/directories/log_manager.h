@@ -18,10 +18,10 @@
 #include "common/uuid.h"
 #include "storage/damage/log_checker.h"
 #include "storage/directories/log_checkpoints.h"
+#include "storage/directories/reserved_file_system.h"
 #include "storage/directories/stray_partitions.h"
 #include "storage/files/file_cache.h"
 #include "storage/files/pending_deletions.h"
-#include "storage/files/reserved_file_system.h"
 #include "storage/files/storage_error.h"
 #include "storage/log/log.h"
 

@@ -53,7 +53,7 @@ void live(LogEnvironment& environment, const LogOpenOptions& options,
       open_log(environment, {{"topic", 0}, Uuid::reserved(200), std::string(kDirectory)}, config, options);
   if (!opened) return;
   Log& log = **opened;
-  Journal journal(environment, "/data", [](const TopicPartition&) { return StorageResult<void>(); });
+  Journal journal(environment.files, "/data", [](const TopicPartition&) { return StorageResult<void>(); });
   if (!journal.open(options.clean) || !log.journal().replay(journal)) return;
   if (log.log_start_offset() > log.log_end_offset()) std::abort();
   log.set_high_watermark(log.log_end_offset());

@@ -40,11 +40,11 @@ std::string Journal::path_of(std::uint64_t number) const {
 std::unexpected<StorageError> Journal::failure(const IoError& error, bool is_of_sync) {
   if (error.is_too_many_files()) return std::unexpected(to_storage_error(error));
   if (error.is_no_space() && !is_of_sync) {
-    if (environment_.on_full) environment_.on_full(directory_);
+    if (listeners_.on_full) listeners_.on_full(directory_);
     return std::unexpected(to_storage_error(error));
   }
   has_failed_ = true;
-  if (environment_.on_io_error) environment_.on_io_error(directory_, error);
+  if (listeners_.on_io_error) listeners_.on_io_error(directory_, error);
   return fail(StorageErrorCode::kIo, error.to_string());
 }
 
@@ -52,7 +52,7 @@ std::unexpected<StorageError> Journal::failure(const IoError& error, bool is_of_
 
 StorageResult<void> Journal::open(bool is_outdated) {
   const MutexLock io(io_);
-  const auto entries = environment_.files.list(directory_);
+  const auto entries = files_.list(directory_);
   if (!entries) return failure(entries.error());
   for (const DirectoryEntry& entry : *entries) {
     if (!entry.name.starts_with(kJournalPrefix)) continue;
@@ -71,7 +71,7 @@ StorageResult<void> Journal::open(bool is_outdated) {
 }
 
 IoResult<void> Journal::read_file_of_last_run(std::uint64_t number) {
-  const auto file = environment_.files.open(path_of(number), OpenMode::kReadWrite);
+  const auto file = files_.open(path_of(number), OpenMode::kReadWrite);
   const auto size = file ? (*file)->size() : std::unexpected(file.error());
   if (!size) return std::unexpected(size.error());
   // After kill -9, the last entries may be in memory only. This run relies on those that cancel others.
@@ -120,7 +120,7 @@ StorageResult<void> Journal::replay(const TopicPartition& partition,
   for (std::size_t at = 0; at < places.size(); ++at) {
     const Place& place = places[at];
     if (at == 0 || places[at - 1].file != place.file)
-      file = environment_.files.open(path_of(place.file), OpenMode::kRead);
+      file = files_.open(path_of(place.file), OpenMode::kRead);
     const auto entry = file ? read_entry(**file, place.position, bytes) : std::unexpected(file.error());
     if (!entry) return std::unexpected(to_storage_error(entry.error()));
     if (!*entry) return fail(StorageErrorCode::kInvalidFile, concat(path_of(place.file), " has changed"));
@@ -181,10 +181,9 @@ StorageResult<void> Journal::write_taken() {
   const auto write = [this]() REQUIRES(io_) -> StorageResult<void> {
     if (!file_) {
       numbers_.insert(number_);
-      auto file = environment_.files.open(path_of(number_), OpenMode::kTruncate);
+      auto file = files_.open(path_of(number_), OpenMode::kTruncate);
       if (!file) return failure(file.error());
-      if (auto done = environment_.files.sync_directory(directory_); !done)
-        return failure(done.error(), true);
+      if (auto done = files_.sync_directory(directory_); !done) return failure(done.error(), true);
       file_ = std::move(*file);
       file_bytes_ = 0;
     }
@@ -302,12 +301,12 @@ StorageResult<void> Journal::flush_logs(const Names& names) const {
 }
 
 Journal::Deletion Journal::delete_file(std::uint64_t number) const {
-  const auto file = environment_.files.is_shared(directory_)
+  const auto file = files_.is_shared(directory_)
                         ? nullptr
-                        : environment_.files.open(path_of(number), OpenMode::kReadWrite).value_or(nullptr);
-  const auto removed = environment_.files.remove_file(path_of(number));
+                        : files_.open(path_of(number), OpenMode::kReadWrite).value_or(nullptr);
+  const auto removed = files_.remove_file(path_of(number));
   if (!removed && !removed.error().is_not_found()) return {removed};
-  if (auto done = environment_.files.sync_directory(directory_); !done) return {done, true};
+  if (auto done = files_.sync_directory(directory_); !done) return {done, true};
   // The file has no name any more. Closing it frees whatever is left.
   std::int64_t size = file ? file->size().value_or(0) : 0;
   while (size > kFreedBytesMax && file->truncate(size - kFreedBytesMax)) size -= kFreedBytesMax;

@@ -19,7 +19,6 @@
 #include "storage/files/file_system.h"
 #include "storage/files/storage_error.h"
 #include "storage/journal/journal_entry.h"
-#include "storage/log/log_environment.h"
 
 namespace barnabas::storage {
 
@@ -31,8 +30,17 @@ class Journal {
   // Makes the log of a partition durable in its own files.
   using Flush = std::function<StorageResult<void>(const TopicPartition&)>;
 
-  Journal(LogEnvironment& environment, std::string directory, Flush flush)
-      : environment_(environment), directory_(std::move(directory)), flush_(std::move(flush)) {}
+  // Called on the thread that had the error. Either may be empty.
+  struct Listeners {
+    std::function<void(const std::string& directory)> on_full;
+    std::function<void(const std::string& directory, const IoError& error)> on_io_error;
+  };
+
+  Journal(FileSystem& files, std::string directory, Flush flush, Listeners listeners = {})
+      : files_(files),
+        directory_(std::move(directory)),
+        flush_(std::move(flush)),
+        listeners_(std::move(listeners)) {}
 
   // Finds the files of the last run. Call it first. If `is_outdated`, it deletes them.
   StorageResult<void> open(bool is_outdated);
@@ -80,9 +88,10 @@ class Journal {
   Deletion delete_file(std::uint64_t number) const;
   std::unexpected<StorageError> failure(const IoError& error, bool is_of_sync = false) REQUIRES(io_);
 
-  LogEnvironment& environment_;
+  FileSystem& files_;
   const std::string directory_;
   const Flush flush_;
+  const Listeners listeners_;
 
   Mutex checkpoint_ ACQUIRED_BEFORE(io_);  // one checkpoint at a time
   Mutex io_ ACQUIRED_BEFORE(mutex_);

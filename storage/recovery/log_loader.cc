@@ -8,11 +8,11 @@
 #include "common/text.h"
 #include "storage/damage/log_repair.h"
 #include "storage/damage/salvage.h"
-#include "storage/damage/stored_segment.h"
 #include "storage/log/partition_metadata.h"
 #include "storage/log/segment.h"
 #include "storage/recovery/log_recovery.h"
 #include "storage/recovery/stored_logs.h"
+#include "storage/recovery/stored_segment.h"
 
 namespace barnabas::storage {
 namespace {

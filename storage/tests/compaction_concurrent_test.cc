@@ -4,7 +4,7 @@
 #include <thread>
 
 #include "common/logging.h"
-#include "storage/compaction/log_cleaner.h"
+#include "storage/directories/log_cleaner.h"
 #include "storage/log/log_retention.h"
 #include "storage/tests/compaction_support.h"
 

@@ -1,5 +1,5 @@
 // Changes to a log while it is read or cleaned, and recovery after a cleaning.
-#include "storage/compaction/log_cleaner.h"
+#include "storage/directories/log_cleaner.h"
 #include "storage/log/log_retention.h"
 #include "storage/log/segment.h"
 #include "storage/tests/compaction_support.h"

@@ -1,4 +1,4 @@
-#include "storage/damage/directory_check.h"
+#include "storage/directories/directory_check.h"
 
 #include "common/logging.h"
 #include "common/text.h"

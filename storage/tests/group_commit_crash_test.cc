@@ -6,7 +6,7 @@
 #include <deque>
 
 #include "common/logging.h"
-#include "storage/journal/group_commit.h"
+#include "storage/log/group_commit.h"
 #include "storage/tests/log_checks.h"
 #include "storage/tests/support.h"
 

@@ -1,4 +1,4 @@
-#include "storage/journal/group_commit.h"
+#include "storage/log/group_commit.h"
 
 #include <cerrno>
 #include <deque>
@@ -60,7 +60,8 @@ class Group : public ::testing::Test {
 };
 
 TEST_F(Group, ABusyJournalLetsOtherWorkUseThePool) {
-  Journal journal(harness.environment, "/", [](const TopicPartition&) { return StorageResult<void>(); });
+  Journal journal(harness.environment.files, "/",
+                  [](const TopicPartition&) { return StorageResult<void>(); });
   int done = 0, done_before_other = 0;
   const std::function<void()> ask = [&] {
     journal.sync_later(pool, [&](const StorageResult<void>&) {

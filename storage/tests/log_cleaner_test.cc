@@ -1,5 +1,5 @@
 // Which log is cleaned and when, its checkpoint, and what prevents a cleaning.
-#include "storage/compaction/log_cleaner.h"
+#include "storage/directories/log_cleaner.h"
 
 #include <sys/resource.h>
 

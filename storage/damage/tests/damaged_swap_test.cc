@@ -5,8 +5,8 @@
 
 #include "common/logging.h"
 #include "common/text.h"
-#include "storage/damage/directory_check.h"
 #include "storage/damage/log_repair.h"
+#include "storage/directories/directory_check.h"
 #include "storage/log/segment.h"
 #include "storage/tests/compaction_support.h"
 

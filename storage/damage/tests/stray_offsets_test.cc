@@ -5,10 +5,10 @@
 
 #include "common/logging.h"
 #include "common/text.h"
-#include "storage/damage/directory_check.h"
 #include "storage/damage/log_check.h"
 #include "storage/damage/log_checker.h"
 #include "storage/damage/log_repair.h"
+#include "storage/directories/directory_check.h"
 #include "storage/log/inventory.h"
 #include "storage/log/segment.h"
 #include "storage/tests/compaction_support.h"

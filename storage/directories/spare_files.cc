@@ -1,4 +1,4 @@
-#include "storage/files/spare_files.h"
+#include "storage/directories/spare_files.h"
 
 #include <algorithm>
 #include <vector>

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/files/disk_reserve.h"
+#include "storage/directories/disk_reserve.h"
 #include "storage/files/file_system.h"
 
 namespace barnabas::storage {

@@ -1,4 +1,4 @@
-#include "storage/files/reserved_file_system.h"
+#include "storage/directories/reserved_file_system.h"
 
 #include <algorithm>
 #include <cerrno>

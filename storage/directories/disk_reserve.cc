@@ -1,10 +1,10 @@
-#include "storage/files/disk_reserve.h"
+#include "storage/directories/disk_reserve.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "common/logging.h"
-#include "storage/files/spare_files.h"
+#include "storage/directories/spare_files.h"
 
 namespace barnabas::storage {
 namespace {

@@ -1,4 +1,4 @@
-#include "storage/journal/group_commit.h"
+#include "storage/log/group_commit.h"
 
 #include <algorithm>
 #include <iterator>

@@ -1,4 +1,4 @@
-#include "storage/compaction/log_cleaner.h"
+#include "storage/directories/log_cleaner.h"
 
 #include <pthread.h>
 

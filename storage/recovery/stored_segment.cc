@@ -1,4 +1,4 @@
-#include "storage/damage/stored_segment.h"
+#include "storage/recovery/stored_segment.h"
 
 #include <algorithm>
 #include <cerrno>

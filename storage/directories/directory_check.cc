@@ -1,4 +1,4 @@
-#include "storage/damage/directory_check.h"
+#include "storage/directories/directory_check.h"
 
 #include <algorithm>
 #include <map>
@@ -6,13 +6,13 @@
 
 #include "common/text.h"
 #include "storage/damage/segment_check.h"
-#include "storage/damage/stored_segment.h"
 #include "storage/directories/log_directory.h"
 #include "storage/log/inventory.h"
 #include "storage/log/partition_metadata.h"
 #include "storage/log/producer_state.h"
 #include "storage/log/segment.h"
 #include "storage/recovery/stored_logs.h"
+#include "storage/recovery/stored_segment.h"
 
 namespace barnabas::storage {
 namespace {
