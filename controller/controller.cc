@@ -20,7 +20,14 @@ namespace {
 // Commits without waiting for more commands once this many bytes are uncommitted.
 constexpr std::int64_t kCommitBytes = 4 << 20;
 
-constexpr auto kSameError = [](const ApiError& error) { return error; };
+// The reply to a refused command that has no items.
+template <class Reply>
+Reply plain_refusal(const ApiError& error) {
+  if constexpr (std::is_same_v<Reply, ApiError>)
+    return error;
+  else
+    return unexpected(error);
+}
 
 }  // namespace
 
@@ -79,19 +86,19 @@ class Controller::Worker {
 
   // Queues `decide(const ActiveController&, image)` and passes its reply to `done` after the commit. On
   // failure the reply is `refuse(error)`.
-  template <class Reply, class Decide, class Refuse>
-  void submit(Decide decide, Refuse refuse, Done<Reply> done) {
+  template <class Reply, class Decide, class Refuse = Reply (*)(const ApiError&)>
+  void submit(Decide decide, Done<Reply> done, Refuse refuse = plain_refusal<Reply>) {
     act<Reply>(
         [decide = std::move(decide)](ActiveController& active) mutable {
           return active.serve(
               [&](const MetadataImage& image) { return decide(std::as_const(active), image); });
         },
-        refuse, std::move(done));
+        std::move(done), refuse);
   }
 
   // The same for `change(ActiveController&)`, which returns the reply and the error of its records.
-  template <class Reply, class Change, class Refuse>
-  void act(Change change, Refuse refuse, Done<Reply> done) {
+  template <class Reply, class Change, class Refuse = Reply (*)(const ApiError&)>
+  void act(Change change, Done<Reply> done, Refuse refuse = plain_refusal<Reply>) {
     Task task = [this, change = std::move(change), refuse, done = std::move(done)](bool stopped) mutable {
       if (stopped || !active_.quorum().leads()) return done(refuse(ApiError(ErrorCode::kNotController)));
       auto [decided, error] = change(active_);
@@ -104,15 +111,26 @@ class Controller::Worker {
     post(std::move(task));
   }
 
-  // Queues a read-only query; after stop() the reply is a default value.
-  template <class Reply, class Look>
-  void ask(Look look, Done<Reply> done) {
-    post([this, look = std::move(look), done = std::move(done)](bool stopped) mutable {
-      done(stopped ? Reply() : look(std::as_const(active_)));
-    });
+  // Submits the call of a manager's method with the image and `arguments`.
+  template <class Reply>
+  void decide(Done<Reply> done, auto manager, auto method, auto... arguments) {
+    submit(
+        [manager, method, ... arguments = std::move(arguments)](const auto& active, const auto& image) {
+          return ((active.*manager)().*method)(image, arguments...);
+        },
+        std::move(done));
   }
 
-  // The same for a query that can change the state of the quorum.
+  // The same for a command whose refusal names each of its items.
+  template <class Reply, class Command>
+  void decide_items(Done<Reply> done, auto manager, auto method, Command command) {
+    const auto shared = std::make_shared<const Command>(std::move(command));
+    submit(
+        [=](const auto& active, const auto& image) { return ((active.*manager)().*method)(image, *shared); },
+        std::move(done), [shared](const ApiError& error) { return refusal(*shared, error); });
+  }
+
+  // Queues a query, which can change the state of the quorum. After stop() the reply is a default value.
   template <class Reply, class Act>
   void run_on_quorum(Act act, Done<Reply> done) {
     post([this, act = std::move(act), done = std::move(done)](bool stopped) mutable {
@@ -136,7 +154,7 @@ class Controller::Worker {
             [voter = std::move(voter)](ActiveController& active) {
               return std::pair(ApiError(), active.voters().add_voter(voter));
             },
-            kSameError, std::move(done));
+            std::move(done));
       });
     });
   }
@@ -309,15 +327,14 @@ const ControllerMeasurements& Controller::measurements() const {
 }
 
 void Controller::register_broker(BrokerDescription broker, Done<ApiResult<std::int64_t>> done) {
-  worker_->act<ApiResult<std::int64_t>>(
+  worker_->act(
       [broker = std::move(broker)](ActiveController& active) { return active.register_broker(broker); },
-      [](const ApiError& error) { return ApiResult<std::int64_t>(unexpected(error)); }, std::move(done));
+      std::move(done));
 }
 
 void Controller::heartbeat(BrokerHeartbeat beat, Done<ApiResult<HeartbeatReply>> done) {
-  worker_->act<ApiResult<HeartbeatReply>>(
-      [beat = std::move(beat)](ActiveController& active) { return active.heartbeat(beat); },
-      [](const ApiError& error) { return ApiResult<HeartbeatReply>(unexpected(error)); }, std::move(done));
+  worker_->act([beat = std::move(beat)](ActiveController& active) { return active.heartbeat(beat); },
+               std::move(done));
 }
 
 void Controller::report_replicas(std::int32_t broker, ReplicaReport report) {
@@ -325,21 +342,21 @@ void Controller::report_replicas(std::int32_t broker, ReplicaReport report) {
       [broker, report = std::move(report)](ActiveController& active) {
         return std::pair(ApiError(), active.report_replicas(broker, report));
       },
-      kSameError, [](const ApiError&) {});
+      [](const ApiError&) {});
 }
 
 void Controller::alter_partitions(std::int32_t broker, std::int64_t broker_epoch,
                                   std::vector<AlterPartition> partitions,
                                   Done<ApiResult<std::vector<AlteredPartition>>> done) {
   using Reply = ApiResult<std::vector<AlteredPartition>>;
-  worker_->submit<Reply>(
+  worker_->submit(
       [=, partitions = std::move(partitions)](const ActiveController& active, const MetadataImage& image) {
         if (ApiError stale = active.brokers().check_epoch(image, broker, broker_epoch); !stale.ok())
           return Decision<Reply>{.records = {}, .reply = unexpected(std::move(stale))};
         auto altered = active.in_sync().alter(image, broker, partitions);
         return Decision<Reply>{.records = std::move(altered.records), .reply = std::move(altered.reply)};
       },
-      [](const ApiError& error) { return Reply(unexpected(error)); }, std::move(done));
+      std::move(done));
 }
 
 void Controller::fetch_metadata(MetadataFetch fetch, Done<FetchedMetadata> done) {
@@ -347,18 +364,17 @@ void Controller::fetch_metadata(MetadataFetch fetch, Done<FetchedMetadata> done)
 }
 
 void Controller::fetch_snapshot(SnapshotFetch fetch, Done<FetchedSnapshot> done) {
-  worker_->run_on_quorum<FetchedSnapshot>([fetch](ActiveController& active) { return active.fetch(fetch); },
-                                          std::move(done));
+  worker_->run_on_quorum([fetch](ActiveController& active) { return active.fetch(fetch); }, std::move(done));
 }
 
 void Controller::vote(VoteRequest request, Done<VoteAnswer> done) {
-  worker_->run_on_quorum<VoteAnswer>(
-      [request](ActiveController& active) { return active.quorum().vote(request); }, std::move(done));
+  worker_->run_on_quorum([request](ActiveController& active) { return active.quorum().vote(request); },
+                         std::move(done));
 }
 
 void Controller::note_leader(LeaderNotice leader, Done<LeaderNotice> done) {
-  worker_->run_on_quorum<LeaderNotice>(
-      [leader](ActiveController& active) { return active.quorum().note_leader(leader); }, std::move(done));
+  worker_->run_on_quorum([leader](ActiveController& active) { return active.quorum().note_leader(leader); },
+                         std::move(done));
 }
 
 void Controller::note_resignation(LeaderNotice leader, std::vector<ReplicaKey> successors) {
@@ -371,11 +387,11 @@ void Controller::note_resignation(LeaderNotice leader, std::vector<ReplicaKey> s
 }
 
 void Controller::register_controller(ControllerRegistration registration, Done<ApiError> done) {
-  worker_->act<ApiError>(
+  worker_->act(
       [registration = std::move(registration)](ActiveController& active) {
         return std::pair(ApiError(), active.register_controller(registration));
       },
-      kSameError, std::move(done));
+      std::move(done));
 }
 
 void Controller::add_voter(Voter voter, bool waits, Done<ApiError> done) {
@@ -383,15 +399,15 @@ void Controller::add_voter(Voter voter, bool waits, Done<ApiError> done) {
 }
 
 void Controller::remove_voter(ReplicaKey voter, Done<ApiError> done) {
-  worker_->act<ApiError>(
+  worker_->act(
       [voter](ActiveController& active) {
         return std::pair(ApiError(), active.voters().remove_voter(voter));
       },
-      kSameError, std::move(done));
+      std::move(done));
 }
 
 void Controller::update_voter(std::int32_t leader_epoch, Voter voter, Done<ApiError> done) {
-  worker_->run_on_quorum<ApiError>(
+  worker_->run_on_quorum(
       [leader_epoch, voter = std::move(voter)](ActiveController& active) {
         return active.voters().update_voter(leader_epoch, voter);
       },
@@ -399,205 +415,127 @@ void Controller::update_voter(std::int32_t leader_epoch, Voter voter, Done<ApiEr
 }
 
 void Controller::fence_broker(std::int32_t broker, std::int64_t broker_epoch, Done<ApiError> done) {
-  worker_->act<ApiError>([=](ActiveController& active) { return active.fence_broker(broker, broker_epoch); },
-                         kSameError, std::move(done));
+  worker_->act([=](ActiveController& active) { return active.fence_broker(broker, broker_epoch); },
+               std::move(done));
 }
 
 void Controller::unfence_broker(std::int32_t broker, std::int64_t broker_epoch, Done<ApiError> done) {
-  worker_->submit<ApiError>(
-      [=](const ActiveController& active, const MetadataImage& image) {
-        return active.brokers().unfence(image, broker, broker_epoch);
-      },
-      kSameError, std::move(done));
+  worker_->decide(std::move(done), &ActiveController::brokers, &BrokerManager::unfence, broker, broker_epoch);
 }
 
 void Controller::begin_controlled_shutdown(std::int32_t broker, std::int64_t broker_epoch,
                                            Done<ApiError> done) {
-  worker_->submit<ApiError>(
-      [=](const ActiveController& active, const MetadataImage& image) {
-        return active.brokers().begin_shutdown(image, broker, broker_epoch);
-      },
-      kSameError, std::move(done));
+  worker_->decide(std::move(done), &ActiveController::brokers, &BrokerManager::begin_shutdown, broker,
+                  broker_epoch);
 }
 
 void Controller::unregister_broker(std::int32_t broker, Done<ApiError> done) {
-  worker_->submit<ApiError>(
-      [=](const auto& active, const auto& image) { return active.brokers().unregister(image, broker); },
-      kSameError, std::move(done));
+  worker_->decide(std::move(done), &ActiveController::brokers, &BrokerManager::unregister, broker);
 }
 
 void Controller::unregister_controller(std::int32_t id, Done<ApiError> done) {
-  worker_->submit<ApiError>(
+  worker_->submit(
       [=](const auto& active, const auto& image) { return controller_removal(image, id, active.node_id()); },
-      kSameError, std::move(done));
+      std::move(done));
 }
 
 void Controller::change_directories(std::int32_t broker, std::int64_t broker_epoch, std::vector<Uuid> online,
                                     Done<ApiError> done) {
-  worker_->submit<ApiError>(
-      [broker, broker_epoch, online = std::move(online)](const ActiveController& active,
-                                                         const MetadataImage& image) {
-        return active.brokers().change_directories(image, broker, broker_epoch, online);
-      },
-      kSameError, std::move(done));
+  worker_->decide(std::move(done), &ActiveController::brokers, &BrokerManager::change_directories, broker,
+                  broker_epoch, std::move(online));
 }
 
 void Controller::assign_directories(std::int32_t broker, std::int64_t broker_epoch,
                                     std::vector<ReplicaDirectory> replicas, Done<ApiError> done) {
-  worker_->submit<ApiError>(
-      [broker, broker_epoch, replicas = std::move(replicas)](const ActiveController& active,
-                                                             const MetadataImage& image) {
-        return active.brokers().assign_directories(image, broker, broker_epoch, replicas);
-      },
-      kSameError, std::move(done));
+  worker_->decide(std::move(done), &ActiveController::brokers, &BrokerManager::assign_directories, broker,
+                  broker_epoch, std::move(replicas));
 }
 
 void Controller::create_topics(CreateTopicsCommand command, Done<std::vector<CreatedTopic>> done) {
-  auto shared = std::make_shared<const CreateTopicsCommand>(std::move(command));
-  worker_->submit<std::vector<CreatedTopic>>(
-      [shared](const ActiveController& active, const MetadataImage& image) {
-        return active.topics().create(image, *shared);
-      },
-      [shared](const ApiError& error) { return refusal(*shared, error); }, std::move(done));
+  worker_->decide_items(std::move(done), &ActiveController::topics, &TopicManager::create,
+                        std::move(command));
 }
 
 void Controller::delete_topics(std::vector<DeletedTopic> topics, Done<std::vector<DeletedTopic>> done) {
-  auto shared = std::make_shared<const std::vector<DeletedTopic>>(std::move(topics));
-  worker_->submit<std::vector<DeletedTopic>>(
-      [shared](const ActiveController& active, const MetadataImage& image) {
-        return active.topics().remove(image, *shared);
-      },
-      [shared](const ApiError& error) { return refusal(*shared, error); }, std::move(done));
+  worker_->decide_items(std::move(done), &ActiveController::topics, &TopicManager::remove, std::move(topics));
 }
 
 void Controller::create_partitions(CreatePartitionsCommand command, Done<std::vector<NamedResult>> done) {
-  auto shared = std::make_shared<const CreatePartitionsCommand>(std::move(command));
-  worker_->submit<std::vector<NamedResult>>(
-      [shared](const ActiveController& active, const MetadataImage& image) {
-        return active.topics().grow(image, *shared);
-      },
-      [shared](const ApiError& error) { return refusal(*shared, error); }, std::move(done));
+  worker_->decide_items(std::move(done), &ActiveController::topics, &TopicManager::grow, std::move(command));
 }
 
 void Controller::elect_leaders(ElectLeadersCommand command, Done<std::vector<ElectedPartition>> done) {
-  auto shared = std::make_shared<const ElectLeadersCommand>(std::move(command));
-  worker_->submit<std::vector<ElectedPartition>>(
-      [shared](const ActiveController& active, const MetadataImage& image) {
-        return active.brokers().elect(image, *shared);
-      },
-      [shared](const ApiError& error) { return refusal(*shared, error); }, std::move(done));
+  worker_->decide_items(std::move(done), &ActiveController::brokers, &BrokerManager::elect,
+                        std::move(command));
 }
 
 void Controller::reassign_partitions(ReassignPartitionsCommand command,
                                      Done<std::vector<ReassignedPartition>> done) {
-  auto shared = std::make_shared<const ReassignPartitionsCommand>(std::move(command));
-  worker_->submit<std::vector<ReassignedPartition>>(
-      [shared](const ActiveController& active, const MetadataImage& image) {
-        return active.reassignments().alter(image, *shared);
-      },
-      [shared](const ApiError& error) { return refusal(*shared, error); }, std::move(done));
+  worker_->decide_items(std::move(done), &ActiveController::reassignments, &ReassignmentManager::alter,
+                        std::move(command));
 }
 
 void Controller::alter_configs(AlterConfigsCommand command, Done<std::vector<AlteredResource>> done) {
-  auto shared = std::make_shared<const AlterConfigsCommand>(std::move(command));
-  worker_->submit<std::vector<AlteredResource>>(
-      [shared](const ActiveController& active, const MetadataImage& image) {
-        return active.configs().alter(image, *shared);
-      },
-      [shared](const ApiError& error) { return refusal(*shared, error); }, std::move(done));
+  worker_->decide_items(std::move(done), &ActiveController::configs, &ConfigManager::alter,
+                        std::move(command));
 }
 
 void Controller::create_acls(std::vector<AclEntry> entries, Done<std::vector<ApiError>> done) {
-  auto shared = std::make_shared<const std::vector<AclEntry>>(std::move(entries));
-  worker_->submit<std::vector<ApiError>>(
-      [shared](const ActiveController& active, const MetadataImage& image) {
-        return active.acls().create(image, *shared);
-      },
-      [shared](const ApiError& error) { return std::vector<ApiError>(shared->size(), error); },
-      std::move(done));
+  worker_->decide_items(std::move(done), &ActiveController::acls, &AclManager::create, std::move(entries));
 }
 
 void Controller::delete_acls(std::vector<AclFilter> filters, Done<std::vector<DeletedAcls>> done) {
-  auto shared = std::make_shared<const std::vector<AclFilter>>(std::move(filters));
-  worker_->submit<std::vector<DeletedAcls>>(
-      [shared](const ActiveController& active, const MetadataImage& image) {
-        return active.acls().remove(image, *shared);
-      },
-      [shared](const ApiError& error) { return refusal(*shared, error); }, std::move(done));
+  worker_->decide_items(std::move(done), &ActiveController::acls, &AclManager::remove, std::move(filters));
 }
 
 void Controller::alter_scram_credentials(AlterScramCommand command, Done<std::vector<NamedResult>> done) {
-  auto shared = std::make_shared<const AlterScramCommand>(std::move(command));
-  worker_->submit<std::vector<NamedResult>>(
-      [shared](const ActiveController& active, const MetadataImage& image) {
-        return active.scram().alter(image, *shared);
-      },
-      [shared](const ApiError& error) { return refusal(*shared, error); }, std::move(done));
+  worker_->decide_items(std::move(done), &ActiveController::scram, &ScramManager::alter, std::move(command));
 }
 
 void Controller::write(std::function<MetadataRecords(const MetadataImage&)> decide, Done<ApiError> done) {
-  worker_->submit<ApiError>(
+  worker_->submit(
       [decide = std::move(decide)](const ActiveController&, const MetadataImage& image) {
         return Decision<ApiError>{.records = decide(image), .reply = {}};
       },
-      kSameError, std::move(done));
+      std::move(done));
 }
 
 void Controller::create_token(CreateTokenCommand command, Done<ApiResult<NewToken>> done) {
-  worker_->submit<ApiResult<NewToken>>(
-      [command = std::move(command)](const ActiveController& active, const MetadataImage& image) {
-        return active.tokens().create(image, command);
-      },
-      [](const ApiError& error) { return ApiResult<NewToken>(unexpected(error)); }, std::move(done));
+  worker_->decide(std::move(done), &ActiveController::tokens, &DelegationTokenManager::create,
+                  std::move(command));
 }
 
 void Controller::renew_token(ChangeTokenCommand command, Done<ApiResult<std::int64_t>> done) {
-  worker_->submit<ApiResult<std::int64_t>>(
-      [command = std::move(command)](const ActiveController& active, const MetadataImage& image) {
-        return active.tokens().renew(image, command);
-      },
-      [](const ApiError& error) { return ApiResult<std::int64_t>(unexpected(error)); }, std::move(done));
+  worker_->decide(std::move(done), &ActiveController::tokens, &DelegationTokenManager::renew,
+                  std::move(command));
 }
 
 void Controller::expire_token(ChangeTokenCommand command, Done<ApiResult<std::int64_t>> done) {
-  worker_->submit<ApiResult<std::int64_t>>(
-      [command = std::move(command)](const ActiveController& active, const MetadataImage& image) {
-        return active.tokens().expire(image, command);
-      },
-      [](const ApiError& error) { return ApiResult<std::int64_t>(unexpected(error)); }, std::move(done));
+  worker_->decide(std::move(done), &ActiveController::tokens, &DelegationTokenManager::expire,
+                  std::move(command));
 }
 
 void Controller::alter_client_quotas(AlterQuotasCommand command, Done<std::vector<ApiError>> done) {
   auto shared = std::make_shared<const AlterQuotasCommand>(std::move(command));
-  worker_->submit<std::vector<ApiError>>(
-      [shared](const ActiveController&, const MetadataImage& image) {
-        return ClientQuotaManager().alter(image, *shared);
-      },
-      [shared](const ApiError& error) { return refusal(*shared, error); }, std::move(done));
+  worker_->submit([shared](const ActiveController&,
+                           const MetadataImage& image) { return ClientQuotaManager().alter(image, *shared); },
+                  std::move(done), [shared](const ApiError& error) { return refusal(*shared, error); });
 }
 
 void Controller::update_features(UpdateFeaturesCommand command,
                                  Done<ApiResult<std::vector<NamedResult>>> done) {
-  auto shared = std::make_shared<const UpdateFeaturesCommand>(std::move(command));
-  worker_->submit<ApiResult<std::vector<NamedResult>>>(
-      [shared](const ActiveController& active, const MetadataImage& image) {
-        return active.features().update(image, *shared);
-      },
-      [shared](const ApiError& error) { return refusal(*shared, error); }, std::move(done));
+  worker_->decide(std::move(done), &ActiveController::features, &FeatureManager::update, std::move(command));
 }
 
 void Controller::allocate_producer_ids(std::int32_t broker, std::int64_t broker_epoch,
                                        Done<ApiResult<ProducerIdBlock>> done) {
-  worker_->submit<ApiResult<ProducerIdBlock>>(
-      [=](const ActiveController& active, const MetadataImage& image) {
-        return active.brokers().allocate_producer_ids(image, broker, broker_epoch);
-      },
-      [](const ApiError& error) { return ApiResult<ProducerIdBlock>(unexpected(error)); }, std::move(done));
+  worker_->decide(std::move(done), &ActiveController::brokers, &BrokerManager::allocate_producer_ids, broker,
+                  broker_epoch);
 }
 
 void Controller::describe_quorum(Done<QuorumDescription> done) {
-  worker_->ask<QuorumDescription>([](const ActiveController& active) { return active.quorum().describe(); },
-                                  std::move(done));
+  worker_->run_on_quorum([](const ActiveController& active) { return active.quorum().describe(); },
+                         std::move(done));
 }
 
 }  // namespace barnabas::controller

@@ -80,8 +80,8 @@ std::vector<ApiError> refusal(const AlterQuotasCommand& command, const ApiError&
   return std::vector<ApiError>(command.entities.size(), error);
 }
 
-ApiResult<std::vector<NamedResult>> refusal(const UpdateFeaturesCommand&, const ApiError& error) {
-  return unexpected(error);
+std::vector<ApiError> refusal(const std::vector<AclEntry>& entries, const ApiError& error) {
+  return std::vector<ApiError>(entries.size(), error);
 }
 
 }  // namespace barnabas::controller

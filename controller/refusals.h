@@ -16,6 +16,6 @@ std::vector<AlteredResource> refusal(const AlterConfigsCommand& command, const A
 std::vector<DeletedAcls> refusal(const std::vector<AclFilter>& filters, const ApiError& error);
 std::vector<NamedResult> refusal(const AlterScramCommand& command, const ApiError& error);
 std::vector<ApiError> refusal(const AlterQuotasCommand& command, const ApiError& error);
-ApiResult<std::vector<NamedResult>> refusal(const UpdateFeaturesCommand&, const ApiError& error);
+std::vector<ApiError> refusal(const std::vector<AclEntry>& entries, const ApiError& error);
 
 }  // namespace barnabas::controller

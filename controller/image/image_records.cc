@@ -64,19 +64,8 @@ void write_configs(const MetadataImage& image, const Take& take) {
 }
 
 void write_quotas(const MetadataImage& image, const Take& take) {
-  for (const auto& [entity, values] : image.quotas()) {
-    for (const auto& [key, value] : values) {
-      protocol::ClientQuotaRecord record;
-      for (const auto& [type, name] : entity) {
-        auto& part = record.entity.emplace_back();
-        part.entity_type = type;
-        part.entity_name = name;
-      }
-      record.key = key;
-      record.value = value;
-      take(record);
-    }
-  }
+  for (const auto& [entity, values] : image.quotas())
+    for (const auto& [key, value] : values) take(to_record(entity, key, value));
 }
 
 void write_producer_ids(const MetadataImage& image, const Take& take) {
@@ -92,17 +81,7 @@ void write_producer_ids(const MetadataImage& image, const Take& take) {
 void write_security(const MetadataImage& image, const Take& take) {
   image.acls().for_each([&](const Uuid& id, const AclEntry& entry) { take(to_record(id, entry)); });
   for (const auto& [key, credential] : image.scram_credentials()) take(to_record(key, credential));
-  for (const auto& [id, token] : image.delegation_tokens()) {
-    protocol::DelegationTokenRecord record;
-    record.owner = token.owner;
-    record.requester = token.requester;
-    record.renewers = token.renewers;
-    record.issue_timestamp = token.issue_ms;
-    record.max_timestamp = token.max_ms;
-    record.expiration_timestamp = token.expiration_ms;
-    record.token_id = id;
-    take(record);
-  }
+  for (const auto& [id, token] : image.delegation_tokens()) take(to_record(id, token));
 }
 
 }  // namespace
@@ -188,6 +167,32 @@ void write_image(const MetadataImage& image, const Take& take) {
     record.zk_migration_state = *image.zk_migration_state();
     take(record);
   }
+}
+
+protocol::DelegationTokenRecord to_record(const std::string& id, const DelegationToken& token) {
+  protocol::DelegationTokenRecord record;
+  record.owner = token.owner;
+  record.requester = token.requester;
+  record.renewers = token.renewers;
+  record.issue_timestamp = token.issue_ms;
+  record.max_timestamp = token.max_ms;
+  record.expiration_timestamp = token.expiration_ms;
+  record.token_id = id;
+  return record;
+}
+
+protocol::ClientQuotaRecord to_record(const QuotaEntity& entity, const std::string& key,
+                                      std::optional<double> value) {
+  protocol::ClientQuotaRecord record;
+  for (const auto& [type, name] : entity) {
+    auto& part = record.entity.emplace_back();
+    part.entity_type = type;
+    part.entity_name = name;
+  }
+  record.key = key;
+  record.value = value.value_or(0);
+  record.remove = !value;
+  return record;
 }
 
 }  // namespace barnabas::controller

@@ -20,5 +20,9 @@ protocol::RegisterBrokerRecord to_record(const BrokerRegistration& broker);
 protocol::RegisterControllerRecord to_record(const ControllerRegistration& controller);
 protocol::AccessControlEntryRecord to_record(const Uuid& id, const AclEntry& entry);
 protocol::UserScramCredentialRecord to_record(const ScramKey& key, const ScramCredential& credential);
+protocol::DelegationTokenRecord to_record(const std::string& id, const DelegationToken& token);
+// Without a value, the record removes the quota.
+protocol::ClientQuotaRecord to_record(const QuotaEntity& entity, const std::string& key,
+                                      std::optional<double> value);
 
 }  // namespace barnabas::controller

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "common/text.h"
+#include "controller/image/image_records.h"
 
 namespace barnabas::controller {
 namespace {
@@ -91,16 +92,7 @@ std::optional<protocol::ClientQuotaRecord> record_of(const MetadataImage& image,
     if (const auto value = known->second.find(change.key); value != known->second.end())
       before = value->second;
   if (before == change.value) return std::nullopt;
-  protocol::ClientQuotaRecord record;
-  for (const auto& [type, name] : entity) {
-    auto& part = record.entity.emplace_back();
-    part.entity_type = type;
-    part.entity_name = name;
-  }
-  record.key = change.key;
-  record.value = change.value.value_or(0);
-  record.remove = !change.value;
-  return record;
+  return to_record(entity, change.key, change.value);
 }
 
 }  // namespace

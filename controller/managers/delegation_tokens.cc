@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "common/digest.h"
+#include "controller/image/image_records.h"
 
 namespace barnabas::controller {
 
@@ -12,18 +13,6 @@ using protocol::ErrorCode;
 namespace {
 
 constexpr std::int16_t kFirstVersionWithTokens = 14;  // 3.6-IV2
-
-protocol::DelegationTokenRecord record_of(const std::string& id, const DelegationToken& token) {
-  protocol::DelegationTokenRecord record;
-  record.owner = token.owner;
-  record.requester = token.requester;
-  record.renewers = token.renewers;
-  record.issue_timestamp = token.issue_ms;
-  record.max_timestamp = token.max_ms;
-  record.expiration_timestamp = token.expiration_ms;
-  record.token_id = id;
-  return record;
-}
 
 protocol::RemoveDelegationTokenRecord removal_of(const std::string& id) {
   protocol::RemoveDelegationTokenRecord record;
@@ -49,7 +38,7 @@ Decision<ApiResult<std::int64_t>> ends_in(TokenMap::const_iterator place, std::i
                                           std::int64_t period_ms) {
   DelegationToken token = place->second;
   token.expiration_ms = std::min(token.max_ms, after(now_ms, period_ms));
-  return {.records = {record_of(place->first, token)}, .reply = token.expiration_ms};
+  return {.records = {to_record(place->first, token)}, .reply = token.expiration_ms};
 }
 
 }  // namespace
@@ -105,7 +94,7 @@ Decision<ApiResult<NewToken>> DelegationTokenManager::create(const MetadataImage
   token.issue_ms = now_ms;
   token.max_ms = after(now_ms, std::min(wanted_ms, settings_.max_lifetime_ms));
   token.expiration_ms = std::min(token.max_ms, after(now_ms, settings_.renewal_ms));
-  return {.records = {record_of(created.id, token)}, .reply = std::move(created)};
+  return {.records = {to_record(created.id, token)}, .reply = std::move(created)};
 }
 
 ApiResult<TokenMap::const_iterator> DelegationTokenManager::find(const MetadataImage& image,
