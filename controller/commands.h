@@ -20,7 +20,6 @@ namespace barnabas::controller {
 // --- topics ---
 
 struct ReplicaAssignment {
-  ReplicaAssignment() = default;
   std::int32_t partition = 0;
   std::vector<std::int32_t> brokers;
 };
@@ -35,8 +34,6 @@ struct ConfigEntry {
 };
 
 struct CreateTopic {
-  CreateTopic() = default;
-
   std::string name;
   std::int32_t partitions = -1;          // -1: num.partitions
   std::int16_t replication_factor = -1;  // -1: default.replication.factor
@@ -47,8 +44,6 @@ struct CreateTopic {
 };
 
 struct CreatedTopic {
-  CreatedTopic() = default;
-
   std::string name;
   ApiError error;
   Uuid id;  // with validate_only, a random id of no topic
@@ -58,28 +53,23 @@ struct CreatedTopic {
 };
 
 struct CreateTopicsCommand {
-  CreateTopicsCommand() = default;
   std::vector<CreateTopic> topics;  // unique names
   bool validate_only = false;
 };
 
 struct DeletedTopic {
-  DeletedTopic() = default;
   std::string name;  // empty if the id is unknown
   Uuid id;
   ApiError error;
 };
 
 struct GrowTopic {
-  GrowTopic() = default;
-
   std::string name;
   std::int32_t partitions = 0;                                        // new total
   std::optional<std::vector<std::vector<std::int32_t>>> assignments;  // brokers of each new partition
 };
 
 struct CreatePartitionsCommand {
-  CreatePartitionsCommand() = default;
   std::vector<GrowTopic> topics;  // unique names
   bool validate_only = false;
 };
@@ -95,20 +85,17 @@ struct NamedResult {
 // --- reassignments ---
 
 struct ReassignPartition {
-  ReassignPartition() = default;
   std::string topic;
   std::int32_t partition = 0;
   std::optional<std::vector<std::int32_t>> replicas;  // nullopt cancels the current reassignment
 };
 
 struct ReassignPartitionsCommand {
-  ReassignPartitionsCommand() = default;
   std::vector<ReassignPartition> partitions;
   bool may_change_factor = true;  // whether the number of replicas may change
 };
 
 struct ReassignedPartition {
-  ReassignedPartition() = default;
   std::string topic;
   std::int32_t partition = 0;
   ApiError error;
@@ -119,14 +106,12 @@ struct ReassignedPartition {
 enum class ElectionType : std::int8_t { kPreferred = 0, kUnclean = 1 };
 
 struct ElectLeadersCommand {
-  ElectLeadersCommand() = default;
   ElectionType type = ElectionType::kPreferred;
   // nullopt: every partition that needs an election.
   std::optional<std::vector<std::pair<std::string, std::vector<std::int32_t>>>> topics;
 };
 
 struct ElectedPartition {
-  ElectedPartition() = default;
   std::string topic;
   std::int32_t partition = 0;
   ApiError error;
@@ -148,13 +133,11 @@ struct ConfigChange {
 };
 
 struct AlterResource {
-  AlterResource() = default;
   ConfigResource resource;
   std::vector<ConfigChange> changes;
 };
 
 struct AlterConfigsCommand {
-  AlterConfigsCommand() = default;
   std::vector<AlterResource> resources;  // unique
   // AlterConfigs (not incremental): the changes, all kSet, replace the whole configuration of the resource.
   bool replace = false;
@@ -162,7 +145,6 @@ struct AlterConfigsCommand {
 };
 
 struct AlteredResource {
-  AlteredResource() = default;
   ConfigResource resource;
   ApiError error;
 };
@@ -177,14 +159,12 @@ enum class FeatureUpgrade : std::int8_t {
 };
 
 struct FeatureUpdate {
-  FeatureUpdate() = default;
   std::string name;
   std::int16_t level = 0;  // 0 removes the feature
   FeatureUpgrade type = FeatureUpgrade::kUpgrade;
 };
 
 struct UpdateFeaturesCommand {
-  UpdateFeaturesCommand() = default;
   std::vector<FeatureUpdate> updates;  // unique names
   bool validate_only = false;
 };
@@ -193,8 +173,6 @@ struct UpdateFeaturesCommand {
 
 // The registration data of a broker.
 struct BrokerDescription {
-  BrokerDescription() = default;
-
   std::int32_t id = -1;
   std::vector<Endpoint> endpoints;
   std::optional<std::string> rack;
@@ -208,7 +186,6 @@ struct BrokerDescription {
 };
 
 struct ReplicaDirectory {
-  ReplicaDirectory() = default;
   Uuid topic_id;
   std::int32_t partition = 0;
   Uuid directory;
@@ -218,19 +195,16 @@ struct ReplicaDirectory {
 
 // The result of one DeleteAcls filter.
 struct DeletedAcls {
-  DeletedAcls() = default;
   ApiError error;
   std::vector<AclEntry> entries;
 };
 
 struct ScramDeletion {
-  ScramDeletion() = default;
   std::string user;
   std::int8_t mechanism = 0;  // 1 SCRAM-SHA-256, 2 SCRAM-SHA-512
 };
 
 struct ScramUpsertion {
-  ScramUpsertion() = default;
   std::string user;
   std::int8_t mechanism = 0;
   std::int32_t iterations = 0;
@@ -239,14 +213,12 @@ struct ScramUpsertion {
 };
 
 struct AlterScramCommand {
-  AlterScramCommand() = default;
   std::vector<ScramDeletion> deletions;
   std::vector<ScramUpsertion> upsertions;
 };
 
 // Principals are texts such as "User:alice".
 struct CreateTokenCommand {
-  CreateTokenCommand() = default;
   std::string owner;
   std::string requester;
   std::vector<std::string> renewers;
@@ -254,7 +226,6 @@ struct CreateTokenCommand {
 };
 
 struct NewToken {
-  NewToken() = default;
   std::string id;
   Buffer hmac;
   DelegationToken token;
@@ -262,7 +233,6 @@ struct NewToken {
 
 // Renews a token or lets it expire.
 struct ChangeTokenCommand {
-  ChangeTokenCommand() = default;
   std::string requester;
   Buffer hmac;
   std::int64_t period_ms = -1;  // from now on
@@ -271,19 +241,16 @@ struct ChangeTokenCommand {
 // --- client quotas ---
 
 struct QuotaChange {
-  QuotaChange() = default;
   std::string key;
   std::optional<double> value;  // nullopt: remove it
 };
 
 struct EntityQuotas {
-  EntityQuotas() = default;
   QuotaEntity entity;
   std::vector<QuotaChange> changes;
 };
 
 struct AlterQuotasCommand {
-  AlterQuotasCommand() = default;
   std::vector<EntityQuotas> entities;
   bool validate_only = false;
 };
@@ -291,7 +258,6 @@ struct AlterQuotasCommand {
 // --- producer ids ---
 
 struct ProducerIdBlock {
-  ProducerIdBlock() = default;
   std::int64_t first = -1;
   std::int32_t count = 0;
 };

@@ -15,8 +15,6 @@ namespace barnabas::controller {
 class Arbiter;
 
 struct ControllerConfig {
-  ControllerConfig() = default;
-
   std::string metadata_directory;  // metadata.log.dir; formatted already (controller/format.h)
   std::string cluster_id;
   std::int32_t node_id = -1;

@@ -40,7 +40,6 @@ struct ReplicaReport {
 };
 
 struct BrokerHeartbeat {
-  BrokerHeartbeat() = default;
   std::int32_t broker = -1;
   std::int64_t epoch = -1;
   std::int64_t metadata_offset = -1;  // of the last record that the broker has applied
@@ -52,7 +51,6 @@ struct BrokerHeartbeat {
 };
 
 struct HeartbeatReply {
-  HeartbeatReply() = default;
   bool is_caught_up = false;  // has applied its own registration
   bool is_fenced = true;
   bool may_shut_down = false;
@@ -67,7 +65,6 @@ struct InSyncReplica {
 
 // The state that a partition's leader proposes.
 struct AlterPartition {
-  AlterPartition() = default;
   Uuid topic_id;
   std::int32_t partition = 0;
   std::int32_t leader_epoch = 0;
@@ -78,7 +75,6 @@ struct AlterPartition {
 
 // The state after the change; only the error if it was refused.
 struct AlteredPartition {
-  AlteredPartition() = default;
   Uuid topic_id;
   std::int32_t partition = 0;
   ApiError error;
@@ -93,7 +89,6 @@ struct OffsetAndEpoch {
 };
 
 struct MetadataFetch {
-  MetadataFetch() = default;
   ReplicaKey replica;
   std::int32_t leader_epoch = -1;  // that the node knows
   std::int64_t offset = 0;
@@ -106,7 +101,6 @@ struct MetadataFetch {
 
 // At most one of `snapshot`, `diverging` and `records` is set.
 struct FetchedMetadata {
-  FetchedMetadata() = default;
   protocol::ErrorCode error = protocol::ErrorCode::kBrokerNotAvailable;
   std::int32_t leader_id = -1;
   std::int32_t leader_epoch = -1;
@@ -119,7 +113,6 @@ struct FetchedMetadata {
 };
 
 struct SnapshotFetch {
-  SnapshotFetch() = default;
   ReplicaKey replica;
   std::int32_t leader_epoch = -1;
   OffsetAndEpoch snapshot;
@@ -128,7 +121,6 @@ struct SnapshotFetch {
 };
 
 struct FetchedSnapshot {
-  FetchedSnapshot() = default;
   protocol::ErrorCode error = protocol::ErrorCode::kBrokerNotAvailable;
   std::int32_t leader_id = -1;
   std::int32_t leader_epoch = -1;

@@ -29,42 +29,26 @@ std::vector<NamedResult> refusal(const CreatePartitionsCommand& command, const A
 std::vector<ElectedPartition> refusal(const ElectLeadersCommand& command, const ApiError& error) {
   std::vector<ElectedPartition> reply;
   if (!command.topics) return reply;
-  for (const auto& [name, partitions] : *command.topics) {
-    for (const std::int32_t partition : partitions) {
-      ElectedPartition& elected = reply.emplace_back();
-      elected.topic = name;
-      elected.partition = partition;
-      elected.error = error;
-    }
-  }
+  for (const auto& [name, partitions] : *command.topics)
+    for (const std::int32_t partition : partitions) reply.push_back({name, partition, error});
   return reply;
 }
 
 std::vector<ReassignedPartition> refusal(const ReassignPartitionsCommand& command, const ApiError& error) {
   std::vector<ReassignedPartition> reply;
-  for (const ReassignPartition& wanted : command.partitions) {
-    ReassignedPartition& refused = reply.emplace_back();
-    refused.topic = wanted.topic;
-    refused.partition = wanted.partition;
-    refused.error = error;
-  }
+  for (const ReassignPartition& wanted : command.partitions)
+    reply.push_back({wanted.topic, wanted.partition, error});
   return reply;
 }
 
 std::vector<AlteredResource> refusal(const AlterConfigsCommand& command, const ApiError& error) {
   std::vector<AlteredResource> reply;
-  for (const AlterResource& resource : command.resources) {
-    AlteredResource& altered = reply.emplace_back();
-    altered.resource = resource.resource;
-    altered.error = error;
-  }
+  for (const AlterResource& resource : command.resources) reply.push_back({resource.resource, error});
   return reply;
 }
 
 std::vector<DeletedAcls> refusal(const std::vector<AclFilter>& filters, const ApiError& error) {
-  DeletedAcls refused;
-  refused.error = error;
-  return std::vector<DeletedAcls>(filters.size(), refused);
+  return std::vector<DeletedAcls>(filters.size(), {error, {}});
 }
 
 std::vector<NamedResult> refusal(const AlterScramCommand& command, const ApiError& error) {

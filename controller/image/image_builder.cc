@@ -42,9 +42,7 @@ FeatureRanges features_of(const Record& record) {
 // Puts `value` into a copy of the map.
 template <class Map, class Value>
 void put(std::shared_ptr<const Map>& slot, std::int32_t key, Value value) {
-  auto copy = std::make_shared<Map>(*slot);
-  (*copy)[key] = std::make_shared<const Value>(std::move(value));
-  slot = std::move(copy);
+  open(slot)[key] = std::make_shared<const Value>(std::move(value));
 }
 
 // Higher partition numbers are treated as a damaged record.
@@ -237,9 +235,7 @@ ReplayResult ImageBuilder::replay(const protocol::UnregisterBrokerRecord& record
     return refuse_record("broker ", record.broker_id, " has epoch ", broker->epoch,
                          ", but the record that ends its ", "registration has epoch ", record.broker_epoch);
   }
-  auto copy = std::make_shared<BrokerMap>(*next_.brokers_);
-  copy->erase(record.broker_id);
-  next_.brokers_ = std::move(copy);
+  open(next_.brokers_).erase(record.broker_id);
   changes_.brokers.insert(record.broker_id);
   return {};
 }
@@ -291,10 +287,8 @@ ReplayResult ImageBuilder::replay(const protocol::RegisterControllerRecord& reco
 }
 
 ReplayResult ImageBuilder::replay(const protocol::UnregisterControllerRecord& record) {
-  auto copy = std::make_shared<ControllerMap>(*next_.controllers_);
-  if (copy->erase(record.controller_id) == 0)
+  if (open(next_.controllers_).erase(record.controller_id) == 0)
     return refuse_record("no controller ", record.controller_id, " to unregister");
-  next_.controllers_ = std::move(copy);
   changes_.controllers.insert(record.controller_id);
   return {};
 }

@@ -12,8 +12,6 @@
 namespace barnabas::controller {
 
 struct TopicChange {
-  TopicChange() = default;
-
   std::string name;
   bool created = false;
   bool deleted = false;               // with `created`: the topic exists in neither image
@@ -22,8 +20,6 @@ struct TopicChange {
 
 // Contains every change, and may also list entries that are equal in both images.
 struct ImageChanges {
-  ImageChanges() = default;
-
   std::map<Uuid, TopicChange> topics;
   std::set<std::int32_t> brokers;
   std::set<std::int32_t> controllers;

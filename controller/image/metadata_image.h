@@ -64,8 +64,6 @@ struct AclEntry {
 };
 
 struct ScramCredential {
-  ScramCredential() = default;
-
   Buffer salt;
   Buffer stored_key;
   Buffer server_key;
@@ -76,8 +74,6 @@ struct ScramCredential {
 using ScramKey = std::pair<std::string, std::int8_t>;
 
 struct DelegationToken {
-  DelegationToken() = default;
-
   std::string owner;
   std::string requester;
   std::vector<std::string> renewers;

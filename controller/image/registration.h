@@ -38,8 +38,6 @@ using FeatureRanges = std::map<std::string, VersionRange, std::less<>>;
 
 // Plain data, shared between images until it changes.
 struct BrokerRegistration {
-  BrokerRegistration() = default;
-
   std::int32_t id = -1;
   std::int64_t epoch = -1;  // broker epoch: the offset of the RegisterBroker record
   Uuid incarnation_id;      // new at each start of the process
@@ -60,8 +58,6 @@ struct BrokerRegistration {
 };
 
 struct ControllerRegistration {
-  ControllerRegistration() = default;
-
   std::int32_t id = -1;
   Uuid incarnation_id;
   bool zk_migration_ready = false;

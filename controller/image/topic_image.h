@@ -25,8 +25,6 @@ enum class LeaderRecoveryState : std::int8_t { kRecovered = 0, kRecovering = 1 }
 
 // Plain data, immutable once its image is published.
 struct PartitionImage {
-  PartitionImage() = default;
-
   std::vector<std::int32_t> replicas;  // in order of preference
   std::vector<Uuid> directories;       // the log directory of each replica; same size as `replicas`
   std::vector<std::int32_t> isr;
@@ -48,8 +46,6 @@ struct PartitionImage {
 
 // Plain data, shared between images until it changes.
 struct TopicImage {
-  TopicImage() = default;
-
   std::string name;
   Uuid id;
   // Indexed by partition number. Null if the log has no record of the partition; Kafka leaves no such gaps.

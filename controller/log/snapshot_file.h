@@ -26,7 +26,6 @@ std::string snapshot_name(const SnapshotId& id);
 std::optional<SnapshotId> parse_snapshot_name(std::string_view name);
 
 struct SnapshotContent {
-  SnapshotContent() = default;
   std::int64_t last_contained_ms = 0;
   QuorumFacts facts;
   MetadataRecords records;

@@ -7,7 +7,6 @@
 namespace barnabas::controller {
 
 struct TokenSettings {
-  TokenSettings() = default;
   std::string secret;                          // delegation.token.secret.key; empty: there are no tokens
   std::int64_t max_lifetime_ms = 604'800'000;  // delegation.token.max.lifetime.ms
   std::int64_t renewal_ms = 86'400'000;        // delegation.token.expiry.time.ms

@@ -12,8 +12,6 @@
 namespace barnabas::controller {
 
 struct ElectionState {
-  ElectionState() = default;
-
   std::int32_t epoch = 0;
   std::optional<std::int32_t> leader_id;
   std::optional<ReplicaKey> voted;  // in this epoch

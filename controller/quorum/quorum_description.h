@@ -9,7 +9,6 @@
 namespace barnabas::controller {
 
 struct ReplicaProgress {
-  ReplicaProgress() = default;
   ReplicaKey key;
   std::int64_t log_end_offset = -1;
   std::int64_t last_fetch_ms = -1;      // wall clock; -1 unknown
@@ -17,7 +16,6 @@ struct ReplicaProgress {
 };
 
 struct QuorumDescription {
-  QuorumDescription() = default;
   std::int32_t leader_id = -1;
   std::int32_t leader_epoch = 0;
   std::int64_t high_watermark = -1;

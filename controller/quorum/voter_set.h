@@ -18,7 +18,6 @@ struct ReplicaKey {
 };
 
 struct VoterEndpoint {
-  VoterEndpoint() = default;
   std::string listener;
   std::string host;
   std::uint16_t port = 0;
@@ -26,8 +25,6 @@ struct VoterEndpoint {
 };
 
 struct Voter {
-  Voter() = default;
-
   ReplicaKey key;
   std::vector<VoterEndpoint> endpoints;
   VersionRange kraft_version{0, 1};
