@@ -161,15 +161,13 @@ struct LogManager::Loading {
 
 // Reads the directory's own files and lists its partitions. Returns false if it went offline.
 bool LogManager::prepare_directory(LogDirectory& directory, Loading& loading) {
+  const auto go_offline = [&](const auto& error) {
+    log_dirs_.set_offline(directory.path(), error.to_string());
+    return false;
+  };
   const auto clean = directory.take_clean_shutdown();
-  if (!clean) {
-    log_dirs_.set_offline(directory.path(), clean.error().to_string());
-    return false;
-  }
-  if (const auto opened = directory.journal->open(*clean); !opened) {
-    log_dirs_.set_offline(directory.path(), opened.error().to_string());
-    return false;
-  }
+  if (!clean) return go_offline(clean.error());
+  if (const auto opened = directory.journal->open(*clean); !opened) return go_offline(opened.error());
   auto& offsets = *loading.offsets.emplace_back(std::make_unique<Checkpoints>());
   const auto read = [&](std::string_view name, OffsetMap& into) {
     auto found = directory.read_offsets(name);
@@ -177,10 +175,7 @@ bool LogManager::prepare_directory(LogDirectory& directory, Loading& loading) {
       into = std::move(*found);
       return true;
     }
-    if (found.error().code != StorageErrorCode::kInvalidFile) {
-      log_dirs_.set_offline(directory.path(), found.error().to_string());
-      return false;
-    }
+    if (found.error().code != StorageErrorCode::kInvalidFile) return go_offline(found.error());
     // Kafka takes the directory offline here. Verifying every record instead loses nothing.
     manager_logger.warn(found.error().message, "; every log of the directory is recovered");
     directory.was_clean = false;
@@ -191,19 +186,13 @@ bool LogManager::prepare_directory(LogDirectory& directory, Loading& loading) {
       !read(LogDirectory::kHighWatermarks, offsets.high_watermarks))
     return false;
   auto cleaned = directory.read_offsets(LogDirectory::kCleanerOffsets);
-  if (!cleaned && cleaned.error().code != StorageErrorCode::kInvalidFile) {
-    log_dirs_.set_offline(directory.path(), cleaned.error().to_string());
-    return false;
-  }
+  if (!cleaned && cleaned.error().code != StorageErrorCode::kInvalidFile) return go_offline(cleaned.error());
   if (!cleaned)
     manager_logger.warn(cleaned.error().message, "; all compacted logs count as dirty in ", directory.path());
   if (cleaned) offsets.cleaned_offsets = std::move(*cleaned);
   checkpoints_.assume_cleaner_offsets(directory, offsets.cleaned_offsets);
   const auto entries = files_.list(directory.path());
-  if (!entries) {
-    log_dirs_.set_offline(directory.path(), entries.error().to_string());
-    return false;
-  }
+  if (!entries) return go_offline(entries.error());
   directory.loaded = true;
   for (const DirectoryEntry& entry : *entries) {
     if (!entry.is_directory || entry.name == kMetadataLog || entry.name == kRemoteCache) continue;
