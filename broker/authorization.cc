@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "broker/configs/acl_settings.h"
+#include "client/admin/acls.h"
 #include "common/text.h"
-#include "controller/acl_filter.h"
 #include "controller/features.h"
 #include "controller/zookeeper_notes.h"
 
@@ -14,24 +14,13 @@ namespace {
 
 constexpr std::string_view kChangingSuperUsers = "barnabas.redpanda.superusers";
 
-security::AclRule rule_of(const controller::AclEntry& entry, bool has_ranges) {
-  security::AclRule rule;
-  rule.type = static_cast<security::ResourceType>(entry.resource_type);
-  rule.name = entry.resource_name;
-  rule.is_prefix = entry.pattern_type == controller::acl_code::kPrefixed;
-  rule.principal = entry.principal;
-  rule.host = entry.host;
-  if (has_ranges && entry.host.contains('/')) rule.hosts = parse_address_range(entry.host);
-  rule.operation = static_cast<security::Operation>(entry.operation);
-  rule.allows = entry.permission_type == controller::acl_code::kAllow;
-  return rule;
-}
-
 std::shared_ptr<const security::AclTable> table_of(const controller::MetadataImage& image) {
   const bool has_ranges = image.metadata_version() >= controller::kLevelAddressRanges;
   std::vector<security::AclRule> rules;
-  image.acls().for_each(
-      [&](const Uuid&, const controller::AclEntry& entry) { rules.push_back(rule_of(entry, has_ranges)); });
+  image.acls().for_each([&](const Uuid&, const controller::AclEntry& entry) {
+    rules.push_back(client::rule_of(entry));
+    if (has_ranges && entry.host.contains('/')) rules.back().hosts = parse_address_range(entry.host);
+  });
   return std::make_shared<const security::AclTable>(std::move(rules));
 }
 

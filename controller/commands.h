@@ -11,7 +11,6 @@
 
 #include "common/bytes.h"
 #include "common/uuid.h"
-#include "controller/acl_filter.h"
 #include "controller/api_error.h"
 #include "controller/image/metadata_image.h"
 

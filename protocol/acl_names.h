@@ -1,6 +1,8 @@
 // Kafka's names for the codes in access control entries, indexed by code.
 #pragma once
 
+#include <cstdint>
+#include <span>
 #include <string_view>
 
 namespace barnabas::protocol {
@@ -25,5 +27,10 @@ inline constexpr std::string_view kAclOperations[] = {"UNKNOWN",
                                                       "CREATE_TOKENS",
                                                       "DESCRIBE_TOKENS",
                                                       "TWO_PHASE_COMMIT"};
+
+// "UNKNOWN" for a code that `names` lacks.
+inline std::string_view acl_name(std::span<const std::string_view> names, std::int8_t code) {
+  return names[code >= 0 && code < std::ssize(names) ? static_cast<std::size_t>(code) : 0];
+}
 
 }  // namespace barnabas::protocol

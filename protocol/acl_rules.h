@@ -2,26 +2,24 @@
 #pragma once
 
 #include <cstdint>
-#include <iterator>
 #include <string>
 #include <string_view>
 
 #include "common/address_range.h"
 #include "common/text.h"
+#include "protocol/acl.h"
 #include "protocol/acl_names.h"
 
 namespace barnabas::protocol {
 
 // Returns the message of Kafka's controller, which comes with INVALID_REQUEST; empty for a valid entry.
-template <class Entry>
-std::string acl_fault(const Entry& entry) {
+inline std::string acl_fault(const AclEntry& entry) {
   // The name of a code that stands for no single value; empty for the others.
   const auto vague = [](const auto& names, std::int8_t code) -> std::string_view {
-    const std::string_view name = code >= 0 && code < std::ssize(names) ? names[code] : "UNKNOWN";
+    const std::string_view name = acl_name(names, code);
     return name == "UNKNOWN" || name == "ANY" || name == "MATCH" ? name : "";
   };
-  constexpr std::int8_t kClusterType = 4;
-  if (entry.resource_type == kClusterType && entry.resource_name != "kafka-cluster")
+  if (entry.resource_type == acl_code::kCluster && entry.resource_name != "kafka-cluster")
     return "The only valid name for the CLUSTER resource is kafka-cluster";
   if (entry.resource_name.empty()) return "Invalid empty resource name";
   for (const auto& [field, name] :

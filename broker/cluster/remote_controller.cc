@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/cluster/forwarding.h"
+#include "client/admin/acls.h"
 #include "controller/managers/assignment.h"
 #include "protocol/header.h"
 #include "protocol/messages/allocate_producer_ids_request.h"
@@ -15,13 +16,11 @@
 #include "protocol/messages/alter_partition_response.h"
 #include "protocol/messages/assign_replicas_to_dirs_request.h"
 #include "protocol/messages/assign_replicas_to_dirs_response.h"
-#include "protocol/messages/create_acls_request.h"
 #include "protocol/messages/create_acls_response.h"
 #include "protocol/messages/create_partitions_request.h"
 #include "protocol/messages/create_partitions_response.h"
 #include "protocol/messages/create_topics_request.h"
 #include "protocol/messages/create_topics_response.h"
-#include "protocol/messages/delete_acls_request.h"
 #include "protocol/messages/delete_acls_response.h"
 #include "protocol/messages/delete_topics_request.h"
 #include "protocol/messages/delete_topics_response.h"
@@ -72,30 +71,6 @@ ApiError first_error(const protocol::AssignReplicasToDirsResponse& response) {
     if (first == 0) first = code;
   });
   return error_of(first);
-}
-
-protocol::DeleteAclsRequest::DeleteAclsFilter request_of(const controller::AclFilter& filter) {
-  protocol::DeleteAclsRequest::DeleteAclsFilter out;
-  out.resource_type_filter = filter.resource_type;
-  out.resource_name_filter = filter.resource_name;
-  out.pattern_type_filter = filter.pattern_type;
-  out.principal_filter = filter.principal;
-  out.host_filter = filter.host;
-  out.operation = filter.operation;
-  out.permission_type = filter.permission_type;
-  return out;
-}
-
-controller::AclEntry entry_of(const protocol::DeleteAclsResponse::DeleteAclsMatchingAcl& acl) {
-  controller::AclEntry entry;
-  entry.resource_type = acl.resource_type;
-  entry.resource_name = acl.resource_name;
-  entry.pattern_type = acl.pattern_type;
-  entry.principal = acl.principal;
-  entry.host = acl.host;
-  entry.operation = acl.operation;
-  entry.permission_type = acl.permission_type;
-  return entry;
 }
 
 controller::CreatedTopic created_of(const protocol::CreateTopicsResponse::CreatableTopicResult& result) {
@@ -349,19 +324,8 @@ void RemoteController::alter_configs_for(const dispatch::ClientConnection* asker
 
 void RemoteController::create_acls(std::vector<controller::AclEntry> entries,
                                    Done<std::vector<ApiError>> done) {
-  protocol::CreateAclsRequest request;
-  for (const controller::AclEntry& entry : entries) {
-    auto& creation = request.creations.emplace_back();
-    creation.resource_type = entry.resource_type;
-    creation.resource_name = entry.resource_name;
-    creation.resource_pattern_type = entry.pattern_type;
-    creation.principal = entry.principal;
-    creation.host = entry.host;
-    creation.operation = entry.operation;
-    creation.permission_type = entry.permission_type;
-  }
   client_.ask<protocol::CreateAclsResponse>(
-      std::move(request), kChangeTimeout,
+      client::create_acls_request(entries), kChangeTimeout,
       [count = entries.size(),
        done = std::move(done)](Outcome<protocol::CreateAclsResponse> response) mutable {
         std::vector<ApiError> errors(count, ApiError(ErrorCode::kUnknownServerError));
@@ -377,9 +341,7 @@ void RemoteController::create_acls(std::vector<controller::AclEntry> entries,
 
 void RemoteController::delete_acls(std::vector<controller::AclFilter> filters,
                                    Done<std::vector<controller::DeletedAcls>> done) {
-  protocol::DeleteAclsRequest request;
-  for (const controller::AclFilter& filter : filters) request.filters.push_back(request_of(filter));
-  client_.ask<protocol::DeleteAclsResponse>(std::move(request), kChangeTimeout,
+  client_.ask<protocol::DeleteAclsResponse>(client::delete_acls_request(filters), kChangeTimeout,
                                             [count = filters.size(), done = std::move(done)](
                                                 Outcome<protocol::DeleteAclsResponse> response) mutable {
                                               std::vector<controller::DeletedAcls> results(count);
@@ -391,7 +353,7 @@ void RemoteController::delete_acls(std::vector<controller::AclFilter> filters,
                                                   results[i].error =
                                                       error_of(result.error_code, result.error_message);
                                                   for (const auto& acl : result.matching_acls)
-                                                    results[i].entries.push_back(entry_of(acl));
+                                                    results[i].entries.push_back(client::acl_of(acl, acl));
                                                 }
                                               }
                                               done(std::move(results));

@@ -3,9 +3,7 @@
 #include <algorithm>
 
 #include "client/admin/first_error.h"
-#include "protocol/messages/create_acls_request.h"
 #include "protocol/messages/create_acls_response.h"
-#include "protocol/messages/delete_acls_request.h"
 #include "protocol/messages/delete_acls_response.h"
 #include "protocol/messages/describe_acls_request.h"
 #include "protocol/messages/describe_acls_response.h"
@@ -25,24 +23,39 @@ void put_filter(const AclFilter& filter, Out& out) {
   out.permission_type = filter.permission_type;
 }
 
-template <class Resource, class Entry>
-Acl acl_of(const Resource& resource, const Entry& entry) {
-  return {resource.resource_type, resource.resource_name, resource.pattern_type, entry.principal, entry.host,
-          entry.operation,        entry.permission_type};
-}
-
 }  // namespace
 
-AclFilter filter_for(const Acl& acl) {
+AclEntry acl_of(const security::AclRule& rule) {
+  using namespace protocol::acl_code;
+  return {std::to_underlying(rule.type),
+          rule.name,
+          rule.is_prefix ? kPrefixed : kLiteral,
+          rule.principal,
+          rule.host,
+          std::to_underlying(rule.operation),
+          rule.allows ? kAllow : kDeny};
+}
+
+security::AclRule rule_of(const AclEntry& acl) {
+  return {security::ResourceType{acl.resource_type},
+          acl.resource_name,
+          acl.pattern_type == protocol::acl_code::kPrefixed,
+          acl.principal,
+          acl.host,
+          security::Operation{acl.operation},
+          acl.permission_type == protocol::acl_code::kAllow};
+}
+
+AclFilter filter_for(const AclEntry& acl) {
   return {acl.resource_type, acl.resource_name, acl.pattern_type,   acl.principal,
           acl.host,          acl.operation,     acl.permission_type};
 }
 
-AdminCall<std::vector<Acl>> describe_acls(const AclFilter& filter) {
+AdminCall<std::vector<AclEntry>> describe_acls(const AclFilter& filter) {
   protocol::DescribeAclsRequest request;
   put_filter(filter, request);
   const auto read = [](const auto& response) {
-    std::vector<Acl> found;
+    std::vector<AclEntry> found;
     for (const auto& resource : response.resources)
       for (const auto& entry : resource.acls) found.push_back(acl_of(resource, entry));
     std::ranges::sort(found);
@@ -51,9 +64,9 @@ AdminCall<std::vector<Acl>> describe_acls(const AclFilter& filter) {
   return admin_call<protocol::DescribeAclsResponse>("describeAcls", kAnyNode, std::move(request), read);
 }
 
-AdminCall<void> create_acls(const std::vector<Acl>& acls) {
+protocol::CreateAclsRequest create_acls_request(const std::vector<AclEntry>& acls) {
   protocol::CreateAclsRequest request;
-  for (const Acl& acl : acls) {
+  for (const AclEntry& acl : acls) {
     auto& creation = request.creations.emplace_back();
     creation.resource_type = acl.resource_type;
     creation.resource_name = acl.resource_name;
@@ -63,16 +76,24 @@ AdminCall<void> create_acls(const std::vector<Acl>& acls) {
     creation.operation = acl.operation;
     creation.permission_type = acl.permission_type;
   }
+  return request;
+}
+
+AdminCall<void> create_acls(const std::vector<AclEntry>& acls) {
   return admin_call<protocol::CreateAclsResponse>(
-      "createAcls", kController, std::move(request),
+      "createAcls", kController, create_acls_request(acls),
       [](const auto& response) { return first_error_in(response.results); });
 }
 
-AdminCall<std::vector<Acl>> delete_acls(const std::vector<AclFilter>& filters) {
+protocol::DeleteAclsRequest delete_acls_request(const std::vector<AclFilter>& filters) {
   protocol::DeleteAclsRequest request;
   for (const AclFilter& filter : filters) put_filter(filter, request.filters.emplace_back());
-  const auto read = [](const auto& response) -> Result<std::vector<Acl>, Error> {
-    std::vector<Acl> deleted;
+  return request;
+}
+
+AdminCall<std::vector<AclEntry>> delete_acls(const std::vector<AclFilter>& filters) {
+  const auto read = [](const auto& response) -> Result<std::vector<AclEntry>, Error> {
+    std::vector<AclEntry> deleted;
     for (const auto& result : response.filter_results) {
       const auto fine = result.error_code != 0 ? outcome_of(result) : first_error_in(result.matching_acls);
       if (!fine) return unexpected(fine.error());
@@ -81,7 +102,8 @@ AdminCall<std::vector<Acl>> delete_acls(const std::vector<AclFilter>& filters) {
     std::ranges::sort(deleted);
     return deleted;
   };
-  return admin_call<protocol::DeleteAclsResponse>("deleteAcls", kController, std::move(request), read);
+  return admin_call<protocol::DeleteAclsResponse>("deleteAcls", kController, delete_acls_request(filters),
+                                                  read);
 }
 
 }  // namespace barnabas::client

@@ -1,44 +1,38 @@
-// Access control entries. protocol/acl_names.h has the names of their codes.
+// The operations on access control entries.
 #pragma once
 
-#include <optional>
-#include <string>
 #include <vector>
 
 #include "client/admin/admin.h"
+#include "protocol/acl.h"
+#include "protocol/messages/create_acls_request.h"
+#include "protocol/messages/delete_acls_request.h"
+#include "security/acl/acl_table.h"
 
 namespace barnabas::client {
 
-struct Acl {
-  std::int8_t resource_type = 0;
-  std::string resource_name;
-  std::int8_t pattern_type = 0;
-  std::string principal;
-  std::string host;
-  std::int8_t operation = 0;
-  std::int8_t permission_type = 0;
+using protocol::AclEntry;
+using protocol::AclFilter;
 
-  auto operator<=>(const Acl&) const = default;
-};
+// From the parts of a response to DescribeAcls or DeleteAcls.
+template <class Resource, class Entry>
+AclEntry acl_of(const Resource& resource, const Entry& entry) {
+  return {resource.resource_type, resource.resource_name, resource.pattern_type, entry.principal, entry.host,
+          entry.operation,        entry.permission_type};
+}
 
-// The default of each member matches everything.
-struct AclFilter {
-  static constexpr std::int8_t kAny = 1;
-
-  std::int8_t resource_type = kAny;
-  std::optional<std::string> resource_name = {};
-  std::int8_t pattern_type = kAny;
-  std::optional<std::string> principal = {};
-  std::optional<std::string> host = {};
-  std::int8_t operation = kAny;
-  std::int8_t permission_type = kAny;
-};
+// Between an entry and the form in which an authorizer has it. The rule gets no range of hosts.
+AclEntry acl_of(const security::AclRule& rule);
+security::AclRule rule_of(const AclEntry& acl);
 // Matches only this entry.
-AclFilter filter_for(const Acl& acl);
+AclFilter filter_for(const AclEntry& acl);
+
+protocol::CreateAclsRequest create_acls_request(const std::vector<AclEntry>& acls);
+protocol::DeleteAclsRequest delete_acls_request(const std::vector<AclFilter>& filters);
 
 // All three fail with the first error of an entry. Returned entries are sorted.
-AdminCall<std::vector<Acl>> describe_acls(const AclFilter& filter);
-AdminCall<void> create_acls(const std::vector<Acl>& acls);
-AdminCall<std::vector<Acl>> delete_acls(const std::vector<AclFilter>& filters);
+AdminCall<std::vector<AclEntry>> describe_acls(const AclFilter& filter);
+AdminCall<void> create_acls(const std::vector<AclEntry>& acls);
+AdminCall<std::vector<AclEntry>> delete_acls(const std::vector<AclFilter>& filters);
 
 }  // namespace barnabas::client

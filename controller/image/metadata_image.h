@@ -15,6 +15,7 @@
 #include "controller/image/persistent_map.h"
 #include "controller/image/registration.h"
 #include "controller/image/topic_image.h"
+#include "protocol/acl.h"
 
 namespace barnabas::controller {
 
@@ -50,18 +51,8 @@ struct ConfigResourceHash {
   }
 };
 
-struct AclEntry {
-  AclEntry() = default;
-
-  std::int8_t resource_type = 0;
-  std::string resource_name;
-  std::int8_t pattern_type = 0;
-  std::string principal;
-  std::string host;
-  std::int8_t operation = 0;
-  std::int8_t permission_type = 0;
-  auto operator<=>(const AclEntry&) const = default;
-};
+using protocol::AclEntry;
+using protocol::AclFilter;
 
 struct ScramCredential {
   Buffer salt;

@@ -12,7 +12,7 @@
 namespace barnabas::controller {
 
 using protocol::ErrorCode;
-using namespace acl_code;  // NOLINT: the codes are what this file is about
+using namespace protocol::acl_code;  // NOLINT: the codes are what this file is about
 
 namespace {
 

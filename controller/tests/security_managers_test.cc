@@ -13,7 +13,7 @@ namespace barnabas::controller {
 namespace {
 
 using protocol::ErrorCode;
-using namespace acl_code;  // NOLINT: the codes are what this file is about
+using namespace protocol::acl_code;  // NOLINT: the codes are what this file is about
 
 constexpr std::int8_t kTopic = 2, kRead = 3, kWrite = 4;
 

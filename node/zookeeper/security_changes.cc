@@ -5,11 +5,11 @@
 #include <set>
 #include <utility>
 
+#include "client/admin/acls.h"
 #include "common/digest.h"
 #include "common/hex.h"
 #include "common/json.h"
 #include "common/text.h"
-#include "controller/acl_filter.h"
 #include "controller/image/image_records.h"
 #include "controller/managers/scram.h"
 #include "controller/zookeeper_notes.h"
@@ -31,21 +31,8 @@ constexpr const char* kVersionKey = "version";
 constexpr const char* kHistoryKey = "history";
 constexpr const char* kLostKey = "lost";
 
-controller::AclEntry entry_of(const security::AclRule& rule) {
-  namespace code = controller::acl_code;
-  controller::AclEntry entry;
-  entry.resource_type = static_cast<std::int8_t>(rule.type);
-  entry.resource_name = rule.name;
-  entry.pattern_type = rule.is_prefix ? code::kPrefixed : code::kLiteral;
-  entry.principal = rule.principal;
-  entry.host = rule.host;
-  entry.operation = static_cast<std::int8_t>(rule.operation);
-  entry.permission_type = rule.allows ? code::kAllow : code::kDeny;
-  return entry;
-}
-
 std::string root_of(const controller::AclEntry& acl) {
-  return client::zookeeper::acl_roots()[acl.pattern_type == controller::acl_code::kPrefixed ? 1 : 0];
+  return client::zookeeper::acl_roots()[acl.pattern_type == protocol::acl_code::kPrefixed ? 1 : 0];
 }
 
 std::string note_of(const controller::AclEntry& acl) {
@@ -258,7 +245,7 @@ class SecurityChanges {
     }
     if (noted && image_.acls().contains(*noted)) return;
     if (ids_.empty()) image_.acls().for_each([this](const Uuid& id, const auto& acl) { ids_[acl] = id; });
-    const controller::AclEntry acl = entry_of(rule);
+    const controller::AclEntry acl = client::acl_of(rule);
     if (!ids_.contains(acl)) {
       if (noted) return;
       // With an id that no ACL has, drop_removed_acls() finds it.
@@ -393,7 +380,7 @@ Result<void, client::zookeeper::Error> read_users(const client::zookeeper::Nodes
 void add_acls(std::vector<security::AclRule> rules, const std::map<std::string, std::int64_t>& created_ms,
               SecurityRoots& roots, const std::string& znode) {
   for (security::AclRule& rule : rules) {
-    const controller::AclEntry acl = entry_of(rule);
+    const controller::AclEntry acl = client::acl_of(rule);
     const std::string path = root_of(acl);
     roots[path].entries[note_of(acl)] = {std::move(rule), created_ms.at(path), znode};
   }
@@ -457,10 +444,7 @@ std::vector<security::AclRule> lost_acls(const controller::MetadataImage& image,
     if (resource.type != kNoteType || !notes.contains(kLostKey)) return;
     const auto* acl = image.acls().find(Uuid::parse(notes.at(kLostKey)).value_or(Uuid()));
     if (acl == nullptr || !roots.contains(root_of(*acl))) return;
-    rules.push_back({static_cast<security::ResourceType>(acl->resource_type), acl->resource_name,
-                     acl->pattern_type == controller::acl_code::kPrefixed, acl->principal, acl->host,
-                     static_cast<security::Operation>(acl->operation),
-                     acl->permission_type == controller::acl_code::kAllow});
+    rules.push_back(client::rule_of(*acl));
   });
   return rules;
 }

@@ -5,80 +5,46 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "client/admin/acls.h"
 #include "common/properties.h"
 #include "tools/admin/client.h"
 
 namespace barnabas::tools {
 
-// The values are those of requests.
-enum class ResourceKind : std::int8_t {
-  kAny = 1,
-  kTopic = 2,
-  kGroup = 3,
-  kCluster = 4,
-  kTransactionalId = 5,
-  kDelegationToken = 6,
-  kUser = 7
-};
-enum class PatternKind : std::int8_t { kAny = 1, kMatch = 2, kLiteral = 3, kPrefixed = 4 };
-enum class Permission : std::int8_t { kAny = 1, kDeny = 2, kAllow = 3 };
-enum class AclOperation : std::int8_t {
-  kUnknown = 0,
-  kAny = 1,
-  kAll = 2,
-  kRead = 3,
-  kWrite = 4,
-  kCreate = 5,
-  kDelete = 6,
-  kAlter = 7,
-  kDescribe = 8,
-  kClusterAction = 9,
-  kDescribeConfigs = 10,
-  kAlterConfigs = 11,
-  kIdempotentWrite = 12,
-  kCreateTokens = 13,
-  kDescribeTokens = 14,
-  kTwoPhaseCommit = 15
-};
+namespace acl_code = protocol::acl_code;
+using protocol::AclEntry;
 
-std::string_view name_of(ResourceKind kind);          // "TOPIC"
-std::string_view name_of(AclOperation operation);     // "DESCRIBE_CONFIGS"
-AclOperation parse_operation(std::string_view text);  // of "DescribeConfigs" in any case; kUnknown for others
-// Of "literal" and the like in any case; nullopt for others.
-std::optional<PatternKind> parse_pattern(std::string_view text);
+// The code of a name such as "DescribeConfigs" in any case; kUnknown if `names` lacks it.
+std::int8_t parse_acl_code(std::span<const std::string_view> names, std::string_view text);
 
+// The tools group entries by their resource. In a filter, the pattern may also be kAny or kMatch.
 struct AclResource {
-  ResourceKind kind = ResourceKind::kAny;
+  security::ResourceType kind{};
   std::string name;
-  PatternKind pattern = PatternKind::kLiteral;
+  std::int8_t pattern = acl_code::kLiteral;
   auto operator<=>(const AclResource&) const = default;
+  protocol::AclFilter filter() const { return {std::to_underlying(kind), name, pattern}; }
   std::string to_string() const;  // "ResourcePattern(resourceType=TOPIC, name=orders, patternType=LITERAL)"
 };
-
-struct AclEntry {
-  std::string principal;
-  std::string host;
-  AclOperation operation = AclOperation::kAny;
-  Permission permission = Permission::kAny;
-  auto operator<=>(const AclEntry&) const = default;
-  std::string to_string() const;  // "(principal=User:a, host=*, operation=READ, permissionType=ALLOW)"
-};
+// "(principal=User:a, host=*, operation=READ, permissionType=ALLOW)"
+std::string access_text(const AclEntry& entry);
 
 using Acls = std::map<AclResource, std::set<AclEntry>>;
+Acls by_resource(const std::vector<AclEntry>& entries);
 
 // Where the rules are kept.
 class AclStore {
  public:
   virtual ~AclStore() = default;
-  // The rules of a resource; all without one.
-  virtual Acls describe(const std::optional<AclResource>& resource) = 0;
-  virtual void create(const AclResource& resource, const std::vector<AclEntry>& entries) = 0;
+  virtual Acls describe(const protocol::AclFilter& filter) = 0;
+  // There is at least one entry, and all have the same resource.
+  virtual void create(const std::vector<AclEntry>& entries) = 0;
   // Deletes these rules of a resource; all without entries.
   virtual void remove(const AclResource& resource, const std::set<AclEntry>& entries) = 0;
 };

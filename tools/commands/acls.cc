@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "protocol/acl_names.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/print.h"
 #include "tools/framework/text_file.h"
@@ -11,9 +12,11 @@
 namespace barnabas::tools {
 namespace {
 
+using ResourceKind = security::ResourceType;
+using AclOperation = security::Operation;
 using Operations = std::vector<AclOperation>;
 
-const AclResource kClusterResource{ResourceKind::kCluster, "kafka-cluster", PatternKind::kLiteral};
+const AclResource kClusterResource{ResourceKind::kCluster, "kafka-cluster", acl_code::kLiteral};
 
 Syntax acls_syntax() {
   return connecting(
@@ -84,15 +87,16 @@ std::unique_ptr<AclStore> store_in_zookeeper(const Options& options) {
   return acls_in_zookeeper(*servers, settings);
 }
 
-PatternKind pattern_of(const Options& options) {
+std::int8_t pattern_of(const Options& options) {
   const std::string text = options.optional("resource-pattern-type").value_or("literal");
-  if (const auto pattern = parse_pattern(text)) return *pattern;
+  const std::int8_t pattern = parse_acl_code(protocol::kAclPatternTypes, text);
+  if (pattern != acl_code::kUnknown) return pattern;
   throw option_failure("OptionArgumentConversionException",
                        concat("Cannot parse argument '", text, "' of option resource-pattern-type"));
 }
 
 std::set<AclResource> resources_of(const Options& options) {
-  const PatternKind pattern = pattern_of(options);
+  const std::int8_t pattern = pattern_of(options);
   std::set<AclResource> out;
   const auto add = [&](std::string_view option, ResourceKind kind) {
     for (const std::string& name : options.values(option))
@@ -103,7 +107,7 @@ std::set<AclResource> resources_of(const Options& options) {
   add("transactional-id", ResourceKind::kTransactionalId);
   add("delegation-token", ResourceKind::kDelegationToken);
   add("user-principal", ResourceKind::kUser);
-  if (pattern == PatternKind::kLiteral && options.has_any({"cluster", "idempotent"}))
+  if (pattern == acl_code::kLiteral && options.has_any({"cluster", "idempotent"}))
     out.insert(kClusterResource);
   return out;
 }
@@ -120,19 +124,21 @@ std::vector<std::string> principals_of(const Options& options, std::string_view 
   return out;
 }
 
-std::set<AclEntry> entries_of(const Options& options, const Operations& operations) {
+std::set<AclEntry> entries_of(const Options& options, const AclResource& resource,
+                              const Operations& operations) {
   std::set<AclEntry> out;
   const auto add = [&](std::string_view principal_option, std::string_view host_option,
-                       Permission permission) {
+                       std::int8_t permission) {
     std::vector<std::string> hosts = options.values(host_option);
     if (hosts.empty()) hosts.emplace_back("*");
     for (const std::string& principal : principals_of(options, principal_option))
       for (const std::string& host : hosts)
         for (const AclOperation operation : operations)
-          out.insert({principal, std::string(trim(host)), operation, permission});
+          out.insert({std::to_underlying(resource.kind), resource.name, resource.pattern, principal,
+                      std::string(trim(host)), std::to_underlying(operation), permission});
   };
-  add("allow-principal", "allow-host", Permission::kAllow);
-  add("deny-principal", "deny-host", Permission::kDeny);
+  add("allow-principal", "allow-host", acl_code::kAllow);
+  add("deny-principal", "deny-host", acl_code::kDeny);
   return out;
 }
 
@@ -152,8 +158,6 @@ Operations supported_operations(ResourceKind kind) {
       return {kDescribe, kAll};
     case ResourceKind::kUser:
       return {kCreateTokens, kDescribeTokens, kAll};
-    case ResourceKind::kAny:
-      return {};
   }
   return {};
 }
@@ -162,11 +166,13 @@ void check_operations(const Options& options, const Acls& acls) {
   for (const auto& [resource, entries] : acls) {
     const Operations supported = supported_operations(resource.kind);
     for (const AclEntry& entry : entries) {
-      if (std::ranges::find(supported, entry.operation) != supported.end()) continue;
+      if (std::ranges::find(supported, AclOperation{entry.operation}) != supported.end()) continue;
       std::vector<std::string_view> names;
-      for (const AclOperation operation : supported) names.push_back(name_of(operation));
-      options.refuse(concat("ResourceType ", name_of(resource.kind), " only supports operations [",
-                            joined(names, ", "), "]"));
+      for (const AclOperation operation : supported)
+        names.push_back(protocol::acl_name(protocol::kAclOperations, std::to_underlying(operation)));
+      options.refuse(concat("ResourceType ",
+                            protocol::acl_name(protocol::kAclResourceTypes, entry.resource_type),
+                            " only supports operations [", joined(names, ", "), "]"));
     }
   }
 }
@@ -183,12 +189,13 @@ Acls chosen_acls(const Options& options) {
   Acls acls;
   const auto add = [&](ResourceKind kind, const Operations& operations) {
     for (const AclResource& resource : resources)
-      if (resource.kind == kind) acls[resource].merge(entries_of(options, operations));
+      if (resource.kind == kind) acls[resource].merge(entries_of(options, resource, operations));
   };
   if (options.has("producer")) {
     add(ResourceKind::kTopic, {kWrite, kDescribe, kCreate});
     add(ResourceKind::kTransactionalId, {kWrite, kDescribe});
-    if (options.has("idempotent")) acls[kClusterResource] = entries_of(options, {kIdempotentWrite});
+    if (options.has("idempotent"))
+      acls[kClusterResource] = entries_of(options, kClusterResource, {kIdempotentWrite});
   }
   if (options.has("consumer")) {
     add(ResourceKind::kTopic, {kRead, kDescribe});
@@ -197,9 +204,9 @@ Acls chosen_acls(const Options& options) {
   if (!options.has_any({"producer", "consumer"})) {
     Operations operations;
     for (const std::string& text : options.values("operation"))
-      operations.push_back(parse_operation(trim(text)));
+      operations.push_back(AclOperation{parse_acl_code(protocol::kAclOperations, trim(text))});
     if (operations.empty()) operations.push_back(kAll);
-    for (const AclResource& resource : resources) acls[resource] = entries_of(options, operations);
+    for (const AclResource& resource : resources) acls[resource] = entries_of(options, resource, operations);
   }
   check_operations(options, acls);
   return acls;
@@ -208,33 +215,32 @@ Acls chosen_acls(const Options& options) {
 template <class Entries>
 std::string lines_of(const Entries& entries) {
   std::vector<std::string> lines;
-  for (const AclEntry& entry : entries) lines.push_back(concat("\t", entry));
+  for (const AclEntry& entry : entries) lines.push_back(concat("\t", access_text(entry)));
   return joined(lines, "\n");
 }
 
 void add_acls(AclStore& store, const Options& options) {
-  const PatternKind pattern = pattern_of(options);
-  if (pattern != PatternKind::kLiteral && pattern != PatternKind::kPrefixed) {
+  const std::int8_t pattern = pattern_of(options);
+  if (pattern != acl_code::kLiteral && pattern != acl_code::kPrefixed) {
     options.refuse(concat("A '--resource-pattern-type' value of '",
-                          pattern == PatternKind::kAny ? "ANY" : "MATCH",
-                          "' is not valid when adding acls."));
+                          pattern == acl_code::kAny ? "ANY" : "MATCH", "' is not valid when adding acls."));
   }
   const Acls acls = chosen_acls(options);
   if (std::ranges::any_of(acls, [](const auto& acl) { return acl.second.empty(); }))
     options.refuse("You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.");
   for (const auto& [resource, entries] : acls) {
-    const Acls existing = store.describe(resource);
+    const Acls existing = store.describe(resource.filter());
     const auto found = existing.find(resource);
     std::vector<AclEntry> added;
     for (const AclEntry& entry : entries) {
       if (found != existing.end() && found->second.contains(entry))
-        print_line("Acl (pattern=", resource, ", entry=", entry, ") already exists.");
+        print_line("Acl (pattern=", resource, ", entry=", access_text(entry), ") already exists.");
       else
         added.push_back(entry);
     }
     if (added.empty()) continue;
     print_line("Adding ACLs for resource `", resource, "`: \n ", lines_of(added), "\n");
-    store.create(resource, added);
+    store.create(added);
   }
 }
 
@@ -268,9 +274,9 @@ void list_acls(AclStore& store, const Options& options) {
   const std::set<AclResource> resources = resources_of(options);
   const auto principals = principals_of(options, "principal");
   Acls acls;
-  if (resources.empty()) acls = store.describe(std::nullopt);
+  if (resources.empty()) acls = store.describe({});
   for (const AclResource& resource : resources)
-    for (auto& [found, entries] : store.describe(resource)) acls[found].merge(entries);
+    for (auto& [found, entries] : store.describe(resource.filter())) acls[found].merge(entries);
   if (principals.empty()) return print_acls(acls);
   for (const std::string& principal : principals) {
     print_line("ACLs for principal `", principal, "`");

@@ -69,11 +69,11 @@ AclFilters acl_filters(const Call& call, std::string_view usual_pattern) {
 template <class List>
 std::vector<Row> acl_table(const List& acls) {
   const auto name = [](std::span<const std::string_view> names, std::int8_t code) {
-    return std::string(names[code > 0 && code < std::ssize(names) ? static_cast<std::size_t>(code) : 0]);
+    return std::string(protocol::acl_name(names, code));
   };
   std::vector<Row> rows{{"PRINCIPAL", "HOST", "RESOURCE-TYPE", "RESOURCE-NAME", "RESOURCE-PATTERN-TYPE",
                          "OPERATION", "PERMISSION"}};
-  for (const client::Acl& one : acls)
+  for (const client::AclEntry& one : acls)
     rows.push_back({one.principal, one.host, name(protocol::kAclResourceTypes, one.resource_type),
                     one.resource_name, name(protocol::kAclPatternTypes, one.pattern_type),
                     name(protocol::kAclOperations, one.operation),
@@ -84,9 +84,9 @@ std::vector<Row> acl_table(const List& acls) {
 }  // namespace
 
 int acl_create(const Call& call) {
-  std::vector<client::Acl> acls;
+  std::vector<client::AclEntry> acls;
   for (const AclFilter& one : acl_filters(call, "literal")) {
-    if (!one.resource_name || !one.principal || one.operation == AclFilter::kAny)
+    if (!one.resource_name || !one.principal || one.operation == protocol::acl_code::kAny)
       refuse("an ACL needs a principal, a resource and an operation");
     acls.push_back({one.resource_type, *one.resource_name, one.pattern_type, *one.principal,
                     one.host.value_or("*"), one.operation, one.permission_type});
@@ -101,9 +101,9 @@ int acl_create(const Call& call) {
 
 int acl_list(const Call& call) {
   AdminClient admin(call.admin());
-  std::set<client::Acl> found;
+  std::set<client::AclEntry> found;
   for (const AclFilter& filter : acl_filters(call, "any"))
-    for (const client::Acl& one : admin.call(client::describe_acls(filter))) found.insert(one);
+    for (const client::AclEntry& one : admin.call(client::describe_acls(filter))) found.insert(one);
   if (call.wants_json())
     print_line(json::print({{"matches", objects_of(acl_table(found))}}));
   else

@@ -59,10 +59,12 @@ AclEntry entry_of(protocol::CreateAclsRequest::AclCreation&& creation) {
 }
 
 // The response groups the entries by resource.
-void add_resources(DescribeAclsResponse& response, const std::vector<AclEntry>& entries) {
+void add_resources(DescribeAclsResponse& response, const controller::MetadataImage& image,
+                   const AclFilter& filter) {
   std::map<std::tuple<std::int8_t, std::string, std::int8_t>, DescribeAclsResponse::DescribeAclsResource>
       resources;
-  for (const AclEntry& entry : entries) {
+  image.acls().for_each([&](const Uuid&, const AclEntry& entry) {
+    if (!filter.matches(entry)) return;
     auto& resource = resources[{entry.resource_type, entry.resource_name, entry.pattern_type}];
     resource.resource_type = entry.resource_type;
     resource.resource_name = entry.resource_name;
@@ -72,7 +74,7 @@ void add_resources(DescribeAclsResponse& response, const std::vector<AclEntry>& 
     acl.host = entry.host;
     acl.operation = entry.operation;
     acl.permission_type = entry.permission_type;
-  }
+  });
   for (auto& [key, resource] : resources) response.resources.push_back(std::move(resource));
 }
 
@@ -104,7 +106,7 @@ void handle_describe_acls(const dispatch::RequestContext&, const AdminService& s
   } else if (filter.unknown_pattern() || filter.unknown_entry()) {
     set_error(response, {ErrorCode::kInvalidRequest, "DescribeAclsRequest contains UNKNOWN elements"});
   } else {
-    add_resources(response, controller::find_acls(*service.metadata.get(), filter));
+    add_resources(response, *service.metadata.get(), filter);
   }
   reply.send(response);
 }

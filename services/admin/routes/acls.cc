@@ -11,12 +11,9 @@
 namespace barnabas::admin {
 namespace {
 
-using client::Acl;
+using protocol::acl_name;
+using protocol::AclEntry;
 using AclNames = std::span<const std::string_view>;
-
-std::string_view acl_name(AclNames names, std::int8_t code) {
-  return names[code >= 0 && code < std::ssize(names) ? static_cast<std::size_t>(code) : 0];
-}
 
 // Names are accepted in lower case, as in the Confluent REST API.
 std::int8_t acl_code(Job& job, AclNames names, std::string_view field, const std::string& text) {
@@ -27,7 +24,7 @@ std::int8_t acl_code(Job& job, AclNames names, std::string_view field, const std
   return 0;
 }
 
-std::array<std::pair<const char*, std::string_view>, 7> acl_fields(const Acl& acl) {
+std::array<std::pair<const char*, std::string_view>, 7> acl_fields(const AclEntry& acl) {
   return {{{"resource_type", acl_name(protocol::kAclResourceTypes, acl.resource_type)},
            {"resource_name", acl.resource_name},
            {"pattern_type", acl_name(protocol::kAclPatternTypes, acl.pattern_type)},
@@ -37,14 +34,14 @@ std::array<std::pair<const char*, std::string_view>, 7> acl_fields(const Acl& ac
            {"permission", acl_name(protocol::kAclPermissions, acl.permission_type)}}};
 }
 
-std::string acl_url(const Call& call, const Acl& acl) {
+std::string acl_url(const Call& call, const AclEntry& acl) {
   std::string url = call.url({"acls"});
   for (char before = '?'; const auto& [name, value] : acl_fields(acl))
     url += concat(std::exchange(before, '&'), name, "=", percent_encode(value));
   return url;
 }
 
-Json acl_json(const Call& call, const Acl& acl) {
+Json acl_json(const Call& call, const AclEntry& acl) {
   Json json{{"kind", "KafkaAcl"},
             {"metadata", {{"self", acl_url(call, acl)}}},
             {"cluster_id", call.cluster.cluster_id}};
@@ -52,13 +49,13 @@ Json acl_json(const Call& call, const Acl& acl) {
   return json;
 }
 
-Json acls_json(const Call& call, const std::vector<Acl>& acls) {
+Json acls_json(const Call& call, const std::vector<AclEntry>& acls) {
   Json data = Json::array();
-  for (const Acl& acl : acls) data.push_back(acl_json(call, acl));
+  for (const AclEntry& acl : acls) data.push_back(acl_json(call, acl));
   return data;
 }
 
-std::string acl_key(const Acl& acl) {
+std::string acl_key(const AclEntry& acl) {
   std::string key;
   for (const auto& [name, value] : acl_fields(acl)) key += list_key(value);
   return key;
@@ -82,7 +79,7 @@ client::AclFilter read_filter(Job& job) {
 }
 
 // `place` precedes the errors of its fields.
-Acl read_acl(Job& job, const Json& given, std::string_view place) {
+AclEntry read_acl(Job& job, const Json& given, std::string_view place) {
   JsonFields fields(given);
   std::map<std::string_view, std::string> texts;
   for (const auto& [name, unused] : acl_fields({})) texts[name] = fields.required_text(name);
@@ -105,19 +102,22 @@ Acl read_acl(Job& job, const Json& given, std::string_view place) {
 }
 
 // The entries of one request take effect together, so one of them stands for all.
-void await_acls(Job& job, const std::vector<Acl>& acls, bool exist) {
+void await_acls(Job& job, const std::vector<AclEntry>& acls, bool exist) {
   if (acls.empty()) return;
-  job.await([&](Job& at) { return at.ask(client::describe_acls(filter_for(acls.back()))).empty() != exist; },
-            std::chrono::seconds(5));
+  job.await(
+      [&](Job& at) {
+        return at.ask(client::describe_acls(client::filter_for(acls.back()))).empty() != exist;
+      },
+      std::chrono::seconds(5));
 }
 
 // Invalid entries are rejected here, so that the cluster creates all entries or none.
-void create_all(Job& job, const std::vector<Acl>& acls) {
-  for (const Acl& acl : acls)
+void create_all(Job& job, const std::vector<AclEntry>& acls) {
+  for (const AclEntry& acl : acls)
     if (std::string fault = protocol::acl_fault(acl); !fault.empty()) job.refuse(std::move(fault));
   // The cluster's level may not allow ranges of addresses, so these go first.
-  std::vector<Acl> ranges, others;
-  for (const Acl& acl : acls) (acl.host.contains('/') ? ranges : others).push_back(acl);
+  std::vector<AclEntry> ranges, others;
+  for (const AclEntry& acl : acls) (acl.host.contains('/') ? ranges : others).push_back(acl);
   if (!ranges.empty()) job.ask(client::create_acls(ranges));
   if (!others.empty()) job.ask(client::create_acls(others));
   await_acls(job, others.empty() ? ranges : others, true);
@@ -128,7 +128,7 @@ Json search_acls(Job& job) {
 }
 
 Json create_acl(Job& job) {
-  const Acl acl = read_acl(job, job.document(), "");
+  const AclEntry acl = read_acl(job, job.document(), "");
   create_all(job, {acl});
   Response response = json_response(201, acl_json(job, acl));
   response.headers.emplace_back("Location", acl_url(job, acl));
@@ -140,7 +140,7 @@ Json create_acls(Job& job) {
   const Json* data = fields.array("data");
   if (!data) fields.fail("'data' is missing.");
   if (!fields.error().empty()) return job.bad_request(fields.error());
-  std::vector<Acl> acls;
+  std::vector<AclEntry> acls;
   for (const Json& entry : *data) acls.push_back(read_acl(job, entry, concat("'data[", acls.size(), "]': ")));
   create_all(job, acls);
   return job.list("KafkaAclList", {"acls"}, acls_json(job, acls));
@@ -150,7 +150,7 @@ Json delete_acls(Job& job) {
   // Required, so that a forgotten parameter does not delete all entries.
   for (const std::string_view needed : {"resource_type", "pattern_type", "operation", "permission"})
     if (!job.request.query_value(needed)) return job.bad_request(concat("'", needed, "' is missing."));
-  const std::vector<Acl> deleted = job.ask(client::delete_acls({read_filter(job)}));
+  const std::vector<AclEntry> deleted = job.ask(client::delete_acls({read_filter(job)}));
   await_acls(job, deleted, false);
   return {{"data", acls_json(job, deleted)}};
 }

@@ -1,14 +1,11 @@
-// Filters of DescribeAcls and DeleteAcls requests (KIP-290).
+// Access control entries and their filters (KIP-290). acl_names.h has the names of their codes.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <vector>
 
-#include "controller/image/metadata_image.h"
-
-namespace barnabas::controller {
+namespace barnabas::protocol {
 
 // Codes of Kafka's ResourceType, PatternType, AclOperation and AclPermissionType in requests and records.
 // Codes above the last one count as UNKNOWN, like 0.
@@ -23,14 +20,24 @@ inline constexpr std::int8_t kDeny = 2, kAllow = 3;
 // Returns `code` if it is in 0..last, else 0 (UNKNOWN).
 std::int8_t known_code(std::int8_t code, std::int8_t last);
 
-struct AclFilter {
-  AclFilter() = default;
+struct AclEntry {
+  std::int8_t resource_type = 0;
+  std::string resource_name;
+  std::int8_t pattern_type = 0;
+  std::string principal;
+  std::string host;
+  std::int8_t operation = 0;
+  std::int8_t permission_type = 0;
+  auto operator<=>(const AclEntry&) const = default;
+};
 
+// The default of each member matches everything.
+struct AclFilter {
   std::int8_t resource_type = acl_code::kAny;
-  std::optional<std::string> resource_name;  // nullopt matches every name
+  std::optional<std::string> resource_name = {};
   std::int8_t pattern_type = acl_code::kAny;
-  std::optional<std::string> principal;
-  std::optional<std::string> host;
+  std::optional<std::string> principal = {};
+  std::optional<std::string> host = {};
   std::int8_t operation = acl_code::kAny;
   std::int8_t permission_type = acl_code::kAny;
 
@@ -45,6 +52,4 @@ struct AclFilter {
   bool matches_resource(const AclEntry& entry) const;
 };
 
-std::vector<AclEntry> find_acls(const MetadataImage& image, const AclFilter& filter);
-
-}  // namespace barnabas::controller
+}  // namespace barnabas::protocol
