@@ -36,7 +36,6 @@ struct SchemaField {
 };
 
 std::span<const SchemaRow> openapi_schemas();
-std::span<const SchemaRow> operation_schemas();       // the part of them that services/admin/operations has
 const SchemaRow* find_schema(std::string_view name);  // null: a simple type
 // Visits all fields of the row in order, without allocating memory.
 void for_each_field(const SchemaRow& row, FunctionRef<void(const SchemaField&)> visit);

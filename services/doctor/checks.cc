@@ -8,8 +8,8 @@
 #include "services/admin/cluster/records.h"
 #include "services/admin/cluster/survey/disks.h"
 #include "services/admin/cluster/survey/watch.h"
-#include "services/admin/operations/selection.h"
-#include "services/admin/operations/transactions.h"
+#include "services/admin/routes/operations/selection.h"
+#include "services/admin/routes/operations/transactions.h"
 #include "services/doctor/client_rules.h"
 #include "services/doctor/rules.h"
 

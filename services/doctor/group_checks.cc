@@ -3,7 +3,7 @@
 
 #include "services/admin/cluster/offsets.h"
 #include "services/admin/cluster/records.h"
-#include "services/admin/operations/summaries.h"
+#include "services/admin/routes/operations/summaries.h"
 #include "services/doctor/checks.h"
 #include "services/doctor/group_rules.h"
 #include "services/doctor/name_rules.h"

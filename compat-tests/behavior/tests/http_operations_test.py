@@ -1,4 +1,4 @@
-"""The routes of services/admin/operations answer alike at every endpoint, and follow their schemas."""
+"""The routes for the work of admin tools answer alike at every endpoint, and follow their schemas."""
 import itertools
 import re
 

@@ -3,7 +3,7 @@
 #include "common/text.h"
 #include "services/admin/cluster/configs.h"
 #include "services/admin/list.h"
-#include "services/admin/operations/selection.h"
+#include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 
 namespace barnabas::admin {

@@ -2,7 +2,7 @@
 #include "common/text.h"
 #include "protocol/acl_names.h"
 #include "services/admin/list.h"
-#include "services/admin/operations/selection.h"
+#include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 
 namespace barnabas::admin {

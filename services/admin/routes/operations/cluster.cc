@@ -6,7 +6,7 @@
 #include "client/admin/replicas.h"
 #include "common/text.h"
 #include "services/admin/cluster/cluster.h"
-#include "services/admin/operations/selection.h"
+#include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 #include "services/admin/time_text.h"
 

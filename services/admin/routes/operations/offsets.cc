@@ -5,7 +5,7 @@
 #include "common/text.h"
 #include "services/admin/cluster/coordinators.h"
 #include "services/admin/cluster/groups.h"
-#include "services/admin/operations/selection.h"
+#include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 #include "services/admin/time_text.h"
 

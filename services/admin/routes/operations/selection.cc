@@ -1,4 +1,4 @@
-#include "services/admin/operations/selection.h"
+#include "services/admin/routes/operations/selection.h"
 
 #include "common/text.h"
 #include "services/admin/cluster/cluster.h"

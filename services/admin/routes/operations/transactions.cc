@@ -1,5 +1,5 @@
 // Transactions as their coordinators know them, and producers as partitions know them (KIP-664).
-#include "services/admin/operations/transactions.h"
+#include "services/admin/routes/operations/transactions.h"
 
 #include <algorithm>
 
@@ -7,7 +7,7 @@
 #include "common/text.h"
 #include "services/admin/cluster/cluster.h"
 #include "services/admin/job.h"
-#include "services/admin/operations/selection.h"
+#include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 
 namespace barnabas::admin::operations {

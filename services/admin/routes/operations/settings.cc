@@ -5,7 +5,7 @@
 #include "client/admin/users.h"
 #include "common/letter_case.h"
 #include "common/text.h"
-#include "services/admin/operations/selection.h"
+#include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 
 namespace barnabas::admin::operations {

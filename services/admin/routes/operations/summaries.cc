@@ -1,5 +1,5 @@
 // Topics and groups with all that a page shows of them, in one response; and their history.
-#include "services/admin/operations/summaries.h"
+#include "services/admin/routes/operations/summaries.h"
 
 #include <algorithm>
 #include <cmath>
@@ -10,7 +10,7 @@
 #include "services/admin/cluster/backlogs.h"
 #include "services/admin/cluster/survey/watch.h"
 #include "services/admin/list.h"
-#include "services/admin/operations/selection.h"
+#include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 #include "services/admin/time_text.h"
 
