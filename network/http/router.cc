@@ -63,6 +63,18 @@ std::vector<std::string_view> split_path(std::string_view path) {
   }
 }
 
+Route open_route(std::string_view path, Handler handler, std::string_view id, std::string_view summary,
+                 std::string_view response_schema) {
+  return {.method = "GET",
+          .path = path,
+          .operation_id = id,
+          .summary = summary,
+          .handler = std::move(handler),
+          .audience = Audience::kEverybody,
+          .ignores_unknown_query = true,
+          .response_schema = response_schema};
+}
+
 void Router::add(Route route) {
   ASSERT(route.handler != nullptr && route.path.starts_with('/'));
   routes_.push_back(std::move(route));

@@ -50,6 +50,10 @@ struct Route {
   bool body_is_stream = false;                         // accepts several consecutive objects
 };
 
+// A GET that everybody may send, with any query.
+Route open_route(std::string_view path, Handler handler, std::string_view id = {},
+                 std::string_view summary = {}, std::string_view response_schema = {});
+
 // Constant once the server runs; thread-safe.
 class Router {
  public:

@@ -3,6 +3,7 @@
 #include "common/json.h"
 #include "common/text.h"
 #include "node/test_controls/test_controls.h"
+#include "services/route_row.h"
 
 namespace barnabas::node {
 namespace {
@@ -11,15 +12,7 @@ using Json = json::Value;
 using http::Request;
 using NodeState = TestControls::NodeState;
 using Acted = TestControls::Outcome;
-
-struct ControlRow {
-  std::string_view method;
-  std::string_view path;
-  std::string_view id;
-  std::string_view summary;
-  Acted (*act)(TestControls&, const Request&);
-  std::vector<http::QueryParameter> query = {};
-};
+using ControlRow = admin::RouteRow<Acted (*)(TestControls&, const Request&)>;
 
 http::Response state_of(TestControls& controls) {
   Json nodes = Json::array(), snapshots = Json::array();
@@ -85,65 +78,52 @@ Acted set_coordinator(TestControls& controls, const Request& request) {
 std::vector<ControlRow> control_rows() {
   const http::QueryParameter target{"node", "integer", "The id of the node.", true};
   return {
-      {"GET", "/barnabas/v1/test", "getTestState",
-       "The nodes, snapshots and faults. All controls return this.",
-       [](TestControls&, const Request&) { return Acted(); }},
-      {"POST", "/barnabas/v1/test/reset", "resetAll", "Erases all data, and applies the seed file again.",
-       [](TestControls& controls, const Request&) { return controls.reset(); }},
-      {"POST",
-       "/barnabas/v1/test/empty",
-       "emptyTopics",
-       "Deletes the records of all topics. Topics, groups and connections stay.",
-       [](TestControls& controls, const Request& of) { return controls.empty(of.query_values("keep")); },
-       {{"keep", "string", "A topic whose records stay.", false, true}}},
-      {"POST",
-       "/barnabas/v1/test/clock:advance",
-       "advanceClock",
-       "Ages records, offsets and transactions, and removes what has expired.",
-       advance_clock,
-       {{"ms", "integer", "The time to skip, in milliseconds.", true}}},
-      {"PUT", "/barnabas/v1/test/snapshots/{name}", "takeSnapshot", "Copies all data into memory.",
-       [](TestControls& controls, const Request& of) {
-         return controls.take_snapshot(of.parameter("name"));
-       }},
-      {"POST", "/barnabas/v1/test/snapshots/{name}/restore", "restoreSnapshot",
-       "Replaces all data by that of the snapshot.",
-       [](TestControls& controls, const Request& of) { return controls.restore(of.parameter("name")); }},
-      {"DELETE", "/barnabas/v1/test/snapshots/{name}", "deleteSnapshot", "Frees the snapshot's memory.",
-       [](TestControls& controls, const Request& of) {
-         return controls.delete_snapshot(of.parameter("name"));
-       }},
-      {"PUT",
-       "/barnabas/v1/test/faults",
-       "setFaults",
-       "Replaces the fault rules; without a rule, there are none.",
-       set_faults,
-       {{"rule", "string", "A rule, as for the proxy.", false, true},
-        {"seed", "integer", "The same seed gives the same decisions."}}},
-      {"POST", "/barnabas/v1/test/nodes/{node_id}/stop", "stopNode", "Shuts a node down cleanly.",
-       change_node<NodeState::kStopped>},
-      {"POST", "/barnabas/v1/test/nodes/{node_id}/pause", "pauseNode",
-       "The node keeps its connections, but reads and sends nothing.", change_node<NodeState::kPaused>},
-      {"POST", "/barnabas/v1/test/nodes/{node_id}/start", "startNode",
-       "Starts a stopped node, or ends its pause.", change_node<NodeState::kRunning>},
-      {"PUT",
-       "/barnabas/v1/test/topics/{topic_name}/partitions/{partition_id}/leader",
-       "moveLeader",
-       "Makes a node the leader of the partition.",
-       set_leader,
-       {target}},
-      {"PUT",
-       "/barnabas/v1/test/groups/{id}/coordinator",
-       "moveGroupCoordinator",
-       "Makes a node the coordinator of the group.",
-       set_coordinator<client::Coordinator::Kind::kGroup>,
-       {target}},
-      {"PUT",
-       "/barnabas/v1/test/transactions/{id}/coordinator",
-       "moveTransactionCoordinator",
-       "Makes a node the coordinator of the transactional id.",
-       set_coordinator<client::Coordinator::Kind::kTransaction>,
-       {target}},
+      ControlRow("GET", "/barnabas/v1/test", "getTestState",
+                 "The nodes, snapshots and faults. All controls return this.",
+                 [](TestControls&, const Request&) { return Acted(); }),
+      ControlRow("POST", "/barnabas/v1/test/reset", "resetAll",
+                 "Erases all data, and applies the seed file again.",
+                 [](TestControls& controls, const Request&) { return controls.reset(); }),
+      ControlRow(
+          "POST", "/barnabas/v1/test/empty", "emptyTopics",
+          "Deletes the records of all topics. Topics, groups and connections stay.",
+          [](TestControls& controls, const Request& of) { return controls.empty(of.query_values("keep")); },
+          {{"keep", "string", "A topic whose records stay.", false, true}}),
+      ControlRow("POST", "/barnabas/v1/test/clock:advance", "advanceClock",
+                 "Ages records, offsets and transactions, and removes what has expired.", advance_clock,
+                 {{"ms", "integer", "The time to skip, in milliseconds.", true}}),
+      ControlRow("PUT", "/barnabas/v1/test/snapshots/{name}", "takeSnapshot", "Copies all data into memory.",
+                 [](TestControls& controls, const Request& of) {
+                   return controls.take_snapshot(of.parameter("name"));
+                 }),
+      ControlRow(
+          "POST", "/barnabas/v1/test/snapshots/{name}/restore", "restoreSnapshot",
+          "Replaces all data by that of the snapshot.",
+          [](TestControls& controls, const Request& of) { return controls.restore(of.parameter("name")); }),
+      ControlRow("DELETE", "/barnabas/v1/test/snapshots/{name}", "deleteSnapshot",
+                 "Frees the snapshot's memory.",
+                 [](TestControls& controls, const Request& of) {
+                   return controls.delete_snapshot(of.parameter("name"));
+                 }),
+      ControlRow("PUT", "/barnabas/v1/test/faults", "setFaults",
+                 "Replaces the fault rules; without a rule, there are none.", set_faults,
+                 {{"rule", "string", "A rule, as for the proxy.", false, true},
+                  {"seed", "integer", "The same seed gives the same decisions."}}),
+      ControlRow("POST", "/barnabas/v1/test/nodes/{node_id}/stop", "stopNode", "Shuts a node down cleanly.",
+                 change_node<NodeState::kStopped>),
+      ControlRow("POST", "/barnabas/v1/test/nodes/{node_id}/pause", "pauseNode",
+                 "The node keeps its connections, but reads and sends nothing.",
+                 change_node<NodeState::kPaused>),
+      ControlRow("POST", "/barnabas/v1/test/nodes/{node_id}/start", "startNode",
+                 "Starts a stopped node, or ends its pause.", change_node<NodeState::kRunning>),
+      ControlRow("PUT", "/barnabas/v1/test/topics/{topic_name}/partitions/{partition_id}/leader",
+                 "moveLeader", "Makes a node the leader of the partition.", set_leader, {target}),
+      ControlRow("PUT", "/barnabas/v1/test/groups/{id}/coordinator", "moveGroupCoordinator",
+                 "Makes a node the coordinator of the group.",
+                 set_coordinator<client::Coordinator::Kind::kGroup>, {target}),
+      ControlRow("PUT", "/barnabas/v1/test/transactions/{id}/coordinator", "moveTransactionCoordinator",
+                 "Makes a node the coordinator of the transactional id.",
+                 set_coordinator<client::Coordinator::Kind::kTransaction>, {target}),
   };
 }
 
@@ -151,20 +131,14 @@ std::vector<ControlRow> control_rows() {
 
 http::Router test_routes(TestControls& controls) {
   http::Router router;
-  for (ControlRow& row : control_rows()) {
-    auto handler = [&controls, act = row.act](http::RequestPtr request, http::Responder responder) {
+  for (const ControlRow& row : control_rows()) {
+    auto handler = [&controls, act = row.run](http::RequestPtr request, http::Responder responder) {
       controls.run([&controls, act, asked = std::move(request), own = std::move(responder)]() mutable {
         Acted acted = act(controls, *asked);
         own.send(acted ? state_of(controls) : std::move(acted.error()));
       });
     };
-    router.add({.method = row.method,
-                .path = row.path,
-                .operation_id = row.id,
-                .summary = row.summary,
-                .handler = std::move(handler),
-                .audience = http::Audience::kTokenHolders,
-                .query = std::move(row.query)});
+    router.add(row.route(std::move(handler), http::Audience::kTokenHolders));
   }
   return router;
 }

@@ -14,6 +14,10 @@ void add_own(http::Router& router, http::Route route) {
   router.add(std::move(route));
 }
 
+void add_own(http::Router& router, const OwnRow& row) {
+  add_own(router, row.route(row.run));
+}
+
 void audit_change(VirtualCluster& cluster, const http::Request& request) {
   const std::string query = request.query_without({"cluster"});
   cluster.filters()->audit().write({{}, request.address, std::string(kHttpPrincipal)},

@@ -174,6 +174,14 @@ Json differences_json(const VirtualCluster& cluster) {
           {"skipped", counters.skipped.value()},   {"differences", std::move(differences)}};
 }
 
+void reload_settings(const Proxy& proxy, const Reload& reload, const RequestPtr& request,
+                     Responder responder) {
+  for (const auto& cluster : proxy.clusters()) audit_change(*cluster, *request);
+  const auto report = reload();
+  if (!report) return responder.send(http::error_response(400, report.error()));
+  responder.send(json_response({{"changes", *report}}));
+}
+
 void show_links(const RequestPtr& request, Responder responder) {
   if (admin::console::wants_page(*request)) return responder.send(admin::console::redirect());
   responder.send(json_response({{"kind", "BarnabasProxy"},
@@ -213,63 +221,32 @@ void add_lists(http::Router& router, const Proxy& proxy) {
 
 http::Router make_proxy_api(Proxy& proxy, Reload reload) {
   http::Router router;
-  router.add({.method = "GET",
-              .path = "/",
-              .operation_id = "getEntryPoint",
-              .summary = "Links to the other paths. Leads browsers to the console.",
-              .handler = show_links,
-              .audience = http::Audience::kEverybody,
-              .ignores_unknown_query = true});
+  router.add(http::open_route("/", show_links, "getEntryPoint",
+                              "Links to the other paths. Leads browsers to the console."));
   admin::console::add_routes(router);
-  router.add(
-      {.method = "GET",
-       .path = "/livez",
-       .operation_id = "getLiveness",
-       .summary = "200 as long as the process responds.",
-       .handler = [](RequestPtr, Responder responder) { responder.send(json_response({{"alive", true}})); },
-       .audience = http::Audience::kEverybody,
-       .ignores_unknown_query = true});
+  router.add(http::open_route(
+      "/livez", [](RequestPtr, Responder responder) { responder.send(json_response({{"alive", true}})); },
+      "getLiveness", "200 as long as the process responds."));
   add_lists(router, proxy);
   add_switch_routes(router, proxy);
+  add_own(router, OwnRow("PUT", "/barnabas/v1/proxy/faults", "setProxyFaults",
+                         "Replaces the faults that a cluster's clients get; without a rule, there are none.",
+                         std::bind_front(set_faults, std::cref(proxy)),
+                         {kClusterQuery,
+                          {"rule", "string", "A rule, as in the settings.", false, true},
+                          {"seed", "integer", "The same seed gives the same decisions."}}));
+  add_own(router, OwnRow("PUT", "/barnabas/v1/proxy/trace", "setProxyTrace",
+                         "Begins or ends the trace of a cluster's requests in the log.",
+                         std::bind_front(set_trace, std::cref(proxy)),
+                         {kClusterQuery, {"on", "boolean", "Whether requests are logged.", true}}));
   add_own(router,
-          {.method = "PUT",
-           .path = "/barnabas/v1/proxy/faults",
-           .operation_id = "setProxyFaults",
-           .summary = "Replaces the faults that a cluster's clients get; without a rule, there are none.",
-           .handler = [&proxy](const RequestPtr& request,
-                               Responder responder) { set_faults(proxy, request, std::move(responder)); },
-           .query = {{"cluster", "string", "Name of the cluster; default: default."},
-                     {"rule", "string", "A rule, as in the settings.", false, true},
-                     {"seed", "integer", "The same seed gives the same decisions."}}});
-  add_own(router,
-          {.method = "PUT",
-           .path = "/barnabas/v1/proxy/trace",
-           .operation_id = "setProxyTrace",
-           .summary = "Begins or ends the trace of a cluster's requests in the log.",
-           .handler = [&proxy](const RequestPtr& request,
-                               Responder responder) { set_trace(proxy, request, std::move(responder)); },
-           .query = {{"cluster", "string", "Name of the cluster; default: default."},
-                     {"on", "boolean", "Whether requests are logged.", true}}});
-  add_own(router,
-          {.method = "PUT",
-           .path = "/barnabas/v1/proxy/compare",
-           .operation_id = "setProxyCompare",
-           .summary = "Ends or resumes the comparison of a cluster with a second one.",
-           .handler = [&proxy](const RequestPtr& request,
-                               Responder responder) { set_compare(proxy, request, std::move(responder)); },
-           .query = {{"cluster", "string", "Name of the cluster; default: default."},
-                     {"on", "boolean", "Whether the second cluster gets the requests.", true}}});
-  add_own(router,
-          {.method = "POST",
-           .path = "/barnabas/v1/proxy/reload",
-           .operation_id = "reloadProxy",
-           .summary = "Reads the settings again, like SIGHUP, and returns what has changed.",
-           .handler = [&proxy, reload = std::move(reload)](const RequestPtr& request, Responder responder) {
-             for (const auto& cluster : proxy.clusters()) audit_change(*cluster, *request);
-             const auto report = reload();
-             if (!report) return responder.send(http::error_response(400, report.error()));
-             responder.send(json_response({{"changes", *report}}));
-           }});
+          OwnRow("PUT", "/barnabas/v1/proxy/compare", "setProxyCompare",
+                 "Ends or resumes the comparison of a cluster with a second one.",
+                 std::bind_front(set_compare, std::cref(proxy)),
+                 {kClusterQuery, {"on", "boolean", "Whether the second cluster gets the requests.", true}}));
+  add_own(router, OwnRow("POST", "/barnabas/v1/proxy/reload", "reloadProxy",
+                         "Reads the settings again, like SIGHUP, and returns what has changed.",
+                         std::bind_front(reload_settings, std::cref(proxy), std::move(reload))));
   router.add({.method = "GET",
               .path = "/metrics",
               .operation_id = "getMetrics",

@@ -123,29 +123,20 @@ json::Value course_json(const VirtualCluster& cluster) {
 
 void add_switch_routes(http::Router& router, Proxy& proxy) {
   const auto changes = std::make_shared<SwitchQueue>(), checks = std::make_shared<SwitchQueue>();
-  constexpr std::string_view kCluster = "Name of the cluster; default: default.";
   constexpr std::string_view kTo = "A name in the setting targets, or origin.";
-  add_own(router,
-          {.method = "PUT",
-           .path = "/barnabas/v1/proxy/hold",
-           .operation_id = "setProxyHold",
-           .summary = "Holds or releases the writes to a cluster that has targets.",
-           .handler = queued(changes, proxy, serve_hold),
-           .query = {{"cluster", "string", kCluster}, {"on", "boolean", "Whether writes wait.", true}}});
-  add_own(router, {.method = "GET",
-                   .path = "/barnabas/v1/proxy/switch",
-                   .operation_id = "checkProxySwitch",
-                   .summary = "Compares a cluster with a target, and lists the obstacles to a switch.",
-                   .handler = queued(checks, proxy, serve_switch),
-                   .query = {{"cluster", "string", kCluster}, {"to", "string", kTo, true}}});
-  add_own(router, {.method = "PUT",
-                   .path = "/barnabas/v1/proxy/switch",
-                   .operation_id = "switchProxyCluster",
-                   .summary = "Moves the clients and commits of a cluster to a target. A hold stays.",
-                   .handler = queued(changes, proxy, serve_switch),
-                   .query = {{"cluster", "string", kCluster},
-                             {"to", "string", kTo, true},
-                             {"force", "boolean", "Switches despite obstacles, which may lose records."}}});
+  add_own(router, OwnRow("PUT", "/barnabas/v1/proxy/hold", "setProxyHold",
+                         "Holds or releases the writes to a cluster that has targets.",
+                         queued(changes, proxy, serve_hold),
+                         {kClusterQuery, {"on", "boolean", "Whether writes wait.", true}}));
+  add_own(router, OwnRow("GET", "/barnabas/v1/proxy/switch", "checkProxySwitch",
+                         "Compares a cluster with a target, and lists the obstacles to a switch.",
+                         queued(checks, proxy, serve_switch), {kClusterQuery, {"to", "string", kTo, true}}));
+  add_own(router, OwnRow("PUT", "/barnabas/v1/proxy/switch", "switchProxyCluster",
+                         "Moves the clients and commits of a cluster to a target. A hold stays.",
+                         queued(changes, proxy, serve_switch),
+                         {kClusterQuery,
+                          {"to", "string", kTo, true},
+                          {"force", "boolean", "Switches despite obstacles, which may lose records."}}));
 }
 
 }  // namespace barnabas::proxy

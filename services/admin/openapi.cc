@@ -179,15 +179,10 @@ std::string make_openapi(const Router& router, std::string_view description) {
 void add_openapi_route(Router& router, std::string_view description) {
   // Generated once all routes are in the table, this one included.
   const auto document = std::make_shared<std::string>();
-  router.add(
-      {.method = "GET",
-       .path = "/openapi.json",
-       .operation_id = "getOpenApi",
-       .summary = "This document.",
-       .handler = [document](RequestPtr,
-                             Responder responder) { responder.send({.status = 200, .body = *document}); },
-       .audience = Audience::kEverybody,
-       .ignores_unknown_query = true});
+  router.add(http::open_route(
+      "/openapi.json",
+      [document](RequestPtr, Responder responder) { responder.send({.status = 200, .body = *document}); },
+      "getOpenApi", "This document."));
   *document = make_openapi(router, description);
 }
 

@@ -95,17 +95,10 @@ void run_row(const Row& row, const Call& call, Requester& requester, Responder r
 }  // namespace
 
 Route route_of(const Row& row) {
-  Route route{.method = row.method,
-              .path = row.path,
-              .operation_id = row.id,
-              .summary = row.summary,
-              .handler = {},
-              .query = row.query,
-              .request_schema = row.request_schema,
-              .response_schema = row.response_schema,
-              .success_status = status_of(row),
-              .content_type = row.traits.content_type,
-              .body_is_stream = row.traits.body_is_stream};
+  Route route = row.route({});
+  route.success_status = status_of(row);
+  route.content_type = row.traits.content_type;
+  route.body_is_stream = row.traits.body_is_stream;
   // Records have pages of their own.
   const bool has_limit = std::ranges::count(row.query, "limit", &QueryParameter::name) > 0;
   if (row.method == "GET" && row.response_schema.ends_with("List") && !has_limit)

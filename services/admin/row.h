@@ -1,9 +1,10 @@
-// A route as one row: what it is called, the right that it needs, and the function that answers it.
+// The rows of the admin API.
 #pragma once
 
 #include <vector>
 
 #include "services/admin/job.h"
+#include "services/route_row.h"
 
 namespace barnabas::admin {
 
@@ -15,25 +16,12 @@ struct RowTraits {
   std::chrono::milliseconds timeout = kRouteTimeout;
 };
 
-struct Row {
-  std::string_view method;
-  std::string_view path;
-  std::string_view id;
-  std::string_view summary;
-  Right right;
-  // Returns the response, which is ignored if the job has failed. Below /barnabas/v1, it may be only the
-  // fields besides kind, metadata and cluster_id, or an array for the field `data`.
-  Json (*run)(Job&);
-  // Names in openapi_schemas(), with "[]" for an array. The body of a request may have only the fields that
-  // its schema lists.
-  std::string_view response_schema;
-  std::string_view request_schema = {};
-  std::vector<QueryParameter> query = {};  // a list also gets those of list_parameters()
-  RowTraits traits = {};
-};
+// The function returns the response, which is ignored if the job has failed. Below /barnabas/v1, it may be
+// only the fields besides kind, metadata and cluster_id, or an array for the field `data`.
+using Row = RouteRow<Json (*)(Job&), RowTraits>;
 using Rows = std::vector<Row>;
 
-// The description of the row, without a handler.
+// The description of the row, without a handler. A list also gets the query of list_parameters().
 Route route_of(const Row& row);
 // Checks body, cluster and right, and runs the row's function. The row outlives the response.
 void serve(const Row& row, Service& service, RequestPtr request, Responder responder);

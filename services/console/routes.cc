@@ -55,15 +55,10 @@ std::string url_of(std::string_view listener) {
 void add_routes(Router& router) {
   const auto add = [&router](std::string_view path, std::string_view id, std::string_view summary,
                              Handler handler, std::string_view type, int status = 200) {
-    router.add({.method = "GET",
-                .path = path,
-                .operation_id = id,
-                .summary = summary,
-                .handler = std::move(handler),
-                .audience = Audience::kEverybody,
-                .ignores_unknown_query = true,
-                .success_status = status,
-                .content_type = type});
+    Route route = http::open_route(path, std::move(handler), id, summary);
+    route.success_status = status;
+    route.content_type = type;
+    router.add(std::move(route));
   };
   add(
       "/console", "findConsole", "Leads to the console.",

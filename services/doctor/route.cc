@@ -94,17 +94,13 @@ Json examine(Job& job) {
 namespace barnabas::admin {
 
 Rows doctor_rows() {
-  return {{"GET",
-           "/barnabas/v1/clusters/{cluster_id}/findings",
-           "listFindings",
-           "The doctor: problems of the cluster and of its clients, with evidence and cure.",
-           Right{Operation::kDescribe},
-           doctor::examine,
-           "Findings",
-           {},
-           {{"patience_seconds", "integer",
-             "How long a consumer, a transaction or a client without its topic may make no progress: 120 by "
-             "default."}}}};
+  return {
+      Row("GET", "/barnabas/v1/clusters/{cluster_id}/findings", "listFindings",
+          "The doctor: problems of the cluster and of its clients, with evidence and cure.",
+          Right{Operation::kDescribe}, doctor::examine, "Findings", {},
+          {{"patience_seconds", "integer",
+            "How long a consumer, a transaction or a client without its topic may make no progress: 120 by "
+            "default."}})};
 }
 
 }  // namespace barnabas::admin

@@ -17,7 +17,7 @@ constexpr std::size_t kRequestBytes = 2048;  // about the memory of a request be
 
 // Whether a state that lacks the latest changes may answer, if it has the schema.
 bool may_be_late(const Route& route, const http::Request& request) {
-  if (route.kind != Route::Kind::kByVersion) return route.kind == Route::Kind::kById;
+  if (route.traits != RouteKind::kByVersion) return route.traits == RouteKind::kById;
   return !request.parameters.contains("version") || parse_number<std::uint32_t>(request.parameter("version"));
 }
 
@@ -109,7 +109,7 @@ bool Service::wait_until_ready(std::chrono::milliseconds time) {
 
 void Service::serve(const Route& route, http::RequestPtr request, http::Responder responder) {
   // Another format and tags mean parsing, which must not delay the server's thread.
-  if (route.kind == Route::Kind::kById && !request->query_value("format") &&
+  if (route.traits == RouteKind::kById && !request->query_value("format") &&
       !request->query_value("findTags")) {
     auto reply = store_->read([&](const State& state, std::string_view cluster_id) {
       return answer_within(no_turns_, route, *request, state, options_, cluster_id);
@@ -128,7 +128,7 @@ void Service::serve(const Route& route, http::RequestPtr request, http::Responde
 
 void Service::enqueue(Job job) {
   const bool waits =
-      job.route.kind == Route::Kind::kChange ||
+      job.route.traits == RouteKind::kChange ||
       (!(may_be_late(job.route, *job.request) && store_->is_loaded()) && !store_->trouble().empty());
   WorkQueue& pool =
       job.is_costly ? (waits ? costly_waiting_ : costly_queries_) : (waits ? waiting_ : queries_);
@@ -150,7 +150,7 @@ Outcome<Reply> Service::run(const Job& job) {
     return answer_within(job.is_costly ? turns_ : no_turns_, job.route, *job.request, state, options_,
                          cluster_id);
   };
-  if (job.route.kind == Route::Kind::kChange) return store_->change(decide, began + kTimeForChange);
+  if (job.route.traits == RouteKind::kChange) return store_->change(decide, began + kTimeForChange);
   const bool accepts_late = may_be_late(job.route, *job.request) && store_->is_loaded();
   if (accepts_late) {
     const bool is_current = store_->trouble().empty() && store_->catch_up(began + kTimeForCatchingUp);

@@ -10,14 +10,12 @@
 #include "common/large_work.h"
 #include "common/work_queue.h"
 #include "network/http/router.h"
-#include "services/registry/failure.h"
 #include "services/registry/options.h"
+#include "services/registry/routes/route.h"
 
 namespace barnabas::registry {
 
 class Store;
-struct Reply;
-struct Route;
 
 // Any thread may call. Stop a server that uses its router first.
 class Service {

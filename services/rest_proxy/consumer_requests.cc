@@ -337,20 +337,23 @@ void poll(ConsumerCall call) {
       });
 }
 
-constexpr ConsumerRoute kConsumerRoutes[] = {
-    {"POST", "/consumers/{group}/instances/{name}/subscription", subscribe, "topics, topic_pattern"},
-    {"GET", "/consumers/{group}/instances/{name}/subscription", get_subscription},
-    {"DELETE", "/consumers/{group}/instances/{name}/subscription", unsubscribe},
-    {"POST", "/consumers/{group}/instances/{name}/assignments", assign, "partitions"},
-    {"GET", "/consumers/{group}/instances/{name}/assignments", settled<get_assignments>},
-    {"GET", "/consumers/{group}/instances/{name}/records", poll},
-    {"POST", "/consumers/{group}/instances/{name}/offsets", settled<commit>, "offsets"},
-    {"GET", "/consumers/{group}/instances/{name}/offsets", get_committed, "partitions"},
-    {"POST", "/consumers/{group}/instances/{name}/positions", settled<seek>, "offsets, timestamps"},
-    {"POST", "/consumers/{group}/instances/{name}/positions/beginning", settled<seek_to<client::kEarliest>>,
-     "partitions"},
-    {"POST", "/consumers/{group}/instances/{name}/positions/end", settled<seek_to<client::kLatest>>,
-     "partitions"},
+constexpr Right kReadGroup{Operation::kRead, ResourceType::kGroup};
+const ConsumerRoute kConsumerRoutes[] = {
+    {"POST", "/consumers/{group}/instances/{name}/subscription", kReadGroup, subscribe,
+     "topics, topic_pattern"},
+    {"GET", "/consumers/{group}/instances/{name}/subscription", kReadGroup, get_subscription},
+    {"DELETE", "/consumers/{group}/instances/{name}/subscription", kReadGroup, unsubscribe},
+    {"POST", "/consumers/{group}/instances/{name}/assignments", kReadGroup, assign, "partitions"},
+    {"GET", "/consumers/{group}/instances/{name}/assignments", kReadGroup, settled<get_assignments>},
+    {"GET", "/consumers/{group}/instances/{name}/records", kReadGroup, poll},
+    {"POST", "/consumers/{group}/instances/{name}/offsets", kReadGroup, settled<commit>, "offsets"},
+    {"GET", "/consumers/{group}/instances/{name}/offsets", kReadGroup, get_committed, "partitions"},
+    {"POST", "/consumers/{group}/instances/{name}/positions", kReadGroup, settled<seek>,
+     "offsets, timestamps"},
+    {"POST", "/consumers/{group}/instances/{name}/positions/beginning", kReadGroup,
+     settled<seek_to<client::kEarliest>>, "partitions"},
+    {"POST", "/consumers/{group}/instances/{name}/positions/end", kReadGroup,
+     settled<seek_to<client::kLatest>>, "partitions"},
 };
 
 }  // namespace
@@ -364,10 +367,9 @@ void serve_consumer(const ConsumerRoute& route, Consumer& consumer, const Reques
   const UserRights rights(consumer.parts, *request);
   if (auto allowed = rights.require(route.right, route.right.resource(*request)); !allowed)
     return responder.send(std::move(allowed.error()));
-  auto body = body_of(*request, route.fields);
+  auto body = body_of(*request, route.traits);
   if (!body) return responder.send(std::move(body.error()));
-  route.serve(
-      {consumer, *consumer.instance, request, arrived, rights, std::move(*body), std::move(responder)});
+  route.run({consumer, *consumer.instance, request, arrived, rights, std::move(*body), std::move(responder)});
 }
 
 }  // namespace barnabas::admin::rest

@@ -31,13 +31,8 @@ struct ConsumerCall {
 };
 using Serve = void (*)(ConsumerCall);
 
-struct ConsumerRoute {
-  std::string_view method;
-  std::string_view path;
-  Serve serve;
-  std::string_view fields = {};  // of its body
-  Right right = {Operation::kRead, ResourceType::kGroup};
-};
+// The traits are the fields of the body, as for body_of().
+using ConsumerRoute = RouteRow<Serve, std::string_view>;
 std::span<const ConsumerRoute> consumer_routes();
 
 // Checks the user's right to the group and the body first. On the consumer's thread.

@@ -312,15 +312,10 @@ void show(const Asked& asked, const RequestPtr&, Responder responder) {
   responder.send(json ? answer_with(asked.request, *json) : std::move(json.error()));
 }
 
-struct TopicRoute {
-  std::string_view method;
-  std::string_view path;
-  Right right;
-  void (*serve)(const Asked&, const RequestPtr&, Responder);
-};
+using TopicRoute = RouteRow<void (*)(const Asked&, const RequestPtr&, Responder)>;
 
 constexpr Right kWriteTopic{Operation::kWrite, ResourceType::kTopic};
-constexpr TopicRoute kTopicRoutes[] = {
+const TopicRoute kTopicRoutes[] = {
     {"GET", "/brokers", kNoRight, show<list_brokers>},
     {"GET", "/topics", kRightForEach, show<list_topics>},
     {"GET", "/topics/{topic}", kDescribeTopic, show<get_topic>},
@@ -339,7 +334,7 @@ void serve_topic_route(const Parts& parts, const TopicRoute& route, RequestPtr r
     return responder.send(std::move(allowed.error()));
   parts.service.run(kRouteTimeout, [&parts, &route, rights, kept = std::move(request),
                                     own = std::move(responder)](Requester& requester) mutable {
-    route.serve({parts, *kept, requester, rights}, kept, std::move(own));
+    route.run({parts, *kept, requester, rights}, kept, std::move(own));
   });
 }
 

@@ -7,7 +7,7 @@
 
 #include "services/admin/json.h"
 #include "services/rest_proxy/rest_proxy.h"
-#include "services/rights.h"
+#include "services/route_row.h"
 
 namespace barnabas::admin::rest {
 

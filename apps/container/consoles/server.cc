@@ -65,14 +65,6 @@ constexpr std::pair<std::string_view, std::string_view> kProbes[] = {
     {"/admin/health", kHttpOk},
     {"/admin/startup", kHttpOk}};
 
-http::Route open_route(std::string_view path, http::Handler handler) {
-  return {.method = "GET",
-          .path = path,
-          .handler = std::move(handler),
-          .audience = http::Audience::kEverybody,
-          .ignores_unknown_query = true};
-}
-
 http::Handler answering(http::Response response) {
   return
       [response = std::move(response)](const RequestPtr&, Responder responder) { responder.send(response); };
@@ -129,8 +121,8 @@ class Site {
       clusters_.back().service().watch->begin();
     }
     for (const auto& [path, body] : kProbes) {
-      add(probes_, open_route(path, answering({.body = std::string(body)})));
-      add(all_, open_route(path, answering({.body = std::string(body)})));
+      add(probes_, http::open_route(path, answering({.body = std::string(body)})));
+      add(all_, http::open_route(path, answering({.body = std::string(body)})));
     }
     add_pages();
     add_cluster_routes();
@@ -162,13 +154,13 @@ class Site {
     http::Router pages;
     admin::console::add_routes(pages);
     for (const http::Route& route : pages.routes()) add(all_, route);
-    add(all_, open_route("/", show_root));
+    add(all_, http::open_route("/", show_root));
     // The first pages of AKHQ, kafka-ui and Redpanda Console, for bookmarks and health checks.
     for (const std::string_view path : {"/ui", "/api", "/overview"})
-      add(all_, open_route(path, leading_to("console/")));
-    add(all_, open_route("/ui/", leading_to("../console/")));
+      add(all_, http::open_route(path, leading_to("console/")));
+    add(all_, http::open_route("/ui/", leading_to("../console/")));
     if (const std::string& path = settings_.context_path; !path.empty())
-      all_.add(open_route(path, leading_to(concat(".", path.substr(path.rfind('/')), "/console/"))));
+      all_.add(http::open_route(path, leading_to(concat(".", path.substr(path.rfind('/')), "/console/"))));
     add(all_,
         {.method = "GET", .path = "/api/clusters", .handler = std::bind_front(&Site::list_clusters, this)});
   }

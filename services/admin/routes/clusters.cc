@@ -64,14 +64,14 @@ Json get_broker(Job& job) {
 
 Rows broker_rows() {
   return {
-      {"GET", "/v3/clusters", "listClusters", "All clusters. A broker has one, a proxy may have several.",
-       kNoRight, list_clusters, "ClusterDataList"},
-      {"GET", "/v3/clusters/{cluster_id}", "getCluster", "The cluster and where its parts are.", kNoRight,
-       get_cluster, "ClusterData"},
-      {"GET", "/v3/clusters/{cluster_id}/brokers", "listBrokers", "The brokers.", kNoRight, list_brokers,
-       "BrokerDataList"},
-      {"GET", "/v3/clusters/{cluster_id}/brokers/{broker_id}", "getBroker", "One broker.", kNoRight,
-       get_broker, "BrokerData"},
+      Row("GET", "/v3/clusters", "listClusters", "All clusters. A broker has one, a proxy may have several.",
+          kNoRight, list_clusters, "ClusterDataList"),
+      Row("GET", "/v3/clusters/{cluster_id}", "getCluster", "The cluster and where its parts are.", kNoRight,
+          get_cluster, "ClusterData"),
+      Row("GET", "/v3/clusters/{cluster_id}/brokers", "listBrokers", "The brokers.", kNoRight, list_brokers,
+          "BrokerDataList"),
+      Row("GET", "/v3/clusters/{cluster_id}/brokers/{broker_id}", "getBroker", "One broker.", kNoRight,
+          get_broker, "BrokerData"),
   };
 }
 

@@ -175,32 +175,32 @@ Json get_lag_summary(Job& job) {
 
 Rows consumer_group_rows() {
   return {
-      {"GET", "/v3/clusters/{cluster_id}/consumer-groups", "listConsumerGroups", "All consumer groups.",
-       kRightForEach, list_groups, "ConsumerGroupDataList"},
-      {"GET", "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}", "getConsumerGroup",
-       "One consumer group.", kDescribeGroup, get_group, "ConsumerGroupData"},
-      {"GET", "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/consumers", "listConsumers",
-       "The members of a group.", kDescribeGroup, list_consumers, "ConsumerDataList"},
-      {"GET", "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/consumers/{consumer_id}",
-       "getConsumer", "One member.", kDescribeGroup, get_consumer, "ConsumerData"},
-      {"GET",
-       "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/consumers/{consumer_id}/assignments",
-       "listConsumerAssignments", "The partitions of a member.", kDescribeGroup, list_assignments,
-       "ConsumerAssignmentDataList"},
-      {"GET",
-       "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/consumers/{consumer_id}"
-       "/assignments/{topic_name}/partitions/{partition_id}",
-       "getConsumerAssignment", "One partition of a member.", kDescribeGroup, get_assignment,
-       "ConsumerAssignmentData"},
-      {"GET", "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/lags", "listConsumerLags",
-       "Committed offsets and lags.", kDescribeGroup, list_lags, "ConsumerLagDataList"},
-      {"GET",
-       "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/lags/{topic_name}/partitions"
-       "/{partition_id}",
-       "getConsumerLag", "The lag of one partition.", kDescribeGroup, get_lag, "ConsumerLagData"},
-      {"GET", "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/lag-summary",
-       "getConsumerGroupLagSummary", "The largest lag and the sum of all lags.", kDescribeGroup,
-       get_lag_summary, "ConsumerGroupLagSummaryData"},
+      Row("GET", "/v3/clusters/{cluster_id}/consumer-groups", "listConsumerGroups", "All consumer groups.",
+          kRightForEach, list_groups, "ConsumerGroupDataList"),
+      Row("GET", "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}", "getConsumerGroup",
+          "One consumer group.", kDescribeGroup, get_group, "ConsumerGroupData"),
+      Row("GET", "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/consumers", "listConsumers",
+          "The members of a group.", kDescribeGroup, list_consumers, "ConsumerDataList"),
+      Row("GET", "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/consumers/{consumer_id}",
+          "getConsumer", "One member.", kDescribeGroup, get_consumer, "ConsumerData"),
+      Row("GET",
+          "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/consumers/{consumer_id}/assignments",
+          "listConsumerAssignments", "The partitions of a member.", kDescribeGroup, list_assignments,
+          "ConsumerAssignmentDataList"),
+      Row("GET",
+          "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/consumers/{consumer_id}"
+          "/assignments/{topic_name}/partitions/{partition_id}",
+          "getConsumerAssignment", "One partition of a member.", kDescribeGroup, get_assignment,
+          "ConsumerAssignmentData"),
+      Row("GET", "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/lags", "listConsumerLags",
+          "Committed offsets and lags.", kDescribeGroup, list_lags, "ConsumerLagDataList"),
+      Row("GET",
+          "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/lags/{topic_name}/partitions"
+          "/{partition_id}",
+          "getConsumerLag", "The lag of one partition.", kDescribeGroup, get_lag, "ConsumerLagData"),
+      Row("GET", "/v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/lag-summary",
+          "getConsumerGroupLagSummary", "The largest lag and the sum of all lags.", kDescribeGroup,
+          get_lag_summary, "ConsumerGroupLagSummaryData"),
   };
 }
 

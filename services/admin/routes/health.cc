@@ -92,39 +92,22 @@ void add_readiness_route(Router& router, const Bind& bind) {
 
 Router make_exporter(Service& service) {
   Router router;
-  const auto add = [&router](std::string_view path, Handler handler) {
-    router.add({.method = "GET",
-                .path = path,
-                .handler = std::move(handler),
-                .audience = Audience::kEverybody,
-                .ignores_unknown_query = true});
-  };
-  for (const std::string_view path : {"/", "/metrics"}) add(path, bound_to(service)(get_metrics));
-  add("/-/healthy", bound_to(service)(get_status));
+  for (const std::string_view path : {"/", "/metrics"})
+    router.add(http::open_route(path, bound_to(service)(get_metrics)));
+  router.add(http::open_route("/-/healthy", bound_to(service)(get_status)));
   return router;
 }
 
 void add_own_routes(Router& router, Service& service) {
   const Bind bind = bound_to(service);
-  router.add(
-      {.method = "GET",
-       .path = "/",
-       .operation_id = "getEntryPoint",
-       .summary =
-           "Links to this document, the clusters, metrics and readiness. Leads browsers to the console.",
-       .handler = show_entry_point,
-       .audience = Audience::kEverybody,
-       .ignores_unknown_query = true,
-       .response_schema = "EntryPoint"});
-  router.add({.method = "GET",
-              .path = "/livez",
-              .operation_id = "getLiveness",
-              .summary = "200 as long as the process responds.",
-              .handler = [](RequestPtr,
-                            Responder responder) { responder.send(json_response(200, {{"alive", true}})); },
-              .audience = Audience::kEverybody,
-              .ignores_unknown_query = true,
-              .response_schema = "Liveness"});
+  router.add(http::open_route(
+      "/", show_entry_point, "getEntryPoint",
+      "Links to this document, the clusters, metrics and readiness. Leads browsers to the console.",
+      "EntryPoint"));
+  router.add(http::open_route(
+      "/livez",
+      [](RequestPtr, Responder responder) { responder.send(json_response(200, {{"alive", true}})); },
+      "getLiveness", "200 as long as the process responds.", "Liveness"));
   router.add({.method = "GET",
               .path = "/v1/status/ready",
               .operation_id = "getStatus",

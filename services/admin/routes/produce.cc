@@ -274,26 +274,12 @@ Json produce_batch(Job& job) {
 
 Rows produce_rows() {
   return {
-      {"POST",
-       "/v3/clusters/{cluster_id}/topics/{topic_name}/records",
-       "produceRecord",
-       "Appends records: one JSON object, or several in a row, each with a result of its own.",
-       kRightForEach,
-       produce_stream,
-       "ProduceResponse",
-       "ProduceRequest",
-       {},
-       {.body_is_stream = true}},
-      {"POST",
-       "/v3/clusters/{cluster_id}/topics/{topic_name}/records:batch",
-       "produceRecordsBatch",
-       "Appends the records of a list.",
-       kRightForEach,
-       produce_batch,
-       "ProduceBatchResponse",
-       "ProduceBatchRequest",
-       {},
-       {.status = 207}},
+      Row("POST", "/v3/clusters/{cluster_id}/topics/{topic_name}/records", "produceRecord",
+          "Appends records: one JSON object, or several in a row, each with a result of its own.",
+          kRightForEach, produce_stream, "ProduceResponse", "ProduceRequest", {}, {.body_is_stream = true}),
+      Row("POST", "/v3/clusters/{cluster_id}/topics/{topic_name}/records:batch", "produceRecordsBatch",
+          "Appends the records of a list.", kRightForEach, produce_batch, "ProduceBatchResponse",
+          "ProduceBatchRequest", {}, {.status = 207}),
   };
 }
 

@@ -43,11 +43,11 @@ Json get_health_overview(Job& job) {
 
 const Rows& redpanda_rows() {
   static const Rows kRows{
-      {"GET", "/v1/brokers", "listRedpandaBrokers", "All registered brokers, as Redpanda lists them.",
-       kNoRight, list_redpanda_brokers, "RedpandaBroker[]"},
-      {"GET", "/v1/cluster/health_overview", "getHealthOverview",
-       "The brokers and partitions that do not work, as Redpanda lists them.", Right{Operation::kDescribe},
-       get_health_overview, "HealthOverview"}};
+      Row("GET", "/v1/brokers", "listRedpandaBrokers", "All registered brokers, as Redpanda lists them.",
+          kNoRight, list_redpanda_brokers, "RedpandaBroker[]"),
+      Row("GET", "/v1/cluster/health_overview", "getHealthOverview",
+          "The brokers and partitions that do not work, as Redpanda lists them.", Right{Operation::kDescribe},
+          get_health_overview, "HealthOverview")};
   return kRows;
 }
 

@@ -174,15 +174,13 @@ Json set_properties(Job& job, JsonFields& body) {
 const Rows& redpanda_admin_rows() {
   using namespace redpanda;
   // /openapi.json does not list them.
-  const auto row = [](std::string_view method, std::string_view path, Json (*run)(Job&)) {
-    return Row{method, path, "", "", kRightForEach, run, ""};
-  };
-  static const Rows kRows{row("GET", "/v1/security/users", as_superuser<user_names>),
-                          row("POST", "/v1/security/users", as_superuser<add_user>),
-                          row("PUT", "/v1/security/users/{user}", as_superuser<update_user>),
-                          row("DELETE", "/v1/security/users/{user}", as_superuser<remove_user>),
-                          row("GET", "/v1/cluster_config", as_superuser<get_properties>),
-                          row("PUT", "/v1/cluster_config", as_superuser<set_properties>)};
+  static const Rows kRows{
+      Row("GET", "/v1/security/users", kRightForEach, as_superuser<user_names>),
+      Row("POST", "/v1/security/users", kRightForEach, as_superuser<add_user>),
+      Row("PUT", "/v1/security/users/{user}", kRightForEach, as_superuser<update_user>),
+      Row("DELETE", "/v1/security/users/{user}", kRightForEach, as_superuser<remove_user>),
+      Row("GET", "/v1/cluster_config", kRightForEach, as_superuser<get_properties>),
+      Row("PUT", "/v1/cluster_config", kRightForEach, as_superuser<set_properties>)};
   return kRows;
 }
 

@@ -136,28 +136,23 @@ Json follow_records(Job& job) {
 
 Rows tail_rows() {
   return {
-      {"GET",
-       "/barnabas/v1/topics/{topic_name}/records/live",
-       "followRecords",
-       "New records as server-sent events: 'records', and 'waiting' and 'failure' with an Error. The "
-       "header Last-Event-ID resumes after an event.",
-       Right{Operation::kRead, ResourceType::kTopic},
-       follow_records,
-       "RecordEventData",
-       "",
-       {{"partition", "integer", "The partition; all by default."},
-        {"offsets", "string", "Start at these offsets of partitions 0, 1, ..., separated by commas."},
-        {"time", "string", "Start each partition at the first record that is not older."},
-        {"tail", "integer", "Start this many records before the end; 0 by default."},
-        kFilterText,
-        kFilterParts,
-        kFilterIgnoresCase,
-        kFilterCondition,
-        kWithAborted,
-        kKeyFormat,
-        kValueFormat,
-        kFieldList},
-       {.content_type = "text/event-stream", .timeout = kRecordsTimeout}},
+      Row("GET", "/barnabas/v1/topics/{topic_name}/records/live", "followRecords",
+          "New records as server-sent events: 'records', and 'waiting' and 'failure' with an Error. The "
+          "header Last-Event-ID resumes after an event.",
+          Right{Operation::kRead, ResourceType::kTopic}, follow_records, "RecordEventData", "",
+          {{"partition", "integer", "The partition; all by default."},
+           {"offsets", "string", "Start at these offsets of partitions 0, 1, ..., separated by commas."},
+           {"time", "string", "Start each partition at the first record that is not older."},
+           {"tail", "integer", "Start this many records before the end; 0 by default."},
+           kFilterText,
+           kFilterParts,
+           kFilterIgnoresCase,
+           kFilterCondition,
+           kWithAborted,
+           kKeyFormat,
+           kValueFormat,
+           kFieldList},
+          {.content_type = "text/event-stream", .timeout = kRecordsTimeout}),
   };
 }
 

@@ -35,50 +35,52 @@ Outcome<Reply> get_deployment(Call&) {
   return Reply{R"({"attributes":[]})"};
 }
 
-using enum Route::Kind;
+using enum RouteKind;
+constexpr admin::Right kDescribes{Operation::kDescribe}, kWrites{Operation::kWrite},
+    kDeletes{Operation::kDelete}, kConfigures{Operation::kAlterConfigs};
 
-constexpr Route kRoutes[] = {
-    {"GET", "/", kById, get_nothing},
-    {"POST", "/", kById, get_nothing},
-    {"GET", "/v1/metadata/id", kById, get_cluster},
-    {"GET", "/v1/metadata/version", kById, get_api_version},
-    {"GET", "/v1/metadata/deployment", kById, get_deployment},
-    {"GET", "/associations/resources/{namespace}/{name}", kById, list_nothing},
-    {"GET", "/schemas/types", kById, list_formats},
-    {"GET", "/schemas", kQuery, list_schemas},
-    {"GET", "/schemas/ids/{id}", kById, get_by_id},
-    {"GET", "/schemas/ids/{id}/schema", kById, get_text_by_id},
-    {"GET", "/schemas/ids/{id}/subjects", kQuery, list_subjects_of_id},
-    {"GET", "/schemas/ids/{id}/versions", kQuery, list_versions_of_id},
-    {"GET", "/schemas/guids/{guid}", kById, get_by_guid},
-    {"GET", "/schemas/guids/{guid}/ids", kQuery, list_ids_of_guid},
-    {"GET", "/subjects", kQuery, list_subjects},
-    {"POST", "/subjects/{subject}", kByVersion, look_up_schema},
-    {"DELETE", "/subjects/{subject}", kChange, delete_subject, Operation::kDelete},
-    {"GET", "/subjects/{subject}/metadata", kQuery, find_by_metadata},
-    {"GET", "/subjects/{subject}/versions", kQuery, list_versions},
-    {"POST", "/subjects/{subject}/versions", kChange, register_schema, Operation::kWrite},
-    {"GET", "/subjects/{subject}/versions/{version}", kByVersion, get_version},
-    {"DELETE", "/subjects/{subject}/versions/{version}", kChange, delete_version, Operation::kDelete},
-    {"GET", "/subjects/{subject}/versions/{version}/schema", kByVersion, get_version_text},
-    {"GET", "/subjects/{subject}/versions/{version}/referencedby", kQuery, list_referrers},
-    {"POST", "/subjects/{subject}/versions/{version}/tags", kChange, change_tags, Operation::kWrite},
-    {"POST", "/compatibility/subjects/{subject}/versions", kQuery, test_compatibility},
-    {"POST", "/compatibility/subjects/{subject}/versions/{version}", kQuery, test_compatibility},
-    {"GET", "/config", kQuery, get_settings},
-    {"PUT", "/config", kChange, put_settings, Operation::kAlterConfigs},
-    {"DELETE", "/config", kChange, delete_settings, Operation::kAlterConfigs},
-    {"GET", "/config/{subject}", kQuery, get_settings},
-    {"PUT", "/config/{subject}", kChange, put_settings, Operation::kAlterConfigs},
-    {"DELETE", "/config/{subject}", kChange, delete_settings, Operation::kAlterConfigs},
-    {"GET", "/mode", kQuery, get_mode},
-    {"PUT", "/mode", kChange, put_mode, Operation::kAlterConfigs},
-    {"DELETE", "/mode", kChange, delete_mode, Operation::kAlterConfigs},
-    {"GET", "/mode/{subject}", kQuery, get_mode},
-    {"PUT", "/mode/{subject}", kChange, put_mode, Operation::kAlterConfigs},
-    {"DELETE", "/mode/{subject}", kChange, delete_mode, Operation::kAlterConfigs},
-    {"GET", "/contexts", kQuery, list_contexts},
-    {"DELETE", "/contexts/{name}", kChange, delete_context, Operation::kAlterConfigs},
+const Route kRoutes[] = {
+    {"GET", "/", kDescribes, get_nothing, kById},
+    {"POST", "/", kDescribes, get_nothing, kById},
+    {"GET", "/v1/metadata/id", kDescribes, get_cluster, kById},
+    {"GET", "/v1/metadata/version", kDescribes, get_api_version, kById},
+    {"GET", "/v1/metadata/deployment", kDescribes, get_deployment, kById},
+    {"GET", "/associations/resources/{namespace}/{name}", kDescribes, list_nothing, kById},
+    {"GET", "/schemas/types", kDescribes, list_formats, kById},
+    {"GET", "/schemas", kDescribes, list_schemas, kQuery},
+    {"GET", "/schemas/ids/{id}", kDescribes, get_by_id, kById},
+    {"GET", "/schemas/ids/{id}/schema", kDescribes, get_text_by_id, kById},
+    {"GET", "/schemas/ids/{id}/subjects", kDescribes, list_subjects_of_id, kQuery},
+    {"GET", "/schemas/ids/{id}/versions", kDescribes, list_versions_of_id, kQuery},
+    {"GET", "/schemas/guids/{guid}", kDescribes, get_by_guid, kById},
+    {"GET", "/schemas/guids/{guid}/ids", kDescribes, list_ids_of_guid, kQuery},
+    {"GET", "/subjects", kDescribes, list_subjects, kQuery},
+    {"POST", "/subjects/{subject}", kDescribes, look_up_schema, kByVersion},
+    {"DELETE", "/subjects/{subject}", kDeletes, delete_subject, kChange},
+    {"GET", "/subjects/{subject}/metadata", kDescribes, find_by_metadata, kQuery},
+    {"GET", "/subjects/{subject}/versions", kDescribes, list_versions, kQuery},
+    {"POST", "/subjects/{subject}/versions", kWrites, register_schema, kChange},
+    {"GET", "/subjects/{subject}/versions/{version}", kDescribes, get_version, kByVersion},
+    {"DELETE", "/subjects/{subject}/versions/{version}", kDeletes, delete_version, kChange},
+    {"GET", "/subjects/{subject}/versions/{version}/schema", kDescribes, get_version_text, kByVersion},
+    {"GET", "/subjects/{subject}/versions/{version}/referencedby", kDescribes, list_referrers, kQuery},
+    {"POST", "/subjects/{subject}/versions/{version}/tags", kWrites, change_tags, kChange},
+    {"POST", "/compatibility/subjects/{subject}/versions", kDescribes, test_compatibility, kQuery},
+    {"POST", "/compatibility/subjects/{subject}/versions/{version}", kDescribes, test_compatibility, kQuery},
+    {"GET", "/config", kDescribes, get_settings, kQuery},
+    {"PUT", "/config", kConfigures, put_settings, kChange},
+    {"DELETE", "/config", kConfigures, delete_settings, kChange},
+    {"GET", "/config/{subject}", kDescribes, get_settings, kQuery},
+    {"PUT", "/config/{subject}", kConfigures, put_settings, kChange},
+    {"DELETE", "/config/{subject}", kConfigures, delete_settings, kChange},
+    {"GET", "/mode", kDescribes, get_mode, kQuery},
+    {"PUT", "/mode", kConfigures, put_mode, kChange},
+    {"DELETE", "/mode", kConfigures, delete_mode, kChange},
+    {"GET", "/mode/{subject}", kDescribes, get_mode, kQuery},
+    {"PUT", "/mode/{subject}", kConfigures, put_mode, kChange},
+    {"DELETE", "/mode/{subject}", kConfigures, delete_mode, kChange},
+    {"GET", "/contexts", kDescribes, list_contexts, kQuery},
+    {"DELETE", "/contexts/{name}", kConfigures, delete_context, kChange},
 };
 
 }  // namespace
@@ -89,8 +91,8 @@ std::span<const Route> all_routes() {
 
 Outcome<Reply> answer(const Route& route, const http::Request& request, const State& state,
                       const Options& options, std::string_view cluster_id) {
-  Call call{request, state, options, cluster_id, route.right};
-  return route.answer(call);
+  Call call{request, state, options, cluster_id, *route.right.operation};
+  return route.run(call);
 }
 
 }  // namespace barnabas::registry

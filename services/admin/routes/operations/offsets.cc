@@ -199,17 +199,17 @@ Json delete_any_group(Job& job) {
 
 Rows offset_rows() {
   return {
-      {"POST", "/barnabas/v1/clusters/{cluster_id}/groups/{group_id}/offsets:reset", "resetOffsets",
-       "Sets the offsets of a consumer, share or streams group without members.",
-       Right{Operation::kRead, ResourceType::kGroup}, reset_offsets, "OffsetChangeList",
-       "ResetOffsetsRequest"},
-      {"POST", "/barnabas/v1/clusters/{cluster_id}/groups/{group_id}/offsets:delete", "deleteOffsets",
-       "Deletes offsets of a consumer, share or streams group.",
-       Right{Operation::kDelete, ResourceType::kGroup}, delete_offsets, "OffsetChangeList",
-       "DeleteOffsetsRequest"},
-      {"DELETE", "/barnabas/v1/clusters/{cluster_id}/groups/{group_id}", "deleteGroup",
-       "Deletes a group of any type that has no members.", Right{Operation::kDelete, ResourceType::kGroup},
-       delete_any_group, ""},
+      Row("POST", "/barnabas/v1/clusters/{cluster_id}/groups/{group_id}/offsets:reset", "resetOffsets",
+          "Sets the offsets of a consumer, share or streams group without members.",
+          Right{Operation::kRead, ResourceType::kGroup}, reset_offsets, "OffsetChangeList",
+          "ResetOffsetsRequest"),
+      Row("POST", "/barnabas/v1/clusters/{cluster_id}/groups/{group_id}/offsets:delete", "deleteOffsets",
+          "Deletes offsets of a consumer, share or streams group.",
+          Right{Operation::kDelete, ResourceType::kGroup}, delete_offsets, "OffsetChangeList",
+          "DeleteOffsetsRequest"),
+      Row("DELETE", "/barnabas/v1/clusters/{cluster_id}/groups/{group_id}", "deleteGroup",
+          "Deletes a group of any type that has no members.", Right{Operation::kDelete, ResourceType::kGroup},
+          delete_any_group, ""),
   };
 }
 

@@ -153,23 +153,18 @@ Json get_subject_version(Job& job) {
 
 Rows subject_rows() {
   return {
-      {"GET",
-       "/barnabas/v1/clusters/{cluster_id}/subjects",
-       "listSubjects",
-       "The subjects of the schema registry.",
-       kRightForEach,
-       list_subjects,
-       "SubjectList",
-       "",
-       {{"details", "boolean",
-         "Whether each has its type, its versions and its level, as far as 3 s suffice."}}},
-      {"POST", "/barnabas/v1/clusters/{cluster_id}/subjects/{subject}/versions", "registerSchema",
-       "Registers a schema. A dry run only returns the verdict.", kRightForEach, register_schema,
-       "SchemaVerdict", "RegisterSchemaRequest"},
-      {"GET", "/barnabas/v1/clusters/{cluster_id}/subjects/{subject}", "getSubject",
-       "The versions and the compatibility level of a subject.", kRightForEach, get_subject, "Subject"},
-      {"GET", "/barnabas/v1/clusters/{cluster_id}/subjects/{subject}/versions/{version}", "getSubjectVersion",
-       "One schema of a subject.", kRightForEach, get_subject_version, "SubjectVersion"}};
+      Row("GET", "/barnabas/v1/clusters/{cluster_id}/subjects", "listSubjects",
+          "The subjects of the schema registry.", kRightForEach, list_subjects, "SubjectList", "",
+          {{"details", "boolean",
+            "Whether each has its type, its versions and its level, as far as 3 s suffice."}}),
+      Row("POST", "/barnabas/v1/clusters/{cluster_id}/subjects/{subject}/versions", "registerSchema",
+          "Registers a schema. A dry run only returns the verdict.", kRightForEach, register_schema,
+          "SchemaVerdict", "RegisterSchemaRequest"),
+      Row("GET", "/barnabas/v1/clusters/{cluster_id}/subjects/{subject}", "getSubject",
+          "The versions and the compatibility level of a subject.", kRightForEach, get_subject, "Subject"),
+      Row("GET", "/barnabas/v1/clusters/{cluster_id}/subjects/{subject}/versions/{version}",
+          "getSubjectVersion", "One schema of a subject.", kRightForEach, get_subject_version,
+          "SubjectVersion")};
 }
 
 }  // namespace barnabas::admin::operations
