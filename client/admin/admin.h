@@ -155,6 +155,14 @@ auto admin_call(std::string_view name, Destination to, Request request, Read rea
                       }};
 }
 
+// The same for a caller that reads the response itself, with its error codes.
+template <class Response, class Request>
+AdminCall<Response> admin_call(std::string_view name, Destination to, Request request) {
+  return admin_call<Response>(
+      name, std::move(to), std::move(request),
+      [](Response& response) -> Result<Response, Error> { return std::move(response); });
+}
+
 // Asks again, also if the coordinator is known. A broker creates the coordinators' topic if it is missing.
 AdminCall<Node> find_coordinator(const Coordinator& coordinator);
 

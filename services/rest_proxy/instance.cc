@@ -76,8 +76,8 @@ void Instance::subscribe(client::Subscription subscription, std::string pattern,
   pattern_ = std::move(pattern);
   unsubscribe([this, wanted = std::move(subscription), then = std::move(next)]() mutable {
     is_settled_ = false;
-    member_ = std::make_shared<client::GroupMember>(cluster_, *own_, post_, settings_.group,
-                                                    std::move(wanted), static_cast<Listener&>(*this));
+    member_ = std::make_shared<client::ClassicDriver>(cluster_, *own_, post_, settings_.group,
+                                                      std::move(wanted), static_cast<Listener&>(*this));
     member_->start();
     when_settled(std::move(then));
   });

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "client/consumer/classic_driver.h"
 #include "client/consumer/consumer.h"
-#include "client/consumer/group_member.h"
 
 namespace barnabas::admin::rest {
 
@@ -28,7 +28,7 @@ struct ConsumedRecord {
 
 // Used on the thread of `post`, where its callbacks run, too; a destroyed instance drops them. Begin an
 // operation only after the previous one has called back. Create it with make_shared.
-class Instance : public std::enable_shared_from_this<Instance>, private client::GroupMember::Listener {
+class Instance : public std::enable_shared_from_this<Instance>, private client::ClassicDriver::Listener {
  public:
   using Time = std::chrono::steady_clock::time_point;
   template <class T>
@@ -112,8 +112,8 @@ class Instance : public std::enable_shared_from_this<Instance>, private client::
   const client::Coordinator coordinator_;
   const std::shared_ptr<Task> wake_;  // for the consumer, which is created before weak_from_this() works
   client::Consumer consumer_;
-  std::shared_ptr<client::GroupMember> member_;  // null without a subscription
-  std::string pattern_;                          // of the subscription; empty for a list of topics
+  std::shared_ptr<client::ClassicDriver> member_;  // null without a subscription
+  std::string pattern_;                            // of the subscription; empty for a list of topics
   std::set<TopicPartition> unplaced_;     // without an offset and without `reset`; polls fail until a seek
   std::optional<client::Error> failure_;  // until the next subscription or assignment
   bool is_settled_ = true;

@@ -68,17 +68,7 @@ class AdminClient {
     return outcome;
   }
 
-  // For the requests of group members, which are no admin operations. The response may contain error codes
-  // other than those of a cluster that is busy with itself. `name` is as in client::AdminCall. Throws
-  // Failure.
-  template <class Response, class Request>
-  Response ask(std::string_view name, const client::Destination& to, const Request& request,
-               std::int16_t max_version = client::kNewestVersion) {
-    return wait<Response>(name, [&](const client::Admin& admin, client::Callback<Response> done) {
-      admin.ask<Response>(to, request, std::move(done), max_version);
-    });
-  }
-  // The same for a function that gets a client::Admin and a callback.
+  // As call(), for a function that gets a client::Admin and a callback. `name` is as in client::AdminCall.
   template <class T, class Begin>
   T wait(std::string_view name, Begin begin) {
     return call(client::AdminCall<T>{name, std::move(begin)});

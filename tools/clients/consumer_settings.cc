@@ -77,7 +77,7 @@ std::vector<client::Assignor> assignors_in(std::string_view classes) {
 }
 
 GroupSettings group_settings(std::string group, AdminSettings connection, const Properties& properties) {
-  GroupSettings settings{.connection = std::move(connection), .group = std::move(group)};
+  GroupSettings settings{{}, std::move(connection), std::move(group)};
   if (const std::string* id = find_property(properties, "group.instance.id")) settings.instance_id = *id;
   if (const std::string* name = find_property(properties, "group.remote.assignor")) settings.assignor = *name;
   if (auto offered = assignors_in(text_property(properties, kStrategy, "")); !offered.empty())

@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "common/logging.h"
+#include "tools/admin/topics.h"
 
 namespace barnabas::tools {
 namespace {
@@ -12,8 +13,9 @@ using protocol::ErrorCode;
 using std::chrono::steady_clock;
 
 const Logger group_client_logger("org.apache.kafka.clients.consumer.internals.ConsumerCoordinator");
+const Logger member_logger("org.apache.kafka.clients.consumer.internals.ConsumerHeartbeatRequestManager");
 
-constexpr std::chrono::milliseconds kBetweenCounts{10'000};
+constexpr std::chrono::milliseconds kBetweenCounts{10'000}, kInstanceRetry{500};
 
 std::chrono::milliseconds longest_join(const GroupSettings& group) {
   return std::max(group.connection.request_timeout, group.rebalance_timeout + std::chrono::seconds(5));
@@ -38,84 +40,88 @@ Result<T, client::Error> await_group(AdminClient& admin, const GroupSettings& gr
                            }});
 }
 
+// False if the member has to join again. Throws Failure for errors that do not pass.
+template <class T>
+bool has_succeeded(client::ClassicMember& member, const Result<T, client::Error>& outcome) {
+  if (!outcome && !member.take_error(outcome.error().code)) throw Failure(outcome.error().code);
+  return outcome.has_value();
+}
+
 }  // namespace
 
 GroupClient::GroupClient(GroupSettings settings)
-    : settings_(std::move(settings)), admin_(patient(settings_)), coordinator_{settings_.group} {}
+    : settings_(std::move(settings)),
+      admin_(patient(settings_)),
+      coordinator_{settings_.group},
+      member_(settings_.servers_assign ? Member(Assigned(coordinator_, settings_))
+                                       : Member(Classic(coordinator_, settings_))) {}
 
 GroupClient::~GroupClient() {
-  if (generation_ < 0 || settings_.instance_id) return;
+  if (!is_member()) return;
   admin_.limit_time(settings_.leave_timeout);
   try {
-    (void)admin_.attempt(client::leave_group(coordinator_, member_));  // a refusal means that it has left
+    if (auto* assigned = std::get_if<Assigned>(&member_))
+      send(*assigned, assigned->leave());
+    else if (!settings_.instance_id)
+      (void)admin_.attempt(std::get<Classic>(member_).leave());  // a refusal means that it has left
   } catch (const Failure& failure) {
-    group_client_logger.warn("Cannot leave group ", settings_.group, ": ", failure.message());
+    const Logger& of_protocol = settings_.servers_assign ? member_logger : group_client_logger;
+    of_protocol.warn("Cannot leave group ", settings_.group, ": ", failure.message());
   }
 }
 
-bool GroupClient::still_belongs(ErrorCode error) {
-  switch (error) {
-    case ErrorCode::kNone:
-      return true;
-    case ErrorCode::kRebalanceInProgress:
-      return false;
-    case ErrorCode::kUnknownMemberId:
-      member_.clear();
-      [[fallthrough]];
-    case ErrorCode::kIllegalGeneration:  // with a new id, the rebalance would wait for the old one
-      generation_ = -1;
-      return false;
-    default:
-      throw Failure(error);
-  }
-}
-
-protocol::JoinGroupResponse GroupClient::enter(const std::set<std::string>& topics) {
-  const client::JoinOptions options{settings_.session_timeout, settings_.rebalance_timeout,
-                                    settings_.offered};
-  for (;;) {
-    auto response = value_of(
-        await_group(admin_, settings_, client::join_group(coordinator_, membership(), topics, options)));
-    const ErrorCode error = protocol::error_from_wire(response.error_code);
-    if (error == ErrorCode::kMemberIdRequired) {
-      member_ = std::move(response.member_id);
-    } else if (still_belongs(error)) {
-      member_ = response.member_id;
-      generation_ = response.generation_id;
-      return response;
-    }
-  }
-}
-
-client::PartitionCounts GroupClient::count_partitions(const std::set<std::string>& topics) {
-  next_count_ = steady_clock::now() + std::min(settings_.connection.cluster.metadata_max_age, kBetweenCounts);
-  client::PartitionCounts counts;
-  if (topics.empty()) return counts;
-  const auto found =
-      admin_.wait<client::FoundLeaders>("metadata", [&](const client::Admin& admin, auto done) {
-        client::find_leaders(admin, {topics.begin(), topics.end()}, false, std::move(done));
-      });
-  for (const auto& [name, topic] : found.topics)
-    counts[name] = static_cast<std::int32_t>(topic.partitions.size());
-  return counts;
-}
-
-std::optional<std::vector<TopicPartition>> GroupClient::synchronize(
-    const protocol::JoinGroupResponse& joined) {
-  watched_ = client::topics_of_members(joined);
-  counts_ = count_partitions(watched_);
-  auto assigned =
-      await_group(admin_, settings_, client::sync_group(coordinator_, membership(), joined, counts_));
-  if (!assigned && !still_belongs(assigned.error().code)) return std::nullopt;
-  return std::move(*assigned);
+bool GroupClient::is_member() const {
+  return std::visit([](const auto& member) { return member.is_member(); }, member_);
 }
 
 CommittedOffsets GroupClient::join(const std::set<std::string>& topics) {
+  return std::visit([&](auto& member) { return join(member, topics); }, member_);
+}
+
+CommittedOffsets GroupClient::join(Classic& member, const std::set<std::string>& topics) {
   committed_.clear();  // if the join fails halfway, the old positions must not be committed
-  std::optional<std::vector<TopicPartition>> assigned;
-  while (!assigned) assigned = synchronize(enter(topics));
-  next_heartbeat_ = steady_clock::now() + settings_.heartbeat_interval;
-  return begin(*assigned);
+  for (;;) {
+    const auto joined = value_of(await_group(admin_, settings_, member.join(topics)));
+    if (const auto taken = member.take(joined); !has_succeeded(member, taken) || !*taken) continue;
+    const auto assigned = await_group(admin_, settings_, member.synchronize(joined, find_watched(member)));
+    if (!has_succeeded(member, assigned)) continue;
+    next_heartbeat_ = steady_clock::now() + settings_.heartbeat_interval;
+    return begin(*assigned);
+  }
+}
+
+CommittedOffsets GroupClient::join(Assigned& member, const std::set<std::string>& topics) {
+  std::map<Uuid, std::string> names;
+  for (const std::string& name : topics)
+    if (const auto topic = find_topic(admin_, name, false)) names[topic->id] = name;
+  std::vector<TopicPartition> partitions;
+  do {
+    partitions = member.accept(topics, names);
+    std::erase_if(held_,
+                  [&](const auto& one) { return std::ranges::find(partitions, one) == partitions.end(); });
+  } while (!send(member, member.heartbeat()));
+  CommittedOffsets committed = begin(partitions);
+  kept_ = std::exchange(held_, {partitions.begin(), partitions.end()});
+  return committed;
+}
+
+std::vector<Topic> GroupClient::find_watched(const Classic& member) {
+  next_count_ = steady_clock::now() + std::min(settings_.connection.cluster.metadata_max_age, kBetweenCounts);
+  if (member.watched().empty()) return {};
+  return admin_.wait<std::vector<Topic>>("metadata", client::find_topics(member.watched(), false).begin);
+}
+
+bool GroupClient::send(Assigned& member, client::AdminCall<Assigned::Response> call) {
+  const auto response = admin_.call(std::move(call));
+  const ErrorCode error = protocol::error_from_wire(response.error_code);
+  if (!member.take(response)) throw Failure(error, response.error_message);
+  if (error == ErrorCode::kNone) {
+    next_heartbeat_ = steady_clock::now() + std::chrono::milliseconds(response.heartbeat_interval_ms);
+  } else if (error == ErrorCode::kUnreleasedInstanceId) {  // another member has not left yet
+    if (stop_signal() != 0) admin_.stop();
+    std::this_thread::sleep_for(kInstanceRetry);
+  }
+  return member.is_settled();
 }
 
 CommittedOffsets GroupClient::begin(const std::vector<TopicPartition>& assigned) {
@@ -138,14 +144,15 @@ CommittedOffsets GroupClient::begin(const std::vector<TopicPartition>& assigned)
 bool GroupClient::heartbeat() {
   const Time now = steady_clock::now();
   if (now < next_heartbeat_) return true;
+  if (auto* assigned = std::get_if<Assigned>(&member_)) return send(*assigned, assigned->heartbeat());
+  Classic& member = std::get<Classic>(member_);
   next_heartbeat_ = now + settings_.heartbeat_interval;
-  const auto beaten = admin_.attempt(client::send_heartbeat(coordinator_, membership()));
-  return (beaten || still_belongs(beaten.error().code)) &&
-         (now < next_count_ || count_partitions(watched_) == counts_);
+  return has_succeeded(member, admin_.attempt(member.heartbeat())) &&
+         (now < next_count_ || !member.is_outdated(find_watched(member)));
 }
 
 void GroupClient::commit(const Consumer& consumer, bool now) {
-  if (!settings_.commit_interval || generation_ < 0) return;
+  if (!settings_.commit_interval || !is_member()) return;
   if (!now && steady_clock::now() < next_commit_) return;
   next_commit_ = steady_clock::now() + *settings_.commit_interval;
   CommittedOffsets changed;
@@ -156,7 +163,7 @@ void GroupClient::commit(const Consumer& consumer, bool now) {
   }
   if (changed.empty()) return;
   try {
-    admin_.call(client::commit_offsets({settings_.group}, changed, membership()));
+    commit_now(changed);
     for (const auto& [partition, committed] : changed) committed_[partition] = committed;
   } catch (const Failure& failure) {
     group_client_logger.warn("Offset commit failed for group ", settings_.group, ": ", failure.message());
@@ -164,7 +171,9 @@ void GroupClient::commit(const Consumer& consumer, bool now) {
 }
 
 void GroupClient::commit_now(const CommittedOffsets& offsets) {
-  admin_.call(client::commit_offsets({settings_.group}, offsets, membership()));
+  client::Membership membership = std::visit([](const auto& member) { return member.membership(); }, member_);
+  if (!is_member()) membership.generation = -1;
+  admin_.call(client::commit_offsets({settings_.group}, offsets, membership));
 }
 
 }  // namespace barnabas::tools

@@ -3,11 +3,7 @@
 #include <algorithm>
 
 #include "common/logging.h"
-#include "common/random.h"
-#include "protocol/messages/share_acknowledge_request.h"
 #include "protocol/messages/share_acknowledge_response.h"
-#include "protocol/messages/share_group_heartbeat_request.h"
-#include "protocol/messages/share_group_heartbeat_response.h"
 
 namespace barnabas::tools {
 namespace {
@@ -17,28 +13,15 @@ using std::chrono::steady_clock;
 
 const Logger share_consumer_logger("org.apache.kafka.clients.consumer");
 
-constexpr std::int32_t kLastEpoch = -1;  // of sessions and members: ends them
 constexpr std::chrono::milliseconds kCloseTimeout{2000};
 constexpr std::chrono::milliseconds kAssignmentCheck{50};
-
-// Appends acknowledgements to a partition of ShareFetch or ShareAcknowledge.
-template <class Partition>
-void put(const AcknowledgedRanges& ranges, Partition& partition) {
-  for (const AcknowledgedRange& range : ranges) {
-    auto& batch = partition.acknowledgement_batches.emplace_back();
-    batch.first_offset = range.first;
-    batch.last_offset = range.last;
-    batch.acknowledge_types = {static_cast<std::int8_t>(range.type)};
-  }
-}
 
 }  // namespace
 
 ShareConsumer::ShareConsumer(ShareSettings settings)
     : settings_(std::move(settings)),
-      member_(Uuid::random(*system_random()).to_string()),
+      member_(settings_),
       group_admin_(settings_.connection),
-      coordinator_{settings_.group},
       admin_(settings_.connection),
       fetching_(settings_.connection) {
   heartbeats_.emplace([this] { heartbeat(); });
@@ -60,28 +43,11 @@ std::size_t ShareConsumer::poll(Time deadline, See see) {
 
 void ShareConsumer::heartbeat() {
   if (steady_clock::now() < next_heartbeat_) return;
-  protocol::ShareGroupHeartbeatRequest request;
-  request.group_id = settings_.group;
-  request.member_id = member_;
-  request.member_epoch = epoch_;
-  if (epoch_ == 0) request.subscribed_topic_names = {settings_.topic};
-  const auto response =
-      group_admin_.ask<protocol::ShareGroupHeartbeatResponse>("shareGroupHeartbeat", coordinator_, request);
-  const ErrorCode error = protocol::error_from_wire(response.error_code);
-  if (error == ErrorCode::kUnknownMemberId || error == ErrorCode::kFencedMemberEpoch) {
-    epoch_ = 0;
-    return assignments_.push({.topic = {}, .partitions = {}, .ends_sessions = true});
-  }
+  const auto response = group_admin_.call(member_.heartbeat());
+  if (response.error_code == 0)
+    next_heartbeat_ = steady_clock::now() + std::chrono::milliseconds(response.heartbeat_interval_ms);
+  if (auto assignment = member_.take(response)) return assignments_.push(std::move(*assignment));
   throw_if_error(response.error_code, response.error_message);
-  epoch_ = response.member_epoch;
-  next_heartbeat_ = steady_clock::now() + std::chrono::milliseconds(response.heartbeat_interval_ms);
-  if (!response.assignment) return;
-  Assignment assignment;
-  for (const auto& topic : response.assignment->topic_partitions) {  // there is only one topic
-    assignment.topic = topic.topic_id;
-    assignment.partitions.insert(topic.partitions.begin(), topic.partitions.end());
-  }
-  assignments_.push(std::move(assignment));
 }
 
 void ShareConsumer::take_assignments() {
@@ -117,48 +83,15 @@ void ShareConsumer::fetch() {
   }
   for (const auto& [node, partitions] : wanted) {
     Session& session = sessions_[node];
-    const bool idle = partitions.empty() && session.partitions.empty() && session.acknowledged.empty();
-    if (!idle && !busy_.contains(node)) fetch_from(node, session, partitions);
+    if ((partitions.empty() && session.is_idle()) || busy_.contains(node)) continue;
+    busy_.insert(node);
+    fetching_.sender().send_to_node<protocol::ShareFetchResponse>(
+        node, session.fetch(member_, assigned_topic_, partitions),
+        {.timeout = settings_.connection.request_timeout + settings_.fetch_wait},
+        [this, leader = node](Result<protocol::ShareFetchResponse, client::Error> response) {
+          answers_.push({leader, std::move(response)});
+        });
   }
-}
-
-void ShareConsumer::fetch_from(std::int32_t leader, Session& session, const Partitions& wanted) {
-  protocol::ShareFetchRequest request;
-  request.group_id = settings_.group;
-  request.member_id = member_;
-  request.share_session_epoch = session.epoch;
-  request.max_wait_ms = static_cast<std::int32_t>(settings_.fetch_wait.count());
-  request.min_bytes = settings_.least_fetch_bytes;
-  request.max_bytes = settings_.fetch_bytes;
-  request.max_records = request.batch_size = settings_.most_records;
-  Partitions named;  // those that are new in the session, or have acknowledgements
-  std::ranges::set_difference(wanted, session.partitions, std::inserter(named, named.end()));
-  for (const auto& [partition, ranges] : session.acknowledged) named.insert(partition);
-  if (!named.empty()) {
-    auto& topic = request.topics.emplace_back();
-    topic.topic_id = assigned_topic_;
-    for (const std::int32_t index : named) {
-      auto& partition = topic.partitions.emplace_back();
-      partition.partition_index = index;
-      if (const auto found = session.acknowledged.find(index); found != session.acknowledged.end())
-        put(found->second, partition);
-    }
-  }
-  std::vector<std::int32_t> forgotten;
-  std::ranges::set_difference(session.partitions, wanted, std::back_inserter(forgotten));
-  if (!forgotten.empty()) {
-    auto& topic = request.forgotten_topics_data.emplace_back();
-    topic.topic_id = assigned_topic_;
-    topic.partitions = std::move(forgotten);
-  }
-  session.partitions = wanted;
-  session.acknowledged.clear();
-  busy_.insert(leader);
-  fetching_.sender().send_to_node<protocol::ShareFetchResponse>(
-      leader, std::move(request), {.timeout = settings_.connection.request_timeout + settings_.fetch_wait},
-      [this, leader](Result<protocol::ShareFetchResponse, client::Error> response) {
-        answers_.push({leader, std::move(response)});
-      });
 }
 
 std::size_t ShareConsumer::take(const Answer& answer, See see) {
@@ -172,19 +105,20 @@ std::size_t ShareConsumer::take(const Answer& answer, See see) {
     return 0;
   }
   const protocol::ShareFetchResponse& response = *answer.response;
-  const ErrorCode error = protocol::error_from_wire(response.error_code);
-  if (error == ErrorCode::kShareSessionNotFound || error == ErrorCode::kInvalidShareSessionEpoch ||
-      error == ErrorCode::kShareSessionLimitReached) {
+  Session& session = found->second;
+  if (!session.advance(protocol::error_from_wire(response.error_code))) {
     sessions_.erase(found);
     return 0;
   }
-  Session& session = found->second;
-  session.epoch = session.epoch == INT32_MAX ? 1 : session.epoch + 1;
-  if (error != ErrorCode::kNone) {
+  if (response.error_code != 0) {
     take_error(response.error_code, response.error_message);
     return 0;
   }
   std::size_t count = 0;
+  const auto counting = [&](const ReceivedRecord& record) {
+    ++count;
+    return see(record);
+  };
   for (const auto& topic : response.responses) {
     for (const auto& data : topic.partitions) {
       if (data.acknowledge_error_code != 0) {
@@ -196,33 +130,9 @@ std::size_t ShareConsumer::take(const Answer& answer, See see) {
       if (data.error_code != 0)
         take_error(data.error_code, data.error_message);
       else if (goes_on_)
-        count += read(data.partition_index, data, session, see);
+        goes_on_ = value_of(session.read(settings_.topic, data, counting));
     }
   }
-  return count;
-}
-
-std::size_t ShareConsumer::read(std::int32_t index, const protocol::ShareFetchResponse::PartitionData& data,
-                                Session& session, See see) {
-  if (data.acquired_records.empty()) return 0;
-  const TopicPartition partition{settings_.topic, index};
-  AcknowledgedRanges& acknowledged = session.acknowledged[index];
-  AcquiredRecords acquired(data.acquired_records, acknowledged);
-  std::size_t count = 0;
-  const auto see_acquired = [&](ReceivedRecord record) {
-    record.delivery_count = acquired.find(record.offset);
-    if (!record.delivery_count) return true;
-    ++count;
-    const Verdict verdict = see(record);
-    acknowledge(acknowledged, record.offset, record.offset, verdict.type);
-    return verdict.goes_on;
-  };
-  client::Position position{data.acquired_records.front().first_offset};
-  const auto more = client::read_fetched(partition, data.records ? data.records->contiguous() : ByteView(),
-                                         {}, position, see_acquired);
-  if (!more) throw failure_of(more.error());
-  goes_on_ = *more;
-  if (goes_on_) acquired.finish();
   return count;
 }
 
@@ -235,7 +145,7 @@ void ShareConsumer::take_error(std::int16_t code, const std::optional<std::strin
 }
 
 void ShareConsumer::forget_acknowledgements() {
-  for (auto& [node, session] : sessions_) session.acknowledged.clear();
+  for (auto& [node, session] : sessions_) session.forget_acknowledgements();
 }
 
 void ShareConsumer::close() {
@@ -244,27 +154,12 @@ void ShareConsumer::close() {
   group_admin_.limit_time(kCloseTimeout);
   try {
     for (const auto& [leader, session] : sessions_) {
-      if (session.epoch == 0) continue;
-      protocol::ShareAcknowledgeRequest request;
-      request.group_id = settings_.group;
-      request.member_id = member_;
-      request.share_session_epoch = kLastEpoch;
-      if (!session.acknowledged.empty()) request.topics.emplace_back().topic_id = assigned_topic_;
-      for (const auto& [index, ranges] : session.acknowledged) {
-        auto& partition = request.topics.front().partitions.emplace_back();
-        partition.partition_index = index;
-        put(ranges, partition);
-      }
-      const auto response =
-          fetching_.ask<protocol::ShareAcknowledgeResponse>("shareAcknowledge", node(leader), request);
+      if (!session.has_begun()) continue;
+      const auto response = fetching_.call(client::admin_call<protocol::ShareAcknowledgeResponse>(
+          "shareAcknowledge", node(leader), session.close(member_, assigned_topic_)));
       throw_if_error(response.error_code, response.error_message);
     }
-    if (epoch_ == 0) return;
-    protocol::ShareGroupHeartbeatRequest request;
-    request.group_id = settings_.group;
-    request.member_id = member_;
-    request.member_epoch = kLastEpoch;
-    group_admin_.ask<protocol::ShareGroupHeartbeatResponse>("shareGroupHeartbeat", coordinator_, request);
+    if (member_.is_member()) group_admin_.call(member_.leave());
   } catch (const Failure& failure) {
     share_consumer_logger.warn("Cannot leave share group ", settings_.group,
                                " in order: ", failure.message());

@@ -8,32 +8,20 @@
 #include <set>
 #include <string>
 
-#include "client/consumer/fetched_records.h"
-#include "client/error.h"
-#include "common/function_ref.h"
-#include "common/uuid.h"
-#include "protocol/messages/share_fetch_request.h"
-#include "protocol/messages/share_fetch_response.h"
+#include "client/consumer/share_member.h"
 #include "tools/admin/client.h"
 #include "tools/admin/topics.h"
-#include "tools/clients/acquired_records.h"
 #include "tools/clients/answer_queue.h"
 #include "tools/clients/heartbeats.h"
 
 namespace barnabas::tools {
 
+using client::Acknowledgement;
 using client::ReceivedRecord;
 
-// Names in comments are those of Kafka's consumer, with its defaults.
-struct ShareSettings {
+struct ShareSettings : client::ShareOptions {
   AdminSettings connection;
-  std::string group;  // group.id
-  std::string topic;
-  std::chrono::milliseconds fetch_wait{500};  // fetch.max.wait.ms
-  std::int32_t least_fetch_bytes = 1;         // fetch.min.bytes
-  bool creates_topic = true;                  // allow.auto.create.topics
-  std::int32_t fetch_bytes = 52'428'800;      // fetch.max.bytes
-  std::int32_t most_records = 500;            // max.poll.records
+  bool creates_topic = true;  // allow.auto.create.topics
 };
 
 // The methods belong to one thread; another one joins the group and sends the heartbeats. The group chooses
@@ -41,11 +29,8 @@ struct ShareSettings {
 class ShareConsumer {
  public:
   using Time = std::chrono::steady_clock::time_point;
-  struct Verdict {
-    Acknowledgement type = Acknowledgement::kAccept;
-    bool goes_on = true;  // false: passes on no further record; only close() may follow
-  };
-  using See = FunctionRef<Verdict(const ReceivedRecord&)>;
+  using Verdict = client::ShareSession::Verdict;
+  using See = client::ShareSession::See;
 
   explicit ShareConsumer(ShareSettings settings);
 
@@ -58,21 +43,11 @@ class ShareConsumer {
   void close();
 
  private:
-  using Partitions = std::set<std::int32_t>;
-  struct Session {
-    std::int32_t epoch = 0;  // 0: begins with the next request
-    Partitions partitions = {};
-    std::map<std::int32_t, AcknowledgedRanges> acknowledged = {};  // by partition, to be sent
-  };
+  using Session = client::ShareSession;
+  using Partitions = Session::Partitions;
   struct Answer {
     std::int32_t node = -1;
     Result<protocol::ShareFetchResponse, client::Error> response;
-  };
-
-  struct Assignment {
-    Uuid topic;
-    Partitions partitions;
-    bool ends_sessions = false;  // the group has removed the member
   };
 
   void heartbeat();
@@ -80,23 +55,18 @@ class ShareConsumer {
   bool knows_leaders() const;
   void find_leaders();
   void fetch();
-  void fetch_from(std::int32_t node, Session& session, const Partitions& wanted);
   std::size_t take(const Answer& answer, See see);
-  std::size_t read(std::int32_t partition, const protocol::ShareFetchResponse::PartitionData& data,
-                   Session& session, See see);
   // Looks for new leaders after errors that pass; throws the others.
   void take_error(std::int16_t code, const std::optional<std::string>& message);
 
   const ShareSettings settings_;
-  const std::string member_;
 
   // Used by the thread of heartbeats_, and by close() after it has ended.
+  client::ShareMember member_;
   AdminClient group_admin_;
-  Coordinator coordinator_;
-  std::int32_t epoch_ = 0;  // of the member; 0: not in the group
   Time next_heartbeat_{};
 
-  AnswerQueue<Assignment> assignments_;
+  AnswerQueue<client::ShareMember::Assignment> assignments_;
   AdminClient admin_;  // for metadata
   Uuid assigned_topic_;
   Partitions assigned_;

@@ -82,10 +82,11 @@ ShareSettings share_settings(const Options& options, const Properties& given, co
                              std::optional<std::chrono::milliseconds> timeout) {
   refuse_unsupported(given);
   const Properties properties = client_properties(given, ClientKind::kShareConsumer);
-  ShareSettings settings{
-      .connection = connection_settings(properties, bootstrap_servers(options), ClientKind::kShareConsumer),
-      .group = text_property(properties, "group.id", group),
-      .topic = options.value("topic")};
+  ShareSettings settings;
+  settings.connection =
+      connection_settings(properties, bootstrap_servers(options), ClientKind::kShareConsumer);
+  settings.group = text_property(properties, "group.id", group);
+  settings.topic = options.value("topic");
   AdminSettings& connection = settings.connection;
   if (find_property(properties, "client.id") == nullptr) connection.client_id = "console-share-consumer";
   connection.api_timeout = connection.request_timeout =

@@ -3,7 +3,6 @@
 #include <set>
 
 #include "tools/admin/topics.h"
-#include "tools/clients/assigned_member.h"
 
 namespace barnabas::tools {
 namespace {
@@ -18,7 +17,7 @@ constexpr std::chrono::milliseconds kNextSearch{10'000};
 Subscription::Subscription(AdminSettings connection, SubscriptionSettings settings)
     : settings_(std::move(settings)),
       admin_(std::move(connection)),
-      member_(settings_.group ? make_group_client(*settings_.group) : nullptr) {
+      member_(settings_.group ? std::make_unique<GroupClient>(*settings_.group) : nullptr) {
   if (member_) heartbeats_.emplace([this] { heartbeat(); });
 }
 

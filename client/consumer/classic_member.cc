@@ -1,9 +1,8 @@
-#include "client/consumer/membership.h"
+#include "client/consumer/classic_member.h"
 
 #include <algorithm>
 
 #include "client/admin/first_error.h"
-#include "client/admin/groups.h"
 #include "client/admin/topic_entry.h"
 #include "protocol/messages/consumer_protocol_assignment.h"
 #include "protocol/messages/consumer_protocol_subscription.h"
@@ -17,6 +16,8 @@
 
 namespace barnabas::client {
 namespace {
+
+using protocol::ErrorCode;
 
 constexpr std::string_view kProtocolType = "consumer";
 constexpr std::int16_t kFormat = 1;  // of subscriptions and assignments
@@ -66,6 +67,12 @@ Request member_request(const Coordinator& group, const Membership& membership) {
   return request;
 }
 
+std::int32_t partitions_of(const std::vector<Topic>& sorted, const std::string& name) {
+  const auto found = std::ranges::lower_bound(sorted, name, {}, &Topic::name);
+  return found == sorted.end() || found->name != name ? 0
+                                                      : static_cast<std::int32_t>(found->partitions.size());
+}
+
 void add_assignments(const protocol::JoinGroupResponse& joined, const PartitionCounts& topics,
                      protocol::SyncGroupRequest& request) {
   const auto chosen = std::ranges::find(kAssignors, joined.protocol_name.value_or(""), &Assignor::protocol);
@@ -82,49 +89,71 @@ void add_assignments(const protocol::JoinGroupResponse& joined, const PartitionC
 
 }  // namespace
 
-AdminCall<protocol::JoinGroupResponse> join_group(const Coordinator& group, const Membership& membership,
-                                                  const std::set<std::string>& topics,
-                                                  const JoinOptions& options) {
-  using Response = protocol::JoinGroupResponse;
+AdminCall<ClassicMember::Joined> ClassicMember::join(const std::set<std::string>& topics) {
+  watched_.clear();
   protocol::ConsumerProtocolSubscription subscription;
   subscription.topics.assign(topics.begin(), topics.end());
-  auto request = member_request<protocol::JoinGroupRequest>(group, membership);
-  request.session_timeout_ms = static_cast<std::int32_t>(options.session_timeout.count());
-  request.rebalance_timeout_ms = static_cast<std::int32_t>(options.rebalance_timeout.count());
+  auto request = member_request<protocol::JoinGroupRequest>(group_, membership_);
+  request.session_timeout_ms = static_cast<std::int32_t>(options_.session_timeout.count());
+  request.rebalance_timeout_ms = static_cast<std::int32_t>(options_.rebalance_timeout.count());
   request.protocol_type = kProtocolType;
-  for (const Assignor& assignor : options.offered) {
+  for (const Assignor& assignor : options_.offered) {
     auto& added = request.protocols.emplace_back();
     added.name = assignor.protocol;
     added.metadata = write_embedded(subscription);
   }
-  return admin_call<Response>(
-      "joinGroup", group, std::move(request),
-      [](Response& response) -> Result<Response, Error> { return std::move(response); });
+  return admin_call<Joined>("joinGroup", group_, std::move(request));
 }
 
-AdminCall<std::vector<TopicPartition>> sync_group(const Coordinator& group, const Membership& membership,
-                                                  const protocol::JoinGroupResponse& joined,
-                                                  const PartitionCounts& topics) {
-  auto request = member_request<protocol::SyncGroupRequest>(group, membership);
+Result<bool, Error> ClassicMember::take(const Joined& joined) {
+  const bool needs_id = joined.error_code == protocol::wire(ErrorCode::kMemberIdRequired);
+  if (joined.error_code != 0 && !needs_id) return refusal(joined.error_code);
+  membership_.member = joined.member_id;
+  if (needs_id) return false;
+  membership_.generation = joined.generation_id;
+  is_member_ = true;
+  for (const auto& [member, subscription] : subscriptions_in(joined))  // only the leader gets them
+    for (const std::string& topic : subscription.topics) watched_[topic] = 0;
+  return true;
+}
+
+std::vector<std::string> ClassicMember::watched() const {
+  std::vector<std::string> names;
+  for (const auto& [name, count] : watched_) names.push_back(name);
+  return names;
+}
+
+bool ClassicMember::is_outdated(const std::vector<Topic>& found) const {
+  return std::ranges::any_of(watched_,
+                             [&](const auto& one) { return partitions_of(found, one.first) != one.second; });
+}
+
+AdminCall<std::vector<TopicPartition>> ClassicMember::synchronize(const Joined& joined,
+                                                                  const std::vector<Topic>& found) {
+  for (auto& [name, count] : watched_) count = partitions_of(found, name);
+  auto request = member_request<protocol::SyncGroupRequest>(group_, membership_);
   request.protocol_type = kProtocolType;
   request.protocol_name = joined.protocol_name;
-  add_assignments(joined, topics, request);
+  add_assignments(joined, watched_, request);
   return admin_call<protocol::SyncGroupResponse>(
-      "syncGroup", group, std::move(request),
+      "syncGroup", group_, std::move(request),
       [](const auto& response) { return outcome_of(response, assigned_partitions(response.assignment)); });
 }
 
-AdminCall<void> send_heartbeat(const Coordinator& group, const Membership& membership) {
+AdminCall<void> ClassicMember::heartbeat() const {
   using Response = protocol::HeartbeatResponse;
-  return admin_call<Response>("heartbeat", group,
-                              member_request<protocol::HeartbeatRequest>(group, membership),
+  return admin_call<Response>("heartbeat", group_,
+                              member_request<protocol::HeartbeatRequest>(group_, membership_),
                               first_error<Response>);
 }
 
-std::set<std::string> topics_of_members(const protocol::JoinGroupResponse& joined) {
-  std::set<std::string> topics;
-  for (auto& [member, subscription] : subscriptions_in(joined)) topics.merge(subscription.topics);
-  return topics;
+bool ClassicMember::take_error(ErrorCode error) {
+  if (error == ErrorCode::kRebalanceInProgress) return true;
+  if (error != ErrorCode::kUnknownMemberId && error != ErrorCode::kIllegalGeneration) return false;
+  // After a wrong generation the id stays: with a new one, the rebalance would wait for the old one.
+  if (error == ErrorCode::kUnknownMemberId) membership_.member.clear();
+  is_member_ = false;
+  return true;
 }
 
 }  // namespace barnabas::client

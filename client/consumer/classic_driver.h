@@ -1,4 +1,4 @@
-// A member of a consumer group with the classic protocol, which never blocks.
+// Runs the calls of a ClassicMember, and never blocks.
 #pragma once
 
 #include <chrono>
@@ -8,9 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "client/admin/groups.h"
-#include "client/admin/topics.h"
-#include "client/consumer/membership.h"
+#include "client/consumer/classic_member.h"
 #include "client/consumer/posted.h"
 
 namespace barnabas::client {
@@ -23,7 +21,7 @@ struct Subscription {
 
 // Sends heartbeats and joins again by itself, also when topics or partitions appear. Used on the thread of
 // `post`. Create it with make_shared; it stops when it is destroyed.
-class GroupMember : public std::enable_shared_from_this<GroupMember> {
+class ClassicDriver : public std::enable_shared_from_this<ClassicDriver> {
  public:
   class Listener {
    public:
@@ -38,25 +36,24 @@ class GroupMember : public std::enable_shared_from_this<GroupMember> {
 
   // The references outlive the member. A join blocks the connections of `joining` until the group is
   // complete.
-  GroupMember(Sender& cluster, Sender& joining, Post post, std::string group, Subscription subscription,
-              Listener& listener);
+  ClassicDriver(Sender& cluster, Sender& joining, Post post, std::string group, Subscription subscription,
+                Listener& listener);
 
   void start() { look(); }
   // Tells the coordinator, also during a join. Destroy the member after this call; `done` still runs.
   void leave(Callback<void> done);
 
-  const Membership& membership() const { return membership_; }
+  const Membership& membership() const { return member_.membership(); }
   const std::set<std::string>& topics() const { return subscription_.topics; }
 
  private:
   template <class T, class Take>
   Callback<T> later(Take take);
-  void pause(std::chrono::milliseconds time, void (GroupMember::*next)());
+  void pause(std::chrono::milliseconds time, void (ClassicDriver::*next)());
   void look();
   void rejoin();
   void join();
-  void lead(const protocol::JoinGroupResponse& joined);
-  void synchronize(const protocol::JoinGroupResponse& joined);
+  void synchronize(const ClassicMember::Joined& joined, const std::vector<Topic>& found);
   void beat();
   void recover(const Error& error);
 
@@ -66,11 +63,9 @@ class GroupMember : public std::enable_shared_from_this<GroupMember> {
   const Coordinator coordinator_;
   Subscription subscription_;  // with a pattern, `topics` has those that match
   Listener& listener_;
-  Membership membership_;
+  ClassicMember member_;
   bool is_stable_ = false;
   std::int32_t assigned_generation_ = -1;
-  // Of the leader: the topics of all members, with their partitions at the assignment; 0 for missing ones.
-  PartitionCounts watched_;
   int beats_ = 0;
 };
 
