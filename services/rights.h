@@ -30,6 +30,9 @@ inline constexpr Right kNoRight;
 inline constexpr Right kRightForEach{.is_for_each = true};
 inline constexpr Right kDescribeTopic{Operation::kDescribe, ResourceType::kTopic};
 inline constexpr Right kDescribeGroup{Operation::kDescribe, ResourceType::kGroup};
+inline constexpr Right kReadTopic{Operation::kRead, ResourceType::kTopic};
+inline constexpr Right kReadGroup{Operation::kRead, ResourceType::kGroup};
+inline constexpr Right kWriteTopic{Operation::kWrite, ResourceType::kTopic};
 
 // What the user of a request may do: as much as over Kafka's protocol. Any thread.
 class Rights {

@@ -280,7 +280,7 @@ struct Conversion {
       const std::string& topic = records[sent].partition.topic;
       Checked<void> allowed;
       if (sent == 0 || topic != records[sent - 1].partition.topic)
-        allowed = rights.require({Operation::kRead, ResourceType::kTopic}, topic);
+        allowed = rights.require(kReadTopic, topic);
       const auto text = allowed ? text_of(schemas, records[sent]) : unexpected(allowed.error());
       if (!text && sent == 0) response = text.error();
       if (!text) break;
@@ -337,7 +337,6 @@ void poll(ConsumerCall call) {
       });
 }
 
-constexpr Right kReadGroup{Operation::kRead, ResourceType::kGroup};
 const ConsumerRoute kConsumerRoutes[] = {
     {"POST", "/consumers/{group}/instances/{name}/subscription", kReadGroup, subscribe,
      "topics, topic_pattern"},

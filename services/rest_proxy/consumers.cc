@@ -47,7 +47,7 @@ Consumers::Consumers(const Parts& parts)
 Checked<Json> Consumers::create(const Request& request) {
   const std::string& group = request.parameter("group");
   const UserRights rights(parts_, request);
-  if (auto allowed = rights.require({Operation::kRead, ResourceType::kGroup}, group); !allowed)
+  if (auto allowed = rights.require(kReadGroup, group); !allowed)
     return unexpected(std::move(allowed.error()));
   const auto body = body_of(request, kSettings);
   if (!body) return unexpected(body.error());

@@ -314,7 +314,6 @@ void show(const Asked& asked, const RequestPtr&, Responder responder) {
 
 using TopicRoute = RouteRow<void (*)(const Asked&, const RequestPtr&, Responder)>;
 
-constexpr Right kWriteTopic{Operation::kWrite, ResourceType::kTopic};
 const TopicRoute kTopicRoutes[] = {
     {"GET", "/brokers", kNoRight, show<list_brokers>},
     {"GET", "/topics", kRightForEach, show<list_topics>},
@@ -322,8 +321,7 @@ const TopicRoute kTopicRoutes[] = {
     {"GET", "/topics/{topic}/partitions", kDescribeTopic, show<list_partitions>},
     {"GET", "/topics/{topic}/partitions/{partition}", kDescribeTopic, show<get_partition>},
     {"GET", "/topics/{topic}/partitions/{partition}/offsets", kDescribeTopic, show<get_offsets>},
-    {"GET", "/topics/{topic}/partitions/{partition}/records", Right{Operation::kRead, ResourceType::kTopic},
-     send_partition_records},
+    {"GET", "/topics/{topic}/partitions/{partition}/records", kReadTopic, send_partition_records},
     {"POST", "/topics/{topic}", kWriteTopic, produce},
     {"POST", "/topics/{topic}/partitions/{partition}", kWriteTopic, produce},
 };

@@ -89,8 +89,8 @@ Json export_records(Job& job) {
 Rows export_rows() {
   return {Row(
       "GET", "/barnabas/v1/topics/{topic_name}/records/export", "exportRecords",
-      "All records of a topic or of a search as JSON lines, by partition and offset.",
-      Right{Operation::kRead, ResourceType::kTopic}, export_records, "RecordLine", "",
+      "All records of a topic or of a search as JSON lines, by partition and offset.", kReadTopic,
+      export_records, "RecordLine", "",
       scan::scan_parameters({{"limit", "integer", "The maximum number of records in the response."},
                              {"paged", "boolean",
                               "Whether only one page is sent. The header Barnabas-Cursor then continues it."},

@@ -146,17 +146,17 @@ Json copy_records(Job& job) {
 Rows import_rows() {
   return {
       Row("POST", "/barnabas/v1/topics/{topic_name}/records:import", "importRecords",
-          "Appends the records of JSON lines, as an export has them. Leaves out aborted ones.",
-          Right{Operation::kWrite, ResourceType::kTopic}, import_records, "RecordImportData", "RecordLine",
+          "Appends the records of JSON lines, as an export has them. Leaves out aborted ones.", kWriteTopic,
+          import_records, "RecordImportData", "RecordLine",
           {{"keep_partitions", "boolean", "With false, the keys choose the partitions. True by default."},
            {"keep_timestamps", "boolean", "With false, the records get the current time. True by default."},
            {"allow_protected", "boolean", "Whether the topic may be that of a schema registry."},
            {"dry_run", "boolean", "Whether the lines are only checked and counted."}},
           {.body_is_stream = true, .timeout = kRecordsTimeout}),
       Row("POST", "/barnabas/v1/topics/{topic_name}/records:copy", "copyRecords",
-          "Appends one page of the records of a search to another topic. The cursor continues.",
-          Right{Operation::kRead, ResourceType::kTopic}, copy_records, "RecordCopyData", "RecordCopyRequest",
-          scan::scan_parameters({}), {.timeout = kRecordsTimeout}),
+          "Appends one page of the records of a search to another topic. The cursor continues.", kReadTopic,
+          copy_records, "RecordCopyData", "RecordCopyRequest", scan::scan_parameters({}),
+          {.timeout = kRecordsTimeout}),
   };
 }
 

@@ -81,7 +81,7 @@ Rows record_rows() {
       Row("GET", "/barnabas/v1/topics/{topic_name}/records", "readRecords",
           "Records of one partition, or of all merged by time. Starts at the first record, at an offset, at "
           "a time, or with the newest records.",
-          Right{Operation::kRead, ResourceType::kTopic}, read_records, "RecordDataList", "",
+          kReadTopic, read_records, "RecordDataList", "",
           {{"partition", "integer", "The partition; all by default, merged by time."},
            {"offset", "integer", "Start at this offset. Needs 'partition' if the topic has several."},
            {"offsets", "string",
@@ -102,7 +102,7 @@ Rows record_rows() {
       Row("GET", "/barnabas/v1/topics/{topic_name}/records/search", "searchRecords",
           "Searches a part of a topic for records with a text or with certain fields. The 'next' link "
           "continues.",
-          Right{Operation::kRead, ResourceType::kTopic}, search_records, "RecordSearchData", "",
+          kReadTopic, search_records, "RecordSearchData", "",
           scan::scan_parameters(
               {{"order", "string",
                 "partition (the default): one after the other; newest or oldest: merged by time."},

@@ -139,7 +139,7 @@ Rows tail_rows() {
       Row("GET", "/barnabas/v1/topics/{topic_name}/records/live", "followRecords",
           "New records as server-sent events: 'records', and 'waiting' and 'failure' with an Error. The "
           "header Last-Event-ID resumes after an event.",
-          Right{Operation::kRead, ResourceType::kTopic}, follow_records, "RecordEventData", "",
+          kReadTopic, follow_records, "RecordEventData", "",
           {{"partition", "integer", "The partition; all by default."},
            {"offsets", "string", "Start at these offsets of partitions 0, 1, ..., separated by commas."},
            {"time", "string", "Start each partition at the first record that is not older."},

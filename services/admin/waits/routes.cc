@@ -115,9 +115,8 @@ Rows wait_rows() {
           "Waits until the group has committed or acknowledged all records of the topics.", kDescribeGroup,
           waits::begin<waits::missing_reads>, "Wait", "", {topic, timeout}),
       Row("GET", "/barnabas/v1/wait/topics/{topic_name}/records", "waitForRecords",
-          "Waits until a consumer with read_committed finds so many records in the topic.",
-          Right{Operation::kRead, ResourceType::kTopic}, waits::begin<waits::missing_records>, "Wait", "",
-          {{"count", "integer", "1 by default."}, timeout}),
+          "Waits until a consumer with read_committed finds so many records in the topic.", kReadTopic,
+          waits::begin<waits::missing_records>, "Wait", "", {{"count", "integer", "1 by default."}, timeout}),
   };
 }
 

@@ -200,9 +200,8 @@ Json delete_any_group(Job& job) {
 Rows offset_rows() {
   return {
       Row("POST", "/barnabas/v1/clusters/{cluster_id}/groups/{group_id}/offsets:reset", "resetOffsets",
-          "Sets the offsets of a consumer, share or streams group without members.",
-          Right{Operation::kRead, ResourceType::kGroup}, reset_offsets, "OffsetChangeList",
-          "ResetOffsetsRequest"),
+          "Sets the offsets of a consumer, share or streams group without members.", kReadGroup,
+          reset_offsets, "OffsetChangeList", "ResetOffsetsRequest"),
       Row("POST", "/barnabas/v1/clusters/{cluster_id}/groups/{group_id}/offsets:delete", "deleteOffsets",
           "Deletes offsets of a consumer, share or streams group.",
           Right{Operation::kDelete, ResourceType::kGroup}, delete_offsets, "OffsetChangeList",

@@ -199,9 +199,8 @@ Rows transaction_rows() {
           "Aborts the open transaction of a transactional id and fences its producer.", kRightForEach,
           abort_transaction, "Transaction", "AbortTransactionRequest"),
       Row("GET", "/barnabas/v1/clusters/{cluster_id}/topics/{topic_name}/producers", "listProducers",
-          "The idempotent and transactional producers of a topic.",
-          Right{Operation::kRead, ResourceType::kTopic}, list_producers, "ProducerList", "",
-          {{"partition", "integer", "Only those of this partition.", false, true}}),
+          "The idempotent and transactional producers of a topic.", kReadTopic, list_producers,
+          "ProducerList", "", {{"partition", "integer", "Only those of this partition.", false, true}}),
       Row("POST", "/barnabas/v1/clusters/{cluster_id}/transactions:abort-hanging", "abortHangingTransaction",
           "Aborts a transaction in one partition that no coordinator knows. Returns the partition's "
           "producers.",
