@@ -1,6 +1,5 @@
 // kafka-console-consumer
 #include <algorithm>
-#include <set>
 
 #include "common/logging.h"
 #include "tools/clients/consumer_settings.h"
@@ -20,7 +19,6 @@ using std::chrono::steady_clock;
 const Logger console_consumer_logger("org.apache.kafka.tools.consumer.ConsoleConsumer");
 
 // How long a call may wait without looking for a signal.
-constexpr std::chrono::milliseconds kPollTime{100};
 constexpr std::chrono::milliseconds kCallTime{2000};
 
 Syntax consumer_syntax() {
@@ -78,24 +76,7 @@ Properties consumer_properties(const Options& options, const Properties& given) 
   return properties;
 }
 
-std::optional<std::string> group_of(const Options& options, const Properties& properties) {
-  std::set<std::string> groups;
-  if (options.has("group")) groups.insert(options.value("group"));
-  for (const auto& [name, value] : properties)
-    if (name == "group.id") groups.insert(value);
-  if (groups.size() > 1) {
-    options.refuse(concat("The group ids provided in different places (directly using '--group', via ",
-                          "'--consumer-property', or via '--consumer.config') do not match. Detected group ",
-                          "ids: '", joined(groups, "', '"), "'"));
-  }
-  if (groups.empty()) return std::nullopt;
-  if (options.has("partition")) options.refuse("Options group and partition cannot be specified together.");
-  return *groups.begin();
-}
-
-struct Plan {
-  std::optional<std::int64_t> most_records;
-  std::optional<std::chrono::milliseconds> timeout;
+struct Plan : PrintLimits {
   bool skips_errors = false;
 };
 
@@ -103,49 +84,25 @@ struct Plan {
 // records that have been written. Returns the exit code.
 int print_records(const Plan& plan, const RecordPrinter& printer, Consumer& consumer,
                   Subscription* subscription, std::int64_t& count) {
-  RecordOutput output;
-  bool readable = true;
-  const auto print_record = [&](const ReceivedRecord& received) {
-    ++count;
-    try {
-      printer.print(received, output.text());
-    } catch (const Failure& failure) {
-      if (!plan.skips_errors) throw;
-      console_consumer_logger.error("Error processing message, skipping this message: \n",
-                                    failure.to_string());
-    }
-    readable = output.flush_if_large();
-    const bool is_interrupted = stop_signal() != 0 || (subscription != nullptr && subscription->must_join());
-    return readable && !is_interrupted && (!plan.most_records || count < *plan.most_records);
-  };
-  auto last = steady_clock::now();
-  while (stop_signal() == 0 && (!plan.most_records || count < *plan.most_records)) {
-    std::size_t arrived = 0;
-    try {
-      if (subscription != nullptr) subscription->maintain(consumer);
-      arrived = consumer.poll(steady_clock::now() + std::min(kPollTime, plan.timeout.value_or(kPollTime)),
-                              print_record);
-    } catch (const Failure& failure) {
-      // Without an answer of the cluster, a consumer goes on.
-      if (failure.code() != protocol::ErrorCode::kRequestTimedOut) {
-        output.flush();
-        throw;
+  const auto poll = [&](std::chrono::milliseconds wait, std::string& text, FunctionRef<bool()> goes_on) {
+    if (subscription != nullptr) subscription->maintain(consumer);
+    return consumer.poll(steady_clock::now() + wait, [&](const ReceivedRecord& received) {
+      ++count;
+      try {
+        printer.print(received, text);
+      } catch (const Failure& failure) {
+        if (!plan.skips_errors) throw;
+        console_consumer_logger.error("Error processing message, skipping this message: \n",
+                                      failure.to_string());
       }
-    }
-    readable = output.flush() && readable;
-    if (!readable) {
-      print_error_line("Unable to write to standard out, closing consumer.");
-      return stop_code();
-    }
-    const auto now = steady_clock::now();
-    if (arrived > 0) {
-      last = now;
-    } else if (plan.timeout && now - last > *plan.timeout) {
-      console_consumer_logger.error("Error processing message, terminating consumer process: \n",
-                                    "org.apache.kafka.common.errors.TimeoutException");
-      break;
-    }
-  }
+      return goes_on() && (subscription == nullptr || !subscription->must_join());
+    });
+  };
+  const PrintEnd end = print_until(plan, count, poll);
+  if (end == PrintEnd::kOutputClosed) return stop_code();
+  if (end == PrintEnd::kTimedOut)
+    console_consumer_logger.error("Error processing message, terminating consumer process: \n",
+                                  "org.apache.kafka.common.errors.TimeoutException");
   if (subscription != nullptr) subscription->finish(consumer);
   return stop_code();
 }
@@ -166,7 +123,9 @@ void check_options(const Options& options) {
 int consume(const Options& options, std::int64_t& count) {
   const Properties given = property_options(options, {"command-config", "consumer.config"},
                                             {"consumer-property", "command-property"});
-  const bool has_group = group_of(options, given).has_value();
+  const bool has_group = group_option(options, given, "consumer.config").has_value();
+  if (has_group && options.has("partition"))
+    options.refuse("Options group and partition cannot be specified together.");
   const Properties properties = consumer_properties(options, given);
   const std::int64_t first = first_offset(options);
   const RecordPrinter printer = printer_of(options);

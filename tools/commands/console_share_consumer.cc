@@ -1,6 +1,5 @@
 // kafka-console-share-consumer
 #include <algorithm>
-#include <set>
 
 #include "common/logging.h"
 #include "tools/clients/share_consumer.h"
@@ -19,7 +18,6 @@ using std::chrono::steady_clock;
 const Logger share_console_logger("org.apache.kafka.tools.consumer.ConsoleShareConsumer");
 
 // How long a call may wait without looking for a signal.
-constexpr std::chrono::milliseconds kSharePollTime{100};
 constexpr std::chrono::milliseconds kShareCallTime{5000};
 
 Syntax share_consumer_syntax() {
@@ -51,19 +49,6 @@ void check_share_consumer(const Options& options) {
   };
   refuse_both("consumer-property", "command-property");
   refuse_both("consumer-config", "command-config");
-}
-
-std::string share_group_of(const Options& options, const Properties& properties) {
-  std::set<std::string> groups;
-  if (options.has("group")) groups.insert(options.value("group"));
-  for (const auto& [name, value] : properties)
-    if (name == "group.id") groups.insert(value);
-  if (groups.size() > 1) {
-    options.refuse(concat("The group ids provided in different places (directly using '--group', via ",
-                          "'--consumer-property', or via '--consumer-config') do not match. Detected group ",
-                          "ids: '", joined(groups, "', '"), "'"));
-  }
-  return groups.empty() ? "console-share-consumer" : *groups.begin();
 }
 
 void refuse_unsupported(const Properties& properties) {
@@ -99,9 +84,7 @@ ShareSettings share_settings(const Options& options, const Properties& given, co
   return settings;
 }
 
-struct SharePlan {
-  std::optional<std::int64_t> most_records;
-  std::optional<std::chrono::milliseconds> timeout;
+struct SharePlan : PrintLimits {
   Acknowledgement acknowledgement = Acknowledgement::kAccept;
   bool rejects_errors = false;
 };
@@ -110,49 +93,25 @@ struct SharePlan {
 // after they have been written.
 void print_shared_records(const SharePlan& plan, const RecordPrinter& printer, ShareConsumer& consumer,
                           std::int64_t& count) {
-  RecordOutput output;
-  bool readable = true;
-  const auto print_record = [&](const ReceivedRecord& received) -> ShareConsumer::Verdict {
-    ++count;
-    Acknowledgement acknowledgement = plan.acknowledgement;
-    try {
-      printer.print(received, output.text());
-    } catch (const Failure& failure) {
-      if (!plan.rejects_errors) throw;
-      share_console_logger.error("Error processing message, rejecting this message: ", failure.to_string());
-      acknowledgement = Acknowledgement::kReject;
-    }
-    readable = output.flush_if_large();
-    return {acknowledgement,
-            readable && stop_signal() == 0 && (!plan.most_records || count < *plan.most_records)};
-  };
-  auto last = steady_clock::now();
-  while (stop_signal() == 0 && (!plan.most_records || count < *plan.most_records)) {
-    std::size_t arrived = 0;
-    try {
-      arrived =
-          consumer.poll(steady_clock::now() + std::min(kSharePollTime, plan.timeout.value_or(kSharePollTime)),
-                        print_record);
-    } catch (const Failure& failure) {
-      // Without an answer of the cluster, a consumer goes on.
-      if (failure.code() != protocol::ErrorCode::kRequestTimedOut) {
-        output.flush();
-        throw;
+  const auto poll = [&](std::chrono::milliseconds wait, std::string& text, FunctionRef<bool()> goes_on) {
+    return consumer.poll(steady_clock::now() + wait, [&](const ReceivedRecord& received) {
+      ++count;
+      Acknowledgement acknowledgement = plan.acknowledgement;
+      try {
+        printer.print(received, text);
+      } catch (const Failure& failure) {
+        if (!plan.rejects_errors) throw;
+        share_console_logger.error("Error processing message, rejecting this message: ", failure.to_string());
+        acknowledgement = Acknowledgement::kReject;
       }
-    }
-    readable = output.flush() && readable;
-    if (!readable) {
-      consumer.forget_acknowledgements();
-      return print_error_line("Unable to write to standard out, closing consumer.");
-    }
-    const auto now = steady_clock::now();
-    if (arrived > 0) {
-      last = now;
-    } else if (plan.timeout && now - last > *plan.timeout) {
-      return share_console_logger.error("Error processing message, terminating consumer process: ",
-                                        "org.apache.kafka.common.errors.TimeoutException");
-    }
-  }
+      return ShareConsumer::Verdict{acknowledgement, goes_on()};
+    });
+  };
+  const PrintEnd end = print_until(plan, count, poll);
+  if (end == PrintEnd::kOutputClosed) consumer.forget_acknowledgements();
+  if (end == PrintEnd::kTimedOut)
+    share_console_logger.error("Error processing message, terminating consumer process: ",
+                               "org.apache.kafka.common.errors.TimeoutException");
 }
 
 // Errors of the cluster end the tool with exit code 0, those of a record that cannot be printed do not.
@@ -194,7 +153,8 @@ int run_console_share_consumer(Arguments arguments) {
   try {
     const Properties properties = property_options(options, {"command-config", "consumer-config"},
                                                    {"consumer-property", "command-property"});
-    const std::string group = share_group_of(options, properties);
+    const std::string group =
+        group_option(options, properties, "consumer-config").value_or("console-share-consumer");
     const RecordPrinter printer = printer_of(options);
     catch_stop_signals();
     try {
@@ -203,8 +163,7 @@ int run_console_share_consumer(Arguments arguments) {
       share_console_logger.error("Unknown error when running consumer: ", failure.to_string());
     }
   } catch (const Failure& failure) {
-    print_error_line("Exception in thread \"main\" ", failure.to_string());
-    return 1;
+    return report_uncaught(failure);
   }
   if (options.has("enable-systest-events")) print_line("shutdown_complete");
   return stop_signal() == 0 ? code : stop_code();

@@ -49,9 +49,6 @@ Syntax groups_syntax() {
        {"timeout", "milliseconds", "The longest time to wait for an answer; 30000 without it."}});
 }
 
-constexpr std::string_view kScenarios[] = {"to-offset", "to-datetime", "by-duration", "to-earliest",
-                                           "to-latest", "to-current",  "shift-by",    "from-file"};
-
 void check_groups(const Options& options, std::string_view action) {
   if (!options.has_any({"group", "all-groups"}))
     options.refuse(concat("Option [", action, "] takes one of these options: [group], [all-groups]"));
@@ -69,9 +66,7 @@ void check_reset(const Options& options) {
         "you are scripting this command and want to keep the current default behavior without prompting.");
   }
   check_groups(options, "reset-offsets");
-  for (const std::string_view scenario : kScenarios)
-    for (const std::string_view other : kScenarios)
-      if (other != scenario) options.forbid(scenario, {other});
+  forbid_several(options, kScenarios);
 }
 
 void check_groups_options(const Options& options) {

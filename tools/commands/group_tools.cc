@@ -107,6 +107,19 @@ NewOffsets from_file(AdminClient& admin, const Options& options, const std::stri
 
 }  // namespace
 
+void forbid_several(const Options& options, std::span<const std::string_view> names) {
+  for (const std::string_view name : names)
+    for (const std::string_view other : names)
+      if (other != name) options.forbid(name, {other});
+}
+
+void require_execute_or_dry_run(const Options& options) {
+  if (options.has("dry-run") && options.has("execute"))
+    options.refuse("Option [reset-offsets] only accepts one of [execute] and [dry-run]");
+  if (!options.has_any({"dry-run", "execute"}))
+    options.refuse("Option [reset-offsets] takes the option: [execute] or [dry-run]");
+}
+
 void print_group_states(const std::vector<GroupListing>& groups) {
   std::vector<Row> rows{{"GROUP", "STATE"}};
   for (const GroupListing& group : groups) rows.push_back({group.id, group.state});

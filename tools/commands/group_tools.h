@@ -38,6 +38,12 @@ std::vector<Companion> describe_companions();
 void check_describe(const Options& options,
                     const std::vector<std::string>& views = {"members", "offsets", "state"});
 
+// The options of --reset-offsets that choose the new offsets, in the order of Kafka's checks.
+inline constexpr std::string_view kScenarios[] = {"to-offset", "to-datetime", "by-duration", "to-earliest",
+                                                  "to-latest", "to-current",  "shift-by",    "from-file"};
+void forbid_several(const Options& options, std::span<const std::string_view> names);
+void require_execute_or_dry_run(const Options& options);
+
 // Prints the ids and the states.
 void print_group_states(const std::vector<GroupListing>& groups);
 

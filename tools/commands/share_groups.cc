@@ -47,19 +47,14 @@ Syntax share_syntax() {
 
 // Exactly one of `names`, which are in the order of Kafka's checks.
 void require_one_of(const Options& options, std::vector<std::string_view> names) {
-  for (const std::string_view name : names)
-    for (const std::string_view other : names)
-      if (other != name) options.forbid(name, {other});
+  forbid_several(options, names);
   if (std::ranges::any_of(names, [&](std::string_view name) { return options.has(name); })) return;
   std::ranges::sort(names);
   options.refuse(concat("Option [reset-offsets] takes one of these options: [", joined(names, "], ["), "]"));
 }
 
 void check_share_reset(const Options& options) {
-  if (options.has("dry-run") && options.has("execute"))
-    options.refuse("Option [reset-offsets] only accepts one of [execute] and [dry-run]");
-  if (!options.has_any({"dry-run", "execute"}))
-    options.refuse("Option [reset-offsets] takes the option: [execute] or [dry-run]");
+  require_execute_or_dry_run(options);
   if (!options.has("group")) options.refuse("Option [reset-offsets] takes the option: [group]");
   require_one_of(options, {"topic", "all-topics", "from-file"});
   require_one_of(options,
@@ -268,8 +263,7 @@ int run_share_groups(Arguments arguments) {
     }
     return 0;
   } catch (const Failure& failure) {
-    print_error_line("Exception in thread \"main\" ", failure.to_string());
-    return 1;
+    return report_uncaught(failure);
   }
 }
 

@@ -57,19 +57,11 @@ Syntax streams_syntax() {
        {"timeout", "milliseconds", "The longest time to wait for an answer; 30000 without it."}});
 }
 
-constexpr std::string_view kStreamsScenarios[] = {"to-offset", "to-datetime", "by-duration", "to-earliest",
-                                                  "to-latest", "to-current",  "shift-by",    "from-file"};
-
 void check_streams_reset(const Options& options) {
-  if (options.has("dry-run") && options.has("execute"))
-    options.refuse("Option [reset-offsets] only accepts one of [execute] and [dry-run]");
-  if (!options.has_any({"dry-run", "execute"}))
-    options.refuse("Option [reset-offsets] takes the option: [execute] or [dry-run]");
+  require_execute_or_dry_run(options);
   if (!options.has_any({"group", "all-groups"}))
     options.refuse("Option [reset-offsets] takes one of these options: [all-groups], [group]");
-  for (const std::string_view scenario : kStreamsScenarios)
-    for (const std::string_view other : kStreamsScenarios)
-      if (other != scenario) options.forbid(scenario, {other});
+  forbid_several(options, kScenarios);
 }
 
 void check_streams_deletion(const Options& options) {

@@ -8,6 +8,8 @@
 #include <climits>
 #include <csignal>
 
+#include "tools/framework/failure.h"
+#include "tools/framework/print.h"
 #include "tools/framework/stop_signal.h"
 
 namespace barnabas::tools {
@@ -34,6 +36,37 @@ bool RecordOutput::flush() {
   const bool is_complete = rest.empty();
   text_.clear();
   return is_complete;
+}
+
+PrintEnd print_until(const PrintLimits& limits, const std::int64_t& count, PrintArrived poll) {
+  constexpr std::chrono::milliseconds kBetweenSignalChecks{100};
+  const auto wait = std::min(kBetweenSignalChecks, limits.timeout.value_or(kBetweenSignalChecks));
+  RecordOutput output;
+  bool readable = true;
+  const auto wants_more = [&] {
+    return stop_signal() == 0 && count < limits.most_records.value_or(INT64_MAX);
+  };
+  const auto goes_on = [&] { return (readable = output.flush_if_large()) && wants_more(); };
+  for (auto last = std::chrono::steady_clock::now(); wants_more();) {
+    std::size_t arrived = 0;
+    try {
+      arrived = poll(wait, output.text(), goes_on);
+    } catch (const Failure& failure) {
+      // Without an answer of the cluster, a consumer goes on.
+      if (failure.code() != protocol::ErrorCode::kRequestTimedOut) {
+        output.flush();
+        throw;
+      }
+    }
+    if (!output.flush() || !readable) {
+      print_error_line("Unable to write to standard out, closing consumer.");
+      return PrintEnd::kOutputClosed;
+    }
+    const auto now = std::chrono::steady_clock::now();
+    if (arrived > 0) last = now;
+    if (limits.timeout && now - last > *limits.timeout) return PrintEnd::kTimedOut;
+  }
+  return PrintEnd::kDone;
 }
 
 }  // namespace barnabas::tools

@@ -1,8 +1,12 @@
 // Standard output of the console consumers.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
+#include <optional>
 #include <string>
+
+#include "common/function_ref.h"
 
 namespace barnabas::tools {
 
@@ -22,5 +26,17 @@ class RecordOutput {
 
   std::string text_;
 };
+
+struct PrintLimits {
+  std::optional<std::int64_t> most_records;
+  std::optional<std::chrono::milliseconds> timeout;  // without a record
+};
+enum class PrintEnd : std::uint8_t { kDone, kTimedOut, kOutputClosed };
+// Prints the records that arrive within `wait`, and returns their number. Stops after a record unless
+// `goes_on`.
+using PrintArrived =
+    FunctionRef<std::size_t(std::chrono::milliseconds wait, std::string& text, FunctionRef<bool()> goes_on)>;
+// Calls `poll`, which raises `count`, until the limits, the reader of the output or a signal ends that.
+PrintEnd print_until(const PrintLimits& limits, const std::int64_t& count, PrintArrived poll);
 
 }  // namespace barnabas::tools

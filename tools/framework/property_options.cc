@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cctype>
+#include <set>
 
+#include "common/joined.h"
 #include "common/letter_case.h"
 #include "common/text.h"
 #include "tools/framework/text_file.h"
@@ -56,6 +58,21 @@ std::int32_t int_property(PropertySource properties, std::string_view name, std:
                           std::int32_t least) {
   return static_cast<std::int32_t>(
       std::min<std::int64_t>(number_property(properties, name, otherwise, least), INT32_MAX));
+}
+
+std::optional<std::string> group_option(const Options& options, const Properties& properties,
+                                        std::string_view file_option) {
+  std::set<std::string> groups;
+  if (options.has("group")) groups.insert(options.value("group"));
+  for (const auto& [name, value] : properties)
+    if (name == "group.id") groups.insert(value);
+  if (groups.size() > 1) {
+    options.refuse(concat("The group ids provided in different places (directly using '--group', via ",
+                          "'--consumer-property', or via '--", file_option,
+                          "') do not match. Detected group ", "ids: '", joined(groups, "', '"), "'"));
+  }
+  if (groups.empty()) return std::nullopt;
+  return *groups.begin();
 }
 
 }  // namespace barnabas::tools

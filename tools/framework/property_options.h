@@ -44,4 +44,9 @@ std::chrono::milliseconds time_property(PropertySource properties, std::string_v
 std::int32_t int_property(PropertySource properties, std::string_view name, std::int32_t otherwise,
                           std::int32_t least = 0);
 
+// The group of --group and of group.id. Refuses the command line if they differ, and names `file_option`
+// then.
+std::optional<std::string> group_option(const Options& options, const Properties& properties,
+                                        std::string_view file_option);
+
 }  // namespace barnabas::tools
