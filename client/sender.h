@@ -33,10 +33,6 @@ class Sender {
   void send_to_node(std::int32_t id, Request request, RequestOptions options, Callback<Response> done) {
     send({Target::Kind::kNode, id}, make_call<Response>(std::move(request), options, std::move(done)));
   }
-  template <class Response, class Request>
-  void send_to_controller(Request request, RequestOptions options, Callback<Response> done) {
-    send({Target::Kind::kController}, make_call<Response>(std::move(request), options, std::move(done)));
-  }
 };
 
 }  // namespace barnabas::client

@@ -90,7 +90,8 @@ class ClusterTest : public testing::Test {
   }
   Result<HeartbeatResponse, Error> ask_controller() {
     Waiter<HeartbeatResponse> waiter;
-    cluster->send_to_controller<HeartbeatResponse>(HeartbeatRequest(), {}, waiter.callback());
+    cluster->send({Target::Kind::kController},
+                  make_call<HeartbeatResponse>(HeartbeatRequest(), {}, waiter.callback()));
     return waiter.wait();
   }
   // With retries, since a request may be on its way when a server ends.
