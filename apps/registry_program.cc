@@ -20,10 +20,6 @@ using tools::text_property;
 
 const Logger registry_logger("registry.Main");
 
-tools::Failure invalid_setting(std::string message) {
-  return {std::string(tools::kIllegalArgument), std::move(message)};
-}
-
 bool names_cluster(const Properties& properties) {
   return find_property(properties, "kafkastore.bootstrap.servers") != nullptr ||
          find_property(properties, "kafkastore.connection.url") != nullptr;
@@ -62,7 +58,7 @@ registry::Options registry_options(const SettingsReader& properties) {
       upper_case(text_property(properties, "schema.compatibility.level",
                                text_property(properties, "avro.compatibility.level", "BACKWARD")));
   if (std::ranges::count(split(registry::kLevels, ','), options.compatibility) == 0)
-    throw invalid_setting(concat("schema.compatibility.level must be one of ", registry::kLevels));
+    throw tools::illegal_argument("schema.compatibility.level must be one of ", registry::kLevels);
   options.modes_change = tools::flag_property(properties, "mode.mutability", true);
   options.validates_fields = tools::flag_property(properties, "schema.validate.fields", false);
   options.group_id = text_property(properties, "schema.registry.group.id", options.group_id);
@@ -70,7 +66,8 @@ registry::Options registry_options(const SettingsReader& properties) {
   for (const auto& [key, value] : of_topic.all())
     options.topic_configs.emplace_back(key, *of_topic.find(key));
   if (trim(text_property(of_topic, "cleanup.policy", "compact")) != "compact")
-    throw invalid_setting("kafkastore.topic.config.cleanup.policy must be compact, or schemas would be lost");
+    throw tools::illegal_argument(
+        "kafkastore.topic.config.cleanup.policy must be compact, or schemas would be lost");
   return options;
 }
 
@@ -79,7 +76,7 @@ void serve_registry(const SettingsReader& properties, StopSignals& signals,
   const registry::Options options = registry_options(properties);
   network::IoThreads timers({.threads = 1, .name = "tls"});
   auto http = rest_server_options(properties, timers);
-  if (!http) throw invalid_setting(http.error());
+  if (!http) throw tools::illegal_argument(http.error());
   if (tools::flag_property(properties, "size.limit.filter.enabled", false))
     http->body_bytes_max = std::min(http->body_bytes_max,
                                     static_cast<std::size_t>(tools::int_property(
@@ -96,7 +93,7 @@ void serve_registry(const SettingsReader& properties, StopSignals& signals,
   while (!service.wait_until_ready(std::chrono::milliseconds(100))) continue;
   signals.started();
   const auto server = http::Server::start(*http, service.router());
-  if (!server) throw invalid_setting(server.error());
+  if (!server) throw tools::illegal_argument(server.error());
   const std::vector<std::string> addresses = (*server)->addresses();
   if (on_ready) on_ready(addresses);
   // Scripts wait for the first words.

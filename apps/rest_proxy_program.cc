@@ -30,10 +30,6 @@ const Logger rest_proxy_logger("admin.RestProxy");
 
 constexpr std::chrono::milliseconds kPause(100);
 
-[[noreturn]] void refuse(std::string message) {
-  throw tools::Failure(std::string(tools::kIllegalArgument), std::move(message));
-}
-
 bool names_cluster(const Properties& properties) {
   return find_property(properties, "bootstrap.servers") != nullptr ||
          find_property(properties, "zookeeper.connect") != nullptr;
@@ -80,14 +76,15 @@ admin::rest::Options proxy_options(const SettingsReader& properties) {
   options.offset_reset = word("auto.offset.reset", options.offset_reset);
   if (options.offset_reset != "earliest" && options.offset_reset != "latest" &&
       options.offset_reset != "none")
-    refuse("consumer.auto.offset.reset must be earliest, latest or none");
+    throw tools::illegal_argument("consumer.auto.offset.reset must be earliest, latest or none");
   const std::string commits = word("enable.auto.commit", word("auto.commit.enable", "true"));
-  if (commits != "true" && commits != "false") refuse("consumer.enable.auto.commit must be true or false");
+  if (commits != "true" && commits != "false")
+    throw tools::illegal_argument("consumer.enable.auto.commit must be true or false");
   options.commits = commits == "true";
   const std::string isolation = word("isolation.level", "read_uncommitted");
   options.committed_only = isolation == "read_committed";
   if (!options.committed_only && isolation != "read_uncommitted")
-    refuse("consumer.isolation.level must be read_committed or read_uncommitted");
+    throw tools::illegal_argument("consumer.isolation.level must be read_committed or read_uncommitted");
   const std::vector<std::string> advertised =
       split(text_property(properties, "advertised.listeners", ""), ',');
   if (!advertised.empty()) options.advertised_url = advertised.front();
@@ -100,7 +97,8 @@ client::SubjectRules subject_rules(const SettingsReader& properties) {
   const auto strategy = [&serializer](std::string_view name) {
     const auto known = client::strategy_of_class(text_property(serializer, name, "TopicNameStrategy"));
     if (!known)
-      refuse(concat(name, " must be TopicNameStrategy, RecordNameStrategy or TopicRecordNameStrategy"));
+      throw tools::illegal_argument(
+          name, " must be TopicNameStrategy, RecordNameStrategy or TopicRecordNameStrategy");
     return *known;
   };
   return {strategy("key.subject.name.strategy"), strategy("value.subject.name.strategy"),
@@ -112,7 +110,8 @@ client::ProducerOptions producing_options(const SettingsReader& properties) {
   client::ProducerOptions options;
   const std::string name = lower_case(trim(text_property(producer, "compression.type", "none")));
   const auto codec = records::codec_by_name(name);
-  if (!codec) refuse("producer.compression.type must be none, gzip, snappy, lz4 or zstd");
+  if (!codec)
+    throw tools::illegal_argument("producer.compression.type must be none, gzip, snappy, lz4 or zstd");
   options.codec = *codec;
   if (const std::string level = concat("compression.", name, ".level"); producer.find(level) != nullptr)
     options.level = tools::int_property(producer, level, 0, INT32_MIN);
@@ -123,7 +122,8 @@ client::ProducerOptions producing_options(const SettingsReader& properties) {
     options.ignores_keys = true;
   else if (!partitioner.empty() &&
            partitioner != "org.apache.kafka.clients.producer.internals.DefaultPartitioner")
-    refuse(concat("producer.partitioner.class is ", partitioner, ", a Java class, which cannot be loaded"));
+    throw tools::illegal_argument("producer.partitioner.class is ", partitioner,
+                                  ", a Java class, which cannot be loaded");
   return options;
 }
 
@@ -131,7 +131,7 @@ client::ProducerOptions producing_options(const SettingsReader& properties) {
 tools::AdminSettings proxy_client_settings(const SettingsReader& properties) {
   const SettingsReader client = properties.below(client_prefixes());
   auto security = security::read_client_security(client);
-  if (!security) refuse(properties.resolved().hide(security.error()));
+  if (!security) throw tools::illegal_argument(properties.resolved().hide(security.error()));
   const std::string servers =
       text_property(client, "bootstrap.servers", text_property(properties, "bootstrap.servers", ""));
   Properties own{{"client.id", "barnabas-rest-proxy"}, {"bootstrap.servers", servers}};
@@ -146,7 +146,7 @@ std::unique_ptr<client::RegistryClient> open_registry(const SettingsReader& prop
       properties.below({"", "schema.registry.", "client.", "producer.", "consumer."});
   if (text_property(registry, "schema.registry.url", "").empty()) return nullptr;
   auto transport = client::registry_transport(security::SettingLookup(registry));
-  if (!transport) refuse(transport.error());
+  if (!transport) throw tools::illegal_argument(transport.error());
   return std::make_unique<client::RegistryClient>(admin::Workers::stepping_aside(std::move(*transport)));
 }
 
@@ -164,7 +164,7 @@ void serve(const SettingsReader& properties, StopSignals& signals,
   network::IoThreads threads({.threads = 1, .name = "rest"});
   const admin::rest::Options options = proxy_options(properties);
   auto http = rest_server_options(properties, threads);
-  if (!http) refuse(http.error());
+  if (!http) throw tools::illegal_argument(http.error());
   http->connections_max = admin::rest::kConnectionsMax;
   const auto registry = open_registry(properties);
   const client::SubjectRules subjects = subject_rules(properties);
@@ -202,7 +202,7 @@ void serve(const SettingsReader& properties, StopSignals& signals,
   cluster->stop();
   workers.stop();
   threads.stop();
-  if (!server) refuse(server.error());
+  if (!server) throw tools::illegal_argument(server.error());
 }
 
 }  // namespace

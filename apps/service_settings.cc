@@ -17,10 +17,6 @@ constexpr std::string_view kAddingExtensions[] = {
     "io.confluent.kafka.schemaregistry.rulehandler.RuleSetResourceExtension",
     "io.confluent.schema.exporter.SchemaExporterResourceExtension"};
 
-[[noreturn]] void end_start(std::string message) {
-  throw tools::Failure(std::string(tools::kIllegalArgument), std::move(message));
-}
-
 std::string objection_for_server(const SettingsReader& settings, std::string_view key,
                                  std::string_view value) {
   const std::string text = lower_case(value);
@@ -90,7 +86,8 @@ SettingsReader service_settings(const Properties& properties, std::string_view c
     all.emplace_back(std::move(key), std::move(value));
   }
   SettingsReader settings = SettingsReader::resolving(all);
-  if (const auto checked = settings.check_references(); !checked) end_start(checked.error());
+  if (const auto checked = settings.check_references(); !checked)
+    throw tools::illegal_argument(checked.error());
   return settings;
 }
 
@@ -102,7 +99,7 @@ void review_service_settings(const SettingsReader& settings, const std::vector<s
         return objection_for_client(settings.below(client_prefixes), key.substr(prefix.size()), value);
     return objection_for_server(settings, key, value);
   });
-  if (!sentences) end_start(sentences.error());
+  if (!sentences) throw tools::illegal_argument(sentences.error());
   for (const std::string& sentence : *sentences) logger.warn(sentence);
 }
 

@@ -18,8 +18,7 @@ client::Group describe_classic_group(AdminClient& admin, const std::string& id,
     found.error().message = earlier_message;
   const client::Group group = value_of(std::move(found));
   if (!group.protocol_type.empty() && group.protocol_type != "consumer") {
-    throw Failure(std::string(kIllegalArgument),
-                  concat("GroupId ", id, " is not a consumer group (", group.protocol_type, ")."));
+    throw illegal_argument("GroupId ", id, " is not a consumer group (", group.protocol_type, ").");
   }
   return group;
 }
@@ -58,9 +57,8 @@ std::vector<std::string> parse_filter(std::string_view text, Names known, std::s
   for (const std::string& part : split(text, ',')) {
     const auto found = std::ranges::find(known, lower_case(part), lower_case);
     if (found == known.end()) {
-      throw Failure(std::string(kIllegalArgument),
-                    concat("Invalid ", what, " list '", text, "'. Valid ", what,
-                           what.ends_with('s') ? "" : "s", " are: ", joined(known, ", ")));
+      throw illegal_argument("Invalid ", what, " list '", text, "'. Valid ", what,
+                             what.ends_with('s') ? "" : "s", " are: ", joined(known, ", "));
     }
     out.emplace_back(*found);
   }

@@ -52,9 +52,8 @@ std::map<std::string, std::optional<Failure>> delete_share_offsets(AdminClient& 
   const auto outcomes = admin.call(client::delete_share_offsets({group}, {topics.begin(), topics.end()}));
   std::map<std::string, std::optional<Failure>> errors;
   for (const std::string& topic : topics)
-    errors.emplace(topic,
-                   Failure(std::string(kIllegalArgument), concat("Offset deletion result for topic \"", topic,
-                                                                 "\" was not included in the response")));
+    errors.emplace(topic, illegal_argument("Offset deletion result for topic \"", topic,
+                                           "\" was not included in the response"));
   for (const auto& [topic, outcome] : outcomes) {
     errors[topic].reset();
     if (!outcome) errors[topic].emplace(failure_of(outcome.error()));

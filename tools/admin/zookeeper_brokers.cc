@@ -43,8 +43,7 @@ std::string registered_broker(const client::zookeeper::Nodes& nodes) {
       if (std::string address = reachable_address(json::parse_or_null(node->data)); !address.empty())
         return address;
     } catch (const json::Value::exception& error) {
-      throw Failure(std::string(kIllegalArgument),
-                    concat("/brokers/ids/", id, " in ZooKeeper describes no broker: ", error.what()));
+      throw illegal_argument("/brokers/ids/", id, " in ZooKeeper describes no broker: ", error.what());
     }
   }
   return {};

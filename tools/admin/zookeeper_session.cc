@@ -12,15 +12,14 @@ namespace barnabas::tools {
 std::unique_ptr<ZooKeeperSession> ZooKeeperSession::begin(const std::string& servers,
                                                           const Properties& settings) {
   auto ensemble = client::zookeeper::parse_ensemble(servers);
-  if (!ensemble)
-    throw Failure(std::string(kIllegalArgument), concat("The address of ZooKeeper: ", ensemble.error()));
+  if (!ensemble) throw illegal_argument("The address of ZooKeeper: ", ensemble.error());
   auto access = client::zookeeper::read_access(
       [&settings](std::string_view name) -> std::optional<std::string> {
         const std::string* value = find_property(settings, name);
         return value == nullptr ? std::nullopt : std::optional(*value);
       },
       true);
-  if (!access) throw Failure(std::string(kIllegalArgument), access.error());
+  if (!access) throw illegal_argument(access.error());
   return std::make_unique<ZooKeeperSession>(std::move(*ensemble), std::move(*access));
 }
 

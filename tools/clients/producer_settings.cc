@@ -11,7 +11,7 @@ constexpr std::int64_t kDeliveryTimeout = 120'000;
 records::Codec codec_of(const Properties& properties) {
   const std::string name = text_property(properties, "compression.type", "none");
   if (const auto codec = records::codec_by_name(name)) return *codec;
-  throw Failure(std::string(kIllegalArgument), concat("Unknown compression name: ", name));
+  throw illegal_argument("Unknown compression name: ", name);
 }
 
 std::int16_t acks_of(const Properties& properties) {

@@ -117,8 +117,7 @@ std::vector<std::string> principals_of(const Options& options, std::string_view 
   for (const std::string& text : options.values(option)) {
     out.emplace_back(trim(text));
     if (!out.back().contains(':')) {
-      throw Failure(std::string(kIllegalArgument),
-                    concat("expected a string in format principalType:principalName but got ", out.back()));
+      throw illegal_argument("expected a string in format principalType:principalName but got ", out.back());
     }
   }
   return out;

@@ -51,8 +51,7 @@ std::vector<client::Node> find_brokers(AdminClient& admin, const AdminSettings& 
     std::vector<std::string> servers;
     for (const client::Address& server : settings.bootstrap_servers)
       servers.push_back(concat(server, " (id: -1 rack: null isFenced: false)"));
-    throw Failure(std::string(kRuntimeException),
-                  concat("Request METADATA failed on brokers [", joined(servers, ", "), "]"));
+    throw runtime_exception("Request METADATA failed on brokers [", joined(servers, ", "), "]");
   }
 }
 

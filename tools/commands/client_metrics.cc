@@ -31,28 +31,24 @@ Syntax client_metrics_syntax() {
         "client_software_version, client_source_address, client_source_port."}});
 }
 
-[[noreturn]] void refuse_metrics(std::string message) {
-  throw Failure(std::string(kIllegalArgument), std::move(message));
-}
-
 void check_client_metrics(const Options& options) {
   constexpr std::string_view kActions[] = {"alter", "delete", "describe", "list"};
   if (std::ranges::count_if(kActions, [&](std::string_view action) { return options.has(action); }) != 1)
     options.refuse("Command must include exactly one action: --alter, --delete, --describe or --list.");
   if (!options.has_any({"bootstrap-server", "broker-list", "zookeeper"}))
-    refuse_metrics("--bootstrap-server must be specified.");
+    throw illegal_argument("--bootstrap-server must be specified.");
   options.forbid("delete", {"generate-name", "interval", "match", "metrics"});
   options.forbid("describe", {"generate-name", "interval", "match", "metrics"});
   options.forbid("list", {"name", "generate-name", "interval", "match", "metrics"});
   if (options.has("alter")) {
     if (options.has("name") == options.has("generate-name"))
-      refuse_metrics("One of --name or --generate-name must be specified with --alter.");
+      throw illegal_argument("One of --name or --generate-name must be specified with --alter.");
     const std::string interval = options.value("interval");
     if (!interval.empty() && !parse_number<std::int32_t>(interval))
-      refuse_metrics("Invalid interval value. Enter an integer, or leave empty to reset.");
+      throw illegal_argument("Invalid interval value. Enter an integer, or leave empty to reset.");
   }
   if (options.has("delete") && !options.has("name"))
-    refuse_metrics("A client metrics resource name must be specified with --delete.");
+    throw illegal_argument("A client metrics resource name must be specified with --delete.");
 }
 
 // The parts of all values of an option, without empty ones.

@@ -60,8 +60,8 @@ void unregister_controller(AdminClient& admin, std::int32_t id) {
 
 void list_endpoints(AdminClient& admin, bool with_fenced) {
   if (with_fenced && admin.uses_controllers()) {
-    throw Failure(std::string(kIllegalArgument),
-                  "The option --include-fenced-brokers is only supported with --bootstrap-server option");
+    throw illegal_argument(
+        "The option --include-fenced-brokers is only supported with --bootstrap-server option");
   }
   const auto brokers = describe(admin, with_fenced).brokers;
   std::size_t host_width = brokers.empty() ? 100 : 0;

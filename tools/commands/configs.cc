@@ -166,9 +166,8 @@ void alter_resource(AdminClient& admin, const ResourceType& type, const std::str
 
 [[noreturn]] void refuse_names(std::string_view what, std::string_view type,
                                const std::vector<std::string>& names) {
-  throw Failure(std::string(kIllegalArgument),
-                concat("Only ", what, " '", type, "' using --bootstrap-server. Unexpected config names: ",
-                       joined(names, type == "ips" ? ", " : ",")));
+  throw illegal_argument("Only ", what, " '", type, "' using --bootstrap-server. Unexpected config names: ",
+                         joined(names, type == "ips" ? ", " : ","));
 }
 
 // Quotas of users, clients and addresses, or credentials of users.
@@ -198,14 +197,14 @@ void alter_client(AdminClient& admin, const Entities& entities, const ConfigChan
   check_names_of(added, "added");
   check_names_of(changes.removed, "deleted");
   if (credentials > 0 && std::ranges::find(entities.names, "") != entities.names.end()) {
-    throw Failure(std::string(kIllegalArgument),
-                  "The use of --entity-default or --user-defaults is not allowed with User SCRAM Credentials "
-                  "using --bootstrap-server.");
+    throw illegal_argument(
+        "The use of --entity-default or --user-defaults is not allowed with User SCRAM Credentials "
+        "using --bootstrap-server.");
   }
   if (credentials > 0 && quotas > 0) {
-    throw Failure(std::string(kIllegalArgument),
-                  "Cannot alter both quota and SCRAM credential configs simultaneously for 'users' using "
-                  "--bootstrap-server.");
+    throw illegal_argument(
+        "Cannot alter both quota and SCRAM credential configs simultaneously for 'users' using "
+        "--bootstrap-server.");
   }
   if (quotas > 0)
     alter_quotas(admin, entities, changes);
@@ -254,12 +253,10 @@ void check_configs(const Options& options) {
     options.refuse("Command must include exactly one action: --describe, --alter");
   options.forbid("describe", {"add-config", "delete-config"});
   if (options.has("bootstrap-server") && options.has("bootstrap-controller")) {
-    throw Failure(std::string(kIllegalArgument),
-                  "Only one of --bootstrap-server or --bootstrap-controller can be specified");
+    throw illegal_argument("Only one of --bootstrap-server or --bootstrap-controller can be specified");
   }
   if (!options.has_any({"bootstrap-server", "bootstrap-controller", "broker-list", "zookeeper"})) {
-    throw Failure(std::string(kIllegalArgument),
-                  "Either --bootstrap-server or --bootstrap-controller must be specified.");
+    throw illegal_argument("Either --bootstrap-server or --bootstrap-controller must be specified.");
   }
 }
 

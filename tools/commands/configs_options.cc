@@ -26,8 +26,8 @@ constexpr TypeOption kDefaults[] = {{"client-defaults", "clients"},
                                     {"broker-defaults", "brokers"},
                                     {"ip-defaults", "ips"}};
 
-[[noreturn]] void refuse(std::string message) {
-  throw Failure(std::string(kIllegalArgument), std::move(message));
+[[noreturn]] void refuse(std::string_view message) {
+  throw illegal_argument(message);
 }
 
 void check_types(const std::vector<std::string>& types) {

@@ -19,15 +19,14 @@ constexpr EntityType kEntityTypes[] = {
 
 std::string wire_type(std::string_view type) {
   const auto* found = std::ranges::find(kEntityTypes, type, &EntityType::name);
-  if (found == std::end(kEntityTypes))
-    throw Failure(std::string(kIllegalArgument), concat("Unexpected entity type ", type));
+  if (found == std::end(kEntityTypes)) throw illegal_argument("Unexpected entity type ", type);
   return std::string(found->wire);
 }
 
 // The types that have a name. An empty one stands for the default.
 client::QuotaEntity named_part(const Entities& entities) {
   if (entities.names.size() > entities.types.size())
-    throw Failure(std::string(kIllegalArgument), "More entity names specified than entity types");
+    throw illegal_argument("More entity names specified than entity types");
   client::QuotaEntity entity;
   for (std::size_t i = 0; i < entities.names.size(); ++i)
     entity[wire_type(entities.types[i])] =
@@ -84,8 +83,7 @@ void alter_quotas(AdminClient& admin, const Entities& entities, const ConfigChan
   for (const auto& [key, text] : changes.set) {
     const auto value = parse_number<double>(text);
     if (!value) {
-      throw Failure(std::string(kIllegalArgument),
-                    concat("Cannot parse quota configuration value for ", key, ": ", text));
+      throw illegal_argument("Cannot parse quota configuration value for ", key, ": ", text);
     }
     all.emplace_back(key, value);
   }

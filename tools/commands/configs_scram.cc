@@ -24,9 +24,7 @@ struct Credential {
 
 // "iterations=8192,password=secret" or "password=secret"
 Credential parse_credential(std::string_view mechanism, std::string_view text) {
-  const auto refuse = [](std::string message) {
-    throw Failure(std::string(kIllegalArgument), std::move(message));
-  };
+  const auto refuse = [](std::string message) { throw illegal_argument(message); };
   const auto refuse_property = [&] {
     std::string constant(mechanism);  // Kafka prints the name of its constant
     std::ranges::replace(constant, '-', '_');

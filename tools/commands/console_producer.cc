@@ -103,7 +103,7 @@ void write_lines(const Options& options, const Properties& reading) {
     values.emplace(*format, reading, topic, "value");
     const std::string serializer = text_property(reading, "key.serializer", "");
     if (!serializer.empty() && !serializer.ends_with(".StringSerializer"))
-      throw Failure(std::string(kIllegalArgument), "key.serializer can only be Kafka's StringSerializer");
+      throw illegal_argument("key.serializer can only be Kafka's StringSerializer");
     if (flag_property(reading, "parse.key", false) && serializer.empty())
       keys.emplace(*format, reading, topic, "key");
   }

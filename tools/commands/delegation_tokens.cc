@@ -57,8 +57,7 @@ client::TokenPrincipals principals(const Options& options, std::string_view opti
     const std::string text(trim(value));
     const std::size_t colon = text.find(':');
     if (colon == std::string::npos) {
-      throw Failure(std::string(kIllegalArgument),
-                    concat("expected a string in format principalType:principalName but got ", text));
+      throw illegal_argument("expected a string in format principalType:principalName but got ", text);
     }
     out.push_back({text.substr(0, colon), text.substr(colon + 1)});
   }
@@ -96,7 +95,7 @@ Buffer parse_hmac(const std::string& text) {
   std::string reason = "Input byte array has wrong 4-byte ending unit";
   if (end < text.size() && text[end] != '=')
     reason = concat("Illegal base64 character ", hexadecimal(static_cast<unsigned char>(text[end])));
-  throw Failure(std::string(kIllegalArgument), std::move(reason));
+  throw illegal_argument(reason);
 }
 
 void print_tokens(const std::vector<client::DelegationToken>& tokens) {

@@ -56,9 +56,9 @@ void check_length(const DumpedFile& file) {
 // The batches of a log from a position on. Throws Failure if the position is beyond the end.
 BatchScanner batches_from(const DumpedFile& log, std::int64_t position, BatchScanner::Depth depth) {
   if (position > log.size()) {
-    throw Failure(std::string(kIllegalArgument),
-                  concat("Slice from position ", position, " exceeds end position of FileRecords(size=",
-                         log.size(), ", file=", log.path(), ", start=0, end=", INT32_MAX, ")"));
+    throw illegal_argument("Slice from position ", position,
+                           " exceeds end position of FileRecords(size=", log.size(), ", file=", log.path(),
+                           ", start=0, end=", INT32_MAX, ")");
   }
   return BatchScanner(log.file(), position, log.size(), depth);
 }

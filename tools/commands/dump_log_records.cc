@@ -15,14 +15,9 @@ namespace control_type = records::control_type;
 using client::CoordinatorLog;
 using protocol::Reader;
 
-template <class... Parts>
-Failure undecodable(const Parts&... parts) {
-  return {std::string(kRuntimeException), concat(parts...)};
-}
-
 template <class T>
 T decoded_or_throw(Result<T, std::string> decoded) {
-  if (!decoded) throw undecodable(decoded.error());
+  if (!decoded) throw runtime_exception(decoded.error());
   return std::move(*decoded);
 }
 
@@ -39,8 +34,8 @@ std::string type_name(std::string_view name) {
 std::string metadata_json(ByteView value) {
   Reader reader(value);
   if (const std::uint32_t frame = reader.unsigned_varint(); frame != 1) {
-    throw undecodable("Could not deserialize metadata record due to unknown frame version ", frame,
-                      "(only frame version 1 is supported)");
+    throw runtime_exception("Could not deserialize metadata record due to unknown frame version ", frame,
+                            "(only frame version 1 is supported)");
   }
   const auto type = static_cast<std::int16_t>(reader.unsigned_varint());
   const auto version = static_cast<std::int16_t>(reader.unsigned_varint());
@@ -49,7 +44,7 @@ std::string metadata_json(ByteView value) {
     out = concat("{\"type\":\"", type_name(Record::kName), "\",\"version\":", version,
                  ",\"data\":", decoded_or_throw(client::message_json<Record>(reader, version)), "}");
   });
-  if (!known) throw undecodable("Unknown metadata id ", type);
+  if (!known) throw runtime_exception("Unknown metadata id ", type);
   return out;
 }
 
@@ -64,9 +59,8 @@ DecodedRecord decode_metadata(const records::RecordView& record, std::int64_t of
 RecordDecoder coordinator_decoder(CoordinatorLog log) {
   return [log](const records::RecordView& record, std::int64_t offset) -> DecodedRecord {
     if (!record.key) {
-      throw Failure(std::string(kRuntimeException),
-                    concat("Failed to decode message at offset ", offset,
-                           " using the specified decoder (message had a missing key)"));
+      throw runtime_exception("Failed to decode message at offset ", offset,
+                              " using the specified decoder (message had a missing key)");
     }
     try {
       const auto read =
@@ -101,7 +95,7 @@ TextDecoder text_decoder(const std::optional<std::string>& name) {
   if (!name) return kDecoders[0].second;
   for (const auto& [known, decoder] : kDecoders)
     if (*name == concat(kPackage, known)) return decoder;
-  throw Failure(std::string(kRuntimeException), "Failed to load decoder class");
+  throw runtime_exception("Failed to load decoder class");
 }
 
 template <class Message>
@@ -119,7 +113,7 @@ RecordDecoder record_decoder(const Options& options) {
   if (options.has("transaction-log-decoder")) return coordinator_decoder(CoordinatorLog::kTransactions);
   if (options.has("cluster-metadata-decoder")) return decode_metadata;
   if (options.has("remote-log-metadata-decoder"))
-    throw Failure(std::string(kIllegalArgument), "--remote-log-metadata-decoder is not supported");
+    throw illegal_argument("--remote-log-metadata-decoder is not supported");
   if (options.has("share-group-state-decoder")) return coordinator_decoder(CoordinatorLog::kShares);
   const TextDecoder decode_value = text_decoder(options.optional("value-decoder-class"));
   const TextDecoder decode_key = text_decoder(options.optional("key-decoder-class"));

@@ -105,8 +105,7 @@ void create_for_latency(AdminClient& admin, const std::string& name) {
   if (created) return;
   print_line("Creation of topic ", name, " failed");
   const Failure failure = failure_of(created.error());
-  throw Failure(std::string(kRuntimeException),
-                concat("java.util.concurrent.ExecutionException: ", failure.to_string()));
+  throw runtime_exception("java.util.concurrent.ExecutionException: ", failure.to_string());
 }
 
 // The ends of all partitions. Waits for the leaders of a new topic.
@@ -136,24 +135,20 @@ std::string text_of(const std::optional<ByteView>& bytes) {
   return bytes ? std::string(as_text(*bytes)) : "null";
 }
 
-[[noreturn]] void fail_latency(const std::string& message) {
-  throw Failure(std::string(kRuntimeException), message);
-}
-
 void check_received(const OutgoingRecord& sent, const records::RecordView& read) {
   const auto same = [](const std::optional<std::string>& left, const std::optional<ByteView>& right) {
     return left ? right && *left == as_text(*right) : !right;
   };
   if (!same(sent.value, read.value)) {
-    fail_latency(concat("The message value read [", text_of(read.value),
-                        "] did not match the message value sent [", *sent.value, "]"));
+    throw runtime_exception("The message value read [", text_of(read.value),
+                            "] did not match the message value sent [", *sent.value, "]");
   }
-  if (sent.key && !read.key) fail_latency("Expected message key but received null");
+  if (sent.key && !read.key) throw runtime_exception("Expected message key but received null");
   if (!sent.key && read.key)
-    fail_latency(concat("Expected null message key but received [", text_of(read.key), "]"));
+    throw runtime_exception("Expected null message key but received [", text_of(read.key), "]");
   if (!same(sent.key, read.key)) {
-    fail_latency(concat("The message key read [", text_of(read.key), "] did not match the message key sent [",
-                        *sent.key, "]"));
+    throw runtime_exception("The message key read [", text_of(read.key),
+                            "] did not match the message key sent [", *sent.key, "]");
   }
   std::size_t count = 0;
   bool equal = true;
@@ -162,8 +157,9 @@ void check_received(const OutgoingRecord& sent, const records::RecordView& read)
             same(sent.headers[count].second, header.value);
     ++count;
   });
-  if (count != sent.headers.size()) fail_latency("Header count mismatch between sent and received messages");
-  if (!equal) fail_latency("The message headers read did not match the message headers sent");
+  if (count != sent.headers.size())
+    throw runtime_exception("Header count mismatch between sent and received messages");
+  if (!equal) throw runtime_exception("The message headers read did not match the message headers sent");
 }
 
 class LatencyTest {
@@ -192,9 +188,9 @@ class LatencyTest {
       }
       return true;
     });
-    if (count == 0) fail_latency("poll() timed out before finding a result (timeout:[60000ms])");
+    if (count == 0) throw runtime_exception("poll() timed out before finding a result (timeout:[60000ms])");
     if (count != 1)
-      fail_latency(concat("Only one result was expected during this test. We found [", count, "]"));
+      throw runtime_exception("Only one result was expected during this test. We found [", count, "]");
     return elapsed;
   }
 

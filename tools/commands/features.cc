@@ -67,14 +67,13 @@ void print_features(AdminClient& admin, std::optional<std::int32_t> id) {
 std::pair<std::string, std::int16_t> parse_feature(const std::string& text) {
   const auto equals = text.find('=');
   if (equals == std::string::npos) {
-    throw Failure(std::string(kRuntimeException),
-                  concat("Can't parse feature=level string ", text, ": equals sign not found."));
+    throw runtime_exception("Can't parse feature=level string ", text, ": equals sign not found.");
   }
   const std::string_view level = trim(std::string_view(text).substr(equals + 1));
   const auto number = parse_number<std::int16_t>(level);
   if (!number) {
-    throw Failure(std::string(kRuntimeException), concat("Can't parse feature=level string ", text,
-                                                         ": unable to parse ", level, " as a short."));
+    throw runtime_exception("Can't parse feature=level string ", text, ": unable to parse ", level,
+                            " as a short.");
   }
   return {std::string(trim(std::string_view(text).substr(0, equals))), *number};
 }
@@ -83,8 +82,7 @@ Updates read_updates(const CommandLine& line) {
   Updates updates;
   const auto add = [&updates](const std::string& name, std::int16_t level) {
     if (!updates.emplace(name, level).second)
-      throw Failure(std::string(kRuntimeException),
-                    concat("Feature ", name, " was specified more than once."));
+      throw runtime_exception("Feature ", name, " was specified more than once.");
   };
   if (line.command() == "disable") {
     for (const std::string& name : line.values("--feature")) add(name, 0);

@@ -39,7 +39,7 @@ struct Rule {
 Rule parse_rule(const std::string& text) {
   const auto parts = matched_groups("([^:,]*)(?::(?:([0-9]*)|(?:([0-9]*)-([0-9]*))))?", text);
   if (parts.empty()) {
-    throw Failure(std::string(kRuntimeException), concat(kTerse, ": Invalid rule specification: ", text));
+    throw runtime_exception(kTerse, ": Invalid rule specification: ", text);
   }
   const auto number = [&parts](std::size_t group, std::int32_t otherwise) {
     const std::string digits = parts[group];

@@ -55,8 +55,8 @@ NewOffsets shifted(AdminClient& admin, const CommittedOffsets& committed, const 
   for (const TopicPartition& partition : partitions) {
     const auto found = committed.find(partition);
     if (found == committed.end()) {
-      throw Failure(std::string(kIllegalArgument), concat("Cannot shift offset for partition ", partition,
-                                                          " since there is no current committed offset"));
+      throw illegal_argument("Cannot shift offset for partition ", partition,
+                             " since there is no current committed offset");
     }
     wanted[partition] = found->second.offset + distance;
   }
@@ -93,9 +93,8 @@ NewOffsets from_file(AdminClient& admin, const Options& options, const std::stri
     const auto partition = values.size() == 4 ? parse_number<std::int32_t>(trim(values[2])) : std::nullopt;
     const auto offset = partition ? parse_number<std::int64_t>(trim(values[3])) : std::nullopt;
     if (!offset) {
-      throw Failure(
-          std::string(kRuntimeException),
-          concat(path, ": '", line, "' is not ", one_group ? "" : "group,", "topic,partition,offset"));
+      throw runtime_exception(path, ": '", line, "' is not ", one_group ? "" : "group,",
+                              "topic,partition,offset");
     }
     if (values[0] != group) continue;
     found = true;
@@ -133,7 +132,7 @@ AdminSettings group_connection(const Options& options) {
   try {
     properties = read_command_config(options.optional("command-config"));
   } catch (const Failure& failure) {
-    throw Failure(std::string(kRuntimeException), failure.to_string());
+    throw runtime_exception(failure.to_string());
   }
   AdminSettings settings = admin_settings(properties, bootstrap_servers(options));
   settings.api_timeout =
@@ -173,8 +172,8 @@ Deletion begin_deletion(AdminClient& admin, const Options& options, std::string_
       const std::string_view reason =
           type == "Share" ? "' is not a share group." : "' does not exist or is not a streams group.";
       const std::string text = concat("Group '", id, reason);
-      deletion.failed.emplace(id, type == "Share" ? Failure(ErrorCode::kGroupIdNotFound, text)
-                                                  : Failure(std::string(kIllegalArgument), text));
+      deletion.failed.emplace(
+          id, type == "Share" ? Failure(ErrorCode::kGroupIdNotFound, text) : illegal_argument(text));
     } else if (state->second == "Dead") {
       deletion.failed.emplace(
           id, Failure("java.lang.IllegalStateException", concat(name, " group state is DEAD.")));
@@ -214,15 +213,13 @@ void print_deletion(const Deletion& deletion, std::string_view kind) {
 Partitions parse_topic_partitions(const std::string& text) {
   const auto parts = split(text, ':');
   if (parts.size() != 2) {
-    throw Failure(std::string(kIllegalArgument),
-                  concat("Invalid topic arg '", text, "', expected topic name and partitions"));
+    throw illegal_argument("Invalid topic arg '", text, "', expected topic name and partitions");
   }
   Partitions partitions;
   for (const std::string& word : split(parts[1], ',')) {
     const auto number = parse_number<std::int32_t>(word);
     if (!number) {
-      throw Failure(std::string(kIllegalArgument),
-                    concat("Invalid partition '", word, "' specified in topic arg '", text, "''"));
+      throw illegal_argument("Invalid partition '", word, "' specified in topic arg '", text, "''");
     }
     partitions.push_back({parts[0], *number});
   }

@@ -27,7 +27,7 @@ void check_all_groups(const Options& options) {
   constexpr std::string_view kKinds[] = {"classic", "consumer", "share", "streams"};
   if (options.has("group-type") &&
       std::ranges::find(kKinds, lower_case(options.value("group-type"))) == std::end(kKinds))
-    throw Failure(std::string(kIllegalArgument), "--group-type must be a valid group type.");
+    throw illegal_argument("--group-type must be a valid group type.");
   options.forbid("consumer", {"group-type", "protocol", "share", "streams"});
   options.forbid("share", {"consumer", "group-type", "protocol", "streams"});
   options.forbid("streams", {"consumer", "group-type", "protocol", "share"});

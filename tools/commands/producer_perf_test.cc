@@ -83,8 +83,7 @@ class Payloads {
         choices_.push_back(text.substr(begin, end - begin));
         begin = end + delimiter.size();
       }
-      if (choices_.empty())
-        throw Failure(std::string(kIllegalArgument), "File does not exist or empty file provided.");
+      if (choices_.empty()) throw illegal_argument("File does not exist or empty file provided.");
       print_line("Number of records read: ", choices_.size());
     } else if (const auto size = line.number<std::int32_t>("--record-size")) {
       random_value_.assign(static_cast<std::size_t>(*size), 'A');
@@ -251,8 +250,7 @@ ProducerSettings perf_producer_settings(const CommandLine& line) {
   for (const std::string_view flag : {"--producer-props", "--command-property"}) {
     for (const std::string& pair : line.values(flag)) {
       const auto equals = pair.find('=');
-      if (equals == std::string::npos)
-        throw Failure(std::string(kIllegalArgument), concat("Invalid property: ", pair));
+      if (equals == std::string::npos) throw illegal_argument("Invalid property: ", pair);
       properties.emplace_back(pair.substr(0, equals), pair.substr(equals + 1));
     }
   }

@@ -79,8 +79,7 @@ NewOffsets input_offsets(AdminClient& admin, const Options& options, const std::
   });
   NewOffsets offsets;  // a file may name other partitions, too
   for (const TopicPartition& partition : partitions) {
-    if (!chosen.contains(partition))
-      throw Failure(std::string(kIllegalArgument), concat("The reset plan has no offset for ", partition));
+    if (!chosen.contains(partition)) throw illegal_argument("The reset plan has no offset for ", partition);
     offsets[partition] = chosen.at(partition);
   }
   return offsets;
@@ -138,9 +137,8 @@ TopicNames topics_of_application(const Options& options, const std::string& grou
   const TopicNames named = topics_in(options, "internal-topics");
   for (const std::string& name : named) {
     if (candidates.contains(name)) continue;
-    throw Failure(std::string(kIllegalArgument),
-                  concat("Invalid topic specified in the --internal-topics option: ", name,
-                         ". --dry-run without that option prints the internal topics."));
+    throw illegal_argument("Invalid topic specified in the --internal-topics option: ", name,
+                           ". --dry-run without that option prints the internal topics.");
   }
   return named.empty() ? TopicNames(candidates.begin(), candidates.end()) : named;
 }

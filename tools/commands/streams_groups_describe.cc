@@ -37,8 +37,7 @@ Partitions active_partitions(const StreamsGroup& group) {
     for (const auto& task : member.assignment.active_tasks) {
       const auto found = topics.find(task.subtopology_id);
       if (found == topics.end()) {
-        throw Failure(std::string(kIllegalArgument),
-                      concat("Subtopology ", task.subtopology_id, " not found in group description!"));
+        throw illegal_argument("Subtopology ", task.subtopology_id, " not found in group description!");
       }
       for (const std::string& topic : found->second)
         for (const std::int32_t partition : task.partitions) partitions.insert({topic, partition});

@@ -66,7 +66,7 @@ void check_topics(const Options& options) {
                      "The config will be fully removed in future releases.");
   }
   if (!options.has_any({"bootstrap-server", "broker-list", "zookeeper"}))
-    throw Failure(std::string(kIllegalArgument), "--bootstrap-server must be specified");
+    throw illegal_argument("--bootstrap-server must be specified");
   if (options.has("describe") && options.has("if-exists")) {
     if (!options.has_any({"topic", "topic-id"}))
       options.refuse("--topic or --topic-id is required to describe a topic");
@@ -128,9 +128,9 @@ std::map<std::string, std::string> parse_configs(const std::vector<std::string>&
     std::vector<std::string> parts = split(text, '=');
     while (!parts.empty() && parts.back().empty()) parts.pop_back();
     if (parts.size() != 2) {
-      throw Failure(std::string(kIllegalArgument),
-                    "requirement failed: Invalid topic config: all configs to be "
-                    "added must be in the format \"key=val\".");
+      throw illegal_argument(
+          "requirement failed: Invalid topic config: all configs to be "
+          "added must be in the format \"key=val\".");
     }
     configs[parts[0]] = parts[1];
   }
@@ -145,11 +145,9 @@ void create_topic(AdminClient& admin, const Options& options) {
   for (const auto& [name, value] : parse_configs(options.values("config")))
     topic.configs.emplace_back(name, value);
   if (replicas && (*replicas < 1 || *replicas > INT16_MAX)) {
-    throw Failure(std::string(kIllegalArgument),
-                  concat("The replication factor must be between 1 and ", INT16_MAX, " inclusive"));
+    throw illegal_argument("The replication factor must be between 1 and ", INT16_MAX, " inclusive");
   }
-  if (partitions && *partitions < 1)
-    throw Failure(std::string(kIllegalArgument), "The partitions must be greater than 0");
+  if (partitions && *partitions < 1) throw illegal_argument("The partitions must be greater than 0");
   const auto created = admin.attempt(client::create_topic(topic));
   const auto code = created ? protocol::ErrorCode::kNone : created.error().code;
   // Kafka's tool checks the settings itself, before this warning.
@@ -198,8 +196,7 @@ std::vector<std::string> chosen_topics(AdminClient& admin, const Options& option
     for (const Topic& topic : topics) names.push_back(topic.name);
   }
   if (must_exist && names.empty() && expression && !expression->empty() && !options.has("if-exists")) {
-    throw Failure(std::string(kIllegalArgument),
-                  concat("Topic '", *expression, "' does not exist as expected"));
+    throw illegal_argument("Topic '", *expression, "' does not exist as expected");
   }
   return names;
 }

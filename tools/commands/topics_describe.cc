@@ -100,7 +100,7 @@ std::vector<Topic> find_by_id(AdminClient& admin, const Options& options, const 
   std::vector<Topic> topics = list_topics(admin, !options.has("exclude-internal"));
   std::erase_if(topics, [&id](const Topic& topic) { return topic.id != id; });
   if (topics.empty() && !options.has("if-exists"))
-    throw Failure(std::string(kIllegalArgument), concat("TopicId '", id, "' does not exist as expected"));
+    throw illegal_argument("TopicId '", id, "' does not exist as expected");
   return topics;
 }
 
@@ -108,8 +108,7 @@ std::vector<Topic> topics_to_describe(AdminClient& admin, const Options& options
   if (const auto text = options.optional("topic-id")) {
     const auto id = Uuid::parse(*text);
     if (!id) {
-      throw Failure(std::string(kIllegalArgument),
-                    concat("Input string `", *text, "` is not the base64 text of a topic id"));
+      throw illegal_argument("Input string `", *text, "` is not the base64 text of a topic id");
     }
     if (!id->is_zero()) return find_by_id(admin, options, *id);
   }

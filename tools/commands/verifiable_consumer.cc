@@ -147,12 +147,10 @@ GroupSettings verifiable_group(const CommandLine& line, const AdminSettings& con
     }
     if (line.has("--group-remote-assignor")) group.assignor = line.value("--group-remote-assignor");
   } else if (protocol != "CLASSIC") {
-    throw Failure(std::string(kIllegalArgument),
-                  concat("No enum constant org.apache.kafka.clients.consumer.GroupProtocol.", protocol));
+    throw illegal_argument("No enum constant org.apache.kafka.clients.consumer.GroupProtocol.", protocol);
   } else if (const auto classes = line.value("--assignment-strategy")) {
     group.offered = assignors_in(*classes);
-    if (group.offered.empty())
-      throw Failure(std::string(kIllegalArgument), concat("Unsupported assignment strategy: ", *classes));
+    if (group.offered.empty()) throw illegal_argument("Unsupported assignment strategy: ", *classes);
   }
   if (timeout) group.session_timeout = std::chrono::milliseconds(*timeout);
   if (const auto close_ms = line.number<std::int32_t>("--close-timeout"))

@@ -68,8 +68,8 @@ void print_internal(const InternalFormatter& formatter, const ReceivedRecord& re
   auto decoded =
       client::read_coordinator_record(formatter.log, *received.record->key, received.record->value, false);
   if (!decoded)
-    throw Failure(std::string(kRuntimeException),
-                  concat("Could not read record at offset ", received.offset, " due to: ", decoded.error()));
+    throw runtime_exception("Could not read record at offset ", received.offset,
+                            " due to: ", decoded.error());
   client::CoordinatorRecord& read = *decoded;
   if (read.key_name.starts_with("Legacy")) read.key_name.remove_prefix(std::string_view("Legacy").size());
   if (read.key_name.empty() || !read.key_name.starts_with(formatter.keys)) return;

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "common/text.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::tools {
@@ -39,6 +40,13 @@ class Failure : public std::exception {
 
 inline constexpr std::string_view kIllegalArgument = "java.lang.IllegalArgumentException";
 inline constexpr std::string_view kRuntimeException = "java.lang.RuntimeException";
+// These two exceptions, with the concatenated parts as their message.
+Failure illegal_argument(const auto&... parts) {
+  return {std::string(kIllegalArgument), concat(parts...)};
+}
+Failure runtime_exception(const auto&... parts) {
+  return {std::string(kRuntimeException), concat(parts...)};
+}
 
 // Ends the tool with this exit code. Everything has been printed.
 struct Exit {

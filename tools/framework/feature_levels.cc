@@ -40,9 +40,8 @@ std::int16_t level_of_release(std::string_view release) {
     if (name == wanted || name.substr(0, name.find('-')) == wanted)
       return static_cast<std::int16_t>(protocol::kFirstMetadataLevel + static_cast<int>(i));
   }
-  throw Failure(std::string(kIllegalArgument),
-                concat("Unknown metadata.version '", release,
-                       "'. Supported metadata.version are: ", joined(kReleases, ", ")));
+  throw illegal_argument("Unknown metadata.version '", release,
+                         "'. Supported metadata.version are: ", joined(kReleases, ", "));
 }
 
 std::vector<std::pair<std::string_view, std::int16_t>> feature_levels(std::int16_t metadata_version) {

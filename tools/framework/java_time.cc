@@ -16,7 +16,7 @@ std::int64_t number(std::string text) {
 }
 
 [[noreturn]] void refuse_time(std::string_view message) {
-  throw Failure(std::string(kRuntimeException), concat("java.text.ParseException: ", message));
+  throw runtime_exception("java.text.ParseException: ", message);
 }
 
 }  // namespace

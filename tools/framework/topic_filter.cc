@@ -20,7 +20,7 @@ std::string java_expression(std::string_view text) {
 
 JavaRegex compiled(const std::string& text) {
   auto regex = JavaRegex::compile(text);
-  if (!regex) throw Failure(std::string(kRuntimeException), concat(text, " is an invalid regex."));
+  if (!regex) throw runtime_exception(text, " is an invalid regex.");
   return std::move(*regex);
 }
 
@@ -31,8 +31,7 @@ TopicFilter::TopicFilter(std::string_view expression) : regex_(compiled(java_exp
 bool TopicFilter::allows(const std::string& topic) const {
   const auto matches = regex_.matches(topic);
   if (!matches)
-    throw Failure(std::string(kRuntimeException),
-                  concat("The regex cannot be matched with the topic ", topic, ": ", matches.error()));
+    throw runtime_exception("The regex cannot be matched with the topic ", topic, ": ", matches.error());
   return *matches;
 }
 
