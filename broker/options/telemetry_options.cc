@@ -1,5 +1,7 @@
 #include "broker/options/tables.h"
 
+#include "common/option_rows.h"
+
 namespace barnabas::broker {
 
 namespace {
@@ -12,18 +14,18 @@ using enum OptionUse;
 constexpr Option kTelemetryOptions[] = {
     {"barnabas.telemetry.max.series", kInt, "10000", at_least(0), kReadOnly, kActs,
      "Maximum number of series that /metrics shows of all the metrics that clients push to this broker."},
-    {"interval.ms", kInt, "300000", any_value(), kClusterWide, kActs,
-     "Time between two pushes of metrics by a client.", kClientMetrics},
+    option_for(kClientMetrics, "interval.ms", kInt, "300000", any_value(), kActs,
+               "Time between two pushes of metrics by a client."),
     {"kafka.metrics.polling.interval.secs", kInt, "10", at_least(1), kReadOnly, kAccepted,
      "Polling interval of kafka.metrics.reporters."},
     {"kafka.metrics.reporters", kList, "", list_of(""), kReadOnly, kAccepted,
      "Java classes that report metrics; Barnabas loads no Java classes."},
-    {"match", kList, "", list_of(""), kClusterWide, kActs,
-     "Clients to which the subscription applies, as key=regular expression.", kClientMetrics},
+    option_for(kClientMetrics, "match", kList, "", list_of(""), kActs,
+               "Clients to which the subscription applies, as key=regular expression."),
     {"metric.reporters", kList, "org.apache.kafka.common.metrics.JmxReporter", list_of(""), kClusterWide,
      kAccepted, "Java classes that report metrics; Barnabas loads no Java classes."},
-    {"metrics", kList, "", list_of(""), kClusterWide, kActs,
-     "Prefixes of the metrics that clients push; * for all of them.", kClientMetrics},
+    option_for(kClientMetrics, "metrics", kList, "", list_of(""), kActs,
+               "Prefixes of the metrics that clients push; * for all of them."),
     {"metrics.num.samples", kInt, "2", at_least(1), kReadOnly, kAccepted,
      "Number of samples kept for each metric."},
     {"metrics.recording.level", kString, "INFO", any_value(), kReadOnly, kAccepted,
