@@ -9,7 +9,7 @@
 #include "broker/configs/cluster_settings.h"
 #include "broker/configs/component_settings.h"
 #include "broker/fetch/replica_selector.h"
-#include "broker/handlers/topics/partition_reassignments.h"
+#include "broker/handlers/topics/apis.h"
 #include "broker/held_replicas.h"
 #include "broker/leader_hints.h"
 #include "broker/observations.h"

@@ -1,4 +1,4 @@
-#include "broker/controller_apis/broker_lifecycle.h"
+#include "broker/controller_apis/apis.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "broker/controller_apis/envelope.h"
+#include "broker/controller_apis/apis.h"
 
 #include <arpa/inet.h>
 

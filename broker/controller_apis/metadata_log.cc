@@ -1,4 +1,4 @@
-#include "broker/controller_apis/metadata_log.h"
+#include "broker/controller_apis/apis.h"
 
 #include <algorithm>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "broker/controller_apis/partition_states.h"
+#include "broker/controller_apis/apis.h"
 
 #include <utility>
 

@@ -1,7 +1,6 @@
 #include "broker/client_quotas.h"
 
-#include "broker/handlers/records/fetch.h"
-#include "broker/handlers/records/produce.h"
+#include "broker/handlers/records/apis.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
 #include "broker/tests/support/stand_ins.h"

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/fetch/fetch_plan.h"
-#include "broker/handlers/records/fetch.h"
+#include "broker/handlers/records/apis.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/stand_ins.h"
 #include "dispatch/tests/support/call.h"

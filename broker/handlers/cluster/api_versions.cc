@@ -1,4 +1,4 @@
-#include "broker/handlers/cluster/api_versions.h"
+#include "broker/handlers/cluster/apis.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "broker/handlers/cluster/describe_cluster.h"
+#include "broker/handlers/cluster/apis.h"
 
 #include <algorithm>
 #include <string>

@@ -1,4 +1,4 @@
-#include "broker/handlers/cluster/describe_log_dirs.h"
+#include "broker/handlers/cluster/apis.h"
 
 #include <filesystem>
 #include <map>

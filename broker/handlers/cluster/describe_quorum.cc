@@ -1,4 +1,4 @@
-#include "broker/handlers/cluster/describe_quorum.h"
+#include "broker/handlers/cluster/apis.h"
 
 #include <memory>
 #include <string_view>

@@ -1,4 +1,4 @@
-#include "broker/handlers/cluster/raft_voters.h"
+#include "broker/handlers/cluster/apis.h"
 
 #include <utility>
 

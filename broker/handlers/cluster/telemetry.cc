@@ -1,4 +1,4 @@
-#include "broker/handlers/cluster/telemetry.h"
+#include "broker/handlers/cluster/apis.h"
 
 namespace barnabas::broker {
 namespace {

@@ -1,4 +1,4 @@
-#include "broker/handlers/cluster/unregister.h"
+#include "broker/handlers/cluster/apis.h"
 
 #include <utility>
 

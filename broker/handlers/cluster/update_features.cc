@@ -1,4 +1,4 @@
-#include "broker/handlers/cluster/update_features.h"
+#include "broker/handlers/cluster/apis.h"
 
 #include <map>
 #include <string>

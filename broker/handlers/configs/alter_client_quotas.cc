@@ -1,4 +1,4 @@
-#include "broker/handlers/configs/alter_client_quotas.h"
+#include "broker/handlers/configs/apis.h"
 
 #include <utility>
 #include <vector>

@@ -1,4 +1,4 @@
-#include "broker/handlers/configs/describe_configs.h"
+#include "broker/handlers/configs/apis.h"
 
 #include <algorithm>
 #include <set>

@@ -1,4 +1,4 @@
-#include "broker/handlers/configs/list_config_resources.h"
+#include "broker/handlers/configs/apis.h"
 
 #include <set>
 

@@ -1,4 +1,4 @@
-#include "broker/handlers/groups/consumer_groups.h"
+#include "broker/handlers/groups/apis.h"
 
 #include <algorithm>
 

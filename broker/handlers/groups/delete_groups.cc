@@ -1,4 +1,4 @@
-#include "broker/handlers/groups/delete_groups.h"
+#include "broker/handlers/groups/apis.h"
 
 #include <unordered_set>
 

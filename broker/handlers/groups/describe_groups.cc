@@ -1,4 +1,4 @@
-#include "broker/handlers/groups/describe_groups.h"
+#include "broker/handlers/groups/apis.h"
 
 #include "broker/access.h"
 #include "broker/handlers/groups/group_access.h"

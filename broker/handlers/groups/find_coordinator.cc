@@ -1,4 +1,4 @@
-#include "broker/handlers/groups/find_coordinator.h"
+#include "broker/handlers/groups/apis.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "broker/handlers/groups/join_group.h"
+#include "broker/handlers/groups/apis.h"
 
 #include "broker/access.h"
 #include "common/text.h"

@@ -1,4 +1,4 @@
-#include "broker/handlers/groups/list_groups.h"
+#include "broker/handlers/groups/apis.h"
 
 #include "broker/access.h"
 #include "coordinators/runtime/java_text.h"

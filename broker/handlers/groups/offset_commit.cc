@@ -1,4 +1,4 @@
-#include "broker/handlers/groups/offset_commit.h"
+#include "broker/handlers/groups/apis.h"
 
 #include "broker/access.h"
 #include "protocol/error_code.h"

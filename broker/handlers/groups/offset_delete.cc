@@ -1,4 +1,4 @@
-#include "broker/handlers/groups/offset_delete.h"
+#include "broker/handlers/groups/apis.h"
 
 #include <string>
 #include <unordered_map>

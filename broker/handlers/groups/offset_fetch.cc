@@ -1,4 +1,4 @@
-#include "broker/handlers/groups/offset_fetch.h"
+#include "broker/handlers/groups/apis.h"
 
 #include <map>
 #include <set>

@@ -1,4 +1,4 @@
-#include "broker/handlers/groups/streams_groups.h"
+#include "broker/handlers/groups/apis.h"
 
 #include <algorithm>
 #include <set>
@@ -11,12 +11,6 @@
 #include "coordinators/groups/streams/assignor.h"
 #include "coordinators/groups/streams/topology_description.h"
 #include "coordinators/internal_topics.h"
-#include "protocol/messages/streams_group_describe_request.h"
-#include "protocol/messages/streams_group_describe_response.h"
-#include "protocol/messages/streams_group_heartbeat_request.h"
-#include "protocol/messages/streams_group_heartbeat_response.h"
-#include "protocol/messages/streams_group_topology_description_update_request.h"
-#include "protocol/messages/streams_group_topology_description_update_response.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
 

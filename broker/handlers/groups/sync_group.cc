@@ -1,4 +1,4 @@
-#include "broker/handlers/groups/sync_group.h"
+#include "broker/handlers/groups/apis.h"
 
 #include "broker/access.h"
 #include "broker/refuse_request.h"

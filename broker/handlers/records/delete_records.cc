@@ -1,4 +1,4 @@
-#include "broker/handlers/records/delete_records.h"
+#include "broker/handlers/records/apis.h"
 
 #include <algorithm>
 #include <memory>

@@ -1,4 +1,4 @@
-#include "broker/handlers/records/fetch.h"
+#include "broker/handlers/records/apis.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "broker/handlers/records/list_offsets.h"
+#include "broker/handlers/records/apis.h"
 
 #include <algorithm>
 #include <atomic>

@@ -1,4 +1,4 @@
-#include "broker/handlers/records/offset_for_leader_epoch.h"
+#include "broker/handlers/records/apis.h"
 
 #include "broker/access.h"
 

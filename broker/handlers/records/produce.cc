@@ -1,4 +1,4 @@
-#include "broker/handlers/records/produce.h"
+#include "broker/handlers/records/apis.h"
 
 #include "broker/produce/produce_appender.h"
 #include "broker/produce/produce_plan.h"

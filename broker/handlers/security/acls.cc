@@ -1,4 +1,4 @@
-#include "broker/handlers/security/acls.h"
+#include "broker/handlers/security/apis.h"
 
 #include <map>
 #include <tuple>

@@ -1,4 +1,4 @@
-#include "broker/handlers/security/delegation_tokens.h"
+#include "broker/handlers/security/apis.h"
 
 #include <algorithm>
 #include <tuple>

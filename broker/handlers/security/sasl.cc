@@ -1,4 +1,4 @@
-#include "broker/handlers/security/sasl.h"
+#include "broker/handlers/security/apis.h"
 
 #include "dispatch/login.h"
 #include "protocol/error_code.h"

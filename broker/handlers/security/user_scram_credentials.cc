@@ -1,4 +1,4 @@
-#include "broker/handlers/security/user_scram_credentials.h"
+#include "broker/handlers/security/apis.h"
 
 #include <map>
 

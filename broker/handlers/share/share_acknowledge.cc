@@ -1,4 +1,4 @@
-#include "broker/handlers/share/share_acknowledge.h"
+#include "broker/handlers/share/apis.h"
 
 #include "broker/handlers/share/share_acknowledgements.h"
 #include "broker/refuse_request.h"

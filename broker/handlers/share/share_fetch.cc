@@ -1,4 +1,4 @@
-#include "broker/handlers/share/share_fetch.h"
+#include "broker/handlers/share/apis.h"
 
 #include <algorithm>
 #include <map>

@@ -1,17 +1,10 @@
-#include "broker/handlers/share/share_group_offsets.h"
+#include "broker/handlers/share/apis.h"
 
 #include "broker/access.h"
 #include "broker/error_mapping.h"
 #include "broker/handlers/repeats.h"
-#include "broker/handlers/share/share_groups.h"
 #include "coordinators/runtime/gathering.h"
 #include "protocol/error_code.h"
-#include "protocol/messages/alter_share_group_offsets_request.h"
-#include "protocol/messages/alter_share_group_offsets_response.h"
-#include "protocol/messages/delete_share_group_offsets_request.h"
-#include "protocol/messages/delete_share_group_offsets_response.h"
-#include "protocol/messages/describe_share_group_offsets_request.h"
-#include "protocol/messages/describe_share_group_offsets_response.h"
 #include "protocol/messages/list_offsets_request.h"
 #include "protocol/messages/list_offsets_response.h"
 

@@ -1,4 +1,4 @@
-#include "broker/handlers/share/share_groups.h"
+#include "broker/handlers/share/apis.h"
 
 #include "broker/access.h"
 #include "broker/handlers/groups/group_access.h"

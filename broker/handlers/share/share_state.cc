@@ -1,4 +1,4 @@
-#include "broker/handlers/share/share_state.h"
+#include "broker/handlers/share/apis.h"
 
 #include <memory>
 #include <utility>

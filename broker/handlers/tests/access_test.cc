@@ -6,9 +6,8 @@
 #include <memory>
 #include <vector>
 
-#include "broker/handlers/records/fetch.h"
-#include "broker/handlers/records/produce.h"
-#include "broker/handlers/topics/metadata.h"
+#include "broker/handlers/records/apis.h"
+#include "broker/handlers/topics/apis.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
 #include "broker/tests/support/stand_ins.h"

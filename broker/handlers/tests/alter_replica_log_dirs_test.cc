@@ -1,4 +1,4 @@
-#include "broker/handlers/cluster/alter_replica_log_dirs.h"
+#include "broker/handlers/cluster/apis.h"
 
 #include "broker/tests/support/partition_world.h"
 #include "dispatch/tests/support/call.h"

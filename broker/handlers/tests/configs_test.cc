@@ -1,8 +1,6 @@
 #include <gmock/gmock.h>
 
-#include "broker/handlers/configs/alter_configs.h"
-#include "broker/handlers/configs/describe_configs.h"
-#include "broker/handlers/configs/list_config_resources.h"
+#include "broker/handlers/configs/apis.h"
 #include "broker/options/all_options.h"
 #include "common/clock.h"
 #include "common/logging.h"

@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "broker/handlers/security/delegation_tokens.h"
+#include "broker/handlers/security/apis.h"
 #include "broker/served_apis.h"
 #include "broker/tests/support/controller_world.h"
 #include "broker/token_logins.h"

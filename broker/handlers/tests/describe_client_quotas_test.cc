@@ -1,4 +1,4 @@
-#include "broker/handlers/configs/describe_client_quotas.h"
+#include "broker/handlers/configs/apis.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 #include "dispatch/dispatcher.h"
 
-#include "broker/handlers/cluster/api_versions.h"
+#include "broker/handlers/cluster/apis.h"
 #include "dispatch/tests/support/call.h"
 #include "protocol/error_code.h"
 #include "protocol/messages/push_telemetry_request.h"

@@ -1,7 +1,6 @@
 // Tests barnabas.flush=group: records of producers and coordinators are not acknowledged or readable before
 // they are synced.
-#include "broker/handlers/records/fetch.h"
-#include "broker/handlers/records/produce.h"
+#include "broker/handlers/records/apis.h"
 #include "broker/partition/partition_log.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"

@@ -1,12 +1,12 @@
 // Tests the APIs that read topics and partitions: Metadata, ListOffsets, DescribeLogDirs and
 // DescribeProducers.
-#include "broker/handlers/topics/metadata.h"
+#include "broker/handlers/topics/apis.h"
 
 #include <gtest/gtest.h>
 
-#include "broker/handlers/cluster/describe_log_dirs.h"
-#include "broker/handlers/records/list_offsets.h"
-#include "broker/handlers/transactions/describe_producers.h"
+#include "broker/handlers/cluster/apis.h"
+#include "broker/handlers/records/apis.h"
+#include "broker/handlers/transactions/apis.h"
 #include "broker/tests/support/partition_world.h"
 #include "common/logging.h"
 #include "dispatch/tests/support/call.h"

@@ -1,7 +1,6 @@
 // OffsetCommit stores topic ids, so that a new topic with the same name does not get the offsets.
-#include "broker/handlers/groups/offset_commit.h"
+#include "broker/handlers/groups/apis.h"
 
-#include "broker/handlers/groups/offset_fetch.h"
 #include "broker/tests/support/partition_world.h"
 #include "coordinators/groups/consumer/tests/test_cluster.h"
 #include "coordinators/groups/group_records.h"

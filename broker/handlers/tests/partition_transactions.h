@@ -1,11 +1,8 @@
 // Test fixture: sends encoded requests of transactional clients to the partitions of a broker.
 #pragma once
 
-#include "broker/handlers/records/fetch.h"
-#include "broker/handlers/records/list_offsets.h"
-#include "broker/handlers/records/produce.h"
-#include "broker/handlers/transactions/describe_producers.h"
-#include "broker/handlers/transactions/write_txn_markers.h"
+#include "broker/handlers/records/apis.h"
+#include "broker/handlers/transactions/apis.h"
 #include "broker/partition/marker_writer.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"

@@ -1,11 +1,10 @@
-#include "broker/handlers/records/fetch.h"
+#include "broker/handlers/records/apis.h"
 
 #include <fcntl.h>
 #include <unistd.h>
 
 #include <limits>
 
-#include "broker/handlers/records/produce.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
 #include "broker/tests/support/stand_ins.h"

@@ -1,6 +1,6 @@
 // Tests produce requests that arrive together: they are written at once, but each gets the same response as
 // if it were alone.
-#include "broker/handlers/records/produce.h"
+#include "broker/handlers/records/apis.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
 #include "dispatch/tests/support/call.h"

@@ -2,10 +2,8 @@
 
 #include <future>
 
-#include "broker/handlers/configs/alter_client_quotas.h"
-#include "broker/handlers/configs/describe_client_quotas.h"
-#include "broker/handlers/security/acls.h"
-#include "broker/handlers/security/user_scram_credentials.h"
+#include "broker/handlers/configs/apis.h"
+#include "broker/handlers/security/apis.h"
 #include "broker/served_apis.h"
 #include "broker/tests/support/controller_world.h"
 #include "common/clock.h"

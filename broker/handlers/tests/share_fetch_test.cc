@@ -1,10 +1,9 @@
-#include "broker/handlers/share/share_fetch.h"
+#include "broker/handlers/share/apis.h"
 
 #include <gtest/gtest.h>
 
 #include <array>
 
-#include "broker/handlers/share/share_acknowledge.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/stand_ins.h"
 #include "coordinators/delivery/tests/fake_persister.h"

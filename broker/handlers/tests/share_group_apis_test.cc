@@ -6,8 +6,7 @@
 
 #include "broker/configs/live_configs.h"
 #include "broker/group_cluster_view.h"
-#include "broker/handlers/share/share_group_offsets.h"
-#include "broker/handlers/share/share_groups.h"
+#include "broker/handlers/share/apis.h"
 #include "broker/options/all_options.h"
 #include "broker/served_apis.h"
 #include "broker/tests/support/partition_world.h"

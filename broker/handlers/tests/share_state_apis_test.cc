@@ -1,7 +1,7 @@
 // Sends encoded requests to the share coordinator, with real partitions.
 #include <gtest/gtest.h>
 
-#include "broker/handlers/share/share_state.h"
+#include "broker/handlers/share/apis.h"
 #include "broker/partition/partition_log.h"
 #include "broker/served_apis.h"
 #include "broker/tests/support/partition_world.h"

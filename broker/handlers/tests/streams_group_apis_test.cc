@@ -1,5 +1,5 @@
 // Sends encoded requests of the streams group APIs, with a fake controller that creates topics in memory.
-#include "broker/handlers/groups/streams_groups.h"
+#include "broker/handlers/groups/apis.h"
 
 #include <gtest/gtest.h>
 

@@ -6,12 +6,7 @@
 #include <ctime>
 #include <fstream>
 
-#include "broker/handlers/transactions/add_offsets_to_txn.h"
-#include "broker/handlers/transactions/add_partitions_to_txn.h"
-#include "broker/handlers/transactions/describe_transactions.h"
-#include "broker/handlers/transactions/end_txn.h"
-#include "broker/handlers/transactions/init_producer_id.h"
-#include "broker/handlers/transactions/list_transactions.h"
+#include "broker/handlers/transactions/apis.h"
 #include "broker/partition/marker_writer.h"
 #include "broker/partition/partition_log.h"
 #include "broker/tests/support/partition_world.h"

@@ -1,7 +1,7 @@
 // TxnOffsetCommit end to end: encoded requests, real partitions, and records in __consumer_offsets.
-#include "broker/handlers/transactions/txn_offset_commit.h"
+#include "broker/handlers/transactions/apis.h"
 
-#include "broker/handlers/groups/offset_fetch.h"
+#include "broker/handlers/groups/apis.h"
 #include "broker/partition/marker_writer.h"
 #include "broker/partition/partition_log.h"
 #include "broker/tests/support/partition_world.h"

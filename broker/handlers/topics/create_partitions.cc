@@ -1,4 +1,4 @@
-#include "broker/handlers/topics/create_partitions.h"
+#include "broker/handlers/topics/apis.h"
 
 #include <map>
 #include <string>

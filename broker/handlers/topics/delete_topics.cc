@@ -1,4 +1,4 @@
-#include "broker/handlers/topics/delete_topics.h"
+#include "broker/handlers/topics/apis.h"
 
 #include <map>
 #include <set>

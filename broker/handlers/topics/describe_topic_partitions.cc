@@ -1,4 +1,4 @@
-#include "broker/handlers/topics/describe_topic_partitions.h"
+#include "broker/handlers/topics/apis.h"
 
 #include <algorithm>
 #include <set>

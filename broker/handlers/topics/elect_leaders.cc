@@ -1,4 +1,4 @@
-#include "broker/handlers/topics/elect_leaders.h"
+#include "broker/handlers/topics/apis.h"
 
 #include <string>
 

@@ -1,4 +1,4 @@
-#include "broker/handlers/topics/metadata.h"
+#include "broker/handlers/topics/apis.h"
 
 #include <optional>
 #include <set>

@@ -1,4 +1,4 @@
-#include "broker/handlers/topics/partition_reassignments.h"
+#include "broker/handlers/topics/apis.h"
 
 #include <utility>
 #include <vector>

@@ -1,4 +1,4 @@
-#include "broker/handlers/transactions/add_partitions_to_txn.h"
+#include "broker/handlers/transactions/apis.h"
 
 #include <memory>
 

@@ -1,4 +1,4 @@
-#include "broker/handlers/transactions/describe_producers.h"
+#include "broker/handlers/transactions/apis.h"
 
 #include <map>
 #include <set>

@@ -1,4 +1,4 @@
-#include "broker/handlers/transactions/describe_transactions.h"
+#include "broker/handlers/transactions/apis.h"
 
 #include "broker/access.h"
 #include "broker/handlers/repeats.h"

@@ -1,4 +1,4 @@
-#include "broker/handlers/transactions/init_producer_id.h"
+#include "broker/handlers/transactions/apis.h"
 
 #include "broker/access.h"
 #include "broker/handlers/transactions/producer_errors.h"

@@ -1,4 +1,4 @@
-#include "broker/handlers/transactions/list_transactions.h"
+#include "broker/handlers/transactions/apis.h"
 
 #include <re2/re2.h>
 

@@ -1,4 +1,4 @@
-#include "broker/handlers/transactions/txn_offset_commit.h"
+#include "broker/handlers/transactions/apis.h"
 
 #include "broker/access.h"
 #include "coordinators/internal_topics.h"

@@ -1,4 +1,4 @@
-#include "broker/handlers/transactions/write_txn_markers.h"
+#include "broker/handlers/transactions/apis.h"
 
 #include <algorithm>
 
