@@ -1,7 +1,8 @@
-// Responses that refuse a whole request.
+// Errors in responses, and responses that refuse a whole request.
 #pragma once
 
 #include <string>
+#include <utility>
 
 #include "dispatch/reply.h"
 #include "protocol/error_code.h"
@@ -14,6 +15,13 @@ void mark_refused(At& at, protocol::ErrorCode error) {
   at.error_code = protocol::wire(error);
   if constexpr (requires { at.error_message = std::string(); })
     at.error_message = std::string(protocol::error_message(error));
+}
+
+// Moves the error of a coordinator's result. An empty message leaves the field at its default.
+template <class At, class From>
+void take_error(At& at, From& from) {
+  at.error_code = protocol::wire(from.error);
+  if (!from.error_message.empty()) at.error_message = std::move(from.error_message);
 }
 
 template <class Response>

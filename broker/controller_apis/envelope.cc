@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "broker/refuse_request.h"
 #include "common/text.h"
 #include "dispatch/facts.h"
 #include "protocol/error_code.h"
@@ -60,11 +61,7 @@ class InnerResponse final : public network::ResponseSink {
 
 void handle_envelope(const dispatch::RequestContext& context, const NodeService& service,
                      protocol::EnvelopeRequest&& request, dispatch::Reply<protocol::EnvelopeResponse> reply) {
-  if (!service.controller.is_active()) {
-    protocol::EnvelopeResponse response;
-    response.error_code = protocol::wire(ErrorCode::kNotController);
-    return reply.send(response);
-  }
+  if (!service.controller.is_active()) return refuse_request(reply, ErrorCode::kNotController);
   const auto address = address_of(request.client_host_address);
   const auto principal = principal_of(request.request_principal);
   const bool has_key = request.request_data.size() >= 2;

@@ -13,7 +13,6 @@ namespace barnabas::groups {
 namespace {
 
 using barnabas::share::Persister;
-using barnabas::share::SharePartitionKey;
 using barnabas::share::StateResult;
 using consumer::TopicPartitions;
 using coordination::Gathering;
@@ -86,6 +85,18 @@ bool GroupCoordinator::expire_offsets() {
   return is_done;
 }
 
+template <class Reply, class Operation>
+void GroupCoordinator::run_for(std::string_view group_id, Answerer<Reply>& answerer, Operation operation) {
+  const auto refuse = [&answerer](ErrorCode error) {
+    Reply reply{};
+    reply.error = error;
+    answerer(std::move(reply));
+  };
+  const HostPtr host = host_of(group_id);
+  if (host == nullptr) return refuse(ErrorCode::kNotCoordinator);
+  host->run(operation, refuse);
+}
+
 void GroupCoordinator::join(JoinCommand&& command, JoinAnswerer answerer) {
   const auto refuse = [id = command.member_id](JoinAnswerer& to, ErrorCode error) {
     to({.error = error, .member_id = id});
@@ -109,11 +120,9 @@ void GroupCoordinator::join(JoinCommand&& command, JoinAnswerer answerer) {
 
 void GroupCoordinator::sync(SyncCommand&& command, SyncAnswerer answerer) {
   if (command.group_id.empty()) return answerer({.error = ErrorCode::kInvalidGroupId});
-  const HostPtr host = host_of(command.group_id);
-  if (host == nullptr) return answerer({.error = ErrorCode::kNotCoordinator});
-  host->run([&](GroupShard& shard, Instant now,
-                Effects& effects) { shard.sync(std::move(command), std::move(answerer), now, effects); },
-            [&](ErrorCode error) { answerer({.error = error}); });
+  run_for(command.group_id, answerer, [&](GroupShard& shard, Instant now, Effects& effects) {
+    shard.sync(std::move(command), std::move(answerer), now, effects);
+  });
 }
 
 void GroupCoordinator::heartbeat(HeartbeatCommand&& command, Answerer<ErrorCode> answerer) {
@@ -132,13 +141,9 @@ void GroupCoordinator::heartbeat(HeartbeatCommand&& command, Answerer<ErrorCode>
 
 void GroupCoordinator::leave(LeaveCommand&& command, Answerer<LeaveReply> answerer) {
   if (command.group_id.empty()) return answerer({.error = ErrorCode::kInvalidGroupId});
-  const HostPtr host = host_of(command.group_id);
-  if (host == nullptr) return answerer({.error = ErrorCode::kNotCoordinator});
-  host->run(
-      [&](GroupShard& shard, Instant now, Effects& effects) {
-        shard.leave(command, in_time(scheduler_, std::move(answerer)), now, effects);
-      },
-      [&](ErrorCode error) { answerer({.error = error}); });
+  run_for(command.group_id, answerer, [&](GroupShard& shard, Instant now, Effects& effects) {
+    shard.leave(command, in_time(scheduler_, std::move(answerer)), now, effects);
+  });
 }
 
 void GroupCoordinator::consumer_heartbeat(consumer::HeartbeatCommand&& command,
@@ -166,47 +171,33 @@ void GroupCoordinator::consumer_heartbeat(consumer::HeartbeatCommand&& command,
 void GroupCoordinator::streams_heartbeat(streams::HeartbeatCommand&& command,
                                          Answerer<streams::HeartbeatReply> answerer) {
   if (auto refused = streams::refuse(command)) return answerer(std::move(*refused));
-  const HostPtr host = host_of(command.group_id);
-  if (host == nullptr) return answerer({ErrorCode::kNotCoordinator, ""});
   command.may_be_reset = settings_.may_be_reset;
-  host->run([&](GroupShard& shard, Instant now,
-                Effects& effects) { shard.streams_heartbeat(command, std::move(answerer), now, effects); },
-            [&](ErrorCode error) { answerer({error, ""}); });
+  run_for(command.group_id, answerer, [&](GroupShard& shard, Instant now, Effects& effects) {
+    shard.streams_heartbeat(command, std::move(answerer), now, effects);
+  });
 }
 
 void GroupCoordinator::take_topology_description(const streams::DescriptionCommand& command,
                                                  Answerer<MemberReply> answerer) {
   if (auto refused = streams::refuse(command, settings_.streams)) return answerer(std::move(*refused));
-  const HostPtr host = host_of(command.group_id);
-  if (host == nullptr) return answerer({ErrorCode::kNotCoordinator, ""});
-  host->run(
-      [&](GroupShard& shard, Instant, Effects& effects) {
-        effects.answer(std::move(answerer), shard.take_topology_description(command));
-      },
-      [&](ErrorCode error) { answerer({error, ""}); });
+  run_for(command.group_id, answerer, [&](GroupShard& shard, Instant, Effects& effects) {
+    effects.answer(std::move(answerer), shard.take_topology_description(command));
+  });
 }
 
 // The empty group id is valid for offsets, because old consumers had none.
 void GroupCoordinator::commit_offsets(CommitCommand&& command, Answerer<CommitReply> answerer) {
-  const HostPtr host = host_of(command.group_id);
-  if (host == nullptr) return answerer({.error = ErrorCode::kNotCoordinator});
-  host->run(
-      [&](GroupShard& shard, Instant now, Effects& effects) {
-        shard.offsets().commit(std::move(command), std::move(answerer), now, effects);
-      },
-      [&](ErrorCode error) { answerer({.error = error}); });
+  run_for(command.group_id, answerer, [&](GroupShard& shard, Instant now, Effects& effects) {
+    shard.offsets().commit(std::move(command), std::move(answerer), now, effects);
+  });
 }
 
 void GroupCoordinator::commit_in_transaction(TransactionalCommitCommand&& command,
                                              Answerer<CommitReply> answerer) {
   if (command.commit.group_id.empty()) return answerer({.error = ErrorCode::kInvalidGroupId});
-  const HostPtr host = host_of(command.commit.group_id);
-  if (host == nullptr) return answerer({.error = ErrorCode::kNotCoordinator});
-  host->run(
-      [&](GroupShard& shard, Instant now, Effects& effects) {
-        shard.offsets().commit_in_transaction(std::move(command), std::move(answerer), now, effects);
-      },
-      [&](ErrorCode error) { answerer({.error = error}); });
+  run_for(command.commit.group_id, answerer, [&](GroupShard& shard, Instant now, Effects& effects) {
+    shard.offsets().commit_in_transaction(std::move(command), std::move(answerer), now, effects);
+  });
 }
 
 void GroupCoordinator::end_transaction(std::int32_t partition, const transactions::Marker& marker,
@@ -236,11 +227,9 @@ void GroupCoordinator::fetch_offsets(FetchOffsetsCommand&& command, Answerer<Fet
 
 void GroupCoordinator::delete_offsets(DeleteOffsetsCommand&& command, Answerer<DeleteOffsetsReply> answerer) {
   if (command.group_id.empty()) return answerer({.error = ErrorCode::kInvalidGroupId});
-  const HostPtr host = host_of(command.group_id);
-  if (host == nullptr) return answerer({.error = ErrorCode::kNotCoordinator});
-  host->run([&](GroupShard& shard, Instant,
-                Effects& effects) { shard.offsets().remove(command, std::move(answerer), effects); },
-            [&](ErrorCode error) { answerer({.error = error}); });
+  run_for(command.group_id, answerer, [&](GroupShard& shard, Instant, Effects& effects) {
+    shard.offsets().remove(command, std::move(answerer), effects);
+  });
 }
 
 void GroupCoordinator::list(GroupFilter filter, Answerer<ListReply> answerer) {

@@ -115,6 +115,10 @@ class GroupCoordinator {
   HostPtr host_of(std::string_view group_id) const { return shards_.host(partition_for(group_id)); }
   std::vector<HostPtr> hosts() const { return shards_.all(); }
 
+  // Runs `operation` in the group's shard, or answers with the reason why that is not possible.
+  template <class Reply, class Operation>
+  void run_for(std::string_view group_id, Answerer<Reply>& answerer, Operation operation);
+
   // Answers with what `describe` returns for each group, called with its shard and id, in the order of
   // `group_ids`. An empty id is refused with `for_empty_id` unless that is kNone.
   template <class Description, class Describe>

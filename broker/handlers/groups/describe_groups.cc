@@ -1,8 +1,7 @@
 #include "broker/handlers/groups/apis.h"
 
 #include "broker/access.h"
-#include "broker/handlers/groups/group_access.h"
-#include "broker/handlers/repeats.h"
+#include "broker/handlers/groups/group_messages.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::broker {
@@ -16,7 +15,7 @@ using DescribedGroup = DescribeGroupsResponse::DescribedGroup;
 // Before KIP-1043, an unknown group was returned as DEAD without an error.
 constexpr std::int16_t kFirstVersionWithNotFound = 6;
 
-DescribedGroup described(groups::GroupDescription&& group, const Access& access, std::int16_t version,
+DescribedGroup described(groups::GroupDescription& group, const Access& access, std::int16_t version,
                          bool with_operations) {
   DescribedGroup out;
   const bool hidden = group.error == ErrorCode::kGroupIdNotFound && version < kFirstVersionWithNotFound;
@@ -48,21 +47,12 @@ DescribedGroup described(groups::GroupDescription&& group, const Access& access,
 
 void handle_describe_groups(const dispatch::RequestContext& context, groups::GroupCoordinator& groups,
                             DescribeGroupsRequest&& request, dispatch::Reply<DescribeGroupsResponse> reply) {
-  drop_repeats(request.groups);
-  const Access access(context);
-  auto hidden = take_hidden<groups::GroupDescription>(request.groups, access);
-  groups.describe(
-      std::move(request.groups),
-      [access, hidden = std::move(hidden), with_operations = request.include_authorized_operations,
-       reply = std::move(reply)](std::vector<groups::GroupDescription>&& all) mutable {
-        std::ranges::move(hidden, std::back_inserter(all));
-        DescribeGroupsResponse response;
-        response.groups.reserve(all.size());
-        for (auto& group : all) {
-          response.groups.push_back(described(std::move(group), access, reply.version(), with_operations));
-        }
-        reply.send(response);
-      });
+  const auto convert = [version = reply.version(), with_operations = request.include_authorized_operations](
+                           auto& group, const Access& access) {
+    return described(group, access, version, with_operations);
+  };
+  send_descriptions(Access(context), groups, &groups::GroupCoordinator::describe, /*is_served=*/true,
+                    std::move(request.groups), std::move(reply), convert);
 }
 
 }  // namespace barnabas::broker

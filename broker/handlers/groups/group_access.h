@@ -26,21 +26,6 @@ inline protocol::ErrorCode subscription_refusal(const Access& access, const std:
                                                       : protocol::ErrorCode::kTopicAuthorizationFailed;
 }
 
-// Removes the groups that the client may not describe, and returns their descriptions with the error.
-template <class Description>
-std::vector<Description> take_hidden(std::vector<std::string>& group_ids, const Access& access) {
-  std::vector<Description> hidden;
-  if (!access.is_limited()) return hidden;
-  std::erase_if(group_ids, [&](const std::string& id) {
-    if (access.allows_group(Operation::kDescribe, id)) return false;
-    Description& refused = hidden.emplace_back();
-    refused.group_id = id;
-    refused.error = protocol::ErrorCode::kGroupAuthorizationFailed;
-    return true;
-  });
-  return hidden;
-}
-
 inline constexpr const char* kHiddenTopics =
     "The group has described topic(s) that the client is not authorized to describe.";
 

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "broker/access.h"
-#include "broker/handlers/groups/group_access.h"
+#include "broker/handlers/groups/group_messages.h"
 #include "broker/handlers/repeats.h"
 #include "common/text.h"
 #include "controller/managers/topic_name.h"
@@ -97,13 +97,9 @@ std::optional<std::vector<groups::streams::TaskOffset>> task_offsets_of(
 
 groups::streams::HeartbeatCommand command_of(const dispatch::RequestContext& context,
                                              StreamsGroupHeartbeatRequest&& request) {
-  groups::streams::HeartbeatCommand command;
-  command.group_id = std::move(request.group_id);
-  command.member_id = std::move(request.member_id);
-  command.member_epoch = request.member_epoch;
+  auto command = heartbeat_command<groups::streams::HeartbeatCommand>(context, request);
   command.endpoint_epoch = request.endpoint_information_epoch;
   command.instance_id = std::move(request.instance_id);
-  command.rack_id = std::move(request.rack_id);
   command.rebalance_timeout_ms = request.rebalance_timeout_ms;
   if (request.topology) command.topology = topology_of(std::move(*request.topology));
   command.active = tasks_of(request.active_tasks);
@@ -123,8 +119,6 @@ groups::streams::HeartbeatCommand command_of(const dispatch::RequestContext& con
   command.task_end_offsets = task_offsets_of(std::move(request.task_end_offsets));
   command.is_of_version_1 = context.api_version >= 1;
   command.shuts_application_down = request.shutdown_application;
-  command.client_id = context.client_id_or_empty();
-  command.client_host = context.client_host();
   return command;
 }
 
@@ -187,12 +181,7 @@ std::vector<StreamsGroupHeartbeatResponse::TopicPartition> partitions_of(
 
 StreamsGroupHeartbeatResponse response_of(groups::streams::HeartbeatReply&& told) {
   using TaskIds = StreamsGroupHeartbeatResponse::TaskIds;
-  StreamsGroupHeartbeatResponse response;
-  response.error_code = static_cast<std::int16_t>(told.error);
-  if (!told.error_message.empty()) response.error_message = std::move(told.error_message);
-  response.member_id = std::move(told.member_id);
-  response.member_epoch = told.member_epoch;
-  response.heartbeat_interval_ms = told.heartbeat_interval_ms;
+  auto response = heartbeat_response<StreamsGroupHeartbeatResponse>(told);
   response.task_offset_interval_ms = told.task_offset_interval_ms;
   response.acceptable_recovery_lag = told.acceptable_recovery_lag;
   response.topology_description_required = told.asks_for_description;
@@ -414,22 +403,15 @@ void add_description(const groups::streams::EncodedDescription& encoded,
   if (is_read) out.topology_description = std::move(description);
 }
 
-StreamsGroupDescribeResponse::DescribedGroup described(groups::streams::Description&& group,
+StreamsGroupDescribeResponse::DescribedGroup described(groups::streams::Description& group,
                                                        const Access& access, bool with_operations,
                                                        bool with_description) {
   hide_topology(group, access);
-  StreamsGroupDescribeResponse::DescribedGroup out;
-  out.group_id = std::move(group.group_id);
-  out.error_code = static_cast<std::int16_t>(group.error);
-  if (!group.error_message.empty()) out.error_message = std::move(group.error_message);
-  out.group_state = std::move(group.state);
-  out.group_epoch = group.epoch;
-  out.assignment_epoch = group.target_epoch;
+  auto out = described_group<StreamsGroupDescribeResponse>(group, access, with_operations);
   for (auto& member : group.members) out.members.push_back(member_of(std::move(member)));
   if (group.topology_epoch) out.topology = topology_of(*group.topology_epoch, std::move(group.subtopologies));
   if (group.error != ErrorCode::kNone) return out;
   out.assignor_name = std::string(groups::streams::kAssignorName);
-  if (with_operations) out.authorized_operations = access.operations_on(ResourceType::kGroup, out.group_id);
   if (with_description) add_description(group.topology_description, out);
   return out;
 }
@@ -439,31 +421,13 @@ StreamsGroupDescribeResponse::DescribedGroup described(groups::streams::Descript
 void handle_streams_group_describe(const dispatch::RequestContext& context,
                                    const StreamsGroupService& service, StreamsGroupDescribeRequest&& request,
                                    dispatch::Reply<StreamsGroupDescribeResponse> reply) {
-  const Access access(context);
-  if (!is_served(service)) {
-    StreamsGroupDescribeResponse response;
-    for (std::string& id : request.group_ids) {
-      groups::streams::Description refused;
-      refused.group_id = std::move(id);
-      refused.error = ErrorCode::kUnsupportedVersion;
-      response.groups.push_back(described(std::move(refused), access, false, false));
-    }
-    return reply.send(response);
-  }
-  drop_repeats(request.group_ids);
-  auto hidden = take_hidden<groups::streams::Description>(request.group_ids, access);
-  service.groups.describe_streams(
-      std::move(request.group_ids),
-      [access, hidden = std::move(hidden), with_operations = request.include_authorized_operations,
-       with_description = request.include_topology_description,
-       reply = std::move(reply)](std::vector<groups::streams::Description>&& all) mutable {
-        std::ranges::move(hidden, std::back_inserter(all));
-        StreamsGroupDescribeResponse whole;
-        for (groups::streams::Description& group : all) {
-          whole.groups.push_back(described(std::move(group), access, with_operations, with_description));
-        }
-        reply.send(whole);
-      });
+  const auto convert = [with_operations = request.include_authorized_operations,
+                        with_description = request.include_topology_description](auto& group,
+                                                                                 const Access& access) {
+    return described(group, access, with_operations, with_description);
+  };
+  send_descriptions(Access(context), service.groups, &groups::GroupCoordinator::describe_streams,
+                    is_served(service), std::move(request.group_ids), std::move(reply), convert);
 }
 
 namespace {
@@ -509,8 +473,7 @@ void handle_streams_group_topology_description_update(
     dispatch::Reply<protocol::StreamsGroupTopologyDescriptionUpdateResponse> reply) {
   auto answer = [reply = std::move(reply)](groups::MemberReply&& told) mutable {
     protocol::StreamsGroupTopologyDescriptionUpdateResponse response;
-    response.error_code = static_cast<std::int16_t>(told.error);
-    if (!told.error_message.empty()) response.error_message = std::move(told.error_message);
+    take_error(response, told);
     reply.send(response);
   };
   if (!is_served(service)) return answer({ErrorCode::kUnsupportedVersion, ""});

@@ -18,11 +18,8 @@ constexpr std::int16_t kFirstVersionThatNamesTheProtocol = 5;
 void handle_sync_group(const dispatch::RequestContext& context, groups::GroupCoordinator& groups,
                        SyncGroupRequest&& request, dispatch::Reply<SyncGroupResponse> reply) {
   if (context.api_version >= kFirstVersionThatNamesTheProtocol &&
-      (!request.protocol_type || !request.protocol_name)) {
-    SyncGroupResponse refusal;
-    refusal.error_code = static_cast<std::int16_t>(ErrorCode::kInconsistentGroupProtocol);
-    return reply.send(refusal);
-  }
+      (!request.protocol_type || !request.protocol_name))
+    return refuse_request(reply, ErrorCode::kInconsistentGroupProtocol);
   if (!Access(context).allows_group(Operation::kRead, request.group_id))
     return refuse_request(reply, ErrorCode::kGroupAuthorizationFailed);
   groups::SyncCommand command;

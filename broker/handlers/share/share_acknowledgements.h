@@ -30,9 +30,25 @@ struct Acknowledgements {
   std::map<SharePartitionId, std::vector<share::AcknowledgeBatch>> batches = {};
 };
 
-template <class Topics>
-void add_batches(Acknowledgements& acknowledgements, Topics&& topics) {
-  for (auto& topic : topics) {
+template <class Request>
+protocol::ErrorCode check_share_member(const ShareService& service, const Access& access,
+                                       const Request& request) {
+  if (!service.is_served()) return protocol::ErrorCode::kUnsupportedVersion;
+  if (!access.allows_group(Operation::kRead, request.group_id.value_or("")))
+    return protocol::ErrorCode::kGroupAuthorizationFailed;
+  const bool is_valid = request.group_id && request.member_id && !request.member_id->empty() &&
+                        request.member_id->size() <= kMaxShareMemberIdLength;
+  return is_valid ? protocol::ErrorCode::kNone : protocol::ErrorCode::kInvalidRequest;
+}
+
+// The request must have passed check_share_member.
+template <class Request>
+void take_acknowledgements(Acknowledgements& acknowledgements, Request& request, std::int16_t version) {
+  acknowledgements.group_id = *request.group_id;
+  acknowledgements.member_id = *request.member_id;
+  acknowledgements.may_renew = version >= kFirstVersionWithRenewal;
+  acknowledgements.is_renewal = request.is_renew_ack;
+  for (auto& topic : request.topics) {
     for (auto& partition : topic.partitions) {
       auto& batches = acknowledgements.batches[{topic.topic_id, partition.partition_index}];
       for (auto& batch : partition.acknowledgement_batches) {

@@ -23,13 +23,8 @@ using share::ShareSessions;
 constexpr std::int8_t kRecordLimitMode = 1;  // KIP-1206
 
 ErrorCode check(const ShareService& service, const Access& access, const ShareFetchRequest& request) {
-  if (!service.is_served()) return ErrorCode::kUnsupportedVersion;
-  if (!access.allows_group(Operation::kRead, request.group_id.value_or("")))
-    return ErrorCode::kGroupAuthorizationFailed;
-  if (!request.group_id || !request.member_id || request.member_id->empty() ||
-      request.member_id->size() > kMaxShareMemberIdLength) {
-    return ErrorCode::kInvalidRequest;
-  }
+  if (const ErrorCode error = check_share_member(service, access, request); error != ErrorCode::kNone)
+    return error;
   const bool reads_nothing = request.max_bytes == 0 && request.min_bytes == 0 && request.max_records == 0 &&
                              request.max_wait_ms == 0;
   if (request.is_renew_ack && !reads_nothing) return ErrorCode::kInvalidRequest;
@@ -230,15 +225,11 @@ void handle_share_fetch(const dispatch::RequestContext& context, ShareService& s
   auto call = std::make_shared<Call>(service, context.client, std::move(*plan), *request.group_id,
                                      *request.member_id, std::move(reply));
   const Access access = acknowledgements.access;
-  acknowledgements.group_id = *request.group_id;
-  acknowledgements.member_id = *request.member_id;
-  acknowledgements.may_renew = context.api_version >= kFirstVersionWithRenewal;
-  acknowledgements.is_renewal = request.is_renew_ack;
   for (auto& topic : request.topics) {
     std::erase_if(topic.partitions,
                   [](const auto& partition) { return partition.acknowledgement_batches.empty(); });
   }
-  add_batches(acknowledgements, request.topics);
+  take_acknowledgements(acknowledgements, request, context.api_version);
   acknowledge_all(service, std::move(acknowledgements),
                   [call](AcknowledgeResults results) { call->acknowledged(std::move(results)); });
   if (request.is_renew_ack || call->plan().is_final) return call->fetched({});

@@ -3,6 +3,7 @@
 #include "broker/access.h"
 #include "broker/error_mapping.h"
 #include "broker/handlers/repeats.h"
+#include "broker/refuse_request.h"
 #include "coordinators/runtime/gathering.h"
 #include "protocol/error_code.h"
 #include "protocol/messages/list_offsets_request.h"
@@ -13,7 +14,6 @@ namespace {
 
 using coordination::Answerer;
 using coordination::Gathering;
-using groups::share::TopicPartitions;
 using protocol::AlterShareGroupOffsetsRequest;
 using protocol::AlterShareGroupOffsetsResponse;
 using protocol::DeleteShareGroupOffsetsRequest;
@@ -246,15 +246,10 @@ void handle_alter_share_group_offsets(const dispatch::RequestContext& context,
                                       AlterShareGroupOffsetsRequest&& request,
                                       dispatch::Reply<AlterShareGroupOffsetsResponse> reply) {
   AlterShareGroupOffsetsResponse response;
-  if (!serves_share_groups(service.metadata)) {
-    put_error(response, ErrorCode::kUnsupportedVersion);
-    return reply.send(response);
-  }
+  if (!serves_share_groups(service.metadata)) return refuse_request(reply, ErrorCode::kUnsupportedVersion);
   const Access access(context);
-  if (!access.allows_group(Operation::kRead, request.group_id)) {
-    put_error(response, ErrorCode::kGroupAuthorizationFailed);
-    return reply.send(response);
-  }
+  if (!access.allows_group(Operation::kRead, request.group_id))
+    return refuse_request(reply, ErrorCode::kGroupAuthorizationFailed);
   const auto image = service.metadata.get();
   groups::share::AlterOffsetsCommand command;
   command.group_id = std::move(request.group_id);
@@ -291,15 +286,10 @@ void handle_delete_share_group_offsets(const dispatch::RequestContext& context,
                                        DeleteShareGroupOffsetsRequest&& request,
                                        dispatch::Reply<DeleteShareGroupOffsetsResponse> reply) {
   DeleteShareGroupOffsetsResponse response;
-  if (!serves_share_groups(service.metadata)) {
-    put_error(response, ErrorCode::kUnsupportedVersion);
-    return reply.send(response);
-  }
+  if (!serves_share_groups(service.metadata)) return refuse_request(reply, ErrorCode::kUnsupportedVersion);
   const Access access(context);
-  if (!access.allows_group(Operation::kDelete, request.group_id)) {
-    put_error(response, ErrorCode::kGroupAuthorizationFailed);
-    return reply.send(response);
-  }
+  if (!access.allows_group(Operation::kDelete, request.group_id))
+    return refuse_request(reply, ErrorCode::kGroupAuthorizationFailed);
   groups::share::DeleteOffsetsCommand command;
   command.group_id = std::move(request.group_id);
   for (auto& topic : request.topics) {

@@ -54,11 +54,8 @@ void handle_elect_leaders(const dispatch::RequestContext& context, const AdminSe
                           ElectLeadersRequest&& request, dispatch::Reply<ElectLeadersResponse> reply) {
   if (!Access(context).allows_cluster(Operation::kAlter))
     return reply.send(cluster_refusal(request, context.api_version));
-  if (request.election_type != 0 && request.election_type != 1) {
-    ElectLeadersResponse refused;
-    refused.error_code = static_cast<std::int16_t>(ErrorCode::kInvalidRequest);
-    return reply.send(refused);
-  }
+  if (request.election_type != 0 && request.election_type != 1)
+    return refuse_request(reply, ErrorCode::kInvalidRequest);
   ElectLeadersCommand command;
   command.type = static_cast<controller::ElectionType>(request.election_type);
   if (request.topic_partitions) {

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "broker/access.h"
+#include "broker/refuse_request.h"
 
 namespace barnabas::broker {
 namespace {
@@ -39,11 +40,7 @@ void handle_list_transactions(const dispatch::RequestContext& context,
   filter.longer_than_ms = request.duration_filter;
   if (request.transactional_id_pattern && !request.transactional_id_pattern->empty()) {
     const auto pattern = std::make_shared<const RE2>(*request.transactional_id_pattern, pattern_options());
-    if (!pattern->ok()) {
-      ListTransactionsResponse response;
-      response.error_code = static_cast<std::int16_t>(ErrorCode::kInvalidRegularExpression);
-      return reply.send(response);
-    }
+    if (!pattern->ok()) return refuse_request(reply, ErrorCode::kInvalidRegularExpression);
     filter.matches = [pattern](std::string_view id) {
       return RE2::FullMatch(re2::StringPiece(id.data(), id.size()), *pattern);
     };
