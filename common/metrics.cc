@@ -337,20 +337,6 @@ bool MetricsRegistry::remove(std::string_view name, const MetricLabels& labels) 
   return found != families_.end() && found->second.metrics.erase(render(labels)) > 0;
 }
 
-MetricsRegistration MetricsRegistry::gauge_of(std::string name, std::string help, MetricLabels labels,
-                                              std::function<double()> read) {
-  return collect(
-      [name = std::move(name), help = std::move(help), labels = std::move(labels),
-       read = std::move(read)](MetricsWriter& writer) { writer.gauge(name, help, labels, read()); });
-}
-
-MetricsRegistration MetricsRegistry::counter_of(std::string name, std::string help, MetricLabels labels,
-                                                std::function<double()> read) {
-  return collect(
-      [name = std::move(name), help = std::move(help), labels = std::move(labels),
-       read = std::move(read)](MetricsWriter& writer) { writer.counter(name, help, labels, read()); });
-}
-
 MetricsRegistration MetricsRegistry::collect(std::function<void(MetricsWriter&)> collector) {
   const MutexLock lock(scraping_);
   collectors_.emplace_back(next_id_, std::move(collector));

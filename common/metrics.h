@@ -185,11 +185,6 @@ class MetricsRegistry {
   // Removes the metric from the output, for example for a deleted topic. Returns false if it does not exist.
   bool remove(std::string_view name, const MetricLabels& labels);
 
-  // Registers a metric whose value is read by a callback at each scrape.
-  [[nodiscard]] MetricsRegistration gauge_of(std::string name, std::string help, MetricLabels labels,
-                                             std::function<double()> read);
-  [[nodiscard]] MetricsRegistration counter_of(std::string name, std::string help, MetricLabels labels,
-                                               std::function<double()> read);
   // Registers a callback that writes many metrics with changing labels, such as one for each partition.
   // Nothing is kept between scrapes. Callbacks run one at a time; one that waits delays only other scrapes.
   [[nodiscard]] MetricsRegistration collect(std::function<void(MetricsWriter&)> collector);

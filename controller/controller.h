@@ -119,15 +119,15 @@ class Controller final : public MetadataWriter {
   // --- topics ---
   void create_topics(CreateTopicsCommand command, Done<std::vector<CreatedTopic>> done) override;
   // Topics are looked up by id if it is not zero, else by name.
-  void delete_topics(std::vector<DeletedTopic> topics, Done<std::vector<DeletedTopic>> done) override;
-  void create_partitions(CreatePartitionsCommand command, Done<std::vector<NamedResult>> done) override;
+  void delete_topics(std::vector<DeletedTopic> topics, Done<std::vector<DeletedTopic>> done);
+  void create_partitions(CreatePartitionsCommand command, Done<std::vector<NamedResult>> done);
   void elect_leaders(ElectLeadersCommand command, Done<std::vector<ElectedPartition>> done);
   void reassign_partitions(ReassignPartitionsCommand command, Done<std::vector<ReassignedPartition>> done);
 
   // --- security: stored and described; nothing is enforced here ---
   // One result per entry, or per filter, in order.
-  void create_acls(std::vector<AclEntry> entries, Done<std::vector<ApiError>> done) override;
-  void delete_acls(std::vector<AclFilter> filters, Done<std::vector<DeletedAcls>> done) override;
+  void create_acls(std::vector<AclEntry> entries, Done<std::vector<ApiError>> done);
+  void delete_acls(std::vector<AclFilter> filters, Done<std::vector<DeletedAcls>> done);
   // One result per user.
   void alter_scram_credentials(AlterScramCommand command, Done<std::vector<NamedResult>> done);
   // Writes the records that `decide` returns for the newest image, which it gets on the controller's thread.

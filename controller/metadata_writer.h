@@ -20,13 +20,7 @@ class MetadataWriter {
   virtual ~MetadataWriter() = default;
 
   virtual void create_topics(CreateTopicsCommand command, Done<std::vector<CreatedTopic>> done) = 0;
-  // Topics are looked up by id if it is not zero, else by name.
-  virtual void delete_topics(std::vector<DeletedTopic> topics, Done<std::vector<DeletedTopic>> done) = 0;
-  virtual void create_partitions(CreatePartitionsCommand command, Done<std::vector<NamedResult>> done) = 0;
   virtual void alter_configs(AlterConfigsCommand command, Done<std::vector<AlteredResource>> done) = 0;
-  // One result per entry, or per filter, in order.
-  virtual void create_acls(std::vector<AclEntry> entries, Done<std::vector<ApiError>> done) = 0;
-  virtual void delete_acls(std::vector<AclFilter> filters, Done<std::vector<DeletedAcls>> done) = 0;
 
   // --- for a broker about itself ---
   virtual void allocate_producer_ids(std::int32_t broker, std::int64_t broker_epoch,

@@ -42,8 +42,6 @@ class Connection {
   // Longer frames close the connection. The initial value comes from the listener's options; it can be small
   // before authentication and raised afterwards.
   virtual void set_max_frame_bytes(std::int32_t bytes) = 0;
-  // Limit of requests delivered but not yet answered. Default 1, as in Kafka.
-  virtual void set_max_in_flight(int requests) = 0;
   // The next complete frame after the one passed to on_frame; empty if none has arrived. Valid until
   // take_next().
   virtual ByteView peek_next() const = 0;

@@ -32,7 +32,7 @@ struct ListenerOptions {
   // (pacing.h).
   std::string congestion_control = {};
   std::int32_t max_frame_bytes = 104'857'600;  // socket.request.max.bytes; initial value of each connection
-  int max_in_flight = 1;                       // unanswered requests per connection; initial value too
+  int max_in_flight = 1;                       // unanswered requests per connection; 1 in Kafka
   std::int64_t idle_timeout_ms = 600'000;      // connections.max.idle.ms; < 0: never
   std::int64_t frame_timeout_ms = 0;           // from a frame's first byte to its last; 0: idle timeout only
   // While the memory budget is exhausted, a frame incomplete for longer than this closes its connection.

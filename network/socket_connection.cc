@@ -85,7 +85,7 @@ SocketConnection::SocketConnection(std::shared_ptr<ConnectionGroup> group, int s
       transport_(make_transport(group_->options(), socket)),
       input_(group_->arena(), group_->budget(), group_->options().max_frame_bytes),
       logged_in_(group_->options().login_timeout_ms <= 0) {
-  set_max_in_flight(group_->options().max_in_flight);
+  max_in_flight_ = std::max(1, group_->options().max_in_flight);
 }
 
 void SocketConnection::open() {

@@ -37,7 +37,6 @@ class SocketConnection final : public Connection,
 
   const ConnectionInfo& info() const override { return info_; }
   void set_max_frame_bytes(std::int32_t bytes) override { input_.set_max_frame_bytes(bytes); }
-  void set_max_in_flight(int requests) override { max_in_flight_ = requests < 1 ? 1 : requests; }
   ByteView peek_next() const override;
   Request take_next() override;
   void close(std::string_view reason) override;

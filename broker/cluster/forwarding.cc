@@ -38,8 +38,6 @@
 namespace barnabas::broker {
 namespace {
 
-using protocol::ErrorCode;
-
 constexpr std::chrono::milliseconds kForwardTimeout(30'000);
 
 // The client's principal, after a version.

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "broker/cluster/forwarding.h"
-#include "client/admin/acls.h"
 #include "controller/managers/assignment.h"
 #include "protocol/header.h"
 #include "protocol/messages/allocate_producer_ids_request.h"
@@ -16,14 +15,8 @@
 #include "protocol/messages/alter_partition_response.h"
 #include "protocol/messages/assign_replicas_to_dirs_request.h"
 #include "protocol/messages/assign_replicas_to_dirs_response.h"
-#include "protocol/messages/create_acls_response.h"
-#include "protocol/messages/create_partitions_request.h"
-#include "protocol/messages/create_partitions_response.h"
 #include "protocol/messages/create_topics_request.h"
 #include "protocol/messages/create_topics_response.h"
-#include "protocol/messages/delete_acls_response.h"
-#include "protocol/messages/delete_topics_request.h"
-#include "protocol/messages/delete_topics_response.h"
 #include "protocol/messages/envelope_response.h"
 #include "protocol/messages/incremental_alter_configs_request.h"
 #include "protocol/messages/incremental_alter_configs_response.h"
@@ -232,67 +225,6 @@ void RemoteController::create_topics(controller::CreateTopicsCommand command,
       });
 }
 
-void RemoteController::delete_topics(std::vector<controller::DeletedTopic> topics,
-                                     Done<std::vector<controller::DeletedTopic>> done) {
-  protocol::DeleteTopicsRequest request;
-  request.timeout_ms = static_cast<std::int32_t>(kChangeTimeout.count());
-  for (const controller::DeletedTopic& wanted : topics) {
-    auto& topic = request.topics.emplace_back();
-    if (wanted.id.is_zero()) topic.name = wanted.name;
-    topic.topic_id = wanted.id;
-  }
-  client_.ask<protocol::DeleteTopicsResponse>(
-      std::move(request), kChangeTimeout,
-      [topics = std::move(topics),
-       done = std::move(done)](Outcome<protocol::DeleteTopicsResponse> response) mutable {
-        for (controller::DeletedTopic& topic : topics) {
-          if (!response) {
-            topic.error = error_of(response.error());
-            continue;
-          }
-          topic.error = ApiError(ErrorCode::kUnknownServerError);
-          for (const auto& result : response->responses)
-            if (topic.id.is_zero() ? result.name == topic.name : result.topic_id == topic.id)
-              topic.error = error_of(result.error_code, result.error_message);
-        }
-        done(std::move(topics));
-      });
-}
-
-void RemoteController::create_partitions(controller::CreatePartitionsCommand command,
-                                         Done<std::vector<controller::NamedResult>> done) {
-  protocol::CreatePartitionsRequest request;
-  request.timeout_ms = static_cast<std::int32_t>(kChangeTimeout.count());
-  request.validate_only = command.validate_only;
-  std::vector<controller::NamedResult> results;
-  for (controller::GrowTopic& wanted : command.topics) {
-    auto& topic = request.topics.emplace_back();
-    topic.name = wanted.name;
-    topic.count = wanted.partitions;
-    topic.assignments.reset();
-    if (wanted.assignments) {
-      topic.assignments.emplace();
-      for (auto& brokers : *wanted.assignments)
-        topic.assignments->emplace_back().broker_ids = std::move(brokers);
-    }
-    results.emplace_back(std::move(wanted.name), ApiError(ErrorCode::kUnknownServerError));
-  }
-  client_.ask<protocol::CreatePartitionsResponse>(
-      std::move(request), kChangeTimeout,
-      [results = std::move(results),
-       done = std::move(done)](Outcome<protocol::CreatePartitionsResponse> response) mutable {
-        for (controller::NamedResult& result : results) {
-          if (!response) {
-            result.error = error_of(response.error());
-            continue;
-          }
-          for (const auto& one : response->results)
-            if (one.name == result.name) result.error = error_of(one.error_code, one.error_message);
-        }
-        done(std::move(results));
-      });
-}
-
 void RemoteController::alter_configs_for(const dispatch::ClientConnection* asker,
                                          controller::AlterConfigsCommand command,
                                          Done<std::vector<controller::AlteredResource>> done) {
@@ -320,44 +252,6 @@ void RemoteController::alter_configs_for(const dispatch::ClientConnection* asker
         config.config_operation = static_cast<std::int8_t>(change.operation);
       },
       std::move(answered));
-}
-
-void RemoteController::create_acls(std::vector<controller::AclEntry> entries,
-                                   Done<std::vector<ApiError>> done) {
-  client_.ask<protocol::CreateAclsResponse>(
-      client::create_acls_request(entries), kChangeTimeout,
-      [count = entries.size(),
-       done = std::move(done)](Outcome<protocol::CreateAclsResponse> response) mutable {
-        std::vector<ApiError> errors(count, ApiError(ErrorCode::kUnknownServerError));
-        for (std::size_t i = 0; i < count; ++i) {
-          if (!response)
-            errors[i] = error_of(response.error());
-          else if (i < response->results.size())
-            errors[i] = error_of(response->results[i].error_code, response->results[i].error_message);
-        }
-        done(std::move(errors));
-      });
-}
-
-void RemoteController::delete_acls(std::vector<controller::AclFilter> filters,
-                                   Done<std::vector<controller::DeletedAcls>> done) {
-  client_.ask<protocol::DeleteAclsResponse>(client::delete_acls_request(filters), kChangeTimeout,
-                                            [count = filters.size(), done = std::move(done)](
-                                                Outcome<protocol::DeleteAclsResponse> response) mutable {
-                                              std::vector<controller::DeletedAcls> results(count);
-                                              for (std::size_t i = 0; i < count; ++i) {
-                                                if (!response) {
-                                                  results[i].error = error_of(response.error());
-                                                } else if (i < response->filter_results.size()) {
-                                                  const auto& result = response->filter_results[i];
-                                                  results[i].error =
-                                                      error_of(result.error_code, result.error_message);
-                                                  for (const auto& acl : result.matching_acls)
-                                                    results[i].entries.push_back(client::acl_of(acl, acl));
-                                                }
-                                              }
-                                              done(std::move(results));
-                                            });
 }
 
 void RemoteController::allocate_producer_ids(std::int32_t broker, std::int64_t broker_epoch,

@@ -24,10 +24,6 @@ class RemoteController final : public controller::MetadataWriter {
   // Calls back when this broker knows the topics, too, because clients use them at once.
   void create_topics(controller::CreateTopicsCommand command,
                      Done<std::vector<controller::CreatedTopic>> done) override;
-  void delete_topics(std::vector<controller::DeletedTopic> topics,
-                     Done<std::vector<controller::DeletedTopic>> done) override;
-  void create_partitions(controller::CreatePartitionsCommand command,
-                         Done<std::vector<controller::NamedResult>> done) override;
   void alter_configs(controller::AlterConfigsCommand command,
                      Done<std::vector<controller::AlteredResource>> done) override {
     alter_configs_for(nullptr, std::move(command), std::move(done));
@@ -36,10 +32,6 @@ class RemoteController final : public controller::MetadataWriter {
   // cordon only in an envelope.
   void alter_configs_for(const dispatch::ClientConnection* asker, controller::AlterConfigsCommand command,
                          Done<std::vector<controller::AlteredResource>> done);
-  void create_acls(std::vector<controller::AclEntry> entries,
-                   Done<std::vector<controller::ApiError>> done) override;
-  void delete_acls(std::vector<controller::AclFilter> filters,
-                   Done<std::vector<controller::DeletedAcls>> done) override;
   void allocate_producer_ids(std::int32_t broker, std::int64_t broker_epoch,
                              Done<controller::ApiResult<controller::ProducerIdBlock>> done) override;
   void assign_directories(std::int32_t broker, std::int64_t broker_epoch,

@@ -12,8 +12,6 @@ namespace barnabas::broker {
 
 namespace {
 
-using protocol::ErrorCode;
-
 constexpr std::array<std::string_view, 10> kPerListenerOnly = {"ssl.key.password",
                                                                "ssl.keystore.certificate.chain",
                                                                "ssl.keystore.key",

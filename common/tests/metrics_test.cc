@@ -149,8 +149,10 @@ TEST(Summary, BucketErrorIsAtMostSixPercent) {
 
 TEST_F(MetricsTest, ReadsCallbacksAndCollectorsWhileRegistered) {
   double value = 1;
-  auto gauge = registry.gauge_of("asked", "Help.", {{"l", "v"}}, [&] { return value; });
-  const auto counter = registry.counter_of("asked_total", "Help.", {}, [&] { return 2 * value; });
+  auto gauge =
+      registry.collect([&](MetricsWriter& writer) { writer.gauge("asked", "Help.", {{"l", "v"}}, value); });
+  const auto counter =
+      registry.collect([&](MetricsWriter& writer) { writer.counter("asked_total", "Help.", {}, 2 * value); });
   {
     const auto collector = registry.collect([&](MetricsWriter& writer) {
       for (int partition = 0; partition < 3; ++partition)

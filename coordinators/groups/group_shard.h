@@ -55,7 +55,6 @@ class GroupShard {
   GroupShard(const GroupShard&) = delete;
   GroupShard& operator=(const GroupShard&) = delete;
 
-  ClassicProtocol& classic() { return classic_; }
   OffsetRules& offsets() { return offset_rules_; }
   ShareRequests share_requests() { return {table_, shares_}; }
   GroupQueries queries() const { return {table_, offsets_, classic_, consumers_, shares_, streams_}; }
@@ -119,9 +118,7 @@ class GroupShard {
   // For tests and metrics.
   const GroupTable& table() const { return table_; }
   const OffsetStore& committed() const { return offsets_; }
-  const consumer::Protocol& consumers() const { return consumers_; }
   const share::Protocol& shares() const { return shares_; }
-  const streams::Protocol& streams_groups() const { return streams_; }
 
  private:
   // Removes offsets and share group states of topics that do not exist.

@@ -6,7 +6,6 @@
 
 namespace barnabas::share {
 
-using ShareStateHost = coordination::ShardHost<ShareStateShard>;
 using ShareStateShards = coordination::ShardTable<ShareStateShard>;
 
 }  // namespace barnabas::share

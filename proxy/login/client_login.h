@@ -56,7 +56,6 @@ class ClientLogin final : public network::ResponseSink,
  private:
   const network::ConnectionInfo& info() const override { return info_; }
   void set_max_frame_bytes(std::int32_t) override {}
-  void set_max_in_flight(int) override {}
   ByteView peek_next() const override { return {}; }
   network::Request take_next() override { return {}; }
   void close(std::string_view reason) override;

@@ -62,7 +62,6 @@ class Arrived final : public network::Connection {
   }
   const network::ConnectionInfo& info() const override { return info_; }
   void set_max_frame_bytes(std::int32_t) override {}
-  void set_max_in_flight(int) override {}
   void close(std::string_view) override {}
   void post(Task task) override { task(); }
   std::uint64_t bytes_in() const override { return 0; }
