@@ -310,6 +310,7 @@ TEST_F(LongFetchesTest, ANewLeaderEndsTheWaitingFetchOfAFollower) {
   std::int32_t partition = 0;
   eventually([&] { return leader_of(1, "first", partition = (partition + 1) % 3) == 1; });
   eventually([&] { return stable_end(1, partition) == 0; });
+  // The leader holds fetches only briefly for this long after the creation.
   std::this_thread::sleep_for(std::chrono::milliseconds(broker::FollowerHurry::kLastsMs + 200));
 
   protocol::FetchRequest request;

@@ -63,7 +63,7 @@ TEST(StopSignalsDeathTest, SecondSignalEndsTheProcessImmediately) {
     signals.started();
     ::kill(::getpid(), SIGTERM);
     signals.wait();
-    std::this_thread::sleep_for(std::chrono::milliseconds(1100));
+    std::this_thread::sleep_for(std::chrono::milliseconds(1100));  // signals within a second count as one
     ::kill(::getpid(), SIGTERM);
     ::sleep(60);
   };

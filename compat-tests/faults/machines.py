@@ -10,7 +10,7 @@ from faults.disks import Disk, ImageDisk
 from harness import calls
 from harness.broker import Broker, Settings
 from harness.nodes import CLUSTER_ID, REPLICATED
-from harness.waiting import eventually
+from harness.waiting import eventually, throughout
 from zookeeper.server import ZooKeeper
 
 # How the nodes find each other: controller.quorum.voters, controller.quorum.bootstrap.servers, or
@@ -154,6 +154,16 @@ class Cluster:
 
         eventually(f"{topic} has a leader that knows its end", is_known)
         return ends[-1]
+
+    def check_no_shorter_log_leads(self, topic: str, records: int, seconds: float) -> None:
+        """For so long, no broker may serve partition 0 with fewer records. None needs to answer."""
+        def serves_fewer(node: Machine) -> bool:
+            with contextlib.suppress(OSError):
+                return 0 <= calls.end_offset(node.address, topic, seconds=0.3) < records
+            return False
+
+        throughout(f"no leader lacks records of {topic}", lambda: not any(map(serves_fewer, self.brokers)),
+                   seconds)
 
     def close(self) -> None:
         for node in self.nodes:

@@ -7,6 +7,7 @@ import signal
 import socket
 import subprocess
 import time
+import urllib.request
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Self
@@ -166,6 +167,12 @@ class Broker:
 
     def log(self) -> str:
         return (self.folder / "broker.log").read_text(errors="replace")
+
+    def waiting_fetches(self) -> float:
+        """How many fetches wait for records, by the metrics of Barnabas."""
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.admin_port}/metrics", timeout=10) as response:
+            return sum(float(line.split()[-1]) for line in response
+                       if b'purgatorysize{delayedOperation="Fetch"}' in line)
 
     def tool(self, call: str, stdin: str = "") -> str:
         """Runs one of our tools against this node, such as `topics --list`. Returns its output."""

@@ -44,10 +44,10 @@ def produce(address: str, topic: str, partition: int = 0, size: int = 100, produ
     return int(answer["Responses"][0]["PartitionResponses"][0]["ErrorCode"])
 
 
-def end_offset(address: str, topic: str) -> int:
+def end_offset(address: str, topic: str, seconds: float = 10) -> int:
     """Of partition 0; -1 after an error."""
     topics = [{"Name": topic, "Partitions": [{"PartitionIndex": 0, "Timestamp": -1}]}]
-    answer = ask(address, "ListOffsets", {"ReplicaId": -1, "Topics": topics})
+    answer = ask(address, "ListOffsets", {"ReplicaId": -1, "Topics": topics}, seconds=seconds)
     return int(answer["Topics"][0]["Partitions"][0]["Offset"])
 
 

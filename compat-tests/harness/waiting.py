@@ -1,4 +1,4 @@
-"""Waits for a condition."""
+"""Waits for a condition, or checks that it lasts."""
 import contextlib
 import time
 from collections.abc import Callable
@@ -21,3 +21,17 @@ def wait(what: str, condition: Callable[[], object], seconds: float = 40, pause:
 def eventually(what: str, condition: Callable[[], object], seconds: float = 40) -> float:
     """wait() for requests: a node that does not answer, or does not know a name yet, is asked again."""
     return wait(what, condition, seconds, 0.05, (OSError, KeyError))
+
+
+def throughout(what: str, condition: Callable[[], object], seconds: float, pause: float = 0.1,
+               despite: tuple[type[Exception], ...] = ()) -> None:
+    """Fails as soon as the condition does not hold. The last look begins after `seconds`. A look that raises
+    an exception of `despite` does not count."""
+    began = time.monotonic()
+    while True:
+        passed = time.monotonic() - began
+        with contextlib.suppress(*despite):
+            assert condition(), f"not true after {passed:.1f} s: {what}"
+        if passed >= seconds:
+            return
+        time.sleep(pause)

@@ -1,9 +1,9 @@
 """What clients do with delegation tokens, step by step."""
-import time
 from collections.abc import Iterator
 from typing import Any
 
 from access.gate import context_with
+from harness.waiting import wait
 from harness.wire import Connection, TokenUser, User
 from security.token_world import SECOND, World, create, created, credentials, described, expire, log_in, renew
 
@@ -92,7 +92,8 @@ def ends(world: World) -> Steps:
     names = {**world.names, short["TokenId"]: "short"}
     yield "describe after the deletion", described(world.alice, names, ("User:alice",))
     yield "expire in 0 ms", expire(world.alice, short, 0)
-    time.sleep(3)  # the controller deletes expired tokens each second
+    wait("the controller deletes the expired token", lambda: all(
+        token["TokenId"] != "short" for token in described(world.alice, names, ("User:alice",))["Tokens"]))
     world.settle()
     yield "renew an expired token", renew(world.alice, short, -1)
     yield "describe after the expiry", described(world.alice, names, ("User:alice",))

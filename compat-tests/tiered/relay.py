@@ -36,6 +36,7 @@ class Fault:
     seen: int = 0
     hits: list[str] = field(default_factory=list)
     ended: threading.Event = field(default_factory=threading.Event)
+    delivered: threading.Event = field(default_factory=threading.Event)  # a late or changed request
 
     def takes(self, line: str) -> bool:
         if self.ended.is_set() or not re.search(self.pattern, line):
@@ -107,6 +108,7 @@ class Handler(BaseHTTPRequestHandler):
         elif kind not in ("away", "hold before", "hold after"):
             time.sleep(0.8 if kind == "slow" else 0)
             status, headers, content = self.forward(changed(body) if kind == "changed upload" else body)
+            fault.delivered.set()
             self.reply(status, headers, changed(content) if kind == "other bytes" else content, kind == "cut")
 
     def do_PUT(self) -> None:

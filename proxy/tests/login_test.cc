@@ -102,6 +102,7 @@ TEST_F(LoginProxyTest, SessionsOfClientsEndUnlessTheyAreRenewed) {
   TestClient client(port());
   ASSERT_EQ(log_in(client), ErrorCode::kNone);
   EXPECT_EQ(ask_principal(client), "User:proxy");
+  // Sessions run in real time. One session outlasts each of the next two pauses, but not both.
   std::this_thread::sleep_for(milliseconds(1'100));
   EXPECT_EQ(log_in(client), ErrorCode::kNone);
   std::this_thread::sleep_for(milliseconds(1'100));

@@ -7,7 +7,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 
 from harness.layouts import add_proxy
 from harness.nodes import start_all
-from harness.waiting import eventually
+from harness.waiting import eventually, throughout
 
 pytestmark = pytest.mark.quick
 SETTINGS = {"share.coordinator.state.topic.num.partitions": 1, "offsets.topic.num.partitions": 1,
@@ -242,8 +242,7 @@ def test_letters_wait_while_the_login_between_brokers_fails(new_service):
     eventually("the topic has its leader",
                lambda: call(service, "Metadata", asked)["Topics"][0]["Partitions"][0]["LeaderId"] == 3)
     consume(service, orders, 0, [REJECT, ACCEPT])
-    time.sleep(3)
-    assert start_offset(service) == [0], "the record is not archived without its letter"
+    throughout("the record is not archived without its letter", lambda: start_offset(service) == [0], 3)
     restart_with(users)
     assert read(service, "dlq.kept", 0, 1) == {0: letter(0, 1, REJECTED, False)}
 

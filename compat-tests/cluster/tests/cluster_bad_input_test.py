@@ -3,8 +3,8 @@
 The tests share one cluster. Nothing that it has acknowledged may be lost.
 """
 import hashlib
+import re
 import shutil
-import time
 from itertools import permutations
 
 import pytest
@@ -14,7 +14,7 @@ from cluster.writer import Writer
 from harness.broker import Broker
 from harness.nodes import CLUSTER_ID, start_all
 from harness.preload import preloading
-from harness.waiting import wait
+from harness.waiting import throughout, wait
 
 pytestmark = pytest.mark.xdist_group("bad-input")
 HOUR = 3600
@@ -90,9 +90,15 @@ def test_lost_disk(cluster):
     two.stop()
     shutil.rmtree(two.data)
     one.kill()
+
+    def epochs_led():
+        return [set(re.findall(rf"Quorum epoch (\d+), leader {node}\b", cluster.brokers[node].log()))
+                for node in (2, 3)]
+
+    before = epochs_led()
     two.launch()
     three.launch()
-    time.sleep(8)
+    throughout("neither is elected", lambda: epochs_led() == before, 8)
     start_all([one])
     for node in (two, three):
         node.wait_open()

@@ -4,14 +4,15 @@ It claims to be a follower with offsets and epochs that do not exist, and a brok
 nodes must answer as Apache Kafka does without ACLs, which --peer shows, and keep their in-sync replicas, high
 watermarks and records.
 """
-import time
 import uuid
 
 import pytest
 
 from cluster.brokers import BROKERS, Brokers
+from harness import calls
 from harness.broker import broker_kind
 from harness.codec import frame
+from harness.waiting import eventually
 from harness.wire import Connection
 
 pytestmark = [pytest.mark.quick, pytest.mark.xdist_group("foreign")]
@@ -43,7 +44,10 @@ def cluster(options, tmp_path_factory):
     with Brokers.combined([broker_kind(options.peer)] * 3, tmp_path_factory.mktemp("foreign")) as made:
         made.start()
         made.fill(partitions=1)
-        time.sleep(1)
+        eventually("all brokers know the in-sync replicas", lambda: all(
+            len(calls.partitions(node.address)["orders", 0]["IsrNodes"]) == 3 for node in made.nodes()))
+        eventually("the records are committed",
+                   lambda: any(calls.end_offset(node.address, "orders") == 200 for node in made.nodes()))
         yield made
 
 

@@ -2,6 +2,7 @@
 import json
 import re
 import time
+from pathlib import Path
 
 import pytest
 
@@ -117,7 +118,8 @@ def ours(tmp_path):
 def begin_slowly(broker, target):
     reassign(broker.address, broker.folder, "big", [([1], [target])], "--execute",
              "--replica-alter-log-dirs-throttle", 2_000_000)
-    time.sleep(2)
+    wait("a part is copied",
+         lambda: any(file.stat().st_size for file in Path(target).glob("big-0.*-future/*.log")))
     assert sorted(future for _, future in places(broker, "big")["big-0"]) == [False, True]
 
 

@@ -235,7 +235,7 @@ def test_a_client_of_a_proxy_cannot_have_partitions_observed(new_service):
     proxied = [f"{one['Host']}:{one['Port']}" for one in calls.metadata(service.address)["Brokers"]]
     assert len(proxied) == len(service.brokers)
     assert "blue.secret" not in str(answers(proxied))
-    time.sleep(1)
+    time.sleep(1)  # an observation that the question had begun would now be this old
     [led] = (one for answer in answers(broker.address for broker in service.brokers)
              for one in answer.get("LedPartitions", []))
     assert led["ObservedMs"] < 900

@@ -62,7 +62,7 @@ def test_a_healthy_stack_has_no_findings(new_service, stack):
             assert findings(service.endpoints, patience=20) == []
     work(2)  # only markers are left
     stack.enter_context(repeating(lambda: work(0.1)))
-    time.sleep(2.5)
+    time.sleep(2.5)  # the markers stay unread for longer than the doctor's patience
     assert findings(service.endpoints) == []
     for done in (doctor("--url", service.endpoints[0]),
                  doctor("--bootstrap-server", service.address, "--watch", "2", "--patience", "1")):

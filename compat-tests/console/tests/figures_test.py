@@ -89,7 +89,7 @@ def test_figures_of_memory(new_service, note):
         consumer = member(service, "group", "topic-0")
         read(consumer, 5)
         consumer.close()
-        time.sleep(40)
+        time.sleep(40)  # both brokers are measured at the age that 360 samples need
         status = Path(f"/proc/{service.brokers[0].process.pid}/status").read_text()
         return int(status.partition("VmRSS:")[2].split()[0]) / 1024
 

@@ -8,7 +8,7 @@ from faults import requests
 from harness import calls
 from harness.broker import Kafka
 from harness.nodes import REPLICATED
-from harness.waiting import eventually
+from harness.waiting import eventually, throughout
 
 NOT_LEADER_OR_FOLLOWER = 6
 KAFKA_STORAGE_ERROR = 56
@@ -78,8 +78,7 @@ def test_a_voter_that_is_full_during_an_election_recovers(spent_cluster):
     full.disk.fill()
     active.kill()
     eventually("it is not ready", lambda: not full.is_ready(), 10)
-    time.sleep(1)
-    assert not full.is_ready()
+    throughout("it is not ready", lambda: not full.is_ready(), 1)
     full.disk.free()
     cluster.create("later", [full.id])  # needs its vote
     cluster.wait_ready(full.id)
@@ -92,7 +91,7 @@ def test_a_node_starts_with_a_full_disk(cluster):
     cluster[1].disk.fill()
     cluster.launch()
     cluster.write("orders", 3, size=LARGE)
-    time.sleep(1)
+    throughout("the node runs", cluster[1].runs, 1)
     cluster[1].disk.free()
     cluster.wait_whole()
 
@@ -119,7 +118,7 @@ def test_a_new_leader_beside_full_replicas_serves_all_records_and_comes_to_rest(
 
     def is_at_rest():
         before = cluster[1].log().count("In-sync replicas of")
-        time.sleep(2)
+        time.sleep(2)  # so long without a change counts as rest
         return cluster[1].log().count("In-sync replicas of") == before
 
     eventually("the in-sync replicas stay as they are", is_at_rest)
@@ -157,8 +156,7 @@ def test_a_single_node_waits_for_space(new_cluster):
     cluster.write("orders", 1)
     cluster[1].disk.fill()
     assert calls.produce(cluster.address(), "orders", size=LARGE) == KAFKA_STORAGE_ERROR
-    time.sleep(1)
-    assert cluster.count("orders") == 1
+    throughout("it serves just the first record", lambda: cluster.count("orders") == 1, 1)
     cluster[1].disk.free()
     assert calls.produce(cluster.address(), "orders", size=LARGE) == 0
 

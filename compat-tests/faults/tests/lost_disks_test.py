@@ -7,7 +7,7 @@ import pytest
 
 from harness import calls
 from harness.nodes import REPLICATED
-from harness.waiting import eventually, wait
+from harness.waiting import eventually, throughout, wait
 
 NOT_ENOUGH_REPLICAS = 19
 
@@ -27,7 +27,7 @@ def test_last_leader_loses_its_disk(cluster, end_of_node_2):
     cluster[3].kill()
     cluster[3].disk.wipe()
     cluster.launch(1, 3)
-    time.sleep(2)
+    cluster.check_no_shorter_log_leads("orders", records, 2)
     assert cluster.start().count("orders") == records
 
 
@@ -39,7 +39,7 @@ def test_all_crash_and_one_loses_its_tail(cluster, victim):
     cluster[3].kill()
     cluster[victim].disk.lose_tails(random.Random(1))
     cluster.launch(1, 5 - victim)
-    time.sleep(2)
+    cluster.check_no_shorter_log_leads("orders", records, 2)
     assert cluster.start().count("orders") == records
 
 
@@ -76,8 +76,7 @@ def test_an_old_copy_forms_no_majority_with_a_stale_node(cluster):
     cluster[3].kill()
     cluster[3].disk.restore(backup)
     cluster.launch(1, 3)
-    time.sleep(3)
-    assert not cluster[1].is_ready()
+    throughout("the stale node is not ready", lambda: not cluster[1].is_ready(), 3)
     assert cluster.start().count("orders") == records
     assert cluster.count("later") == 10
 
@@ -136,8 +135,12 @@ def test_the_last_node_goes_on_with_a_copy_of_its_metadata(new_cluster):
     shutil.copytree(cluster[3].data / "__cluster_metadata-0", cluster[2].data / "__cluster_metadata-0")
     cluster.launch(2, 3)
     cluster.wait_ready(2, 3)
-    time.sleep(1)
-    assert calls.partitions(cluster.address())["orders", 0]["LeaderId"] == -1
+
+    def has_no_leader():
+        return calls.partitions(cluster.address())["orders", 0]["LeaderId"] == -1
+
+    eventually("the partition has no leader", has_no_leader)
+    throughout("the partition has no leader", has_no_leader, 1)
     calls.ask(cluster.address(), "ElectLeaders", {"ElectionType": 1, "TopicPartitions": None})
     assert cluster.count("orders") == 100
 

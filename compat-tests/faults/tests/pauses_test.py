@@ -6,7 +6,7 @@ import pytest
 
 from harness import calls
 from harness.nodes import REPLICATED
-from harness.waiting import eventually
+from harness.waiting import eventually, throughout
 
 COORDINATOR_NOT_AVAILABLE = 15
 
@@ -53,7 +53,13 @@ def test_a_new_leader_accepts_an_expired_producer(new_cluster, restarts):
                                              "producer.id.expiration.check.interval.ms": 100}).start()
     cluster.create("orders", [1, 2, 3])
     eventually("a record", lambda: calls.produce(cluster[1].address, "orders", producer=7, sequence=0) == 0)
-    time.sleep(1.5)
+
+    def has_forgotten(node):
+        asked = {"Topics": [{"Name": "orders", "PartitionIndexes": [0]}]}
+        [found] = calls.ask(node.address, "DescribeProducers", asked)["Topics"][0]["Partitions"]
+        return found["ErrorCode"] == 0 and not found["ActiveProducers"]
+
+    eventually("the producer expires on all replicas", lambda: all(map(has_forgotten, cluster.nodes)))
     if restarts:
         cluster[2].stop()
         cluster.start()
@@ -67,7 +73,6 @@ def test_the_pause_of_a_sole_controller_fences_no_broker(new_cluster):
     cluster.write("orders", 1)
     before = calls.partitions(cluster.address())
     cluster[9].pause()
-    time.sleep(12)
+    time.sleep(12)  # longer than the brokers' sessions
     cluster[9].resume()
-    time.sleep(3)
-    assert calls.partitions(cluster.address()) == before
+    throughout("the partitions stay as they were", lambda: calls.partitions(cluster.address()) == before, 3)

@@ -6,7 +6,7 @@ import pytest
 
 from cluster.network import CLIENT
 from harness import calls
-from harness.waiting import eventually
+from harness.waiting import eventually, throughout
 from verifier.proxy import Proxy
 
 PAIR = {"default.replication.factor": 2, "offsets.topic.replication.factor": 2}
@@ -113,8 +113,7 @@ def test_the_stale_one_of_two_brokers_waits(pair):
     pair.write("orders", 10)
     pair[2].kill()
     pair.launch(1)
-    time.sleep(5)
-    assert not pair[1].is_ready()
+    throughout("the stale broker is not ready", lambda: not pair[1].is_ready(), 5)
     assert pair.start().count("orders") == 110
 
 
@@ -138,5 +137,5 @@ def test_one_of_two_brokers_and_zookeeper_lose_their_disks(pair, victim):
     pair[victim].disk.wipe()
     pair.zookeeper.start()
     pair.launch(victim)
-    time.sleep(1)
+    time.sleep(1)  # the head start of the empty broker
     assert pair.start().count("orders") == 100

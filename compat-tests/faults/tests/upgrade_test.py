@@ -32,7 +32,7 @@ def test_a_rolling_upgrade_under_load_loses_nothing(released, note):
         for node in released.nodes:
             assert node.stop() == 0
             released.start()
-            time.sleep(1)
+            time.sleep(1)  # how long the load runs on each mix of versions
 
     anomalies, counts = under_load(released, 1, upgrade)
     note(counts)
@@ -56,7 +56,7 @@ def test_the_logs_decide_at_the_first_start_after_an_upgrade(released, loss):
     else:
         released[3].disk.lose_tails(random.Random(1))
     released.launch(1, 3)
-    time.sleep(3)
+    released.check_no_shorter_log_leads("orders", records, 3)
     assert released.start().count("orders") == records
 
 
@@ -65,5 +65,5 @@ def test_the_first_node_loses_its_disk_during_an_upgrade(released):
         node.kill()
     released[1].disk.wipe()
     released.launch(1)
-    time.sleep(12)
+    time.sleep(12)  # a head start that outlasts the node's search for other controllers
     assert released.start().count("orders") == 100

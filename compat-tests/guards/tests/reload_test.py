@@ -22,8 +22,12 @@ FETCH = {"MinBytes": 1, "Topics": [{"Topic": "orders", "Partitions": [{"Partitio
 
 
 @pytest.fixture
-def proxy(tmp_path, stack):
-    broker = stack.enter_context(Broker(tmp_path / "broker", {"log.retention.ms": -1}))
+def broker(tmp_path, stack):
+    return stack.enter_context(Broker(tmp_path / "broker", {"log.retention.ms": -1}))
+
+
+@pytest.fixture
+def proxy(broker, tmp_path, stack):
     with Connection(broker.address) as admin:
         create(admin, "orders")
     return stack.enter_context(Guard(tmp_path / "proxy", broker.address, ""))
@@ -94,10 +98,10 @@ def test_no_batch_overtakes_one_that_a_removed_rule_has_refused(settings, proxy)
     assert results == [[NOT_ENOUGH_REPLICAS]] * 2 + [[]] * 3
 
 
-def test_a_long_wait_keeps_no_right(proxy):
+def test_a_long_wait_keeps_no_right(proxy, broker):
     with Connection(proxy.address, seconds=45) as client:
         client.socket.sendall(framed("Fetch", 12, {**FETCH, "MaxWaitMs": 600_000}))
-        time.sleep(1)
+        wait("the fetch waits in the broker", broker.waiting_fetches)
         reload(proxy, "access: deny topic=orders")
         assert not client.stream.read(1)
 

@@ -132,7 +132,7 @@ def test_amazon_msk(example, broker, tmp_path, stack):
         lasting.call("Metadata", {"Topics": []})
         renewed_at = time.monotonic() + 5
         write_and_read(proxy.address, "msk")
-        time.sleep(max(renewed_at - time.monotonic(), 0))
+        time.sleep(max(renewed_at - time.monotonic(), 0))  # the login must be old enough for a renewal
         lasting.call("Metadata", {"Topics": []})
     msk.stop()
     logins = [line.split() for line in msk.lines()]

@@ -116,7 +116,7 @@ def test_equal_records_with_append_time(proxy, old, new):
     for broker in (old, new):
         configure(broker, "message.timestamp.type=LogAppendTime")
     append(at(new), write(old, ["on", "off"] * 100))
-    time.sleep(1.1)
+    time.sleep(1.1)  # only their append times tell the next records from the first ones
     records = write(old, ["on", "off"] * 100)
     assert "from offset 200 on" in found(proxy)
     cut(old, 202)

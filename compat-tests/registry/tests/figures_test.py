@@ -68,7 +68,7 @@ def test_figures_in_a_broker(tmp_path, note):
             began = time.monotonic()
             assert not settings or call("GET", f"{url}/subjects") == []
             later_ms = (time.monotonic() - began) * 1000
-            time.sleep(1)
+            time.sleep(1)  # both brokers are measured at the same age
             found[kind] = resident_mib(broker)
             started = re.search(r"after \d+ ms", broker.log())[0]
             note(f"{kind} a registry: started {started}, {found[kind]:.1f} MiB")

@@ -16,6 +16,7 @@ from harness.broker import Broker
 from harness.certificates import Certificates
 from harness.codec import frame
 from harness.records import batch_of
+from harness.waiting import wait
 from harness.wire import Connection
 from security.guarded_broker import listen, memory_mib, produce
 
@@ -88,13 +89,13 @@ def figures(tmp_path_factory, options):
         other.start()
         stack.callback(other.join)
         stack.callback(other.kill)
-        time.sleep(1)
+        wait("the other client is at work", lambda: calls.end_offset(broker.address, "other") >= 500)
         found, held, began = SimpleNamespace(before=memory_mib(broker, "VmRSS")), [], time.monotonic()
         for listener, sent in itertools.islice(itertools.cycle(beginnings()), options.connections):
             held.append(stack.enter_context(socket.create_connection(("127.0.0.1", ports[listener]))))
             held[-1].sendall(sent)
         found.seconds = time.monotonic() - began
-        time.sleep(2)
+        time.sleep(2)  # the other client is also measured while all connections are open
         found.memory, found.open = memory_mib(broker, "VmRSS"), sum(map(is_open, held))
         ends.set()
         found.handshake, found.times = handshake, times.get(timeout=70)

@@ -9,7 +9,7 @@ import pytest
 
 from harness.broker import Proxy
 from harness.nodes import start_all
-from harness.waiting import wait
+from harness.waiting import throughout, wait
 from librdkafka.run_suite import environment, run_number
 from security.kdc import REALM, Kdc
 from security.kerberos_stack import MODULE, TICKET_SECONDS, Stack, Tickets
@@ -98,7 +98,7 @@ def test_expired(at):
     at.kdc.run("kinit", "-l", "2s", "-c", cache, "-k", "-t", at.keytabs["alice"], "alice")
     alice = at.settings("alice", entry=f'{MODULE} required useTicketCache=true ticketCache="{cache}";')
     assert "Created topic cached." in create(at, alice, "cached")
-    time.sleep(4)
+    time.sleep(4)  # the ticket expires
     assert "Ticket expired" in at.tool("topics", alice, "--list")
 
 
@@ -127,7 +127,7 @@ def test_no_kdc(at):
         assert "Cannot contact any KDC" in at.tool("topics", alice, "--list")
         node.stop()
         node.launch()
-        time.sleep(3)
+        throughout("the broker keeps running", node.runs, 3)
     finally:
         at.kdc.start()
     node.wait_open()

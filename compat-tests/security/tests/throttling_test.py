@@ -133,7 +133,7 @@ def connections(target):
     quota(target, "ips=127.0.0.1", "connection_creation_rate=2")
     with contextlib.ExitStack() as stack:
         opened = [stack.enter_context(Connection(target.address)).socket for _ in range(40)]
-        time.sleep(2)
+        time.sleep(2)  # both servers get the same time; they delay a connection for up to a second
         return {"closed of 40": len(select.select(opened, [], [], 0)[0])}
 
 

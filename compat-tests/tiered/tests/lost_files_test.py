@@ -1,6 +1,5 @@
 """A replica loses files, and the store has the rest."""
 import shutil
-import time
 
 import pytest
 from confluent_kafka import Producer
@@ -37,7 +36,7 @@ def test_a_repaired_follower_hides_aborted_records(start, lost):
     (node := log.follower()).stop()
     remove_files(log, node, lost)
     node.start()
-    time.sleep(1)
+    log.wait_in_sync()
     log.write(2).elect(node)
     log.check()
     log.write(20).offloaded().check()
@@ -75,7 +74,7 @@ def test_a_replaced_log_waits_for_the_store_also_after_a_second_restart(start, r
         fault.wait()
         node.stop()
         node.start()
-        time.sleep(1)
+        fault.wait(len(fault.hits) + 3)  # the new process keeps asking
     assert log.offset(END) == 30
     assert log.consume() == list(log.written.items())[:30]
 

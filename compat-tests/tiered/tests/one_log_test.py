@@ -7,7 +7,7 @@ from confluent_kafka import Consumer, Producer, ShareConsumer
 from faults.batches import encode
 from harness.layouts import running
 from harness.rest import call
-from harness.waiting import wait
+from harness.waiting import throughout, wait
 from tiered.log import (
     END,
     LARGEST_TIME,
@@ -194,10 +194,10 @@ def test_a_deleted_topic_leaves_nothing_to_its_successor(service, store, log):
 
 def test_copying_stops_and_goes_on(log):
     log.alter({"remote.log.copy.disable": "true", "local.retention.bytes": -2})
-    time.sleep(1)
+    wait("the leader has the setting", lambda: "remote.log.copy.disable=true" in log.leader().tool(
+        f"configs --describe --topic {log.name}"))
     log.write(20)
-    time.sleep(1)
-    assert log.remote() == [0, 10, 20]
+    throughout("nothing more is copied", lambda: log.remote() == [0, 10, 20], 1)
     log.check()
     log.alter({"remote.log.copy.disable": "false", "local.retention.bytes": 1})
     log.offloaded().wait_remote(0, 10, 20, 30, 40)

@@ -1,13 +1,12 @@
 """`barnabas storage restore` brings topics back after the loss of the whole cluster."""
 import re
-import time
 
 import pytest
 from confluent_kafka import Producer
 
 from faults.batches import encode
 from harness.nodes import start_all
-from harness.waiting import wait
+from harness.waiting import throughout, wait
 from tiered.health import has_store_finding
 from tiered.log import END, Log, value_at
 from tiered.losses import lose_files, replace_cluster, restore, topics
@@ -146,8 +145,7 @@ def test_a_repeated_restore_keeps_objects_that_were_missing_at_first(start, buck
     for key, content in late.items():
         bucket.put(key, content)
     restore(log, succeeds=None)
-    time.sleep(1)
-    assert log.remote() == [0, 10, 20]
+    throughout("the store keeps all segments", lambda: log.remote() == [0, 10, 20], 1)
 
 
 @pytest.mark.parametrize("index", [0, 2])
@@ -161,8 +159,7 @@ def test_a_repeated_restore_names_segments_outside_the_served_log(start, bucket,
     restore(log)
     bucket.put(key, content)
     assert re.search("outside the log|lie before offset 10", restore(log, succeeds=False if index else None))
-    time.sleep(1)
-    assert log.remote() == [0, 10, 20]
+    throughout("the store keeps all segments", lambda: log.remote() == [0, 10, 20], 1)
 
 
 def test_a_segment_whose_deletion_was_interrupted_is_no_failure(start, relay):

@@ -112,8 +112,8 @@ def test_a_topic_is_deleted_during_a_copy(start, relay):
         log.write(10)
         fault.wait()
         log.delete()
-        time.sleep(1)
-    time.sleep(1)
+        time.sleep(1)  # the upload is so late that a deletion could overtake it
+    wait("the store has got the late upload", fault.delivered.is_set)
     log.wait_gone()
 
 

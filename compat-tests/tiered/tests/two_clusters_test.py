@@ -1,12 +1,11 @@
 """A restore meets the old cluster, which still runs or returns."""
 import shutil
-import time
 
 import pytest
 
-from harness.waiting import eventually
+from harness.waiting import eventually, throughout
 from tiered.health import has_store_finding
-from tiered.log import LAST_COPIED, Log
+from tiered.log import LAST_COPIED, START, Log
 from tiered.losses import replace_cluster, restore, topics
 from tiered.stores import Folder
 
@@ -57,10 +56,9 @@ def test_a_cluster_that_returns_changes_no_object_of_its_successor(start, bucket
     before = bucket.objects(new.name)
     old.write(20).check()
     old.delete_before(20)
-    time.sleep(1)
+    throughout("the objects stay", lambda: bucket.objects(new.name) == before, 1)
     old.delete()
-    time.sleep(1)
-    assert bucket.objects(new.name) == before
+    throughout("the objects stay", lambda: bucket.objects(new.name) == before, 1)
     new.check()
 
 
@@ -89,7 +87,7 @@ def test_a_cluster_that_returns_keeps_the_segments_whose_copies_were_deleted(sta
     new.wait_gone() if deletes_topic else new.wait_remote(10)
     new.service.brokers[0].stop()
     old.alter({"local.retention.bytes": 1})
-    time.sleep(1)
+    throughout("the first segment stays on the disk", lambda: 0 in old.local(old.service.brokers[0]), 1)
     old.check()
     restore(old, "--topic", old.name)
     old.write(10).offloaded().check()
@@ -105,7 +103,7 @@ def test_a_restore_from_a_copy_refuses_a_cluster_that_uses_the_original(start, t
     setting = f"barnabas.remote.url={copy.as_uri()}"
     assert "no heartbeat" in restore(new, "--override", setting, succeeds=False)
     new.delete()
-    time.sleep(1)
+    throughout("the store keeps the segments", lambda: old.remote() == [0, 10], 1)
     old.check()
 
 
@@ -114,7 +112,7 @@ def test_taking_objects_back_deletes_no_records_whose_manifest_is_missing(start,
     new.leader().stop()
     bucket.remove(bucket.objects(old.name)[2])
     assert "lacks the offsets 0 to 9" in restore(old, succeeds=False)
-    time.sleep(1)
+    throughout("the log keeps its start", lambda: old.offset(START) == 0, 1)
     old.check()
 
 

@@ -15,7 +15,7 @@ import pytest
 from harness import calls
 from harness.broker import Broker, Kafka, broker_kind, run, write_properties
 from harness.records import batch_of, crc32c
-from harness.waiting import wait
+from harness.waiting import throughout, wait
 from tools.compare_tools import Runner
 
 pytestmark = pytest.mark.quick
@@ -38,6 +38,14 @@ def tools(options, tmp_path_factory):
     folder = tmp_path_factory.mktemp("built-in")
     with broker_kind(options.peer)(folder / "broker", SETTINGS, binary=options.binary) as broker:
         yield Runner(broker, folder)
+
+
+def check_group_outlasts_a_session(tools, kind, group):
+    def is_stable():
+        return re.search(rf"(?m)^{group} .*Stable", tools.native(f"{kind}-groups --list --state"))
+
+    wait("the group is stable", is_stable)
+    throughout("the group is stable", is_stable, SESSION_SECONDS + 3, pause=0.5)
 
 
 @pytest.fixture
@@ -141,9 +149,7 @@ def test_consumer_stays_in_its_group_while_its_pipe_is_full(tools, name, start, 
     tools.native(f"configs --alter --group {name} --add-config share.auto.offset.reset=earliest")
     child = start(tools.broker, f"{call} --topic {name} --group {name} --timeout-ms 3000")
     first = child.stdout.readline()
-    time.sleep(SESSION_SECONDS + 2)
-    assert re.search(rf"{name} .* Stable", tools.native(
-        f"{'share' if 'share' in call else 'consumer'}-groups --describe --state --group {name}"))
+    check_group_outlasts_a_session(tools, "share" if "share" in call else "consumer", name)
     assert (first + child.stdout.read()).splitlines() == LINES
 
 
@@ -152,7 +158,7 @@ def test_verifiable_consumer_stays_in_its_group_while_its_pipe_is_full(tools, na
     file = write_properties(tmp_path / "c", {"heartbeat.interval.ms": 300})
     child = start(tools.broker, f"verifiable-consumer --topic {name} --group-id {name} --verbose "
                                 f"--session-timeout 3000 --max-messages 5000 --command-config {file}")
-    time.sleep(SESSION_SECONDS + 3)
+    check_group_outlasts_a_session(tools, "consumer", name)
     events = [json.loads(line) for line in child.stdout]
     assert [event["value"] for event in events if event["name"] == "record_data"] == LINES
     assert all(event["success"] for event in events if event["name"] == "offsets_committed")
@@ -164,7 +170,7 @@ def test_slow_consumer_hands_over_without_duplicates(tools, name, start):
     slow = start(tools.broker, f"{call} --command-property client.id=z")
     first = slow.stdout.readline()
     other = start(tools.broker, f"{call} --command-property client.id=a")  # is first in the range
-    time.sleep(SESSION_SECONDS + 1)
+    time.sleep(SESSION_SECONDS + 1)  # the reader of the pipe stalls for longer than a session
     early, late = first + slow.stdout.read(), other.stdout.read()
     assert late
     assert (early + late).splitlines() == LINES
@@ -185,9 +191,13 @@ def test_read_committed_begins_before_an_open_transaction(tools, name, start, mo
     tools.native(f"topics --create --topic {name}")
     transaction = Transaction(tools, name, name)
     transaction.write(1)
+    wait("earlier fetches end", lambda: isinstance(tools.broker, Kafka) or not tools.broker.waiting_fetches())
     child = start(tools.broker, f"console-consumer --topic {name} --isolation-level read_committed "
                                 f"--max-messages 2 --timeout-ms 8000 {more.format(name)}")
-    time.sleep(2)
+    if isinstance(tools.broker, Kafka):
+        time.sleep(2)  # Kafka shows waiting fetches only through JMX
+    else:
+        wait("the consumer has its position, and fetches", tools.broker.waiting_fetches)
     transaction.write(2)
     transaction.end(committed=True)
     assert child.stdout.read() == "x\nxx\n"
@@ -315,13 +325,14 @@ def test_ctrl_c_ends_tools_without_a_broker(options, tmp_path, stack, start, tro
         "console-share-consumer --topic t", "verifiable-producer --topic t --throughput 20",
         "verifiable-consumer --topic t --group-id c")}
     if trouble != "absent":
-        wait("the groups", lambda: len(broker.tool("groups --list").splitlines()) == 5)
-        time.sleep(1)
+        wait("all groups stable", lambda: sum(broker.tool(f"{kind}-groups --list --state").count("Stable")
+                                              for kind in ("consumer", "share")) == 4)
+        wait("some records", lambda: calls.end_offset(broker.address, "t") >= 20)
         (broker.kill if trouble == "killed" else broker.pause)()
     for child in list(children.values())[:2]:
         child.stdin.write("lost\n")
         child.stdin.flush()
-    time.sleep(1.5)
+    throughout("all tools keep trying", lambda: all(child.poll() is None for child in children.values()), 1.5)
     for child in children.values():
         child.send_signal(signal.SIGINT)
     wait("all tools end", lambda: all(child.poll() is not None for child in children.values()), 12)

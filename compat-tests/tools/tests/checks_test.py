@@ -212,7 +212,7 @@ def test_groups_reset_by_offset(tools):
 
 def test_groups_reset_by_time(tools):
     name, group = group_of_ten(tools)
-    time.sleep(1.1)
+    time.sleep(1.1)  # the timestamps of the records lie on both sides of `between`
     between = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%S.%f")[:-3]
     time.sleep(0.1)
     tools.produce(name, ["later1", "later2"])

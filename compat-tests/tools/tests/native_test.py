@@ -10,7 +10,6 @@ import json
 import os
 import statistics
 import subprocess
-import time
 import timeit
 
 import pytest
@@ -18,7 +17,7 @@ import pytest
 from harness import calls
 from harness.broker import ROOT, Broker, Kafka, broker_kind, write_properties
 from harness.layouts import AUTHORIZER
-from harness.waiting import wait
+from harness.waiting import throughout, wait
 from tools.compare_tools import Output, Runner, lines_of, message_of
 from tools.kafka_tools import archive_classes
 
@@ -100,6 +99,6 @@ def test_a_tool_waits_for_its_broker(options, tmp_path, stack):
     tool = stack.enter_context(
         subprocess.Popen([late.binary, "topics", "--list", "--bootstrap-server", late.address]))
     stack.callback(tool.kill)
-    time.sleep(1)
+    throughout("the tool waits", lambda: tool.poll() is None, 1)
     with late:
         assert tool.wait(timeout=20) == 0

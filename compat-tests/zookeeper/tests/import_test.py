@@ -10,7 +10,7 @@ from confluent_kafka.admin import AdminClient
 
 from harness import calls
 from harness.broker import PROGRAM, free_ports, run
-from harness.waiting import wait
+from harness.waiting import throughout, wait
 from zookeeper.swap import OldStack
 
 NEWEST, FIRST_WITH_IDS, WITHOUT_IDS = "3.9.1", "2.8.2", "2.6.3"
@@ -221,8 +221,12 @@ def test_import_of_three_brokers(old_stack, version, settings):
 
     stack.use(None)
     stack.brokers[1].start()
-    time.sleep(2)
-    wait("partitions without a leader", lambda: [leader for leader, _ in stack.describe()] == [-1] * 3)
+
+    def has_no_leaders():
+        return [leader for leader, _ in stack.describe()] == [-1] * 3
+
+    wait("partitions without a leader", has_no_leaders)
+    throughout("partitions without a leader", has_no_leaders, 2, pause=0.5)
     stack.start(3, 2)
     stack.wait_in_sync("the swap")
     assert cluster_id(stack) == old_id

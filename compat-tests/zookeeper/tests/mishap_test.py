@@ -2,12 +2,11 @@
 import json
 import socket
 import struct
-import time
 
 from access.gate import takes_scram
 from harness.broker import PROGRAM, run
 from harness.secured import Security
-from harness.waiting import wait
+from harness.waiting import throughout, wait
 from zookeeper.stack import Stack
 
 MECHANISM = "SCRAM-SHA-256"
@@ -63,8 +62,7 @@ def test_a_running_apache_kafka_keeps_its_acls(tmp_path, stack):
     wait("the registration", lambda: made.zookeeper.children("/brokers/ids"))
     made.zookeeper.create("/brokers/ids/7", '{"version":5}')
     made.tool(f"acls --remove --force {DENIAL} wages")
-    time.sleep(1)
-    assert made.zookeeper.children("/kafka-acl/Topic") == ["wages"]
+    throughout("ZooKeeper keeps the ACL", lambda: made.zookeeper.children("/kafka-acl/Topic") == ["wages"], 1)
     assert "wages" not in made.tool("acls --list")
     made.zookeeper.delete_all("/brokers/ids/7")
     wait("the cleanup", lambda: not made.zookeeper.children("/kafka-acl/Topic"))

@@ -15,7 +15,7 @@ from confluent_kafka.admin import AdminClient
 from harness import calls
 from harness.broker import PROGRAM, Kafka, free_ports, install_kafka, run, write_properties
 from harness.secured import Security
-from harness.waiting import wait
+from harness.waiting import throughout, wait
 from zookeeper.stack import Container, Stack, StackBroker
 
 REPLICATED = {"offsets.topic.replication.factor": 3, "default.replication.factor": 3,
@@ -62,7 +62,7 @@ def test_without_replication(new_stack):
     """Broker 1 does not wait for ZooKeeper, and the others find it all the same, even if they start first."""
     stack = new_stack(ALONE)
     stack.launch(3, 2)
-    time.sleep(1)
+    wait("both wait", lambda: all("Waiting for ZooKeeper" in stack.brokers[node].log() for node in (3, 2)))
     stack.zookeeper.launch()
     stack.start(1)
     assert stack.founder() == 1
@@ -98,7 +98,8 @@ def test_late_zookeeper(new_stack, note):
     """The brokers start before ZooKeeper."""
     stack = new_stack(REPLICATED)
     stack.launch(1, 2, 3)
-    time.sleep(3)
+    wait("all wait", lambda: all("Waiting for ZooKeeper" in broker.log() for broker in stack.nodes()))
+    throughout("none starts alone", lambda: not any(broker.answers() for broker in stack.nodes()), 3)
     stack.zookeeper.start()
     began = time.monotonic()
     stack.wait_for_all()
