@@ -11,7 +11,7 @@
 #include "broker/configs/static_checks.h"
 #include "broker/options/all_options.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "node/local_cluster.h"
 #include "node/log_directories.h"
 #include "node/open_files.h"

@@ -2,8 +2,8 @@
 
 #include <optional>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "node/address_report.h"
 #include "node/test_controls/test_controls.h"
 

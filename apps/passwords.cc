@@ -8,12 +8,12 @@
 #include <charconv>
 #include <string_view>
 
-#include "common/base64.h"
 #include "common/bytes.h"
-#include "common/digest.h"
-#include "common/hex.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/encoding/hex.h"
+#include "common/hashing/digest.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "network/http/gate.h"
 
 namespace barnabas::apps {

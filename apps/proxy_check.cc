@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "common/host_port.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/http/router.h"
 #include "network/http/server.h"
 #include "proxy/http/endpoint.h"

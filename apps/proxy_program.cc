@@ -13,7 +13,7 @@
 #include "apps/scram_user.h"
 #include "apps/stop_signals.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/http/server.h"
 #include "node/open_files.h"
 #include "proxy/http/endpoint.h"

@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "apps/command_line.h"
-#include "common/edit_distance.h"
-#include "common/file_reader.h"
-#include "common/joined.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/edit_distance.h"
+#include "common/strings/joined.h"
+#include "common/strings/text.h"
 #include "proxy/settings_file.h"
 #include "proxy/settings_table.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "common/properties.h"
+#include "common/settings/properties.h"
 
 namespace barnabas::apps {
 

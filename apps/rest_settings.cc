@@ -5,8 +5,8 @@
 
 #include "apps/passwords.h"
 #include "common/host_port.h"
-#include "common/joined.h"
-#include "common/letter_case.h"
+#include "common/strings/joined.h"
+#include "common/strings/letter_case.h"
 #include "network/http/gate.h"
 #include "network/socket_address.h"
 #include "security/sasl/jaas.h"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/scheduler.h"
-#include "common/settings_reader.h"
+#include "common/settings/settings_reader.h"
 #include "network/http/server.h"
 #include "tools/admin/settings.h"
 

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <thread>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/remote/ownership.h"
 #include "tools/framework/print.h"
 

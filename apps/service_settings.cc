@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "common/edit_distance.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/edit_distance.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "security/client_settings.h"
 #include "tools/framework/failure.h"
 

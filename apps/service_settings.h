@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "common/logging.h"
-#include "common/settings_reader.h"
+#include "common/settings/settings_reader.h"
 
 namespace barnabas::apps {
 

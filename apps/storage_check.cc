@@ -7,7 +7,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/log/metadata_log.h"
 #include "controller/log/snapshot_file.h"
 #include "controller/quorum/election_state.h"

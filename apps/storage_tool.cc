@@ -13,7 +13,7 @@
 #include "broker/options/all_options.h"
 #include "common/clock.h"
 #include "common/random.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "common/uuid.h"
 #include "controller/features.h"
 #include "controller/format.h"

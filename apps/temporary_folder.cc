@@ -11,7 +11,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::apps {
 namespace {

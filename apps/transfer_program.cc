@@ -13,7 +13,7 @@
 
 #include "apps/command_line.h"
 #include "apps/foreign_cluster.h"
-#include "common/json.h"
+#include "common/encoding/json.h"
 #include "network/http/urls.h"
 #include "tools/framework/print.h"
 #include "tools/tools.h"

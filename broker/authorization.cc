@@ -5,7 +5,7 @@
 
 #include "broker/configs/acl_settings.h"
 #include "client/admin/acls.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/features.h"
 #include "controller/zookeeper_notes.h"
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/internal_topics.h"
 
 namespace barnabas::broker {

@@ -18,7 +18,7 @@
 #include "broker/tiering/tiered_storage.h"
 #include "common/assert.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/features.h"
 #include "controller/managers/tiered_topics.h"
 #include "controller/managers/topic_name.h"

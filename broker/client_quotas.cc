@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "dispatch/facts.h"
 #include "dispatch/request_context.h"
 

@@ -7,7 +7,7 @@
 
 #include "broker/address_quotas.h"
 #include "common/clock.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/spread_mutex.h"
 #include "controller/image/metadata_image.h"
 #include "dispatch/quotas.h"

@@ -6,8 +6,8 @@
 #include "broker/configs/config_validation.h"
 #include "broker/configs/group_configs.h"
 #include "broker/group_cluster_view.h"
-#include "common/joined.h"
 #include "common/logging.h"
+#include "common/strings/joined.h"
 #include "coordinators/internal_topics.h"
 
 namespace barnabas::broker {

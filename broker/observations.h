@@ -10,7 +10,7 @@
 #include "broker/replication/replica_difference.h"
 #include "broker/replication/replica_repairs.h"
 #include "broker/tiering/store_health.h"
-#include "common/client_events.h"
+#include "common/monitoring/client_events.h"
 #include "protocol/messages/describe_cluster_request.h"
 #include "protocol/messages/describe_cluster_response.h"
 

@@ -18,7 +18,7 @@
 #include "broker/telemetry/client_metrics.h"
 #include "broker/unreached_addresses.h"
 #include "common/clock.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/random.h"
 #include "controller/controller.h"
 #include "dispatch/api_table.h"

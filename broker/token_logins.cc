@@ -1,9 +1,9 @@
 #include "broker/token_logins.h"
 
 #include "broker/configs/component_settings.h"
-#include "common/base64.h"
-#include "common/digest.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/hashing/digest.h"
+#include "common/strings/text.h"
 #include "controller/managers/delegation_tokens.h"
 #include "controller/managers/scram.h"
 

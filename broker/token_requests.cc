@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "broker/refuse_request.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 namespace {

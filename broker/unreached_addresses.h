@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "broker/advertised_addresses.h"
-#include "common/client_events.h"
+#include "common/monitoring/client_events.h"
 #include "common/mutex.h"
 #include "common/scheduler.h"
 #include "dispatch/request_context.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/outgoing.h"
 #include "protocol/error_code.h"
 #include "protocol/header.h"

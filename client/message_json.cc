@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "common/json.h"
+#include "common/encoding/json.h"
 
 namespace barnabas::client {
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "common/base64.h"
-#include "common/java_number.h"
+#include "common/encoding/base64.h"
 #include "common/result.h"
-#include "common/text.h"
+#include "common/strings/java_number.h"
+#include "common/strings/text.h"
 #include "protocol/json/consumer_protocol.h"
 #include "protocol/json/records.h"
 #include "protocol/wire/reader.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/assert.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::client {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <string>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas {
 

@@ -7,9 +7,9 @@
 #include <map>
 #include <utility>
 
-#include "common/control_characters.h"
+#include "common/encoding/text_encoding.h"
 #include "common/mutex.h"
-#include "common/text_encoding.h"
+#include "common/strings/control_characters.h"
 
 namespace barnabas {
 namespace {

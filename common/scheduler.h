@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <functional>
 
-#include "common/work.h"
+#include "common/resources/work.h"
 
 namespace barnabas {
 

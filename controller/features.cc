@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/metadata_levels.h"
 
 namespace barnabas::controller {

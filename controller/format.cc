@@ -1,9 +1,9 @@
 #include "controller/format.h"
 
+#include "common/hashing/xxhash.h"
 #include "common/logging.h"
-#include "common/properties.h"
-#include "common/text.h"
-#include "common/xxhash.h"
+#include "common/settings/properties.h"
+#include "common/strings/text.h"
 #include "controller/features.h"
 #include "controller/log/metadata_log.h"
 #include "controller/log/snapshot_file.h"

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/mutex.h"
 
 namespace barnabas::controller {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/log/snapshot_file.h"
 
 namespace barnabas::controller {

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "common/result.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::controller {
 

@@ -1,8 +1,8 @@
 #include "controller/options.h"
 
 #include "common/host_port.h"
-#include "common/option_rows.h"
-#include "common/text.h"
+#include "common/settings/option_rows.h"
+#include "common/strings/text.h"
 
 namespace barnabas::controller {
 

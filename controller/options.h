@@ -1,7 +1,7 @@
 // The options of the node itself, the controller, its quorum and the metadata log.
 #pragma once
 
-#include "common/options.h"
+#include "common/settings/options.h"
 
 namespace barnabas::controller {
 

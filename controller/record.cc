@@ -3,7 +3,7 @@
 #include <optional>
 #include <type_traits>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
 

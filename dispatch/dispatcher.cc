@@ -1,6 +1,6 @@
 #include "dispatch/dispatcher.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "dispatch/facts.h"
 #include "dispatch/requests_behind.h"
 #include "protocol/error_code.h"

@@ -1,6 +1,6 @@
 #include "dispatch/kafka_frames.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "dispatch/faults/injector.h"
 #include "dispatch/login.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/api_list.h"
 #include "protocol/error_code.h"
 #include "protocol/header.h"

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "common/clock.h"
+#include "common/monitoring/open_connection.h"
 #include "common/mutex.h"
-#include "common/open_connection.h"
 #include "dispatch/request_context.h"
 #include "network/connection.h"
 

@@ -11,7 +11,7 @@
 
 #include "common/assert.h"
 #include "common/payload.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "dispatch/quotas.h"
 #include "dispatch/request_trace.h"
 #include "network/response_slot.h"

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "common/bytes.h"
-#include "common/client_events.h"
+#include "common/monitoring/client_events.h"
 #include "common/mutex.h"
 #include "protocol/api_key.h"
 #include "protocol/api_list.h"

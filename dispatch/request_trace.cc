@@ -4,8 +4,8 @@
 #include <cctype>
 #include <nlohmann/json.hpp>
 
-#include "common/json.h"
-#include "common/text.h"
+#include "common/encoding/json.h"
+#include "common/strings/text.h"
 #include "dispatch/request_log.h"
 #include "protocol/error_code.h"
 

@@ -4,8 +4,8 @@
 #include <future>
 #include <vector>
 
-#include "common/allocator.h"
 #include "common/logging.h"
+#include "common/resources/allocator.h"
 #include "network/unique_socket.h"
 
 namespace barnabas::network {

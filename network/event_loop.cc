@@ -14,8 +14,8 @@
 #include <utility>
 
 #include "common/assert.h"
-#include "common/executor.h"
 #include "common/logging.h"
+#include "common/resources/executor.h"
 #include "network/slab_pool.h"
 
 namespace barnabas::network {

@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
-#include "common/allocator.h"
 #include "common/assert.h"
-#include "common/memory_shares.h"
-#include "common/text.h"
+#include "common/resources/allocator.h"
+#include "common/resources/memory_shares.h"
+#include "common/strings/text.h"
 
 namespace barnabas::network {
 namespace {

@@ -4,8 +4,8 @@
 #include <chrono>
 
 #include "common/assert.h"
-#include "common/machine_limits.h"
-#include "common/text.h"
+#include "common/resources/machine_limits.h"
+#include "common/strings/text.h"
 #include "network/event_loop.h"
 
 namespace barnabas::network {

@@ -9,8 +9,8 @@
 #include <string>
 
 #include "common/mutex.h"
+#include "common/resources/work_queue.h"
 #include "common/scheduler.h"
-#include "common/work_queue.h"
 
 namespace barnabas::network {
 

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "common/memory_shares.h"
 #include "common/mutex.h"
+#include "common/resources/memory_shares.h"
 
 namespace barnabas::network {
 

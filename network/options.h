@@ -1,7 +1,7 @@
 // Configuration options of listeners, sockets and connections.
 #pragma once
 
-#include "common/options.h"
+#include "common/settings/options.h"
 
 namespace barnabas::network {
 

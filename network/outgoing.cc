@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "common/host_port.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "network/pacing.h"
 #include "network/socket_address.h"
 #include "network/socket_options.h"

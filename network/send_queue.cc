@@ -7,7 +7,7 @@
 #include <limits>
 
 #include "common/assert.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::network {
 namespace {

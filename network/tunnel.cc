@@ -6,8 +6,8 @@
 #include <array>
 #include <utility>
 
-#include "common/base64.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/strings/text.h"
 
 namespace barnabas::network {
 namespace {

@@ -10,9 +10,9 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
+#include "common/encoding/json.h"
 #include "common/host_port.h"
-#include "common/joined.h"
-#include "common/json.h"
+#include "common/strings/joined.h"
 
 namespace barnabas::node {
 namespace {

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "client/metadata.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/socket_address.h"
 #include "network/unique_socket.h"
 

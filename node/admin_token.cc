@@ -8,8 +8,8 @@
 #include <cstring>
 #include <string_view>
 
-#include "common/hex.h"
-#include "common/text.h"
+#include "common/encoding/hex.h"
+#include "common/strings/text.h"
 
 namespace barnabas::node {
 

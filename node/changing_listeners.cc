@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "dispatch/kafka_frames.h"
 #include "node/listener_security.h"
 #include "node/network_settings.h"

@@ -9,7 +9,7 @@
 #include "broker/configs/live_configs.h"
 #include "common/function_ref.h"
 #include "common/mutex.h"
-#include "common/work_queue.h"
+#include "common/resources/work_queue.h"
 #include "dispatch/dispatcher.h"
 #include "dispatch/open_connections.h"
 #include "network/listener.h"

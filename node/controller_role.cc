@@ -4,7 +4,7 @@
 
 #include "broker/configs/component_settings.h"
 #include "broker/served_apis.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/moved_nodes.h"
 
 namespace barnabas::node {

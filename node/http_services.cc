@@ -5,9 +5,9 @@
 
 #include "broker/cluster/peers.h"
 #include "broker/configs/component_settings.h"
-#include "common/letter_case.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "node/admin_listeners.h"
 #include "node/listener_security.h"
 #include "node/network_settings.h"

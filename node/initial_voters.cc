@@ -7,7 +7,7 @@
 #include "broker/configs/live_configs.h"
 #include "broker/options/all_options.h"
 #include "common/host_port.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "common/uuid.h"
 #include "node/machine_name.h"
 

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/io_threads.h"
 #include "node/changing_listeners.h"
 

@@ -3,7 +3,7 @@
 
 #include "node/idle_share.h"
 
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 
 namespace barnabas::network {
 class IoThreads;

@@ -4,9 +4,9 @@
 #include <utility>
 #include <vector>
 
-#include "common/letter_case.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "security/oauth/token_source.h"
 
 namespace barnabas::node {

@@ -5,7 +5,7 @@
 #include <thread>
 
 #include "common/host_port.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "node/seed/apply.h"
 #include "node/server_config.h"
 

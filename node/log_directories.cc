@@ -7,9 +7,9 @@
 
 #include "broker/configs/component_settings.h"
 #include "broker/options/all_options.h"
-#include "common/config_providers.h"
-#include "common/joined.h"
-#include "common/text.h"
+#include "common/settings/config_providers.h"
+#include "common/strings/joined.h"
+#include "common/strings/text.h"
 
 namespace barnabas::node {
 namespace {

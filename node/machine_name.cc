@@ -5,8 +5,8 @@
 #include <array>
 #include <sstream>
 
-#include "common/file_reader.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/text.h"
 #include "network/http/gate.h"
 
 namespace barnabas::node {

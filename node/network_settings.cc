@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <map>
 
-#include "common/letter_case.h"
-#include "common/memory_shares.h"
-#include "common/text.h"
+#include "common/resources/memory_shares.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "network/socket_address.h"
 
 namespace barnabas::node {

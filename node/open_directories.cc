@@ -5,7 +5,7 @@
 
 #include "broker/configs/component_settings.h"
 #include "broker/configs/initial_users.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/format.h"
 #include "storage/log/partition_metadata.h"
 

@@ -1,7 +1,7 @@
 #include "node/own_node.h"
 
 #include "broker/replication/replica_repairs.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/group_coordinator.h"
 
 namespace barnabas::node {

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "dispatch/open_connections.h"
 #include "node/node.h"
 #include "services/admin/service.h"

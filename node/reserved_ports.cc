@@ -3,7 +3,7 @@
 #include <map>
 
 #include "broker/configs/listeners.h"
-#include "common/joined.h"
+#include "common/strings/joined.h"
 #include "network/socket_address.h"
 
 namespace barnabas::node {

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "common/options.h"
 #include "common/result.h"
+#include "common/settings/options.h"
 #include "dispatch/kafka_frames.h"
 #include "network/io_threads.h"
 #include "network/listener.h"

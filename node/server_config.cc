@@ -5,10 +5,10 @@
 
 #include "broker/configs/listeners.h"
 #include "broker/configs/static_checks.h"
-#include "common/hex.h"
-#include "common/settings_reader.h"
-#include "common/text.h"
-#include "common/text_encoding.h"
+#include "common/encoding/hex.h"
+#include "common/encoding/text_encoding.h"
+#include "common/settings/settings_reader.h"
+#include "common/strings/text.h"
 #include "coordinators/runtime/java_text.h"
 #include "node/log_directories.h"
 

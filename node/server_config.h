@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "broker/configs/config_layers.h"
-#include "common/options.h"
 #include "common/result.h"
+#include "common/settings/options.h"
 #include "node/zookeeper/stack_settings.h"
 
 namespace barnabas::node {

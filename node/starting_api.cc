@@ -1,6 +1,6 @@
 #include "node/starting_api.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::node {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "common/address_range.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/acl.h"
 #include "protocol/acl_names.h"
 

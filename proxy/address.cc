@@ -1,7 +1,7 @@
 #include "proxy/address.h"
 
 #include "common/host_port.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::proxy {
 

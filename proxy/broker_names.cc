@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <limits>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::proxy {
 namespace {

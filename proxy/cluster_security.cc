@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/digest.h"
+#include "common/hashing/digest.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "proxy/encryption/key_service.h"
 #include "proxy/login/identities.h"
 #include "proxy/login/properties_file.h"

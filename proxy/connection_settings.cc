@@ -6,8 +6,8 @@
 #include <optional>
 #include <utility>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::proxy {
 namespace {

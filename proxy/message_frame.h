@@ -7,7 +7,7 @@
 
 #include "common/bytes.h"
 #include "common/result.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/api_list.h"
 #include "protocol/header.h"
 #include "protocol/messages/request_header.h"

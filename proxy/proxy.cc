@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/file_reader.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/text.h"
 #include "proxy/login/properties_file.h"
 #include "proxy/state_file.h"
 

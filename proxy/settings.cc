@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "common/letter_case.h"
+#include "common/strings/letter_case.h"
 
 namespace barnabas::proxy {
 namespace {

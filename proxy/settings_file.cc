@@ -7,9 +7,9 @@
 #include <set>
 #include <utility>
 
-#include "common/letter_case.h"
-#include "common/name_hint.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/name_hint.h"
+#include "common/strings/text.h"
 #include "proxy/connection_settings.h"
 #include "proxy/settings_table.h"
 

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "client/registry/registry_client.h"
-#include "common/name_hint.h"
-#include "common/settings_reader.h"
-#include "common/text.h"
+#include "common/settings/settings_reader.h"
+#include "common/strings/name_hint.h"
+#include "common/strings/text.h"
 #include "proxy/connection_settings.h"
 #include "proxy/filters/rule_text.h"
 

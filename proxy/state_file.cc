@@ -11,9 +11,9 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
-#include "common/file_reader.h"
-#include "common/json.h"
-#include "common/text.h"
+#include "common/encoding/json.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/text.h"
 
 namespace barnabas::proxy {
 namespace {

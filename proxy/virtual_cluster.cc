@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "client/versions.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::proxy {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "common/xxhash.h"
+#include "common/hashing/xxhash.h"
 
 namespace barnabas::records {
 namespace {

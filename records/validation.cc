@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/assert.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "records/batch_builder.h"
 #include "records/record_parser.h"
 

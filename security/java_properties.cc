@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <vector>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::security {
 namespace {

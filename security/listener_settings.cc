@@ -1,10 +1,10 @@
 // The settings of logins on listeners.
 #include <algorithm>
 
-#include "common/file_reader.h"
-#include "common/letter_case.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "network/http/urls.h"
 #include "security/oauth/document.h"
 #include "security/oauth/key_set.h"

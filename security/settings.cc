@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "security/aws/msk_login.h"
 #include "security/oauth/token_source.h"
 #include "security/sasl/gssapi_client.h"

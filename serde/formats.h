@@ -4,8 +4,8 @@
 #include <chrono>
 #include <ctime>
 
-#include "common/json.h"
-#include "common/text.h"
+#include "common/encoding/json.h"
+#include "common/strings/text.h"
 #include "serde/schema.h"
 
 namespace barnabas::serde {

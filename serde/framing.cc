@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/hex.h"
+#include "common/encoding/hex.h"
 
 namespace barnabas::serde {
 namespace {

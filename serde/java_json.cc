@@ -5,8 +5,8 @@
 #include <cstdio>
 #include <nlohmann/json.hpp>
 
-#include "common/java_number.h"
-#include "common/text.h"
+#include "common/strings/java_number.h"
+#include "common/strings/text.h"
 
 namespace barnabas::serde {
 namespace {

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "common/iso_time.h"
+#include "common/strings/iso_time.h"
 #include "serde/formats.h"
 
 namespace barnabas::serde {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "common/large_work.h"
-#include "common/memory_shares.h"
-#include "common/text_encoding.h"
+#include "common/encoding/text_encoding.h"
+#include "common/resources/large_work.h"
+#include "common/resources/memory_shares.h"
 #include "serde/formats.h"
 
 namespace barnabas::serde {

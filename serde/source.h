@@ -3,8 +3,8 @@
 
 #include <compare>
 
+#include "common/encoding/json.h"
 #include "common/function_ref.h"
-#include "common/json.h"
 #include "serde/schema.h"
 
 namespace barnabas::serde {

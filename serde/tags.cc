@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "common/letter_case.h"
+#include "common/strings/letter_case.h"
 #include "serde/java_json.h"
 #include "serde/protobuf/files.h"
 

@@ -3,10 +3,10 @@
 #include <set>
 #include <utility>
 
-#include "common/base64.h"
-#include "common/digest.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/hashing/digest.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "security/sasl/oauthbearer.h"
 #include "security/sasl/plain.h"
 #include "security/sasl/scram.h"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/option_rows.h"
-#include "common/text.h"
+#include "common/settings/option_rows.h"
+#include "common/strings/text.h"
 
 namespace barnabas::storage {
 

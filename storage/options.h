@@ -1,7 +1,7 @@
 // Options of logs and log directories: log.*, compression.* and all topic options.
 #pragma once
 
-#include "common/options.h"
+#include "common/settings/options.h"
 
 namespace barnabas::storage {
 

@@ -10,8 +10,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "common/joined.h"
-#include "common/text.h"
+#include "common/strings/joined.h"
+#include "common/strings/text.h"
 #include "network/socket_address.h"
 #include "node/machine_name.h"
 

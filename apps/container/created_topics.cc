@@ -1,6 +1,6 @@
 #include "apps/container/created_topics.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::apps {
 

@@ -10,10 +10,10 @@
 #include <set>
 #include <system_error>
 
-#include "common/file_reader.h"
 #include "common/logging.h"
-#include "common/properties.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/settings/properties.h"
+#include "common/strings/text.h"
 #include "node/machine_name.h"
 
 namespace barnabas::apps {

@@ -5,8 +5,8 @@
 #include <set>
 
 #include "common/host_port.h"
-#include "common/joined.h"
-#include "common/text.h"
+#include "common/strings/joined.h"
+#include "common/strings/text.h"
 
 namespace barnabas::apps {
 namespace {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::apps {
 namespace {

@@ -5,11 +5,11 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "common/encoding/json.h"
 #include "common/host_port.h"
-#include "common/joined.h"
-#include "common/json.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/joined.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::apps {
 namespace {

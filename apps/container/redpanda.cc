@@ -5,9 +5,9 @@
 
 #include "apps/container/redpanda_guards.h"
 #include "client/admin/redpanda_properties.h"
-#include "common/joined.h"
-#include "common/text.h"
-#include "common/xxhash.h"
+#include "common/hashing/xxhash.h"
+#include "common/strings/joined.h"
+#include "common/strings/text.h"
 #include "node/zookeeper/role_settings.h"
 
 namespace barnabas::apps {

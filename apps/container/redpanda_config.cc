@@ -6,9 +6,9 @@
 #include <stdexcept>
 
 #include "common/host_port.h"
-#include "common/joined.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/joined.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "tools/rpk/properties.h"
 
 namespace barnabas::apps::redpanda {

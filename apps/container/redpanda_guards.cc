@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <stdexcept>
 
-#include "common/base64.h"
-#include "common/edit_distance.h"
-#include "common/joined.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/strings/edit_distance.h"
+#include "common/strings/joined.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "tools/rpk/properties.h"
 
 namespace barnabas::apps::redpanda {

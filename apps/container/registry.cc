@@ -19,11 +19,11 @@
 #include "apps/container/user.h"
 #include "apps/registry_program.h"
 #include "apps/rest_proxy_program.h"
-#include "common/file_reader.h"
-#include "common/joined.h"
-#include "common/letter_case.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/joined.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::apps {
 

@@ -7,8 +7,8 @@
 
 #include "apps/container/services.h"
 #include "apps/container/variables.h"
-#include "common/file_reader.h"
-#include "common/properties.h"
+#include "common/settings/file_reader.h"
+#include "common/settings/properties.h"
 
 namespace barnabas::apps {
 

@@ -5,9 +5,9 @@
 
 #include "apps/container/data_directory.h"
 #include "apps/container/settings_files.h"
-#include "common/file_reader.h"
-#include "common/settings_reader.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/settings/settings_reader.h"
+#include "common/strings/text.h"
 
 namespace barnabas::apps {
 namespace {

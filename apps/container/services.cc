@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "apps/container/consoles/inputs.h"
-#include "common/joined.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/joined.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::apps {
 namespace {

@@ -10,8 +10,8 @@
 #include "broker/configs/acl_settings.h"
 #include "broker/configs/guards.h"
 #include "broker/configs/removed_options.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "node/zookeeper/stack_settings.h"
 #include "security/java_properties.h"
 

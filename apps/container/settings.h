@@ -10,8 +10,8 @@
 #include "apps/container/variables.h"
 #include "broker/configs/config_layers.h"
 #include "common/logging.h"
-#include "common/options.h"
 #include "common/result.h"
+#include "common/settings/options.h"
 #include "services/admin/model.h"
 
 namespace barnabas::apps {

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "common/file_reader.h"
-#include "common/letter_case.h"
-#include "common/settings_reader.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/settings/settings_reader.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::apps {
 namespace {

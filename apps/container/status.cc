@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "common/file_reader.h"
 #include "common/host_port.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/text.h"
 
 namespace barnabas::apps {
 namespace {

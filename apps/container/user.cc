@@ -15,9 +15,9 @@
 #include <filesystem>
 #include <set>
 
-#include "common/file_reader.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/text.h"
 
 namespace barnabas::apps {
 namespace {

@@ -3,8 +3,8 @@
 #include <string_view>
 
 #include "apps/container/settings_files.h"
-#include "common/settings_reader.h"
-#include "common/text.h"
+#include "common/settings/settings_reader.h"
+#include "common/strings/text.h"
 
 namespace barnabas::apps {
 namespace {

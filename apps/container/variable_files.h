@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "apps/container/settings.h"
-#include "common/options.h"
+#include "common/settings/options.h"
 
 namespace barnabas::apps {
 

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "node/zookeeper/stack_settings.h"
 
 namespace barnabas::apps {

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include "apps/tests/running_proxy.h"
 #include "client/admin/groups.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "node/tests/running_server.h"
 #include "protocol/error_code.h"
 #include "records/key_partition.h"

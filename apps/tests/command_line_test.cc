@@ -8,7 +8,7 @@
 #include <set>
 
 #include "apps/server_program.h"
-#include "common/file_reader.h"
+#include "common/settings/file_reader.h"
 
 namespace barnabas::apps {
 namespace {

@@ -4,7 +4,7 @@
 #include "apps/container/consoles/inputs.h"
 #include "apps/container/consoles/products.h"
 #include "apps/container/consoles/server.h"
-#include "common/file_reader.h"
+#include "common/settings/file_reader.h"
 #include "services/admin/api.h"
 
 namespace barnabas::apps::consoles {

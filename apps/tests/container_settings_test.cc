@@ -8,7 +8,7 @@
 #include "apps/container/listeners.h"
 #include "apps/container/variable_files.h"
 #include "broker/options/all_options.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::apps {
 namespace {

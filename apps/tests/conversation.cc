@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <boost/system/system_error.hpp>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/messages/create_partitions_request.h"
 #include "protocol/messages/create_partitions_response.h"
 #include "protocol/messages/create_topics_request.h"

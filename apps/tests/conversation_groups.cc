@@ -1,6 +1,6 @@
 // Groups of all protocols, and transactions.
 #include "apps/tests/conversation.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/error_code.h"
 #include "protocol/messages/add_offsets_to_txn_request.h"
 #include "protocol/messages/add_offsets_to_txn_response.h"

@@ -11,7 +11,7 @@
 #include "broker/configs/listeners.h"
 #include "broker/options/all_options.h"
 #include "client/tests/zookeeper_server.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/controller.h"
 #include "node/first_use.h"
 #include "node/server_config.h"

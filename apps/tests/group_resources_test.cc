@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "apps/tests/running_proxy.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "node/tests/kafka_client.h"
 #include "node/tests/running_server.h"
 #include "protocol/messages/alter_share_group_offsets_request.h"

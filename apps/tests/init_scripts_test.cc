@@ -6,7 +6,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::apps {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "common/base64.h"
 #include "common/bytes.h"
+#include "common/encoding/base64.h"
 
 namespace barnabas::apps {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "node/tests/kafka_client.h"
 #include "node/tests/running_server.h"
 #include "protocol/messages/metadata_request.h"

@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "apps/proxy_settings.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "node/tests/kafka_client.h"
 #include "node/tests/running_server.h"
 #include "protocol/messages/create_topics_request.h"

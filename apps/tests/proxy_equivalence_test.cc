@@ -5,7 +5,7 @@
 
 #include "apps/tests/conversation.h"
 #include "common/random.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "node/tests/kafka_client.h"
 #include "node/tests/running_server.h"
 #include "protocol/header.h"

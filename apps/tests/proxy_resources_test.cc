@@ -12,7 +12,7 @@
 #include <thread>
 
 #include "apps/tests/running_proxy.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "node/tests/kafka_client.h"
 #include "node/tests/running_server.h"
 #include "protocol/messages/consumer_group_heartbeat_request.h"

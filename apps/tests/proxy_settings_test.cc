@@ -7,7 +7,7 @@
 #include <map>
 #include <sstream>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "proxy/settings_table.h"
 
 namespace barnabas::apps {

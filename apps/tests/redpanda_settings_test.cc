@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "apps/container/redpanda.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::apps {
 namespace {

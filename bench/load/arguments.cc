@@ -3,7 +3,7 @@
 #include <cstdio>
 #include <stdexcept>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::bench {
 

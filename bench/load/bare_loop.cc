@@ -25,7 +25,7 @@
 
 #include "bench/load/client.h"
 #include "bench/load/runs.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::bench {
 namespace {

@@ -8,7 +8,7 @@
 #include <stdexcept>
 #include <thread>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::bench {
 namespace {

@@ -4,7 +4,7 @@
 #include <stdexcept>
 
 #include "common/random.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::bench {
 namespace {

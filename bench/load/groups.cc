@@ -18,7 +18,7 @@
 #include "bench/load/histogram.h"
 #include "bench/load/raw_requests.h"
 #include "bench/load/runs.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::bench {
 namespace {

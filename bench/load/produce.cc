@@ -4,7 +4,7 @@
 #include "bench/load/client.h"
 #include "bench/load/runs.h"
 #include "common/random.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::bench {
 namespace {

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "bench/load/frame.h"
-#include "common/crc32c.h"
+#include "common/hashing/crc32c.h"
 
 namespace barnabas::bench {
 namespace {

@@ -12,7 +12,7 @@
 #include "bench/load/raw_requests.h"
 #include "bench/load/runs.h"
 #include "common/clock.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::bench {
 namespace {

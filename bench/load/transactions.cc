@@ -13,7 +13,7 @@
 #include "bench/load/raw_requests.h"
 #include "bench/load/runs.h"
 #include "common/mutex.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::bench {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "client/servers.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 
 namespace barnabas::broker {
 

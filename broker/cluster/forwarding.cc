@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "broker/token_requests.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "dispatch/facts.h"
 #include "protocol/messages/alter_client_quotas_request.h"
 #include "protocol/messages/alter_client_quotas_response.h"

@@ -6,7 +6,7 @@
 #include "broker/cluster/metadata_fetch.h"
 #include "broker/cluster/peers.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "common/topic_partition.h"
 #include "controller/features.h"
 #include "protocol/messages/fetch_request.h"

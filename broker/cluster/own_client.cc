@@ -4,7 +4,7 @@
 #include <system_error>
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/messages/request_header.h"
 #include "protocol/messages/response_header.h"
 

@@ -11,7 +11,7 @@
 
 #include "broker/metadata_cache.h"
 #include "client/servers.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "security/client_security.h"
 
 namespace barnabas::broker {

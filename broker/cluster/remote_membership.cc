@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/features.h"
 #include "protocol/messages/broker_heartbeat_request.h"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 namespace {

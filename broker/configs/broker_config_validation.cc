@@ -6,7 +6,7 @@
 #include "broker/configs/java_classes.h"
 #include "broker/configs/listeners.h"
 #include "broker/configs/static_checks.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 

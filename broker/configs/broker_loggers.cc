@@ -4,7 +4,7 @@
 #include <array>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/assert.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/managers/tiered_topics.h"
 
 namespace barnabas::broker {

@@ -4,7 +4,7 @@
 
 #include "broker/configs/component_settings.h"
 #include "common/host_port.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/socket_address.h"
 
 namespace barnabas::broker {

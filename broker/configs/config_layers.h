@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/options.h"
+#include "common/settings/options.h"
 
 namespace barnabas::broker {
 

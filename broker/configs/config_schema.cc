@@ -1,7 +1,7 @@
 #include "broker/configs/config_schema.h"
 
 #include "broker/configs/config_validation.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 

@@ -5,8 +5,8 @@
 
 #include "broker/configs/group_configs.h"
 #include "broker/configs/tiering_checks.h"
-#include "common/java_regex.h"
-#include "common/text.h"
+#include "common/strings/java_regex.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 

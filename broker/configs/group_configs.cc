@@ -4,7 +4,7 @@
 #include <set>
 
 #include "common/assert.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 namespace {

@@ -4,8 +4,8 @@
 #include <string_view>
 #include <utility>
 
-#include "common/edit_distance.h"
-#include "common/options.h"
+#include "common/settings/options.h"
+#include "common/strings/edit_distance.h"
 
 namespace barnabas::broker {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <map>
 
-#include "common/base64.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/strings/text.h"
 #include "controller/managers/scram.h"
 #include "security/sasl/scram.h"
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/options.h"
-#include "common/text.h"
+#include "common/settings/options.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 namespace {

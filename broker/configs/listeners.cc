@@ -7,9 +7,9 @@
 
 #include "broker/configs/map_entries.h"
 #include "common/contains.h"
-#include "common/joined.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/joined.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 

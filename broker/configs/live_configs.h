@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "broker/configs/config_layers.h"
-#include "common/config_providers.h"
+#include "common/settings/config_providers.h"
 
 namespace barnabas::broker {
 

@@ -1,6 +1,6 @@
 #include "broker/configs/removed_options.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 

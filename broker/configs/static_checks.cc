@@ -11,8 +11,8 @@
 #include "broker/configs/map_entries.h"
 #include "broker/configs/removed_options.h"
 #include "common/contains.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 

@@ -1,6 +1,6 @@
 #include "broker/configs/tiering_checks.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 namespace {

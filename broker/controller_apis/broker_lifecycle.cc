@@ -4,7 +4,7 @@
 
 #include "broker/controller_apis/refusals.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/moved_nodes.h"
 #include "protocol/error_code.h"
 

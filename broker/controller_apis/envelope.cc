@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "broker/refuse_request.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "dispatch/facts.h"
 #include "protocol/error_code.h"
 #include "protocol/messages/default_principal_data.h"

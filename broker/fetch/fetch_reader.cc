@@ -8,7 +8,7 @@
 
 #include "broker/error_mapping.h"
 #include "broker/fetch/old_format.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/log/remote_tier.h"
 
 namespace barnabas::broker {

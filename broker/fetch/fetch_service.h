@@ -14,7 +14,7 @@
 #include "broker/partition/response_files.h"
 #include "broker/partition/topic_traffic.h"
 #include "broker/replication_quota.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/scheduler.h"
 
 namespace barnabas::broker {

@@ -4,8 +4,8 @@
 #include <set>
 
 #include "broker/telemetry/pushed_metrics.h"
-#include "common/text.h"
-#include "common/text_encoding.h"
+#include "common/encoding/text_encoding.h"
+#include "common/strings/text.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace barnabas;  // NOLINT: one short program

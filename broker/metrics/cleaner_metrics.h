@@ -1,7 +1,7 @@
 // Metrics of the log cleaner, named after Kafka's MBeans.
 #pragma once
 
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "storage/directories/log_cleaner.h"
 
 namespace barnabas::broker {

@@ -6,7 +6,7 @@
 #include <string>
 #include <unordered_map>
 
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/mutex.h"
 #include "dispatch/request_context.h"
 

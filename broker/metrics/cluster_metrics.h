@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "controller/image/metadata_image.h"
 
 namespace barnabas::broker {

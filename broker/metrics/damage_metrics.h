@@ -4,7 +4,7 @@
 #include <span>
 
 #include "broker/replication/replica_repairs.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 
 namespace barnabas::broker {
 

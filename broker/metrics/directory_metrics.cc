@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/process_metrics.h"
+#include "common/monitoring/process_metrics.h"
 
 namespace barnabas::broker {
 

@@ -1,7 +1,7 @@
 // Metrics of log directories and of the process's disk reads and writes.
 #pragma once
 
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "storage/directories/log_manager.h"
 
 namespace barnabas::broker {

@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 
 namespace barnabas::broker {
 

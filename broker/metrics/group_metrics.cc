@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 namespace {

@@ -8,7 +8,7 @@
 #include "broker/metrics/group_survey.h"
 #include "broker/metrics/log_ends.h"
 #include "broker/partition/partition_manager.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "coordinators/groups/group_coordinator.h"
 #include "coordinators/share/persister.h"
 

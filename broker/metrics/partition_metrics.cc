@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/internal_topics.h"
 
 namespace barnabas::broker {

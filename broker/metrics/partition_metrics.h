@@ -3,7 +3,7 @@
 
 #include "broker/partition/partition_manager.h"
 #include "broker/replication/replication.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 
 namespace barnabas::broker {
 

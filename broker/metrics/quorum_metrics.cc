@@ -1,6 +1,6 @@
 #include "broker/metrics/quorum_metrics.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 namespace {

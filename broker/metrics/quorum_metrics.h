@@ -3,7 +3,7 @@
 
 #include "broker/cluster/metadata_follower.h"
 #include "common/clock.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "controller/controller.h"
 
 namespace barnabas::broker {

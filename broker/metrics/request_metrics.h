@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "common/clock.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/mutex.h"
 #include "dispatch/api_table.h"
 #include "dispatch/reply.h"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "broker/share/share_partition_manager.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "coordinators/delivery/share_session.h"
 
 namespace barnabas::broker {

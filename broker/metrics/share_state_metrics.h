@@ -1,7 +1,7 @@
 // Metrics of the share coordinator, under Kafka's names.
 #pragma once
 
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "coordinators/share/coordinator.h"
 
 namespace barnabas::broker {

@@ -9,7 +9,7 @@
 #include "broker/metrics/share_metrics.h"
 #include "broker/metrics/share_state_metrics.h"
 #include "broker/metrics/transaction_metrics.h"
-#include "common/process_metrics.h"
+#include "common/monitoring/process_metrics.h"
 
 namespace barnabas::broker {
 

@@ -13,7 +13,7 @@
 #include "broker/replication/replication.h"
 #include "broker/share/share_partition_manager.h"
 #include "broker/telemetry/client_metrics.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "coordinators/delivery/share_session.h"
 #include "coordinators/groups/group_coordinator.h"
 #include "coordinators/share/coordinator.h"

@@ -5,9 +5,9 @@
 #include <string>
 
 #include "broker/partition/topic_traffic.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/spread_mutex.h"
-#include "common/text_map.h"
+#include "common/strings/text_map.h"
 
 namespace barnabas::broker {
 

@@ -1,7 +1,7 @@
 // Metrics of the transaction coordinator: ids by state, ended transactions, partitions of its topic.
 #pragma once
 
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "coordinators/transactions/transaction_coordinator.h"
 
 namespace barnabas::broker {

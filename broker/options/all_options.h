@@ -1,7 +1,7 @@
 // The registry of all options, from the tables of every folder.
 #pragma once
 
-#include "common/options.h"
+#include "common/settings/options.h"
 
 namespace barnabas::broker {
 

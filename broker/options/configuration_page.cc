@@ -1,6 +1,6 @@
 #include "broker/options/configuration_page.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "common/options.h"
+#include "common/settings/options.h"
 
 namespace barnabas::broker {
 

@@ -1,7 +1,7 @@
 #include "broker/options/tables.h"
 
-#include "common/option_rows.h"
-#include "common/text.h"
+#include "common/settings/option_rows.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 

@@ -1,7 +1,7 @@
 // The options of the broker, one table per subject.
 #pragma once
 
-#include "common/options.h"
+#include "common/settings/options.h"
 
 namespace barnabas::broker {
 

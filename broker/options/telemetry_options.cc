@@ -1,6 +1,6 @@
 #include "broker/options/tables.h"
 
-#include "common/option_rows.h"
+#include "common/settings/option_rows.h"
 
 namespace barnabas::broker {
 

@@ -4,7 +4,7 @@
 
 #include "broker/error_mapping.h"
 #include "common/assert.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/managers/partition_change.h"
 #include "records/legacy/up_conversion.h"
 #include "storage/damage/log_repair.h"

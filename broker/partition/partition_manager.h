@@ -13,7 +13,7 @@
 #include "broker/partition/partition.h"
 #include "common/result.h"
 #include "common/spread_mutex.h"
-#include "common/text_map.h"
+#include "common/strings/text_map.h"
 #include "controller/image/metadata_image.h"
 #include "protocol/error_code.h"
 #include "storage/directories/log_manager.h"

@@ -5,7 +5,7 @@
 
 #include "broker/error_mapping.h"
 #include "broker/produce/retry_order.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/internal_topics.h"
 #include "records/legacy/up_conversion.h"
 

@@ -12,7 +12,7 @@
 #include "broker/partition/transaction_verifier.h"
 #include "broker/produce/expected_retries.h"
 #include "common/clock.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/scheduler.h"
 #include "dispatch/request_context.h"
 

@@ -1,6 +1,6 @@
 #include "broker/produce/refusal_reports.h"
 
-#include "common/client_events.h"
+#include "common/monitoring/client_events.h"
 #include "records/batch.h"
 #include "records/legacy/up_conversion.h"
 

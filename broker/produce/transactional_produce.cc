@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "broker/produce/produce_service.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "records/batch.h"
 
 namespace barnabas::broker {

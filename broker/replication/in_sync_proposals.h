@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "broker/partition/partition.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/mutex.h"
 #include "common/scheduler.h"
 #include "controller/metadata_writer.h"

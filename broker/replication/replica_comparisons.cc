@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 namespace {

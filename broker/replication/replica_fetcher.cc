@@ -5,7 +5,7 @@
 
 #include "common/logging.h"
 #include "common/once_a_second.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/messages/fetch_request.h"
 #include "protocol/messages/list_offsets_request.h"
 

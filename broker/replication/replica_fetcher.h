@@ -16,7 +16,7 @@
 #include "broker/replication/leader_session.h"
 #include "broker/replication_quota.h"
 #include "common/clock.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/scheduler.h"
 #include "network/event_loop.h"
 #include "protocol/messages/fetch_response.h"

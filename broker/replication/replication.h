@@ -14,7 +14,7 @@
 #include "broker/partition/partition_manager.h"
 #include "broker/replication/in_sync_proposals.h"
 #include "broker/replication/replica_fetcher.h"
-#include "common/metric_aliases.h"
+#include "common/monitoring/metric_aliases.h"
 #include "common/mutex.h"
 #include "network/io_threads.h"
 

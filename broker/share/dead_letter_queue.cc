@@ -9,7 +9,7 @@
 #include "broker/configs/group_configs.h"
 #include "broker/share/dead_letter_batch.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/messages/produce_request.h"
 #include "protocol/messages/produce_response.h"
 

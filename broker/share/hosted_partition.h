@@ -17,7 +17,7 @@
 #include "broker/partition/partition.h"
 #include "broker/share/dead_letter_queue.h"
 #include "common/clock.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/mutex.h"
 #include "common/scheduler.h"
 #include "coordinators/delivery/share_partition.h"

@@ -10,7 +10,7 @@
 
 #include "broker/partition/response_files.h"
 #include "broker/share/share_partition_manager.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/mutex.h"
 #include "common/scheduler.h"
 #include "network/response_slot.h"

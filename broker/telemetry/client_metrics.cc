@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <set>
 
-#include "common/crc32c.h"
-#include "common/text.h"
+#include "common/hashing/crc32c.h"
+#include "common/strings/text.h"
 #include "records/compression.h"
 
 namespace barnabas::broker {

@@ -1,7 +1,7 @@
 #include "broker/telemetry/client_subscription.h"
 
-#include "common/java_regex.h"
-#include "common/text.h"
+#include "common/strings/java_regex.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 namespace {

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "broker/telemetry/otlp.h"
-#include "common/text.h"
-#include "common/text_encoding.h"
+#include "common/encoding/text_encoding.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 namespace {

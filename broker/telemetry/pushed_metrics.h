@@ -11,7 +11,7 @@
 
 #include "common/bytes.h"
 #include "common/clock.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/mutex.h"
 
 namespace barnabas::broker {

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "broker/tiering/replica_starts.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/remote/remote_reader.h"
 
 namespace barnabas::broker {

@@ -5,7 +5,7 @@
 #include "broker/tiering/confirmed_copies.h"
 #include "broker/tiering/leader_questions.h"
 #include "client/admin/cluster.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/internal_topics.h"
 
 namespace barnabas::broker {

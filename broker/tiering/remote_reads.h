@@ -3,8 +3,8 @@
 
 #include "broker/replication_quota.h"
 #include "broker/tiering/tiering_parts.h"
-#include "common/repeated_task.h"
-#include "common/work_queue.h"
+#include "common/resources/repeated_task.h"
+#include "common/resources/work_queue.h"
 #include "storage/log/remote_tier.h"
 #include "storage/remote/read_cache.h"
 

@@ -3,7 +3,7 @@
 #include "broker/tiering/leader_questions.h"
 #include "client/admin/offsets.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/remote/restoration.h"
 
 namespace barnabas::broker {

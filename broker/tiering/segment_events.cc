@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/messages/remote_log_segment_metadata_record.h"
 #include "protocol/messages/remote_log_segment_metadata_update_record.h"
 #include "protocol/messages/remote_partition_delete_metadata_record.h"

@@ -4,7 +4,7 @@
 #include "client/admin/offsets.h"
 #include "client/producer/append.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/internal_topics.h"
 #include "records/batch_builder.h"
 #include "storage/remote/partition_objects.h"

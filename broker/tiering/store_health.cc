@@ -1,7 +1,7 @@
 #include "broker/tiering/store_health.h"
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/remote/tiering_rules.h"
 
 namespace barnabas::broker {

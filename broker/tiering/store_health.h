@@ -9,7 +9,7 @@
 
 #include "broker/partition/partition_manager.h"
 #include "common/clock.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/mutex.h"
 #include "storage/remote/object_store.h"
 

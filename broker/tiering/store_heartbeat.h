@@ -2,7 +2,7 @@
 #pragma once
 
 #include "broker/tiering/tiering_parts.h"
-#include "common/repeated_task.h"
+#include "common/resources/repeated_task.h"
 
 namespace barnabas::broker {
 

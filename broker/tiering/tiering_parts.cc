@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 
-#include "common/digest.h"
-#include "common/text.h"
+#include "common/hashing/digest.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 namespace {

@@ -1,7 +1,7 @@
 #include "client/admin/configs.h"
 
 #include "client/admin/first_error.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/messages/describe_configs_request.h"
 #include "protocol/messages/incremental_alter_configs_request.h"
 #include "protocol/messages/incremental_alter_configs_response.h"

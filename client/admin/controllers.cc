@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "client/admin/cluster.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::client {
 namespace {

@@ -1,6 +1,6 @@
 #include "client/admin/health.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::client {
 

@@ -7,7 +7,7 @@
 
 #include "client/admin/admin.h"
 #include "common/bytes.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::client {
 

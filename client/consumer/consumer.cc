@@ -7,7 +7,7 @@
 #include "common/clock.h"
 #include "common/logging.h"
 #include "common/mutex.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::client {
 namespace {

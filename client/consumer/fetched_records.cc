@@ -4,7 +4,7 @@
 #include <unordered_set>
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "records/legacy/message.h"
 #include "records/legacy/wrapper.h"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/registry/registry_client.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "records/record.h"
 
 namespace barnabas::client {

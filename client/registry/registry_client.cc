@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "common/memory_shares.h"
+#include "common/resources/memory_shares.h"
 #include "network/http/urls.h"
 
 namespace barnabas::client {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "common/mutex.h"
-#include "common/text_map.h"
+#include "common/strings/text_map.h"
 #include "network/http/client.h"
 #include "security/setting_lookup.h"
 #include "serde/framing.h"

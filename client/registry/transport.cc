@@ -3,7 +3,7 @@
 #include <boost/url/parse.hpp>
 
 #include "client/registry/registry_client.h"
-#include "common/base64.h"
+#include "common/encoding/base64.h"
 #include "security/tls/renewed_tls.h"
 
 namespace barnabas::client {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "client/tests/support.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/error_code.h"
 #include "protocol/messages/fetch_request.h"
 #include "protocol/messages/fetch_response.h"

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "records/batch_builder.h"
 #include "records/legacy/down_conversion.h"
 

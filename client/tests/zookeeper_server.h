@@ -17,7 +17,7 @@
 
 #include "client/zookeeper/messages.h"
 #include "common/clock.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::client::zookeeper {
 

@@ -1,7 +1,7 @@
 #include "client/zookeeper/access.h"
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "security/java_properties.h"
 #include "security/sasl/digest_md5.h"
 #include "security/sasl/gssapi_client.h"

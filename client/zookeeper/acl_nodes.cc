@@ -7,9 +7,9 @@
 #include <string_view>
 #include <utility>
 
-#include "common/json.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/encoding/json.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "protocol/acl_names.h"
 
 namespace barnabas::client::zookeeper {

@@ -1,7 +1,7 @@
 #include "client/zookeeper/ensemble.h"
 
 #include "common/host_port.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::client::zookeeper {
 namespace {

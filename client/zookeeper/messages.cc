@@ -1,6 +1,6 @@
 #include "client/zookeeper/messages.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::client::zookeeper {
 namespace {

@@ -43,7 +43,7 @@ inline void use_containers(std::map<std::string, std::string>& plain,
   plain[std::string()] = transparent[std::string()];
 }
 
-// The type is json::Value of common/json.h.
+// The type is json::Value of common/encoding/json.h.
 inline void use_json(nlohmann::ordered_json& value, const std::string& text, std::string_view view) {
   const nlohmann::ordered_json& constant = value;
   copy_and_move(value);

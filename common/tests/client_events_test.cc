@@ -1,4 +1,4 @@
-#include "common/client_events.h"
+#include "common/monitoring/client_events.h"
 
 #include <gtest/gtest.h>
 

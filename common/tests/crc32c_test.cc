@@ -1,4 +1,4 @@
-#include "common/crc32c.h"
+#include "common/hashing/crc32c.h"
 
 #include "common/random.h"
 

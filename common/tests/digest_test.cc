@@ -1,4 +1,4 @@
-#include "common/digest.h"
+#include "common/hashing/digest.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "common/edit_distance.h"
+#include "common/strings/edit_distance.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "common/executor.h"
+#include "common/resources/executor.h"
 
 #include <gtest/gtest.h>
 
@@ -6,8 +6,8 @@
 #include <future>
 #include <latch>
 
-#include "common/repeated_task.h"
-#include "common/work_queue.h"
+#include "common/resources/repeated_task.h"
+#include "common/resources/work_queue.h"
 
 namespace barnabas {
 namespace {

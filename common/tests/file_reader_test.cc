@@ -1,4 +1,4 @@
-#include "common/file_reader.h"
+#include "common/settings/file_reader.h"
 
 #include <gtest/gtest.h>
 

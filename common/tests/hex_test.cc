@@ -1,4 +1,4 @@
-#include "common/hex.h"
+#include "common/encoding/hex.h"
 
 namespace barnabas {
 namespace {

@@ -1,5 +1,5 @@
 // compat-tests/access/tests/principals_test.py compares generated patterns with Java.
-#include "common/java_regex.h"
+#include "common/strings/java_regex.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "common/json.h"
+#include "common/encoding/json.h"
 
 #include <gtest/gtest.h>
 

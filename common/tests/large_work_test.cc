@@ -1,4 +1,4 @@
-#include "common/large_work.h"
+#include "common/resources/large_work.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "common/machine_limits.h"
+#include "common/resources/machine_limits.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

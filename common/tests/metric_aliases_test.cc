@@ -1,4 +1,4 @@
-#include "common/metric_aliases.h"
+#include "common/monitoring/metric_aliases.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

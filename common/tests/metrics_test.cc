@@ -1,4 +1,4 @@
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,8 +7,8 @@
 #include <limits>
 #include <thread>
 
-#include "common/histogram.h"
-#include "common/process_metrics.h"
+#include "common/monitoring/histogram.h"
+#include "common/monitoring/process_metrics.h"
 
 namespace barnabas {
 namespace {

@@ -1,6 +1,6 @@
-#include "common/options.h"
+#include "common/settings/options.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas {
 namespace {

@@ -1,4 +1,4 @@
-#include "common/properties.h"
+#include "common/settings/properties.h"
 
 namespace barnabas {
 namespace {

@@ -1,4 +1,4 @@
-#include "common/settings_reader.h"
+#include "common/settings/settings_reader.h"
 
 #include <gmock/gmock.h>
 #include <unistd.h>
@@ -7,7 +7,7 @@
 #include <cstdlib>
 #include <fstream>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas {
 namespace {

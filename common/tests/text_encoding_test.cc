@@ -1,8 +1,8 @@
-#include "common/text_encoding.h"
+#include "common/encoding/text_encoding.h"
 
 #include <gtest/gtest.h>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas {
 namespace {

@@ -1,4 +1,4 @@
-#include "common/xxhash.h"
+#include "common/hashing/xxhash.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Tests admin calls with librdkafka's C API.
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "compat-tests/clients/support.h"
 
 namespace barnabas::compat {

@@ -12,7 +12,7 @@
 #include <thread>
 
 #include "common/bytes.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "compat-tests/clients/support.h"
 
 namespace barnabas::compat {

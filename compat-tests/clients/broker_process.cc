@@ -16,7 +16,7 @@
 #include <stdexcept>
 #include <thread>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 extern char** environ;
 

@@ -2,7 +2,7 @@
 #include <set>
 #include <thread>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "compat-tests/clients/support.h"
 
 namespace barnabas::compat {

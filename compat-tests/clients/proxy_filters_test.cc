@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "compat-tests/clients/support.h"
 
 namespace barnabas::compat {

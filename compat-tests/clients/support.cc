@@ -2,7 +2,7 @@
 
 #include <stdexcept>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::compat {
 namespace {

@@ -1,6 +1,6 @@
 #include "controller/log/history_file.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::controller {
 

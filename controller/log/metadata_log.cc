@@ -4,7 +4,7 @@
 #include <cerrno>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/damage/log_repair.h"
 #include "storage/damage/salvage.h"
 #include "storage/log/log.h"

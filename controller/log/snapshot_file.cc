@@ -2,7 +2,7 @@
 
 #include <cstdio>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::controller {
 

@@ -4,7 +4,7 @@
 #include <set>
 #include <tuple>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/features.h"
 #include "controller/image/image_records.h"
 #include "protocol/acl_rules.h"

@@ -4,7 +4,7 @@
 #include <map>
 
 #include "common/contains.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/features.h"
 #include "controller/image/image_records.h"
 #include "controller/managers/cluster_view.h"

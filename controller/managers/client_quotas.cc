@@ -6,7 +6,7 @@
 #include <span>
 #include <string_view>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/image/image_records.h"
 
 namespace barnabas::controller {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/features.h"
 
 namespace barnabas::controller {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "common/joined.h"
-#include "common/text.h"
+#include "common/strings/joined.h"
+#include "common/strings/text.h"
 #include "controller/features.h"
 #include "controller/managers/cluster_view.h"
 #include "controller/managers/tiered_topics.h"

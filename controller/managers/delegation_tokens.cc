@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "common/digest.h"
+#include "common/hashing/digest.h"
 #include "controller/image/image_records.h"
 
 namespace barnabas::controller {

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/features.h"
 #include "controller/managers/cluster_view.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::controller {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/managers/assignment.h"
 #include "controller/managers/cluster_view.h"
 #include "controller/managers/partition_change.h"

@@ -2,7 +2,7 @@
 
 #include <map>
 
-#include "common/digest.h"
+#include "common/hashing/digest.h"
 
 namespace barnabas::controller {
 

@@ -1,7 +1,7 @@
 #include "controller/managers/tiered_topics.h"
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::controller {
 namespace {

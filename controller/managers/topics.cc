@@ -4,8 +4,8 @@
 #include <map>
 #include <optional>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "common/topic_partition.h"
 #include "controller/image/image_records.h"
 #include "controller/managers/assignment.h"

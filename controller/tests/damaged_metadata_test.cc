@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/tests/harness.h"
 #include "storage/log/log.h"
 #include "storage/recovery/log_loader.h"

@@ -5,7 +5,7 @@
 #include <limits>
 
 #include "common/clock.h"
-#include "common/digest.h"
+#include "common/hashing/digest.h"
 #include "controller/features.h"
 #include "controller/image/image_builder.h"
 #include "controller/managers/delegation_tokens.h"

@@ -1,7 +1,7 @@
 #include "controller/format.h"
 
 #include "common/random.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/simulation/simulated_file_system.h"
 
 namespace barnabas::controller {

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "common/uuid.h"
 
 namespace barnabas::controller::testing {

@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <iostream>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/features.h"
 #include "controller/tests/harness.h"
 

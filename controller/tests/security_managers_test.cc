@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "common/digest.h"
+#include "common/hashing/digest.h"
 #include "controller/features.h"
 #include "controller/image/image_builder.h"
 #include "controller/image/image_records.h"

@@ -9,8 +9,8 @@
 #include <map>
 #include <set>
 
-#include "common/crc32c.h"
-#include "common/text.h"
+#include "common/hashing/crc32c.h"
+#include "common/strings/text.h"
 #include "controller/image/image_records.h"
 #include "controller/quorum/arbiter.h"
 #include "controller/quorum/quorum_link.h"

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "common/bytes.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "common/uuid.h"
 
 namespace barnabas::controller::testing {

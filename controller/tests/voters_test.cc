@@ -4,7 +4,7 @@
 #include <deque>
 #include <map>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/log/voter_history.h"
 #include "controller/tests/harness.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/consumer_subscription.h"
 #include "coordinators/runtime/java_text.h"
 

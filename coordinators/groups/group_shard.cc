@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/runtime/log_errors.h"
 
 namespace barnabas::groups {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "common/text_map.h"
+#include "common/strings/text_map.h"
 #include "coordinators/groups/classic_group.h"
 
 namespace barnabas::groups {

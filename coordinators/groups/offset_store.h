@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <unordered_set>
 
-#include "common/text_map.h"
+#include "common/strings/text_map.h"
 #include "common/uuid.h"
 #include "coordinators/groups/group_records.h"
 

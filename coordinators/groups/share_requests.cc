@@ -1,6 +1,6 @@
 #include "coordinators/groups/share_requests.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/runtime/log_errors.h"
 
 namespace barnabas::groups {

@@ -2,9 +2,9 @@
 
 #include <limits>
 
-#include "common/hex.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/encoding/hex.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::coordination {
 namespace {

@@ -16,7 +16,7 @@
 
 #include "common/clock.h"
 #include "common/function_ref.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/mutex.h"
 #include "common/scheduler.h"
 #include "coordinators/runtime/coordinator_log.h"

@@ -1,6 +1,6 @@
 #include "coordinators/share/key_text.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::share {
 namespace {

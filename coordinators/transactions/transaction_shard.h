@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "common/client_events.h"
-#include "common/text_map.h"
+#include "common/monitoring/client_events.h"
+#include "common/strings/text_map.h"
 #include "coordinators/runtime/deadlines.h"
 #include "coordinators/runtime/effects.h"
 #include "coordinators/runtime/marker_sink.h"

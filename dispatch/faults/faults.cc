@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/name_hint.h"
-#include "common/text.h"
+#include "common/strings/name_hint.h"
+#include "common/strings/text.h"
 #include "dispatch/faults/rule_words.h"
 #include "dispatch/fields/message.h"
 #include "protocol/api_list.h"

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/mutex.h"
 #include "common/random.h"
 #include "common/result.h"

@@ -4,10 +4,10 @@
 #include <set>
 #include <utility>
 
-#include "common/hex.h"
-#include "common/letter_case.h"
-#include "common/text.h"
-#include "common/text_encoding.h"
+#include "common/encoding/hex.h"
+#include "common/encoding/text_encoding.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::dispatch {
 

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "dispatch/tests/support/call.h"
 #include "protocol/error_code.h"
 #include "protocol/messages/api_versions_request.h"

@@ -1,7 +1,7 @@
 #include "network/http/client.h"
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "network/http/client_url.h"
 #include "network/http/connection_pool.h"
 

@@ -2,8 +2,8 @@
 
 #include <boost/url/parse.hpp>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "network/http/urls.h"
 
 namespace barnabas::http {

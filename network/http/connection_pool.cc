@@ -8,8 +8,8 @@
 #include <sstream>
 
 #include "common/bytes.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "network/http/blocking_stream.h"
 #include "network/http/client_url.h"
 

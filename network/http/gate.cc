@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <climits>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::http {
 namespace {

@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 
 #include "common/assert.h"
-#include "common/json.h"
-#include "common/letter_case.h"
+#include "common/encoding/json.h"
+#include "common/strings/letter_case.h"
 #include "network/http/urls.h"
 
 namespace barnabas::http {

@@ -4,8 +4,8 @@
 #include <future>
 
 #include "common/assert.h"
-#include "common/name_hint.h"
-#include "common/text.h"
+#include "common/strings/name_hint.h"
+#include "common/strings/text.h"
 #include "network/http/urls.h"
 
 namespace barnabas::http {

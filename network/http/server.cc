@@ -8,7 +8,7 @@
 #include "common/assert.h"
 #include "common/host_port.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/http/session.h"
 
 namespace barnabas::http {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "common/memory_shares.h"
+#include "common/resources/memory_shares.h"
 #include "common/result.h"
 #include "network/http/access.h"
 

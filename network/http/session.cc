@@ -10,7 +10,7 @@
 #include <optional>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/http/admission.h"
 #include "network/http/stream.h"
 

@@ -6,8 +6,8 @@
 #include <boost/url/rfc/unreserved_chars.hpp>
 #include <ranges>
 
-#include "common/file_reader.h"
-#include "common/letter_case.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/letter_case.h"
 
 namespace barnabas::http {
 

@@ -6,7 +6,7 @@
 
 #include <future>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/socket_address.h"
 #include "network/tests/support.h"
 

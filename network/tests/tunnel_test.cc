@@ -5,7 +5,7 @@
 #include <future>
 #include <vector>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/outgoing.h"
 #include "network/tests/support.h"
 

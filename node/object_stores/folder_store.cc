@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "common/memory_shares.h"
 #include "common/random.h"
-#include "common/text.h"
+#include "common/resources/memory_shares.h"
+#include "common/strings/text.h"
 
 namespace barnabas::node {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "common/joined.h"
 #include "common/logging.h"
+#include "common/strings/joined.h"
 #include "node/object_stores/folder_store.h"
 #include "node/object_stores/s3_store.h"
 #include "node/object_stores/store_settings.h"

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "common/random.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/http/connection_pool.h"
 #include "network/http/urls.h"
 #include "security/aws/xml.h"

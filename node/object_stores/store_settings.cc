@@ -4,9 +4,9 @@
 #include <cctype>
 #include <utility>
 
-#include "common/letter_case.h"
-#include "common/name_hint.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/name_hint.h"
+#include "common/strings/text.h"
 #include "network/http/message.h"
 #include "network/http/urls.h"
 #include "node/object_stores/folder_store.h"

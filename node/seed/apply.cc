@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "node/seed/records.h"
 #include "node/seed/schemas.h"
 #include "services/admin/cluster/configs.h"

@@ -6,7 +6,7 @@
 
 #include "client/admin/transactions.h"
 #include "common/clock.h"
-#include "common/crc32c.h"
+#include "common/hashing/crc32c.h"
 #include "records/key_partition.h"
 #include "services/admin/cluster/errors.h"
 #include "services/admin/cluster/offsets.h"

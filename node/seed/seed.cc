@@ -8,12 +8,12 @@
 #include <functional>
 #include <nlohmann/json.hpp>
 
-#include "common/file_reader.h"
-#include "common/json.h"
-#include "common/letter_case.h"
-#include "common/name_hint.h"
-#include "common/text.h"
-#include "common/text_encoding.h"
+#include "common/encoding/json.h"
+#include "common/encoding/text_encoding.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/name_hint.h"
+#include "common/strings/text.h"
 
 namespace barnabas::node {
 namespace {

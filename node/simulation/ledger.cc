@@ -3,7 +3,7 @@
 #include <ranges>
 
 #include "client/consumer/fetched_records.h"
-#include "common/crc32c.h"
+#include "common/hashing/crc32c.h"
 #include "node/simulation/report.h"
 
 namespace barnabas::node::simulation {

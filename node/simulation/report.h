@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::node::simulation {
 

@@ -2,7 +2,7 @@
 
 #include <future>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::node {
 namespace {

@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/log/history_file.h"
 #include "storage/files/posix_file_system.h"
 #include "storage/log/inventory.h"

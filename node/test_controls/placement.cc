@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "client/admin/replicas.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/internal_topics.h"
 #include "coordinators/runtime/java_text.h"
 #include "services/admin/cluster/cluster.h"

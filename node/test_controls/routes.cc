@@ -1,7 +1,7 @@
 #include <nlohmann/json.hpp>
 
-#include "common/json.h"
-#include "common/text.h"
+#include "common/encoding/json.h"
+#include "common/strings/text.h"
 #include "node/test_controls/test_controls.h"
 #include "services/route_row.h"
 

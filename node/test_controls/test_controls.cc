@@ -6,7 +6,7 @@
 
 #include "common/contains.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/internal_topics.h"
 #include "node/log_directories.h"
 #include "node/test_controls/placement.h"

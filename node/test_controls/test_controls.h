@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "client/admin/admin.h"
+#include "common/resources/work_queue.h"
 #include "common/topic_partition.h"
-#include "common/work_queue.h"
 #include "dispatch/faults/faults.h"
 #include "network/http/router.h"
 #include "node/local_cluster.h"

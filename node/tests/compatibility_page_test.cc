@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "node/tests/kafka_client.h"
 #include "node/tests/running_server.h"
 

@@ -7,7 +7,7 @@
 #include <set>
 #include <thread>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "node/tests/kafka_client.h"
 #include "node/tests/running_server.h"
 #include "protocol/messages/api_versions_request.h"

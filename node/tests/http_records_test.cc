@@ -1,7 +1,7 @@
 // Producing and reading records, health, metrics and the OpenAPI document.
 #include <set>
 
-#include "common/base64.h"
+#include "common/encoding/base64.h"
 #include "node/tests/api_test.h"
 #include "services/admin/openapi.h"
 #include "services/admin/time_text.h"

@@ -1,5 +1,5 @@
 // Goes over all rows of the admin API as a user who has no right.
-#include "common/base64.h"
+#include "common/encoding/base64.h"
 #include "node/tests/api_test.h"
 
 namespace barnabas::admin {

@@ -3,8 +3,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "common/base64.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/strings/text.h"
 #include "node/tests/running_server.h"
 #include "security/sasl/oauthbearer.h"
 #include "security/sasl/plain.h"

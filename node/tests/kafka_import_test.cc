@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/format.h"
 #include "controller/log/snapshot_file.h"
 #include "node/zookeeper/kafka_directories.h"

@@ -4,8 +4,8 @@
 #include <set>
 #include <sstream>
 
-#include "common/file_reader.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/text.h"
 #include "services/fuzz/no_cluster.h"
 #include "services/registry/service.h"
 #include "services/rest_proxy/rest_proxy.h"

@@ -9,7 +9,7 @@
 #include <boost/beast/core.hpp>
 #include <boost/beast/http.hpp>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "node/server_config.h"
 
 namespace barnabas::node {

@@ -8,7 +8,7 @@
 #include <fstream>
 #include <future>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "node/seed/apply.h"
 #include "node/tests/running_server.h"
 #include "services/admin/cluster/groups.h"

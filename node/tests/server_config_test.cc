@@ -7,7 +7,7 @@
 
 #include "broker/configs/listeners.h"
 #include "broker/options/all_options.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "node/tests/permanent_directory.h"
 
 namespace barnabas::node {

@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "node/server_config.h"
 #include "node/starting_api.h"
 #include "node/tests/running_server.h"

@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "broker/options/all_options.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "node/server_config.h"
 #include "node/tests/permanent_directory.h"
 #include "node/tests/running_server.h"

@@ -6,8 +6,8 @@
 #include <thread>
 
 #include "client/listens.h"
-#include "common/json.h"
-#include "common/text.h"
+#include "common/encoding/json.h"
+#include "common/strings/text.h"
 
 namespace barnabas::node {
 

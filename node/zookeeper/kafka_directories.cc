@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "common/contains.h"
-#include "common/properties.h"
 #include "common/random.h"
-#include "common/text.h"
+#include "common/settings/properties.h"
+#include "common/strings/text.h"
 #include "controller/format.h"
 #include "controller/log/metadata_log.h"
 #include "storage/directories/log_directory.h"

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "client/listens.h"
-#include "common/file_reader.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/text.h"
 #include "node/log_directories.h"
 #include "node/zookeeper/kafka_directories.h"
 #include "node/zookeeper/kafka_metadata.h"

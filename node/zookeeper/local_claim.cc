@@ -7,10 +7,10 @@
 #include <set>
 #include <utility>
 
-#include "common/joined.h"
-#include "common/letter_case.h"
-#include "common/text.h"
-#include "common/xxhash.h"
+#include "common/hashing/xxhash.h"
+#include "common/strings/joined.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "network/socket_address.h"
 
 namespace barnabas::node {

@@ -13,7 +13,7 @@
 #include "broker/configs/config_layers.h"
 #include "broker/metadata_cache.h"
 #include "common/clock.h"
-#include "common/repeated_task.h"
+#include "common/resources/repeated_task.h"
 #include "common/result.h"
 #include "node/zookeeper/founding.h"
 #include "node/zookeeper/local_claim.h"

@@ -4,11 +4,11 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "common/encoding/json.h"
+#include "common/hashing/xxhash.h"
 #include "common/host_port.h"
-#include "common/json.h"
 #include "common/logging.h"
-#include "common/text.h"
-#include "common/xxhash.h"
+#include "common/strings/text.h"
 #include "node/zookeeper/founding.h"
 
 namespace barnabas::node {

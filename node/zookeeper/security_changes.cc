@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "client/admin/acls.h"
-#include "common/digest.h"
-#include "common/hex.h"
-#include "common/json.h"
-#include "common/text.h"
+#include "common/encoding/hex.h"
+#include "common/encoding/json.h"
+#include "common/hashing/digest.h"
+#include "common/strings/text.h"
 #include "controller/image/image_records.h"
 #include "controller/managers/scram.h"
 #include "controller/zookeeper_notes.h"

@@ -5,7 +5,7 @@
 #include <thread>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::node {
 

@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/zookeeper/nodes.h"
-#include "common/json.h"
+#include "common/encoding/json.h"
 
 namespace barnabas::node {
 namespace {

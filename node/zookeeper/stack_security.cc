@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "broker/configs/acl_settings.h"
-#include "common/crc32c.h"
-#include "common/file_reader.h"
-#include "common/json.h"
+#include "common/encoding/json.h"
+#include "common/hashing/crc32c.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/text.h"
 #include "controller/controller.h"
 #include "controller/zookeeper_notes.h"
 #include "node/log_directories.h"

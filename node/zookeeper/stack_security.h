@@ -14,7 +14,7 @@
 
 #include "broker/configs/config_layers.h"
 #include "common/mutex.h"
-#include "common/repeated_task.h"
+#include "common/resources/repeated_task.h"
 #include "common/result.h"
 #include "node/zookeeper/security_changes.h"
 #include "security/acl/acl_authorizer.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::node {
 namespace {

@@ -6,7 +6,7 @@
 #include "client/listens.h"
 #include "common/contains.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "node/zookeeper/publication.h"
 
 namespace barnabas::node {

@@ -3,7 +3,7 @@
 #include <cstdint>
 
 #include "common/bytes.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/api_list.h"
 #include "protocol/header.h"
 #include "protocol/messages/request_header.h"

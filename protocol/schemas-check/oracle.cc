@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/testing/any_message.h"
 
 namespace barnabas::protocol::testing {

@@ -1,5 +1,5 @@
 // Truncated, random and malicious input must lead to an error, never to a crash or to unbounded memory.
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/messages/heartbeat_request.h"
 #include "protocol/messages/metadata_request.h"
 #include "protocol/testing/any_message.h"

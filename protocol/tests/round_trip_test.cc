@@ -1,5 +1,5 @@
 // Encodes and decodes every message at every version. Both the message and its second encoding must be equal.
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/testing/any_message.h"
 
 namespace barnabas::protocol::testing {

@@ -5,7 +5,7 @@
 #include <limits>
 
 #include "common/assert.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::protocol {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "common/json.h"
+#include "common/encoding/json.h"
 #include "common/logging.h"
 
 namespace barnabas::proxy::compare {

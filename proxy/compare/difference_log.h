@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "common/clock.h"
-#include "common/json.h"
+#include "common/encoding/json.h"
 #include "common/mutex.h"
 #include "proxy/compare/differences.h"
 

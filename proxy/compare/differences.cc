@@ -4,7 +4,7 @@
 #include <array>
 #include <map>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "proxy/compare/left_out.h"
 #include "proxy/compare/record_batches.h"
 

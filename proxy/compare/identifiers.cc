@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "common/contains.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "proxy/compare/record_batches.h"
 
 namespace barnabas::proxy::compare {

@@ -2,8 +2,8 @@
 
 #include <span>
 
-#include "common/crc32c.h"
-#include "common/text.h"
+#include "common/hashing/crc32c.h"
+#include "common/strings/text.h"
 #include "records/batch.h"
 
 namespace barnabas::proxy::compare {

@@ -9,7 +9,7 @@
 
 #include "client/connection.h"
 #include "client/metadata.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "network/memory_budget.h"
 #include "proxy/compare/difference_log.h"
 #include "proxy/compare/identifiers.h"

@@ -1,7 +1,7 @@
 #include "proxy/compare/value.h"
 
-#include "common/crc32c.h"
-#include "common/text.h"
+#include "common/hashing/crc32c.h"
+#include "common/strings/text.h"
 
 namespace barnabas::proxy::compare {
 namespace {

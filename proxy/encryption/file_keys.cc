@@ -3,9 +3,9 @@
 // name.
 #include <map>
 
-#include "common/base64.h"
-#include "common/digest.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/hashing/digest.h"
+#include "common/strings/text.h"
 #include "proxy/encryption/key_service.h"
 
 namespace barnabas::proxy {

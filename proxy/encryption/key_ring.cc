@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::proxy {
 namespace {

@@ -11,7 +11,7 @@
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "common/once_a_second.h"
-#include "common/work_queue.h"
+#include "common/resources/work_queue.h"
 #include "proxy/encryption/key_service.h"
 #include "proxy/filters/filter.h"
 

@@ -1,7 +1,7 @@
 #include "proxy/encryption/key_service.h"
 
-#include "common/file_reader.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/text.h"
 
 namespace barnabas::proxy {
 namespace {

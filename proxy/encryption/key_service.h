@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-#include "common/settings_reader.h"
+#include "common/settings/settings_reader.h"
 #include "proxy/encryption/data_key.h"
 #include "proxy/encryption/rules.h"
 

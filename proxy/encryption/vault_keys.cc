@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "common/base64.h"
-#include "common/json.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/encoding/json.h"
+#include "common/strings/text.h"
 #include "network/http/client.h"
 #include "proxy/encryption/key_service.h"
 #include "security/tls/renewed_tls.h"

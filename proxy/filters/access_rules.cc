@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "common/bytes.h"
-#include "common/letter_case.h"
-#include "common/name_hint.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/name_hint.h"
+#include "common/strings/text.h"
 #include "dispatch/facts.h"
 #include "protocol/api_list.h"
 

@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <optional>
 
-#include "common/large_work.h"
+#include "common/resources/large_work.h"
 #include "records/record.h"
 
 namespace barnabas::proxy {

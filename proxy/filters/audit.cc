@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "common/json.h"
+#include "common/encoding/json.h"
 #include "common/logging.h"
 
 namespace barnabas::proxy {

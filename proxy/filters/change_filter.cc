@@ -1,6 +1,6 @@
 // Writes administrative changes to the audit log. It does so before the broker gets them, because a client
 // may leave without its response.
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "dispatch/facts.h"
 #include "proxy/filters/filters.h"
 

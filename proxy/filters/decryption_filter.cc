@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "proxy/encryption/envelope.h"
 #include "proxy/encryption/key_ring.h"
 #include "proxy/filters/filters.h"

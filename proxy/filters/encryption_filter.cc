@@ -3,7 +3,7 @@
 #include <set>
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "proxy/encryption/envelope.h"
 #include "proxy/encryption/key_ring.h"
 #include "proxy/filters/filters.h"

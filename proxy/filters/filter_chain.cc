@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "client/versions.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/header.h"
 #include "protocol/messages/request_header.h"
 #include "protocol/messages/response_header.h"

@@ -3,7 +3,7 @@
 #include <map>
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "proxy/filters/filters.h"
 
 namespace barnabas::proxy {

@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
-#include "common/name_hint.h"
-#include "common/text.h"
+#include "common/strings/name_hint.h"
+#include "common/strings/text.h"
 #include "proxy/filters/rule_text.h"
 
 namespace barnabas::proxy {

@@ -3,7 +3,7 @@
 #include <functional>
 #include <map>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "proxy/filters/filters.h"
 #include "records/batch.h"
 

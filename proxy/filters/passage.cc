@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/api_list.h"
 
 namespace barnabas::proxy {

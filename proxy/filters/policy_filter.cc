@@ -1,7 +1,7 @@
 // Refuses the topics and the records that do not comply with the policies.
 #include <algorithm>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "proxy/filters/filters.h"
 #include "proxy/filters/topic_policy.h"
 #include "records/batch.h"

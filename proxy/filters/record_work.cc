@@ -4,8 +4,8 @@
 #include <chrono>
 #include <utility>
 
-#include "common/large_work.h"
-#include "common/machine_limits.h"
+#include "common/resources/large_work.h"
+#include "common/resources/machine_limits.h"
 
 namespace barnabas::proxy {
 namespace {

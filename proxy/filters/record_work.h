@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <functional>
 
-#include "common/work_queue.h"
+#include "common/resources/work_queue.h"
 #include "proxy/filters/allowance.h"
 #include "proxy/filters/filter.h"
 

@@ -2,7 +2,7 @@
 
 #include <cctype>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::proxy {
 

@@ -1,6 +1,6 @@
 #include "proxy/filters/schema_lookup.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::proxy {
 

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "client/registry/registry_client.h"
-#include "common/work_queue.h"
+#include "common/resources/work_queue.h"
 #include "proxy/filters/filter.h"
 
 namespace barnabas::proxy {

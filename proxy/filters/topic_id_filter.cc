@@ -1,5 +1,5 @@
 // Makes sure that the later filters know the name for each topic id, and refuses the ids of other tenants.
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "dispatch/facts.h"
 #include "proxy/filters/filters.h"
 

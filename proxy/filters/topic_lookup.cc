@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/messages/metadata_request.h"
 #include "protocol/messages/metadata_response.h"
 

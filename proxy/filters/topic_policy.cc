@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::proxy {
 

@@ -3,7 +3,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
-#include "common/json.h"
+#include "common/encoding/json.h"
 #include "common/logging.h"
 #include "proxy/filters/filters.h"
 

@@ -4,7 +4,7 @@
 
 #include <cstdlib>
 
-#include "common/base64.h"
+#include "common/encoding/base64.h"
 #include "proxy/encryption/key_service.h"
 #include "records/batch_builder.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "proxy/login/properties_file.h"
 #include "security/tls/renewed_tls.h"
 #include "services/users.h"

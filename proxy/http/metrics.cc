@@ -1,5 +1,5 @@
-#include "common/metrics.h"
-#include "common/process_metrics.h"
+#include "common/monitoring/metrics.h"
+#include "common/monitoring/process_metrics.h"
 #include "protocol/api_list.h"
 #include "proxy/http/routes.h"
 

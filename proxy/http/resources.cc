@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "common/mutex.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/io_threads.h"
 #include "proxy/http/served_cluster.h"
 #include "services/admin/api.h"

@@ -3,9 +3,9 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
-#include "common/json.h"
-#include "common/metrics.h"
-#include "common/text.h"
+#include "common/encoding/json.h"
+#include "common/monitoring/metrics.h"
+#include "common/strings/text.h"
 #include "protocol/api_list.h"
 #include "proxy/compare/left_out.h"
 #include "proxy/http/own_routes.h"

@@ -1,7 +1,7 @@
 #include "proxy/http/served_cluster.h"
 
 #include "client/registry/registry_client.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/io_threads.h"
 #include "proxy/http/filtered_sender.h"
 #include "proxy/http/subject_rights.h"

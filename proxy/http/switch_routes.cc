@@ -6,9 +6,9 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "common/digest.h"
-#include "common/text.h"
-#include "common/work_queue.h"
+#include "common/hashing/digest.h"
+#include "common/resources/work_queue.h"
+#include "common/strings/text.h"
 #include "proxy/http/own_routes.h"
 
 namespace barnabas::proxy {

@@ -1,7 +1,7 @@
 // The routes that hold writes and switch a cluster.
 #pragma once
 
-#include "common/json.h"
+#include "common/encoding/json.h"
 #include "network/http/router.h"
 #include "proxy/proxy.h"
 

@@ -1,6 +1,6 @@
 #include "proxy/login/identity_rule.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "proxy/filters/rule_text.h"
 
 namespace barnabas::proxy {

@@ -4,10 +4,10 @@
 #include <chrono>
 #include <utility>
 
-#include "common/file_reader.h"
-#include "common/letter_case.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "proxy/login/properties_file.h"
 #include "proxy/login/scram_users.h"
 #include "security/settings.h"

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "protocol/messages/sasl_authenticate_request.h"
 #include "protocol/messages/sasl_authenticate_response.h"
 #include "protocol/messages/sasl_handshake_request.h"

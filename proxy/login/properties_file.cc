@@ -4,13 +4,13 @@
 #include <set>
 #include <utility>
 
-#include "common/digest.h"
-#include "common/file_reader.h"
-#include "common/joined.h"
-#include "common/letter_case.h"
+#include "common/hashing/digest.h"
 #include "common/logging.h"
 #include "common/mutex.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/joined.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "security/client_settings.h"
 #include "security/settings.h"
 #include "security/tls/tls_settings.h"

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "common/result.h"
-#include "common/settings_reader.h"
+#include "common/settings/settings_reader.h"
 #include "security/client_security.h"
 #include "security/setting_lookup.h"
 

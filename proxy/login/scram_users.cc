@@ -2,8 +2,8 @@
 
 #include <string_view>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::proxy {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "common/properties.h"
 #include "common/result.h"
+#include "common/settings/properties.h"
 #include "security/sasl/scram.h"
 
 namespace barnabas::proxy {

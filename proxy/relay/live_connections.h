@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/mutex.h"
 
 namespace barnabas::proxy {

@@ -1,6 +1,6 @@
 #include "proxy/relay/login_gate.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/api_list.h"
 #include "protocol/error_code.h"
 #include "protocol/messages/sasl_authenticate_request.h"

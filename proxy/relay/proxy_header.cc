@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::proxy {
 namespace {

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "common/clock.h"
-#include "common/histogram.h"
-#include "common/metrics.h"
+#include "common/monitoring/histogram.h"
+#include "common/monitoring/metrics.h"
 #include "proxy/compare/comparison.h"
 #include "proxy/filters/current_filters.h"
 #include "proxy/login/login_context.h"

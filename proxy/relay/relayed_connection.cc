@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/outgoing.h"
 #include "protocol/api_list.h"
 #include "proxy/message_frame.h"

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/api_list.h"
 #include "protocol/error_code.h"
 #include "protocol/header.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/letter_case.h"
+#include "common/strings/letter_case.h"
 #include "proxy/broker_names.h"
 #include "proxy/relay/proxy_header.h"
 

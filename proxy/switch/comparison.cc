@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "client/consumer/requests.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::proxy {
 namespace {

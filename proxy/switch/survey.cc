@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "proxy/cluster_security.h"
 #include "proxy/filters/rule_text.h"
 #include "proxy/switch/comparison.h"

@@ -7,8 +7,8 @@
 #include "client/admin/configs.h"
 #include "client/admin/offsets.h"
 #include "common/clock.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::proxy {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "client/admin/topics.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "proxy/filters/filters.h"
 #include "proxy/switch/course.h"
 #include "records/batch.h"

@@ -7,7 +7,7 @@
 
 #include "client/cluster.h"
 #include "client/tests/support.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/messages/list_groups_request.h"
 #include "protocol/messages/list_groups_response.h"
 #include "protocol/messages/metadata_request.h"

@@ -7,8 +7,8 @@
 #include <future>
 #include <set>
 
-#include "common/base64.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/strings/text.h"
 #include "proxy/encryption/envelope.h"
 #include "proxy/encryption/key_ring.h"
 #include "records/batch_builder.h"

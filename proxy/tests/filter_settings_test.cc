@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "proxy/settings_file.h"
 
 namespace barnabas::proxy {

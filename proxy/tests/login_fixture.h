@@ -15,7 +15,7 @@
 
 #include "client/cluster.h"
 #include "client/tests/support.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "dispatch/tests/support/call.h"
 #include "network/tests/support.h"
 #include "protocol/error_code.h"

@@ -9,7 +9,7 @@
 
 #include "client/cluster.h"
 #include "client/tests/support.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/tests/support.h"
 #include "protocol/error_code.h"
 #include "protocol/messages/fetch_request.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "client/tests/support.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "dispatch/login.h"
 #include "protocol/messages/list_groups_response.h"
 #include "protocol/messages/metadata_response.h"

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "proxy/settings_file.h"
 #include "proxy/switch/write_gate.h"
 

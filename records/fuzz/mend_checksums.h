@@ -4,7 +4,7 @@
 #include <cstddef>
 
 #include "common/bytes.h"
-#include "common/crc32c.h"
+#include "common/hashing/crc32c.h"
 #include "records/batch.h"
 
 namespace barnabas::records {

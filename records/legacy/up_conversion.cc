@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "records/batch.h"
 #include "records/batch_builder.h"
 #include "records/legacy/message.h"

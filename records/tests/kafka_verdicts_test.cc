@@ -4,7 +4,7 @@
 #include <map>
 #include <sstream>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "records/tests/golden.h"
 #include "records/validation.h"
 

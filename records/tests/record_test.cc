@@ -1,7 +1,7 @@
 #include "records/record.h"
 
 #include "common/random.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "records/batch_builder.h"
 #include "records/compression.h"
 #include "records/tests/golden.h"

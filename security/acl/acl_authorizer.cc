@@ -1,7 +1,7 @@
 #include "security/acl/acl_authorizer.h"
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::security {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "common/address_range.h"
-#include "common/text_map.h"
+#include "common/strings/text_map.h"
 #include "security/authorizer.h"
 
 namespace barnabas::security {

@@ -5,9 +5,9 @@
 #include <thread>
 #include <utility>
 
-#include "common/file_reader.h"
-#include "common/json.h"
-#include "common/text.h"
+#include "common/encoding/json.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/text.h"
 #include "security/aws/xml.h"
 #include "security/oauth/json.h"
 

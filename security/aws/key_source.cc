@@ -6,9 +6,9 @@
 #include <set>
 #include <utility>
 
-#include "common/file_reader.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "security/aws/key_services.h"
 #include "security/aws/profiles.h"
 #include "security/tls/renewed_tls.h"

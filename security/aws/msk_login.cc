@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/base64.h"
-#include "common/json.h"
-#include "common/letter_case.h"
+#include "common/encoding/base64.h"
+#include "common/encoding/json.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "security/oauth/json.h"
 #include "security/sasl/message.h"
 #include "security/sasl/oauthbearer.h"

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "common/file_reader.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::security::aws {
 namespace {

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "common/assert.h"
-#include "common/digest.h"
-#include "common/hex.h"
-#include "common/text.h"
+#include "common/encoding/hex.h"
+#include "common/hashing/digest.h"
+#include "common/strings/text.h"
 #include "network/http/urls.h"
 
 namespace barnabas::security::aws {

@@ -3,7 +3,7 @@
 #include <charconv>
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::security::aws {
 namespace {

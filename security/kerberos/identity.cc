@@ -4,8 +4,8 @@
 #include <span>
 #include <utility>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::security {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <dlfcn.h>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::security {
 namespace {

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "common/java_regex.h"
 #include "common/result.h"
+#include "common/strings/java_regex.h"
 
 namespace barnabas::security {
 

@@ -5,8 +5,8 @@
 
 #include <array>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::security {
 namespace {

@@ -1,6 +1,6 @@
 #include "security/kerberos/ticket_cache.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::security {
 namespace {

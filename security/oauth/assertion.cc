@@ -6,10 +6,10 @@
 #include <array>
 #include <utility>
 
-#include "common/base64.h"
 #include "common/clock.h"
-#include "common/file_reader.h"
-#include "common/hex.h"
+#include "common/encoding/base64.h"
+#include "common/encoding/hex.h"
+#include "common/settings/file_reader.h"
 #include "common/uuid.h"
 #include "security/oauth/document.h"
 #include "security/oauth/json.h"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/file_reader.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/text.h"
 #include "network/http/urls.h"
 #include "security/java_properties.h"
 #include "security/tls/renewed_tls.h"

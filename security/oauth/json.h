@@ -3,7 +3,7 @@
 
 #include <nlohmann/json.hpp>
 #include <string>
-#include "common/json.h"
+#include "common/encoding/json.h"
 
 namespace barnabas::security {
 

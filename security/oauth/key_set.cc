@@ -11,10 +11,10 @@
 #include <iterator>
 #include <optional>
 
-#include "common/base64.h"
-#include "common/json.h"
+#include "common/encoding/base64.h"
+#include "common/encoding/json.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "security/oauth/json.h"
 
 namespace barnabas::security {

@@ -5,10 +5,10 @@
 #include <set>
 #include <utility>
 
-#include "common/base64.h"
-#include "common/json.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/encoding/json.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "security/oauth/json.h"
 
 namespace barnabas::security {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "common/clock.h"
-#include "common/json.h"
+#include "common/encoding/json.h"
 #include "common/result.h"
 #include "security/oauth/key_set.h"
 #include "security/sasl/oauthbearer.h"

@@ -6,8 +6,8 @@
 #include <thread>
 #include <utility>
 
-#include "common/base64.h"
 #include "common/clock.h"
+#include "common/encoding/base64.h"
 #include "network/http/urls.h"
 #include "security/oauth/assertion.h"
 #include "security/oauth/json.h"

@@ -6,7 +6,7 @@
 
 #include "common/clock.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/http/urls.h"
 #include "security/oauth/document.h"
 #include "security/oauth/token.h"

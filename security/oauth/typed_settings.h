@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/letter_case.h"
+#include "common/strings/letter_case.h"
 #include "security/setting_lookup.h"
 
 namespace barnabas::security {

@@ -1,8 +1,8 @@
 #include "security/quotas/client_rules.h"
 
 #include "common/bytes.h"
-#include "common/text.h"
-#include "common/xxhash.h"
+#include "common/hashing/xxhash.h"
+#include "common/strings/text.h"
 
 namespace barnabas::security {
 namespace {

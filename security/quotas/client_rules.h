@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/text_map.h"
+#include "common/strings/text_map.h"
 
 namespace barnabas::security {
 

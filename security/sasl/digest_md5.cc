@@ -5,9 +5,9 @@
 #include <array>
 #include <utility>
 
-#include "common/base64.h"
-#include "common/hex.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/encoding/hex.h"
+#include "common/strings/text.h"
 #include "security/sasl/message.h"
 #include "security/sasl/scram_keys.h"
 

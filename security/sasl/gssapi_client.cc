@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/mutex.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "security/kerberos/context.h"
 #include "security/kerberos/identity.h"
 #include "security/kerberos/service_name.h"

@@ -3,7 +3,7 @@
 #include <array>
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "security/kerberos/context.h"
 #include "security/kerberos/identity.h"
 

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "common/file_reader.h"
-#include "common/letter_case.h"
-#include "common/text.h"
-#include "common/text_encoding.h"
+#include "common/encoding/text_encoding.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "network/http/urls.h"
 #include "security/java_properties.h"
 

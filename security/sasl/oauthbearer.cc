@@ -4,8 +4,8 @@
 #include <optional>
 #include <utility>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "security/sasl/message.h"
 
 namespace barnabas::security {

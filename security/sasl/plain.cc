@@ -4,8 +4,8 @@
 
 #include <utility>
 
-#include "common/digest.h"
-#include "common/text.h"
+#include "common/hashing/digest.h"
+#include "common/strings/text.h"
 
 namespace barnabas::security {
 namespace {

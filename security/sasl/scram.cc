@@ -7,9 +7,9 @@
 #include <array>
 #include <utility>
 
-#include "common/base64.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "security/sasl/message.h"
 
 namespace barnabas::security {

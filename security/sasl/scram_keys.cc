@@ -8,9 +8,9 @@
 #include <map>
 
 #include "common/assert.h"
-#include "common/base64.h"
-#include "common/digest.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/hashing/digest.h"
+#include "common/strings/text.h"
 
 namespace barnabas::security {
 namespace {

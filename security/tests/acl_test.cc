@@ -6,7 +6,7 @@
 
 #include "common/logging.h"
 #include "common/random.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "security/acl/acl_authorizer.h"
 
 namespace barnabas::security {

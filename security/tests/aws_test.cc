@@ -9,7 +9,7 @@
 #include <future>
 #include <map>
 
-#include "common/base64.h"
+#include "common/encoding/base64.h"
 #include "security/aws/msk_login.h"
 #include "security/oauth/json.h"
 

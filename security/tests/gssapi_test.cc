@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "common/bytes.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "security/java_properties.h"
 #include "security/sasl/gssapi_client.h"
 #include "security/sasl/gssapi_server.h"

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "security/kerberos/name_rules.h"
 
 namespace barnabas::security {

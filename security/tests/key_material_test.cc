@@ -6,8 +6,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "common/base64.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/strings/text.h"
 #include "security/tests/java_stores.h"
 #include "security/tests/support/certificates.h"
 #include "security/tls/subject.h"

@@ -5,8 +5,8 @@
 
 #include <thread>
 
-#include "common/base64.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/strings/text.h"
 #include "network/io_threads.h"
 
 namespace barnabas::security {

@@ -4,7 +4,7 @@
 #include <map>
 
 #include "common/clock.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/io_threads.h"
 #include "security/settings.h"
 

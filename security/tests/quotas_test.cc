@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "security/quotas/client_rules.h"
 #include "security/quotas/limiter.h"
 #include "security/quotas/recent_sum.h"

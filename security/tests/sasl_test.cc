@@ -1,8 +1,8 @@
 // Clients and servers of the SASL mechanisms, with each other and with wrong messages.
 #include <gtest/gtest.h>
 
-#include "common/base64.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/strings/text.h"
 #include "security/oauth/token.h"
 #include "security/sasl/plain.h"
 #include "security/sasl/scram.h"

@@ -7,7 +7,7 @@
 #include <array>
 #include <optional>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "security/tls/openssl.h"
 
 namespace barnabas::security {

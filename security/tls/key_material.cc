@@ -6,9 +6,9 @@
 #include <cstring>
 #include <iterator>
 
-#include "common/file_reader.h"
-#include "common/text.h"
-#include "common/text_encoding.h"
+#include "common/encoding/text_encoding.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/text.h"
 #include "security/tls/java_key_store.h"
 #include "security/tls/pem.h"
 #include "security/tls/pkcs12_store.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "security/tls/java_trust.h"
 #include "security/tls/key_material.h"
 #include "security/tls/subject.h"

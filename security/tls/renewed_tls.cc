@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "common/file_reader.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/strings/text.h"
 #include "security/tls/java_trust.h"
 
 namespace barnabas::security {

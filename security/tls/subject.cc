@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "common/hex.h"
-#include "common/text.h"
+#include "common/encoding/hex.h"
+#include "common/strings/text.h"
 
 namespace barnabas::security {
 namespace {

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "security/tls/algorithms.h"
 #include "security/tls/java_trust.h"
 #include "security/tls/key_material.h"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "security/java_properties.h"
 
 namespace barnabas::security {

@@ -11,7 +11,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/socket_options.h"
 #include "security/tls/java_trust.h"
 #include "security/tls/read_ahead.h"

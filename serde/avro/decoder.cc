@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <cmath>
 
-#include "common/java_number.h"
-#include "common/large_work.h"
-#include "common/text_encoding.h"
+#include "common/encoding/text_encoding.h"
+#include "common/resources/large_work.h"
+#include "common/strings/java_number.h"
 #include "serde/avro/types.h"
 #include "serde/java_json.h"
 #include "serde/varint.h"

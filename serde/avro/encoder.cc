@@ -2,7 +2,7 @@
 #include <cmath>
 #include <limits>
 
-#include "common/large_work.h"
+#include "common/resources/large_work.h"
 #include "serde/avro/types.h"
 #include "serde/varint.h"
 

@@ -3,7 +3,7 @@
 #include <charconv>
 #include <cstring>
 
-#include "common/letter_case.h"
+#include "common/strings/letter_case.h"
 #include "serde/avro/types.h"
 #include "serde/framing.h"
 #include "serde/varint.h"

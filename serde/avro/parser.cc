@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <set>
 
-#include "common/letter_case.h"
+#include "common/strings/letter_case.h"
 #include "serde/avro/types.h"
 
 namespace barnabas::serde::avro {

@@ -4,7 +4,7 @@
 #include <deque>
 #include <nlohmann/json.hpp>
 
-#include "common/text_map.h"
+#include "common/strings/text_map.h"
 #include "serde/formats.h"
 #include "serde/plain_values.h"
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "common/json.h"
+#include "common/encoding/json.h"
 #include "serde/framing.h"
 #include "serde/fuzz/memory_budget.h"
 #include "serde/protobuf_options.h"

@@ -7,8 +7,8 @@
 #include <set>
 #include <unordered_map>
 
-#include "common/java_regex.h"
-#include "common/text_map.h"
+#include "common/strings/java_regex.h"
+#include "common/strings/text_map.h"
 #include "serde/formats.h"
 
 namespace barnabas::serde::json_schema {

@@ -1,5 +1,5 @@
 // Form::kPlain. Kafka Connect's converter puts the name of a logical type into the title of a schema.
-#include "common/base64.h"
+#include "common/encoding/base64.h"
 #include "serde/json/applied.h"
 #include "serde/plain_values.h"
 

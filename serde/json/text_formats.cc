@@ -2,7 +2,7 @@
 // These tests refuse nothing that the former accepts, so a date-time may have the day 02-30.
 #include <arpa/inet.h>
 
-#include "common/iso_time.h"
+#include "common/strings/iso_time.h"
 #include "serde/json/documents.h"
 
 namespace barnabas::serde::json_schema {

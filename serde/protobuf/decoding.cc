@@ -8,9 +8,9 @@
 #include <nlohmann/json.hpp>
 #include <span>
 
-#include "common/base64.h"
-#include "common/large_work.h"
-#include "common/text_encoding.h"
+#include "common/encoding/base64.h"
+#include "common/encoding/text_encoding.h"
+#include "common/resources/large_work.h"
 #include "serde/java_json.h"
 #include "serde/protobuf/records.h"
 

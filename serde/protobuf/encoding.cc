@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "common/base64.h"
+#include "common/encoding/base64.h"
 #include "serde/protobuf/records.h"
 
 namespace barnabas::serde::protobuf {

@@ -6,9 +6,9 @@
 #include <map>
 #include <set>
 
-#include "common/java_number.h"
-#include "common/joined.h"
-#include "common/text_encoding.h"
+#include "common/encoding/text_encoding.h"
+#include "common/strings/java_number.h"
+#include "common/strings/joined.h"
 #include "serde/protobuf/files.h"
 
 namespace barnabas::serde::protobuf {

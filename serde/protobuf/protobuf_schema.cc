@@ -1,5 +1,5 @@
 // Protobuf as a Schema.
-#include "common/base64.h"
+#include "common/encoding/base64.h"
 #include "serde/protobuf/message_names.h"
 #include "serde/protobuf/records.h"
 #include "serde/varint.h"

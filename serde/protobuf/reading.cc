@@ -7,7 +7,7 @@
 #include <map>
 #include <set>
 
-#include "common/base64.h"
+#include "common/encoding/base64.h"
 #include "serde/protobuf/files.h"
 
 namespace barnabas::serde::protobuf {

@@ -3,7 +3,7 @@
 #include <map>
 #include <set>
 
-#include "common/letter_case.h"
+#include "common/strings/letter_case.h"
 #include "serde/protobuf/files.h"
 
 namespace barnabas::serde::protobuf {

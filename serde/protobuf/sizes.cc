@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "common/base64.h"
+#include "common/encoding/base64.h"
 #include "serde/protobuf/files.h"
 
 namespace barnabas::serde::protobuf {

@@ -1,7 +1,7 @@
 // The messages that have a JSON form of their own.
 #include <google/protobuf/wire_format_lite.h>
 
-#include "common/iso_time.h"
+#include "common/strings/iso_time.h"
 #include "serde/protobuf/records.h"
 
 namespace barnabas::serde::protobuf {

@@ -1,5 +1,5 @@
 // compat-tests/registry compares the usual values with Avro's Java library.
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "serde/tests/support.h"
 
 namespace barnabas::serde {

@@ -1,6 +1,6 @@
 #include "serde/protobuf_options.h"
 
-#include "common/base64.h"
+#include "common/encoding/base64.h"
 #include "serde/tests/support.h"
 
 namespace barnabas::serde {

@@ -1,4 +1,4 @@
-#include "common/base64.h"
+#include "common/encoding/base64.h"
 #include "serde/tests/support.h"
 
 namespace barnabas::serde {

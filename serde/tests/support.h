@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/joined.h"
+#include "common/strings/joined.h"
 #include "serde/schema.h"
 
 namespace barnabas::serde {

@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/registry/record_frame.h"
-#include "common/json.h"
+#include "common/encoding/json.h"
 #include "network/http/urls.h"
 
 namespace barnabas::admin {

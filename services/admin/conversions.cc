@@ -4,9 +4,9 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "common/large_work.h"
-#include "common/memory_shares.h"
-#include "common/text.h"
+#include "common/resources/large_work.h"
+#include "common/resources/memory_shares.h"
+#include "common/strings/text.h"
 #include "serde/java_json.h"
 
 namespace barnabas::admin {

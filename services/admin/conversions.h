@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/json.h"
+#include "common/encoding/json.h"
 #include "serde/schema.h"
 
 namespace barnabas::admin {

@@ -5,7 +5,7 @@
 #include <functional>
 #include <optional>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "services/admin/call.h"
 #include "services/admin/cluster/errors.h"
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/json.h"
-#include "common/text.h"
+#include "common/encoding/json.h"
+#include "common/strings/text.h"
 
 namespace barnabas::admin {
 

@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "common/json.h"
+#include "common/encoding/json.h"
+#include "common/encoding/text_encoding.h"
 #include "common/result.h"
-#include "common/text_encoding.h"
 #include "services/http.h"
 
 namespace barnabas::admin {

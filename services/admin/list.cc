@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <iterator>
 
-#include "common/base64.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::admin {
 namespace {

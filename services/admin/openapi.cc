@@ -4,8 +4,8 @@
 #include <set>
 
 #include "common/assert.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "services/admin/json.h"
 
 namespace barnabas::admin {

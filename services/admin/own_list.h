@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "common/json.h"
+#include "common/encoding/json.h"
 #include "services/http.h"
 
 namespace barnabas::admin {

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "common/assert.h"
-#include "common/name_hint.h"
-#include "common/text.h"
-#include "common/text_encoding.h"
+#include "common/encoding/text_encoding.h"
+#include "common/strings/name_hint.h"
+#include "common/strings/text.h"
 #include "services/admin/json.h"
 #include "services/admin/openapi.h"
 

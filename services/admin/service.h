@@ -10,8 +10,8 @@
 
 #include "client/registry/subject_rules.h"
 #include "client/sender.h"
-#include "common/client_events.h"
-#include "common/open_connection.h"
+#include "common/monitoring/client_events.h"
+#include "common/monitoring/open_connection.h"
 #include "security/authorizer.h"
 #include "security/sasl/scram_keys.h"
 #include "services/admin/cluster/cluster.h"

@@ -2,8 +2,8 @@
 
 #include <chrono>
 
-#include "common/iso_time.h"
-#include "common/text.h"
+#include "common/strings/iso_time.h"
+#include "common/strings/text.h"
 
 namespace barnabas::admin {
 

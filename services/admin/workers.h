@@ -8,10 +8,10 @@
 #include <functional>
 #include <utility>
 
-#include "common/large_work.h"
-#include "common/memory_shares.h"
 #include "common/mutex.h"
-#include "common/work_queue.h"
+#include "common/resources/large_work.h"
+#include "common/resources/memory_shares.h"
+#include "common/resources/work_queue.h"
 
 namespace barnabas::admin {
 

@@ -4,7 +4,7 @@
 #include <ranges>
 
 #include "common/clock.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "services/admin/cluster/records.h"
 #include "services/admin/cluster/survey/disks.h"
 #include "services/admin/cluster/survey/watch.h"

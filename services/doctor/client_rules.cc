@@ -4,7 +4,7 @@
 #include <set>
 #include <tuple>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/error_code.h"
 #include "security/operation.h"
 #include "services/doctor/wording.h"

@@ -6,7 +6,7 @@
 #include <span>
 #include <string>
 
-#include "common/client_events.h"
+#include "common/monitoring/client_events.h"
 #include "services/doctor/finding.h"
 
 namespace barnabas::admin::doctor {

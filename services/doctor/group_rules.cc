@@ -4,7 +4,7 @@
 #include <ranges>
 #include <set>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "services/doctor/wording.h"
 
 namespace barnabas::admin::doctor {

@@ -4,9 +4,9 @@
 #include <map>
 #include <ranges>
 
-#include "common/edit_distance.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/edit_distance.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "services/doctor/wording.h"
 
 namespace barnabas::admin::doctor {

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/client_events.h"
+#include "common/monitoring/client_events.h"
 #include "services/admin/model.h"
 #include "services/doctor/finding.h"
 

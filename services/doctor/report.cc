@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/control_characters.h"
-#include "common/text.h"
+#include "common/strings/control_characters.h"
+#include "common/strings/text.h"
 #include "services/admin/json.h"
 
 namespace barnabas::admin::doctor {

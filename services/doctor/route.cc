@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <ranges>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "services/admin/row.h"
 #include "services/doctor/checks.h"
 

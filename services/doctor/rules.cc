@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <set>
 
-#include "common/text.h"
-#include "common/text_encoding.h"
+#include "common/encoding/text_encoding.h"
+#include "common/strings/text.h"
 #include "services/doctor/wording.h"
 
 namespace barnabas::admin::doctor {

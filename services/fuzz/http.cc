@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/http/gate.h"
 #include "services/admin/api.h"
 #include "services/fuzz/no_cluster.h"

@@ -6,7 +6,7 @@
 #include <future>
 
 #include "common/assert.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "serde/fuzz/memory_budget.h"
 #include "services/fuzz/no_cluster.h"
 #include "services/rest_proxy/formats.h"

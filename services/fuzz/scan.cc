@@ -2,7 +2,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "common/json.h"
+#include "common/encoding/json.h"
 #include "services/admin/scan/condition.h"
 #include "services/admin/scan/message_pack.h"
 #include "services/admin/scan/text_search.h"

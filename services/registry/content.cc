@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "common/digest.h"
+#include "common/hashing/digest.h"
 #include "serde/formats.h"
 #include "serde/framing.h"
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "common/result.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::registry {
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <string_view>
 
-#include "common/properties.h"
+#include "common/settings/properties.h"
 
-#include "common/memory_shares.h"
+#include "common/resources/memory_shares.h"
 #include "security/authorizer.h"
 
 namespace barnabas::registry {

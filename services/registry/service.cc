@@ -2,8 +2,8 @@
 
 #include <future>
 
-#include "common/letter_case.h"
-#include "common/memory_shares.h"
+#include "common/resources/memory_shares.h"
+#include "common/strings/letter_case.h"
 #include "services/registry/store.h"
 
 namespace barnabas::registry {

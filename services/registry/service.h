@@ -7,8 +7,8 @@
 
 #include "client/registry/registry_client.h"
 #include "client/sender.h"
-#include "common/large_work.h"
-#include "common/work_queue.h"
+#include "common/resources/large_work.h"
+#include "common/resources/work_queue.h"
 #include "network/http/router.h"
 #include "services/registry/options.h"
 #include "services/registry/routes/route.h"

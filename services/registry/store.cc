@@ -4,8 +4,8 @@
 
 #include "client/admin/topics.h"
 #include "common/clock.h"
+#include "common/hashing/xxhash.h"
 #include "common/logging.h"
-#include "common/xxhash.h"
 #include "records/batch_builder.h"
 #include "records/registry_producer.h"
 

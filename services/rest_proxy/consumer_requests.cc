@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <cmath>
 
-#include "common/large_work.h"
-#include "common/letter_case.h"
-#include "common/memory_shares.h"
-#include "common/text.h"
+#include "common/resources/large_work.h"
+#include "common/resources/memory_shares.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "services/admin/cluster/errors.h"
 #include "services/admin/time_text.h"
 

@@ -2,10 +2,10 @@
 
 #include <future>
 
-#include "common/letter_case.h"
 #include "common/logging.h"
 #include "common/random.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::admin::rest {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "common/work_queue.h"
+#include "common/resources/work_queue.h"
 #include "services/rest_proxy/consumer_requests.h"
 
 namespace barnabas::admin::rest {

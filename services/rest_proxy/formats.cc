@@ -1,9 +1,9 @@
 #include "services/rest_proxy/formats.h"
 
-#include "common/base64.h"
-#include "common/json.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/encoding/json.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::admin::rest {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "common/logging.h"
-#include "common/memory_shares.h"
-#include "common/text.h"
+#include "common/resources/memory_shares.h"
+#include "common/strings/text.h"
 #include "serde/framing.h"
 
 namespace barnabas::admin::rest {

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "client/admin/gathering.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "services/admin/cluster/configs.h"
 #include "services/admin/cluster/offsets.h"
 #include "services/admin/cluster/records.h"

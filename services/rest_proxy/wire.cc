@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "services/admin/cluster/errors.h"
 
 namespace barnabas::admin::rest {

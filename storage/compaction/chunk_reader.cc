@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::storage {
 

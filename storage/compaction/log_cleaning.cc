@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "records/record.h"
 #include "storage/compaction/batch_filter.h"
 #include "storage/compaction/chunk_reader.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/damage/segment_check.h"
 #include "storage/log/removed_segments.h"
 #include "storage/log/segment.h"

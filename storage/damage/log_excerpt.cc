@@ -4,8 +4,8 @@
 #include <system_error>
 #include <utility>
 
-#include "common/crc32c.h"
-#include "common/text.h"
+#include "common/hashing/crc32c.h"
+#include "common/strings/text.h"
 #include "records/record.h"
 #include "storage/compaction/batch_filter.h"
 #include "storage/compaction/compacted_offsets.h"

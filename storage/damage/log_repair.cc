@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/damage/producer_replay.h"
 #include "storage/damage/salvage.h"
 #include "storage/damage/segment_check.h"

@@ -4,7 +4,7 @@
 #include <cerrno>
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/log/segment.h"
 
 namespace barnabas::storage {

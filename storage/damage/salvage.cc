@@ -5,7 +5,7 @@
 #include <map>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "records/batch_builder.h"
 #include "storage/compaction/cleaned_output.h"
 #include "storage/compaction/segment_swap.h"

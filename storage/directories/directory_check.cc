@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/damage/segment_check.h"
 #include "storage/directories/log_directory.h"
 #include "storage/log/inventory.h"

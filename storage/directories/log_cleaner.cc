@@ -6,8 +6,8 @@
 #include <chrono>
 
 #include "common/logging.h"
-#include "common/memory_shares.h"
-#include "common/text.h"
+#include "common/resources/memory_shares.h"
+#include "common/strings/text.h"
 #include "storage/compaction/segment_swap.h"
 
 namespace barnabas::storage {

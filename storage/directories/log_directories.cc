@@ -4,7 +4,7 @@
 #include <set>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::storage {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "common/properties.h"
-#include "common/text.h"
+#include "common/settings/properties.h"
+#include "common/strings/text.h"
 
 namespace barnabas::storage {
 namespace {

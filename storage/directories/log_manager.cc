@@ -4,9 +4,9 @@
 #include <cerrno>
 #include <thread>
 
-#include "common/hex.h"
+#include "common/encoding/hex.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/directories/log_move.h"
 #include "storage/log/log_retention.h"
 #include "storage/log/partition_metadata.h"

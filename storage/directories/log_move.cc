@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/damage/log_repair.h"
 #include "storage/log/partition_folder.h"
 #include "storage/log/segment.h"

@@ -1,6 +1,6 @@
 #include "storage/files/checkpoint_text.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::storage {
 namespace {

@@ -4,7 +4,7 @@
 #include <cerrno>
 #include <system_error>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::storage {
 

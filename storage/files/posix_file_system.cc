@@ -18,7 +18,7 @@
 #include <thread>
 
 #include "common/mutex.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/files/cached_reads.h"
 
 namespace barnabas::storage {

@@ -1,6 +1,6 @@
 #include "storage/files/storage_error.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::storage {
 

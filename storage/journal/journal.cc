@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "records/batch.h"
 
 namespace barnabas::storage {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <span>
 
-#include "common/crc32c.h"
+#include "common/hashing/crc32c.h"
 
 namespace barnabas::storage {
 namespace {

@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/journal/journal.h"
 
 namespace barnabas::storage {

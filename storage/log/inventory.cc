@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 
-#include "common/crc32c.h"
-#include "common/text.h"
+#include "common/hashing/crc32c.h"
+#include "common/strings/text.h"
 
 namespace barnabas::storage {
 namespace {

@@ -5,8 +5,8 @@
 #include <limits>
 
 #include "common/assert.h"
-#include "common/crc32c.h"
-#include "common/text.h"
+#include "common/hashing/crc32c.h"
+#include "common/strings/text.h"
 #include "storage/log/partition_folder.h"
 #include "storage/log/producer_loader.h"
 #include "storage/log/remote_tier.h"

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "common/clock.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/topic_partition.h"
 #include "storage/files/file_cache.h"
 #include "storage/files/file_system.h"

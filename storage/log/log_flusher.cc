@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/log/log.h"
 #include "storage/log/removed_segments.h"
 #include "storage/log/segment.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/log/inventory.h"
 #include "storage/log/log.h"
 #include "storage/log/segment.h"

@@ -2,7 +2,7 @@
 
 #include <unordered_map>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/log/batch_scanner.h"
 #include "storage/log/segment.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "records/record.h"
 #include "storage/log/remote_tier.h"
 #include "storage/log/segment.h"

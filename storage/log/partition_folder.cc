@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/log/inventory.h"
 #include "storage/log/partition_metadata.h"
 #include "storage/log/segment.h"

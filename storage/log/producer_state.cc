@@ -4,8 +4,8 @@
 #include <limits>
 
 #include "common/assert.h"
-#include "common/crc32c.h"
-#include "common/text.h"
+#include "common/hashing/crc32c.h"
+#include "common/strings/text.h"
 
 namespace barnabas::storage {
 namespace {

@@ -6,7 +6,7 @@
 #include <limits>
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::storage {
 namespace {

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/damage/log_repair.h"
 #include "storage/damage/salvage.h"
 #include "storage/log/partition_metadata.h"

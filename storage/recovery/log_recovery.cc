@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/damage/salvage.h"
 #include "storage/log/sound_batches.h"
 

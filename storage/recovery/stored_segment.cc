@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/log/batch_scanner.h"
 #include "storage/log/log.h"
 #include "storage/log/segment.h"

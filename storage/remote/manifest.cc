@@ -2,9 +2,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "common/crc32c.h"
-#include "common/json.h"
-#include "common/text.h"
+#include "common/encoding/json.h"
+#include "common/hashing/crc32c.h"
+#include "common/strings/text.h"
 
 namespace barnabas::storage {
 namespace {

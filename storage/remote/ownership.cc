@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/remote/store_scan.h"
 #include "storage/remote/whole_objects.h"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <memory>
 
-#include "common/crc32c.h"
-#include "common/text.h"
+#include "common/hashing/crc32c.h"
+#include "common/strings/text.h"
 #include "storage/log/segment.h"
 #include "storage/remote/whole_objects.h"
 

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "common/clock.h"
-#include "common/memory_shares.h"
 #include "common/mutex.h"
+#include "common/resources/memory_shares.h"
 #include "storage/log/remote_tier.h"
 #include "storage/remote/remote_reader.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/log/index_file.h"
 #include "storage/log/log_timestamps.h"
 

@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/remote/partition_objects.h"
 #include "storage/remote/whole_objects.h"
 

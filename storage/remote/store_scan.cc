@@ -5,7 +5,7 @@
 #include <thread>
 #include <tuple>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::storage {
 namespace {

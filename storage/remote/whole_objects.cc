@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/crc32c.h"
-#include "common/memory_shares.h"
+#include "common/hashing/crc32c.h"
+#include "common/resources/memory_shares.h"
 
 namespace barnabas::storage {
 

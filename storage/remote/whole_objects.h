@@ -4,7 +4,7 @@
 #include <string>
 
 #include "common/bytes.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/remote/object_store.h"
 
 namespace barnabas::storage {

@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "records/record.h"
 #include "storage/log/producer_state.h"
 

@@ -5,7 +5,7 @@
 #include <cerrno>
 #include <set>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::storage {
 

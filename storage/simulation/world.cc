@@ -4,7 +4,7 @@
 #include <array>
 #include <cerrno>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "records/batch_builder.h"
 #include "storage/damage/log_check.h"
 #include "storage/log/log_retention.h"

@@ -1,6 +1,6 @@
 #include "storage/tests/compaction_support.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "records/record.h"
 
 namespace barnabas::storage {

@@ -1,5 +1,5 @@
 // Cleanings of a small log: what is kept, what is removed, and when.
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "records/compression.h"
 #include "storage/log/inventory.h"
 #include "storage/log/segment.h"

@@ -1,7 +1,7 @@
 #include "storage/directories/directory_check.h"
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/directories/log_manager.h"
 #include "storage/log/inventory.h"
 #include "storage/log/segment.h"

@@ -10,7 +10,7 @@
 #include <thread>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/directories/log_manager.h"
 #include "storage/tests/support.h"
 

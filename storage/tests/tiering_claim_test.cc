@@ -1,5 +1,5 @@
-#include "common/crc32c.h"
-#include "common/text.h"
+#include "common/hashing/crc32c.h"
+#include "common/strings/text.h"
 #include "storage/remote/ownership.h"
 #include "storage/tests/tiering_support.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/letter_case.h"
+#include "common/strings/letter_case.h"
 #include "protocol/acl_names.h"
 
 namespace barnabas::tools {

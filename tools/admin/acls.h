@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "client/admin/acls.h"
-#include "common/properties.h"
+#include "common/settings/properties.h"
 #include "tools/admin/client.h"
 
 namespace barnabas::tools {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "client/options.h"
-#include "common/properties.h"
-#include "common/settings_reader.h"
+#include "common/settings/properties.h"
+#include "common/settings/settings_reader.h"
 #include "security/client_security.h"
 #include "tools/framework/options.h"
 #include "tools/framework/text_file.h"

@@ -1,8 +1,8 @@
 // client_properties(): references in settings, and the settings of Kafka's clients that have no effect here.
 #include <algorithm>
 
-#include "common/joined.h"
 #include "common/logging.h"
+#include "common/strings/joined.h"
 #include "tools/admin/settings.h"
 #include "tools/framework/failure.h"
 #include "tools/framework/property_options.h"

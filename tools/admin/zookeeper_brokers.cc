@@ -5,8 +5,8 @@
 #include <thread>
 
 #include "client/listens.h"
+#include "common/encoding/json.h"
 #include "common/host_port.h"
-#include "common/json.h"
 #include "tools/admin/settings.h"
 #include "tools/admin/zookeeper_session.h"
 

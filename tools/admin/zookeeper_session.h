@@ -5,7 +5,7 @@
 #include <string>
 
 #include "client/zookeeper/nodes.h"
-#include "common/properties.h"
+#include "common/settings/properties.h"
 #include "network/io_threads.h"
 #include "tools/framework/failure.h"
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/letter_case.h"
 #include "common/logging.h"
+#include "common/strings/letter_case.h"
 #include "tools/framework/java_time.h"
 #include "tools/framework/property_options.h"
 

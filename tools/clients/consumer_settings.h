@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/properties.h"
+#include "common/settings/properties.h"
 #include "tools/clients/consumer.h"
 #include "tools/clients/group_client.h"
 

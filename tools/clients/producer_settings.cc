@@ -1,6 +1,6 @@
 #include "tools/clients/producer_settings.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "tools/framework/property_options.h"
 
 namespace barnabas::tools {

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "common/properties.h"
+#include "common/settings/properties.h"
 #include "tools/clients/producer.h"
 
 namespace barnabas::tools {

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/properties.h"
+#include "common/settings/properties.h"
 #include "tools/admin/client.h"
 #include "tools/admin/topics.h"
 #include "tools/framework/options.h"

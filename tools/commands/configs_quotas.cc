@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "client/admin/users.h"
-#include "common/java_number.h"
+#include "common/strings/java_number.h"
 #include "tools/commands/configs.h"
 #include "tools/framework/print.h"
 

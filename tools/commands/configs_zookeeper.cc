@@ -1,7 +1,7 @@
 // The SCRAM credentials of users in ZooKeeper. Older stacks create them there before their brokers start.
 #include <nlohmann/json.hpp>
 
-#include "common/json.h"
+#include "common/encoding/json.h"
 #include "network/http/urls.h"
 #include "tools/admin/zookeeper_session.h"
 #include "tools/commands/configs.h"

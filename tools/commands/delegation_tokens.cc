@@ -5,7 +5,7 @@
 #include <ctime>
 
 #include "client/admin/tokens.h"
-#include "common/base64.h"
+#include "common/encoding/base64.h"
 #include "tools/admin/client.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/print.h"

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <thread>
 
-#include "common/java_number.h"
 #include "common/random.h"
+#include "common/strings/java_number.h"
 #include "tools/admin/offsets.h"
 #include "tools/admin/topics.h"
 #include "tools/clients/consumer_settings.h"

@@ -1,8 +1,8 @@
 // kafka-groups
 #include <algorithm>
 
-#include "common/letter_case.h"
 #include "common/logging.h"
+#include "common/strings/letter_case.h"
 #include "tools/admin/groups.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/print.h"

@@ -1,6 +1,6 @@
 // kafka-leader-election
 #include "client/admin/replicas.h"
-#include "common/letter_case.h"
+#include "common/strings/letter_case.h"
 #include "tools/admin/client.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/partition_list.h"

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "client/admin/replicas.h"
-#include "common/json.h"
+#include "common/encoding/json.h"
 #include "tools/admin/client.h"
 #include "tools/commands/commands.h"
 #include "tools/framework/print.h"

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "client/admin/cluster.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "common/uuid.h"
 #include "storage/directories/log_directory.h"
 #include "storage/files/posix_file_system.h"

@@ -1,7 +1,7 @@
 // The changes that kafka-metadata-quorum makes to the voters of the quorum (KIP-853).
 #pragma once
 
-#include "common/properties.h"
+#include "common/settings/properties.h"
 #include "tools/admin/client.h"
 #include "tools/framework/subcommands.h"
 

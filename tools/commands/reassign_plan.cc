@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "common/json.h"
+#include "common/encoding/json.h"
 #include "tools/framework/print.h"
 
 namespace barnabas::tools {

@@ -1,8 +1,8 @@
 // kafka-verifiable-consumer
 #include <algorithm>
 
-#include "common/letter_case.h"
 #include "common/logging.h"
+#include "common/strings/letter_case.h"
 #include "tools/clients/consumer_settings.h"
 #include "tools/commands/commands.h"
 #include "tools/console/subscription.h"

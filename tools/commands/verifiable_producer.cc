@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "common/clock.h"
-#include "common/java_number.h"
+#include "common/strings/java_number.h"
 #include "tools/clients/producer.h"
 #include "tools/clients/producer_settings.h"
 #include "tools/commands/commands.h"

@@ -6,7 +6,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "tools/framework/property_options.h"
 #include "tools/framework/stop_signal.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/properties.h"
+#include "common/settings/properties.h"
 #include "tools/clients/producer.h"
 
 namespace barnabas::tools {

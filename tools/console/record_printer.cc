@@ -2,9 +2,9 @@
 
 #include <bit>
 
-#include "common/java_number.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/java_number.h"
+#include "common/strings/text.h"
 #include "common/uuid.h"
 #include "tools/framework/failure.h"
 #include "tools/framework/property_options.h"

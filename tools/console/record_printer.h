@@ -7,7 +7,7 @@
 #include "client/consumer/fetched_records.h"
 #include "client/coordinator_record.h"
 #include "common/bytes.h"
-#include "common/properties.h"
+#include "common/settings/properties.h"
 #include "tools/console/schema_records.h"
 #include "tools/framework/options.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "client/consumer/fetched_records.h"
-#include "common/properties.h"
+#include "common/settings/properties.h"
 #include "serde/schema.h"
 
 namespace barnabas::client {

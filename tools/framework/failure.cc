@@ -3,7 +3,7 @@
 #include <cctype>
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "tools/framework/print.h"
 
 namespace barnabas::tools {

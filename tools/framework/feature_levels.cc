@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <span>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/metadata_levels.h"
 #include "tools/framework/failure.h"
 #include "tools/framework/print.h"

@@ -1,6 +1,6 @@
 #include "tools/framework/java_time.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "tools/framework/failure.h"
 #include "tools/framework/server_regex.h"
 

@@ -1,7 +1,7 @@
 #include "tools/framework/json_text.h"
 
 #include <nlohmann/json.hpp>
-#include "common/json.h"
+#include "common/encoding/json.h"
 
 namespace barnabas::tools {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "common/assert.h"
-#include "common/name_hint.h"
+#include "common/strings/name_hint.h"
 #include "tools/framework/print.h"
 
 namespace barnabas::tools {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "common/result.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "tools/framework/failure.h"
 
 namespace barnabas::tools {

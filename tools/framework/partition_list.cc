@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "common/json.h"
+#include "common/encoding/json.h"
 #include "tools/framework/failure.h"
 #include "tools/framework/print.h"
 

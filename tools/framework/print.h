@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "common/joined.h"
-#include "common/text.h"
+#include "common/strings/joined.h"
+#include "common/strings/text.h"
 
 namespace barnabas::tools {
 

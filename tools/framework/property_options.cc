@@ -4,9 +4,9 @@
 #include <cctype>
 #include <set>
 
-#include "common/joined.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/joined.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "tools/framework/text_file.h"
 
 namespace barnabas::tools {

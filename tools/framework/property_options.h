@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "common/properties.h"
-#include "common/settings_reader.h"
+#include "common/settings/properties.h"
+#include "common/settings/settings_reader.h"
 #include "tools/framework/options.h"
 
 namespace barnabas::tools {

@@ -2,9 +2,9 @@
 
 #include <filesystem>
 
-#include "common/file_reader.h"
-#include "common/settings_reader.h"
-#include "common/text.h"
+#include "common/settings/file_reader.h"
+#include "common/settings/settings_reader.h"
+#include "common/strings/text.h"
 #include "tools/framework/failure.h"
 
 namespace barnabas::tools {

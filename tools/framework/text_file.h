@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "common/properties.h"
+#include "common/settings/properties.h"
 
 namespace barnabas::tools {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "tools/framework/failure.h"
 
 namespace barnabas::tools {

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/java_regex.h"
+#include "common/strings/java_regex.h"
 
 namespace barnabas::tools {
 

@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <span>
 
-#include "common/letter_case.h"
+#include "common/strings/letter_case.h"
 #include "protocol/acl_names.h"
 #include "tools/framework/print.h"
 #include "tools/rpk/call.h"

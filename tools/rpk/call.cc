@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/host_port.h"
-#include "common/letter_case.h"
+#include "common/strings/letter_case.h"
 #include "security/sasl/message.h"
 #include "tools/framework/print.h"
 #include "tools/rpk/profiles.h"

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "common/encoding/json.h"
 #include "common/function_ref.h"
-#include "common/json.h"
 #include "tools/admin/client.h"
 #include "tools/admin/settings.h"
 

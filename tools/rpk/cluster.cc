@@ -7,7 +7,7 @@
 #include "client/admin/cluster.h"
 #include "client/admin/health.h"
 #include "client/admin/redpanda_properties.h"
-#include "common/letter_case.h"
+#include "common/strings/letter_case.h"
 #include "tools/admin/topics.h"
 #include "tools/framework/print.h"
 #include "tools/rpk/http_api.h"

@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "common/file_reader.h"
+#include "common/settings/file_reader.h"
 #include "tools/framework/print.h"
 #include "tools/rpk/call.h"
 

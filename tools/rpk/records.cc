@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "common/json.h"
+#include "common/encoding/json.h"
 #include "tools/admin/topics.h"
 #include "tools/clients/consumer_settings.h"
 #include "tools/clients/producer_settings.h"

@@ -1,5 +1,5 @@
 // rpk registry
-#include "common/letter_case.h"
+#include "common/strings/letter_case.h"
 #include "network/http/urls.h"
 #include "tools/framework/print.h"
 #include "tools/rpk/http_api.h"

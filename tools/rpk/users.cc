@@ -1,5 +1,5 @@
 // rpk security user
-#include "common/letter_case.h"
+#include "common/strings/letter_case.h"
 #include "network/http/urls.h"
 #include "security/sasl/scram_keys.h"
 #include "tools/framework/print.h"

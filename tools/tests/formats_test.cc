@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/java_number.h"
+#include "common/strings/java_number.h"
 #include "tools/framework/csv.h"
 #include "tools/framework/failure.h"
 #include "tools/framework/java_time.h"

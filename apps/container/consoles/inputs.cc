@@ -7,8 +7,8 @@
 #include <set>
 #include <utility>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::apps::consoles {
 namespace {

@@ -12,7 +12,7 @@
 
 #include "apps/container/settings.h"
 #include "apps/container/variables.h"
-#include "common/properties.h"
+#include "common/settings/properties.h"
 
 namespace barnabas::apps::consoles {
 

@@ -14,12 +14,12 @@
 
 #include "apps/container/consoles/inputs.h"
 #include "apps/passwords.h"
-#include "common/base64.h"
 #include "common/bytes.h"
-#include "common/joined.h"
-#include "common/letter_case.h"
-#include "common/properties.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/settings/properties.h"
+#include "common/strings/joined.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 
 namespace barnabas::apps::consoles {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "apps/passwords.h"
-#include "common/properties.h"
+#include "common/settings/properties.h"
 
 namespace barnabas::apps::consoles {
 

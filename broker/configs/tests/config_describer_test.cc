@@ -1,7 +1,7 @@
 #include "broker/configs/config_describer.h"
 
 #include "broker/configs/tests/support.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 namespace {

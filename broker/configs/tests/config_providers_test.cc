@@ -1,11 +1,11 @@
-#include "common/config_providers.h"
+#include "common/settings/config_providers.h"
 
 #include <gmock/gmock.h>
 
 #include "broker/configs/config_describer.h"
 #include "broker/configs/config_schema.h"
 #include "broker/options/all_options.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 namespace {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/options/all_options.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 namespace {

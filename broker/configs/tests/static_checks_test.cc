@@ -1,7 +1,7 @@
 #include "broker/configs/static_checks.h"
 
 #include "broker/options/all_options.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 namespace {

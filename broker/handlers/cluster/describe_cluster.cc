@@ -6,7 +6,7 @@
 #include "broker/access.h"
 #include "broker/node_client_id.h"
 #include "broker/refuse_request.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/features.h"
 #include "protocol/error_code.h"
 

@@ -3,7 +3,7 @@
 #include <map>
 #include <string>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/commands.h"
 
 namespace barnabas::broker {

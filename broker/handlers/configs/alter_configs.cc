@@ -10,8 +10,8 @@
 #include "broker/configs/config_schema.h"
 #include "broker/configs/config_validation.h"
 #include "broker/node_client_id.h"
-#include "common/config_providers.h"
-#include "common/text.h"
+#include "common/settings/config_providers.h"
+#include "common/strings/text.h"
 #include "controller/managers/topic_name.h"
 
 namespace barnabas::broker {

@@ -8,7 +8,7 @@
 #include "broker/configs/broker_loggers.h"
 #include "broker/configs/config_describer.h"
 #include "broker/refuse_request.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/managers/topic_name.h"
 
 namespace barnabas::broker {

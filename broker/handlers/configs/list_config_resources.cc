@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::broker {

@@ -1,7 +1,7 @@
 #include "broker/handlers/groups/apis.h"
 
 #include "broker/access.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 namespace {

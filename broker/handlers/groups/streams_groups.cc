@@ -6,7 +6,7 @@
 #include "broker/access.h"
 #include "broker/handlers/groups/group_messages.h"
 #include "broker/handlers/repeats.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/managers/topic_name.h"
 #include "coordinators/groups/streams/assignor.h"
 #include "coordinators/groups/streams/topology_description.h"

@@ -3,7 +3,7 @@
 #include "broker/produce/produce_appender.h"
 #include "broker/produce/produce_plan.h"
 #include "broker/produce/transactional_produce.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::broker {

@@ -7,7 +7,7 @@
 
 #include "broker/configs/component_settings.h"
 #include "broker/refuse_request.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/managers/delegation_tokens.h"
 
 namespace barnabas::broker {

@@ -10,7 +10,7 @@
 #include "broker/partition/response_files.h"
 #include "broker/partition/topic_traffic.h"
 #include "broker/share/share_partition_manager.h"
-#include "common/metrics.h"
+#include "common/monitoring/metrics.h"
 #include "common/scheduler.h"
 #include "coordinators/delivery/share_session.h"
 #include "dispatch/request_context.h"

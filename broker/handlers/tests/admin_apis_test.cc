@@ -7,7 +7,7 @@
 #include "broker/authorized_operations.h"
 #include "broker/tests/support/controller_world.h"
 #include "common/clock.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/image/image_builder.h"
 #include "dispatch/tests/support/call.h"
 #include "protocol/messages/create_partitions_request.h"

@@ -4,7 +4,7 @@
 #include "broker/options/all_options.h"
 #include "common/clock.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/image/image_builder.h"
 #include "dispatch/tests/support/call.h"
 

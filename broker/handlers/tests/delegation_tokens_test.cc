@@ -7,8 +7,8 @@
 #include "broker/served_apis.h"
 #include "broker/tests/support/controller_world.h"
 #include "broker/token_logins.h"
-#include "common/base64.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/strings/text.h"
 
 namespace barnabas::broker {
 namespace {

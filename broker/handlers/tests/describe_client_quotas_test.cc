@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "common/clock.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/image/image_builder.h"
 #include "dispatch/tests/support/call.h"
 #include "protocol/error_code.h"

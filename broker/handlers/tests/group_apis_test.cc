@@ -5,7 +5,7 @@
 #include "broker/group_cluster_view.h"
 #include "broker/options/all_options.h"
 #include "broker/tests/support/stand_ins.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/image/image_builder.h"
 #include "coordinators/internal_topics.h"
 #include "coordinators/runtime/tests/memory_log.h"

@@ -11,7 +11,7 @@
 #include "broker/served_apis.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/stand_ins.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/image/image_builder.h"
 #include "coordinators/runtime/tests/memory_log.h"
 #include "dispatch/tests/support/call.h"

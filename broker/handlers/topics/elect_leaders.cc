@@ -4,7 +4,7 @@
 
 #include "broker/access.h"
 #include "broker/refuse_request.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/commands.h"
 
 namespace barnabas::broker {

@@ -1,6 +1,6 @@
 #include "broker/metrics/request_metrics.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/messages/delete_topics_request.h"
 #include "protocol/messages/delete_topics_response.h"
 #include "protocol/messages/fetch_request.h"

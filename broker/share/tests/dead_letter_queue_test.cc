@@ -9,7 +9,7 @@
 #include "broker/share/hosted_partition.h"
 #include "broker/tests/support/partition_world.h"
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/delivery/tests/fake_persister.h"
 #include "protocol/messages/produce_request.h"
 #include "protocol/messages/produce_response.h"

@@ -1,7 +1,7 @@
 #include "broker/telemetry/pushed_metrics.h"
 
+#include "common/strings/text.h"
 #include "common/testing/fuzz_corpus.h"
-#include "common/text.h"
 
 // clang-format off
 #define LLVMFuzzerTestOneInput fuzz_pushed_metrics

@@ -13,7 +13,7 @@
 #include "broker/handlers/admin_service.h"
 #include "broker/options/all_options.h"
 #include "common/clock.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "controller/features.h"
 #include "controller/format.h"
 #include "dispatch/tests/support/call.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/consumer/classic_bridge.h"
 #include "coordinators/groups/consumer/reconciliation.h"
 #include "coordinators/groups/consumer_subscription.h"

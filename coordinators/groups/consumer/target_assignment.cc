@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/xxhash.h"
+#include "common/hashing/xxhash.h"
 #include "coordinators/groups/consumer/reconciliation.h"
 #include "coordinators/runtime/java_text.h"
 

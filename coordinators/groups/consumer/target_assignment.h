@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "common/text_map.h"
+#include "common/strings/text_map.h"
 #include "coordinators/groups/consumer/assignor.h"
 #include "coordinators/groups/consumer/cluster_view.h"
 #include "coordinators/groups/consumer/group.h"

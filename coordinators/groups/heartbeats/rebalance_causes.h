@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "common/client_events.h"
+#include "common/monitoring/client_events.h"
 #include "coordinators/runtime/answerer.h"
 
 namespace barnabas::groups {

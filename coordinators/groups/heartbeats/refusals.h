@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/heartbeats/commands.h"
 #include "coordinators/groups/heartbeats/member.h"
 

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "common/logging.h"
-#include "common/text.h"
-#include "common/text_map.h"
+#include "common/strings/text.h"
+#include "common/strings/text_map.h"
 #include "coordinators/groups/heartbeats/rebalance_causes.h"
 #include "coordinators/groups/heartbeats/records.h"
 #include "coordinators/groups/heartbeats/refusals.h"

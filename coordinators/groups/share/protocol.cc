@@ -5,7 +5,7 @@
 #include <set>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/heartbeats/descriptions.h"
 #include "coordinators/groups/heartbeats/heartbeat.h"
 #include "coordinators/groups/heartbeats/member_records.h"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/heartbeats/assignment.h"
 #include "coordinators/groups/heartbeats/descriptions.h"
 #include "coordinators/groups/heartbeats/heartbeat.h"

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/heartbeats/refusals.h"
 #include "coordinators/groups/streams/protocol.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <deque>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/streams/assignor.h"
 
 namespace barnabas::groups::streams {

@@ -1,6 +1,6 @@
 #include "coordinators/groups/streams/tasks.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/heartbeats/assignment.h"
 
 namespace barnabas::groups::streams {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/heartbeats/refusals.h"
 #include "coordinators/groups/streams/protocol.h"
 

@@ -6,7 +6,7 @@
 #include <map>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/tests/shard_harness.h"
 
 namespace barnabas::groups {

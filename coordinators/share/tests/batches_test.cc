@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "common/random.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::share {
 namespace {

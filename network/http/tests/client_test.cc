@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/http/tests/scripted_server.h"
 #include "network/http/urls.h"
 

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/json.h"
+#include "common/encoding/json.h"
 
 namespace barnabas::http {
 

@@ -8,7 +8,7 @@
 #include <thread>
 #include <vector>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/socket_address.h"
 #include "network/unique_socket.h"
 

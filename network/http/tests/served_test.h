@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "network/http/tests/http_client.h"
 
 namespace barnabas::http {

@@ -3,8 +3,8 @@
 
 #include <gmock/gmock.h>
 
-#include "common/digest.h"
-#include "common/hex.h"
+#include "common/encoding/hex.h"
+#include "common/hashing/digest.h"
 #include "network/http/tests/scripted_server.h"
 #include "node/object_stores/tests/store_calls.h"
 

@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "common/joined.h"
+#include "common/strings/joined.h"
 #include "storage/remote/object_store.h"
 
 namespace barnabas::node {

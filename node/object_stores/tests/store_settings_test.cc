@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "common/joined.h"
+#include "common/strings/joined.h"
 #include "storage/simulation/simulated_file_system.h"
 
 namespace barnabas::node {

@@ -10,7 +10,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "common/executor.h"
+#include "common/resources/executor.h"
 #include "node/simulation/system/dice.h"
 
 namespace barnabas::node::simulation {

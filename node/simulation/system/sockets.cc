@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "common/crc32c.h"
+#include "common/hashing/crc32c.h"
 
 namespace barnabas::node::simulation {
 

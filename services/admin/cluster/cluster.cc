@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "security/operation.h"
 
 namespace barnabas::admin::cluster {

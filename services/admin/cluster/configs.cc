@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "services/admin/cluster/cluster.h"
 
 namespace barnabas::admin::cluster {

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "client/admin/groups.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "services/admin/cluster/cluster.h"
 #include "services/admin/cluster/errors.h"
 #include "services/admin/cluster/topics.h"

@@ -1,6 +1,6 @@
 #include "services/admin/cluster/errors.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::admin {
 namespace cluster {

@@ -1,6 +1,6 @@
 #include "services/admin/cluster/readiness.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "services/admin/cluster/errors.h"
 #include "services/admin/cluster/groups.h"
 #include "services/admin/cluster/offsets.h"

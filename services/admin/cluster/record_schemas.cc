@@ -1,7 +1,7 @@
 #include "services/admin/cluster/record_schemas.h"
 
 #include "client/registry/record_frame.h"
-#include "common/large_work.h"
+#include "common/resources/large_work.h"
 #include "serde/protobuf/message_names.h"
 #include "services/admin/scan/formats.h"
 

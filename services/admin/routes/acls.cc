@@ -2,8 +2,8 @@
 #include <span>
 
 #include "client/admin/acls.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "protocol/acl_rules.h"
 #include "services/admin/list.h"
 #include "services/admin/row.h"

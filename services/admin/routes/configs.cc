@@ -1,6 +1,6 @@
 #include <deque>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "services/admin/cluster/configs.h"
 #include "services/admin/list.h"
 #include "services/admin/routes/operations/selection.h"

@@ -1,8 +1,8 @@
 // Health, metrics and the entry point. They do not wait behind other requests.
 #include <algorithm>
 
-#include "common/metrics.h"
-#include "common/text.h"
+#include "common/monitoring/metrics.h"
+#include "common/strings/text.h"
 #include "services/admin/api.h"
 #include "services/admin/cluster/readiness.h"
 #include "services/admin/json.h"

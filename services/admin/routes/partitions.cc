@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "services/admin/list.h"
 #include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"

@@ -1,8 +1,8 @@
 #include <atomic>
 
-#include "common/base64.h"
+#include "common/encoding/base64.h"
 #include "common/mutex.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "services/admin/job.h"
 #include "services/admin/routes/schema_content.h"
 #include "services/admin/row.h"

@@ -1,7 +1,7 @@
 #include "services/admin/routes/record_question.h"
 
-#include "common/base64.h"
-#include "common/text.h"
+#include "common/encoding/base64.h"
+#include "common/strings/text.h"
 #include "services/admin/cluster/record_schemas.h"
 #include "services/admin/cluster/records.h"
 #include "services/admin/scan/condition.h"

@@ -1,4 +1,4 @@
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "services/admin/cluster/topics.h"
 #include "services/admin/routes/record_question.h"
 #include "services/admin/row.h"

@@ -1,9 +1,9 @@
 // The routes of Redpanda's admin API for users and cluster properties.
 #include "client/admin/redpanda_properties.h"
 #include "client/admin/users.h"
-#include "common/joined.h"
-#include "common/json.h"
-#include "common/letter_case.h"
+#include "common/encoding/json.h"
+#include "common/strings/joined.h"
+#include "common/strings/letter_case.h"
 #include "services/admin/cluster/configs.h"
 #include "services/admin/row.h"
 

@@ -1,7 +1,7 @@
 // Share groups (KIP-932): /v3/.../share-groups as the Confluent REST API has them, and their offsets.
 #include <algorithm>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "services/admin/list.h"
 #include "services/admin/routes/visible_groups.h"
 #include "services/admin/row.h"

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "services/admin/list.h"
 #include "services/admin/routes/visible_groups.h"
 #include "services/admin/row.h"

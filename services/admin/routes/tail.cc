@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "services/admin/routes/record_question.h"
 #include "services/admin/row.h"
 

@@ -1,5 +1,5 @@
 #include "services/admin/cluster/topics.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "protocol/acl_names.h"
 #include "services/admin/list.h"
 #include "services/admin/routes/operations/selection.h"

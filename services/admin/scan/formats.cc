@@ -5,9 +5,9 @@
 #include <cmath>
 
 #include "client/coordinator_record.h"
-#include "common/java_number.h"
-#include "common/text.h"
-#include "common/text_encoding.h"
+#include "common/encoding/text_encoding.h"
+#include "common/strings/java_number.h"
+#include "common/strings/text.h"
 #include "serde/framing.h"
 #include "services/admin/cluster/topics.h"
 #include "services/admin/scan/message_pack.h"

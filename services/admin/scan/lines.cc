@@ -1,6 +1,6 @@
 #include "services/admin/scan/lines.h"
 
-#include "common/base64.h"
+#include "common/encoding/base64.h"
 #include "services/admin/scan/formats.h"
 #include "services/admin/time_text.h"
 

@@ -3,11 +3,11 @@
 #include <bit>
 #include <cmath>
 
-#include "common/base64.h"
-#include "common/iso_time.h"
-#include "common/java_number.h"
-#include "common/text.h"
-#include "common/text_encoding.h"
+#include "common/encoding/base64.h"
+#include "common/encoding/text_encoding.h"
+#include "common/strings/iso_time.h"
+#include "common/strings/java_number.h"
+#include "common/strings/text.h"
 #include "serde/java_json.h"
 #include "serde/schema.h"
 

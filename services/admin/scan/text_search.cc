@@ -6,9 +6,9 @@
 #include <charconv>
 #include <cstring>
 
-#include "common/letter_case.h"
-#include "common/text.h"
-#include "common/text_encoding.h"
+#include "common/encoding/text_encoding.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "services/admin/scan/formats.h"
 
 namespace barnabas::admin::scan {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "services/admin/cluster/groups.h"
 #include "services/admin/cluster/offsets.h"
 #include "services/admin/cluster/records.h"

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "common/joined.h"
+#include "common/strings/joined.h"
 #include "services/admin/job.h"
 #include "services/admin/waits/conditions.h"
 

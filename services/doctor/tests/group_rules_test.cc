@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::admin::doctor {
 namespace {

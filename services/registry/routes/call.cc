@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "client/registry/record_frame.h"
-#include "common/large_work.h"
-#include "common/letter_case.h"
-#include "common/text_encoding.h"
+#include "common/encoding/text_encoding.h"
+#include "common/resources/large_work.h"
+#include "common/strings/letter_case.h"
 
 namespace barnabas::registry {
 namespace {

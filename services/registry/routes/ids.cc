@@ -1,7 +1,7 @@
 // Reads schemas by their ids and GUIDs.
 #include <algorithm>
 
-#include "common/letter_case.h"
+#include "common/strings/letter_case.h"
 #include "services/registry/routes/call.h"
 
 namespace barnabas::registry {

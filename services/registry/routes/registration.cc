@@ -1,10 +1,10 @@
 // The routes that receive a schema: they register it, look it up or test it.
 #include <algorithm>
 
-#include "common/base64.h"
-#include "common/crc32c.h"
-#include "common/joined.h"
-#include "common/large_work.h"
+#include "common/encoding/base64.h"
+#include "common/hashing/crc32c.h"
+#include "common/resources/large_work.h"
+#include "common/strings/joined.h"
 #include "serde/protobuf_options.h"
 #include "services/registry/routes/call.h"
 

@@ -1,7 +1,7 @@
 // Settings, modes and contexts.
 #include <algorithm>
 
-#include "common/letter_case.h"
+#include "common/strings/letter_case.h"
 #include "serde/formats.h"
 #include "services/registry/routes/call.h"
 

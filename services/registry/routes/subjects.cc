@@ -1,8 +1,8 @@
 // Reads subjects and their versions.
 #include <algorithm>
 
-#include "common/large_work.h"
-#include "common/memory_shares.h"
+#include "common/resources/large_work.h"
+#include "common/resources/memory_shares.h"
 #include "services/registry/routes/call.h"
 
 namespace barnabas::registry {

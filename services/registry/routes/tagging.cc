@@ -1,7 +1,7 @@
 // Finds and changes the tags in the text of a schema.
 #include <algorithm>
 
-#include "common/letter_case.h"
+#include "common/strings/letter_case.h"
 #include "serde/tags.h"
 #include "services/registry/routes/call.h"
 

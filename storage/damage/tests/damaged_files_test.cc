@@ -6,7 +6,7 @@
 #include <set>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/damage/log_checker.h"
 #include "storage/damage/log_repair.h"
 #include "storage/damage/tests/damaged_log.h"

@@ -4,7 +4,7 @@
 
 #include <functional>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/tests/compaction_support.h"
 
 namespace barnabas::storage {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/damage/intact_batches.h"
 #include "storage/damage/log_repair.h"
 #include "storage/damage/salvage.h"

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/damage/log_check.h"
 #include "storage/damage/log_checker.h"
 #include "storage/damage/log_repair.h"

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "common/logging.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "storage/simulation/rounds.h"
 
 namespace {

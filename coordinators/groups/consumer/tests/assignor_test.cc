@@ -7,7 +7,7 @@
 #include <set>
 
 #include "common/random.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::groups::consumer {
 namespace {

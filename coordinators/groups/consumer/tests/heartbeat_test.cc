@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/consumer/offset_checks.h"
 #include "coordinators/groups/consumer/tests/harness.h"
 #include "coordinators/groups/heartbeats/next_heartbeat.h"

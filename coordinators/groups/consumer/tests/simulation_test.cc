@@ -4,7 +4,7 @@
 
 #include <cstdlib>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/consumer/tests/harness.h"
 
 namespace barnabas::groups::consumer {

@@ -4,7 +4,7 @@
 #include <cctype>
 #include <string>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/consumer/tests/harness.h"
 #include "coordinators/groups/share/tests/harness.h"
 #include "coordinators/groups/streams/tests/harness.h"

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "common/random.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/share/state_partitions.h"
 
 namespace barnabas::groups::share {

@@ -1,7 +1,7 @@
 // ShareGroupHeartbeat with the answers of Kafka 4.3.1.
 #include <gtest/gtest.h>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/share/tests/harness.h"
 
 namespace barnabas::groups::share {

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "common/random.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/share/target_assignment.h"
 #include "coordinators/groups/share/tests/harness.h"
 

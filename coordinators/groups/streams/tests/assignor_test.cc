@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "common/random.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::groups::streams {
 namespace {

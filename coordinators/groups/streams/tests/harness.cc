@@ -1,6 +1,6 @@
 #include "coordinators/groups/streams/tests/harness.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 
 namespace barnabas::groups::streams {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/heartbeats/offset_checks.h"
 #include "coordinators/groups/streams/offset_checks.h"
 #include "coordinators/groups/streams/tests/harness.h"

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/random.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "coordinators/groups/streams/tests/harness.h"
 
 namespace barnabas::groups::streams {

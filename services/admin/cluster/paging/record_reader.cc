@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <map>
 
-#include "common/large_work.h"
-#include "common/text.h"
+#include "common/resources/large_work.h"
+#include "common/strings/text.h"
 #include "services/admin/cluster/errors.h"
 #include "services/admin/cluster/paging/record_tail.h"
 

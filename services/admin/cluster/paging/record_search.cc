@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "common/large_work.h"
+#include "common/resources/large_work.h"
 #include "services/admin/cluster/paging/record_place.h"
 
 namespace barnabas::admin::cluster {

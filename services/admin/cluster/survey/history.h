@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/client_events.h"
+#include "common/monitoring/client_events.h"
 #include "services/admin/cluster/survey/group_states.h"
 #include "services/admin/cluster/survey/progress.h"
 

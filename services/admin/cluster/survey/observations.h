@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "common/client_events.h"
+#include "common/monitoring/client_events.h"
 #include "services/admin/cluster/damaged_replica.h"
 #include "services/admin/service.h"
 

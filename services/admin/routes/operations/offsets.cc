@@ -1,8 +1,8 @@
 // Resets and deletes the offsets of groups of all types, and deletes groups.
 #include <algorithm>
 
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "services/admin/cluster/coordinators.h"
 #include "services/admin/cluster/groups.h"
 #include "services/admin/routes/operations/selection.h"

@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "client/admin/replicas.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 

@@ -1,6 +1,6 @@
 #include "services/admin/routes/operations/selection.h"
 
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "services/admin/cluster/cluster.h"
 
 namespace barnabas::admin::operations {

@@ -3,8 +3,8 @@
 #include <cmath>
 
 #include "client/admin/users.h"
-#include "common/letter_case.h"
-#include "common/text.h"
+#include "common/strings/letter_case.h"
+#include "common/strings/text.h"
 #include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 

@@ -5,8 +5,8 @@
 #include <cmath>
 
 #include "client/admin/replicas.h"
-#include "common/metrics.h"
-#include "common/text.h"
+#include "common/monitoring/metrics.h"
+#include "common/strings/text.h"
 #include "services/admin/cluster/backlogs.h"
 #include "services/admin/cluster/survey/watch.h"
 #include "services/admin/list.h"

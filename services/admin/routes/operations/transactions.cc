@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "client/producer/transactions.h"
-#include "common/text.h"
+#include "common/strings/text.h"
 #include "services/admin/cluster/cluster.h"
 #include "services/admin/job.h"
 #include "services/admin/routes/operations/selection.h"

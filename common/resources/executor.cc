@@ -1,0 +1,76 @@
+#include "common/resources/executor.h"
+
+#include <pthread.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <string>
+
+namespace barnabas {
+
+void prepare_thread(std::string_view name) {
+  ::pthread_setname_np(::pthread_self(), std::string(name.substr(0, 15)).c_str());
+  sigset_t pipe;
+  ::sigemptyset(&pipe);
+  ::sigaddset(&pipe, SIGPIPE);
+  ::pthread_sigmask(SIG_BLOCK, &pipe, nullptr);
+}
+
+[[gnu::weak]] std::shared_ptr<Executor> Executor::of_process() {
+  static Mutex mutex;
+  static std::weak_ptr<Executor> current;
+  const MutexLock lock(mutex);
+  auto executor = current.lock();
+  if (!executor) current = executor = std::make_shared<Executor>();
+  return executor;
+}
+
+Executor::~Executor() {
+  ReleasableLock lock(mutex_);
+  is_stopping_ = true;
+  for (Worker* worker : idle_) worker->has_task.notify_one();
+  ended_.wait(lock, [this]() REQUIRES(mutex_) { return workers_.empty(); });
+  if (last_ended_.joinable()) last_ended_.join();
+}
+
+void Executor::start(std::string_view name, Task task) {
+  const MutexLock lock(mutex_);
+  if (idle_.empty()) {
+    std::list<Worker> fresh(1);  // The list stays as it is if the system refuses the thread.
+    fresh.front().thread = std::thread(&Executor::serve, this, fresh.begin());
+    workers_.splice(workers_.end(), fresh);
+    idle_.push_back(&workers_.back());
+  }
+  Worker& worker = *idle_.back();
+  idle_.pop_back();
+  worker.name = name;
+  worker.task = std::move(task);
+  worker.has_task.notify_one();
+}
+
+void Executor::serve(std::list<Worker>::iterator worker) {
+  // A thread inherits the low priority of a log cleaner, and cannot raise it.
+  const bool is_reusable =
+      ::getpriority(PRIO_PROCESS, 0) <= ::getpriority(PRIO_PROCESS, static_cast<id_t>(::getpid()));
+  std::string_view name;
+  ReleasableLock lock(mutex_);
+  while (worker->task) {
+    lock.unlock();
+    if (std::exchange(name, worker->name) != worker->name) prepare_thread(name);
+    std::exchange(worker->task, nullptr)();
+    lock.lock();
+    if (!is_reusable) break;
+    idle_.push_back(&*worker);
+    worker->has_task.wait_for(lock, idle_time_,
+                              [&]() REQUIRES(mutex_) { return worker->task || is_stopping_; });
+  }
+  std::erase(idle_, &*worker);
+  std::thread earlier = std::exchange(last_ended_, std::move(worker->thread));
+  workers_.erase(worker);
+  ended_.notify_one();
+  lock.unlock();
+  if (earlier.joinable()) earlier.join();
+}
+
+}  // namespace barnabas

@@ -1,0 +1,121 @@
+#include "common/resources/large_work.h"
+
+#include <algorithm>
+#include <ctime>
+#include <thread>
+#include <utility>
+
+#include "common/resources/allocator.h"
+#include "common/resources/memory_shares.h"
+
+namespace barnabas {
+namespace {
+
+thread_local LargeWork* work_of_thread = nullptr;
+std::atomic<int> large_tasks_of_process = 0;
+
+constexpr std::uint32_t kNotesPerClock = 8;
+constexpr std::size_t kLeastCountedGrowth = 4096;
+
+// True about every 4 ms. This clock needs no system call, unlike that of the processor.
+bool has_ticked() {
+  thread_local long last_ns = 0;
+  timespec now{};
+  ::clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
+  return std::exchange(last_ns, now.tv_nsec) != now.tv_nsec;
+}
+
+}  // namespace
+
+std::chrono::nanoseconds thread_cpu_time() {
+  timespec now{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+  return std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec);
+}
+
+LargeWork::Limits LargeWork::limits_of_machine() {
+  return {.small_bytes = shares::kOneSmallTask.size(),
+          .all_small = shares::kSmallTasks,
+          .large_turns = shares::kLargeTasks.size() / shares::kOneLargeTask.size()};
+}
+
+void LargeWork::Turns::stop() {
+  {
+    const MutexLock lock(mutex_);
+    is_stopped_ = true;
+  }
+  moved_.notify_all();
+}
+
+LargeWork::LargeWork(Turns& turns, void (*before_turn)())
+    : turns_(turns), before_turn_(before_turn), outer_(std::exchange(work_of_thread, this)) {}
+
+LargeWork::~LargeWork() {
+  work_of_thread = outer_;
+  turns_.small_bytes_ -= small_bytes_;
+  if (kind_ == Kind::kLarge) {
+    release_free_memory();  // the next task may need blocks of other sizes
+    --large_tasks_of_process;
+  }
+  end_turn();
+}
+
+bool LargeWork::note(std::size_t bytes) {
+  LargeWork* const work = work_of_thread;
+  if (work == nullptr) return true;
+  if (const Kind kind = work->kind_with(bytes); kind != work->kind_) work->take_turn(kind);
+  return work->kind_ == Kind::kUsual || !work->turns_.is_stopped_;
+}
+
+LargeWork::Kind LargeWork::kind_with(std::size_t bytes) {
+  const Limits& limits = turns_.limits_;
+  if (kind_ == Kind::kLarge || bytes > limits.small_bytes) return Kind::kLarge;
+  if (bytes >= small_bytes_ + kLeastCountedGrowth) {
+    if (bytes > limits.small_bytes / 16 &&
+        limits.all_small.is_spent(static_cast<std::int64_t>(turns_.small_bytes_ - small_bytes_)))
+      return Kind::kLarge;
+    turns_.small_bytes_ += bytes - small_bytes_;
+    small_bytes_ = bytes;
+  }
+  if (kind_ == Kind::kSlow || notes_++ % kNotesPerClock != 0) return kind_;
+  if (notes_ == 1) began_ = thread_cpu_time();
+  return has_ticked() && thread_cpu_time() - began_ > limits.quick_time ? Kind::kSlow : kind_;
+}
+
+// A task never waits while it has a turn, so the two lines cannot block each other.
+void LargeWork::take_turn(Kind kind) {
+  end_turn();
+  if (before_turn_ != nullptr) before_turn_();
+  kind_ = kind;
+  const std::size_t count = kind == Kind::kLarge ? turns_.limits_.large_turns : turns_.limits_.slow_turns;
+  ReleasableLock lock(turns_.mutex_);
+  Turns::Line& line = turns_.lines_[static_cast<std::size_t>(kind)];
+  const std::uint64_t place = line.joined++;
+  turns_.moved_.wait(
+      lock, [&]() REQUIRES(turns_.mutex_) { return place < line.left + count || turns_.is_stopped_; });
+  if (kind != Kind::kLarge) return;
+  lock.unlock();
+  wait_for_memory();
+  turns_.small_bytes_ -= std::exchange(small_bytes_, 0);
+}
+
+// Each service has its own turns, but all share the memory. The wait is limited, because the other task may
+// be a route that waits for this one in the registry.
+void LargeWork::wait_for_memory() const {
+  using namespace std::chrono_literals;
+  const auto deadline = std::chrono::steady_clock::now() + 5s;
+  while (large_tasks_of_process++ > 0 && !turns_.is_stopped_ && std::chrono::steady_clock::now() < deadline &&
+         is_memory_short(shares::kOneLargeTask.bytes())) {
+    --large_tasks_of_process;
+    std::this_thread::sleep_for(5ms);
+  }
+}
+
+void LargeWork::end_turn() {
+  if (kind_ == Kind::kUsual) return;
+  const MutexLock lock(turns_.mutex_);
+  ++turns_.lines_[static_cast<std::size_t>(kind_)].left;
+  turns_.moved_.notify_all();
+}
+
+}  // namespace barnabas

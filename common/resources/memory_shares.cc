@@ -1,0 +1,38 @@
+#include "common/resources/memory_shares.h"
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+
+#include "common/resources/allocator.h"
+#include "common/resources/machine_limits.h"
+
+namespace barnabas {
+
+std::int64_t MemoryShare::bytes() const {
+  const auto limit = memory_limit();
+  return limit ? std::min(usual_bytes, *limit / divisor) : usual_bytes;
+}
+
+std::int64_t MemoryShare::bytes_if_short() const {
+  return MemoryShare{usual_bytes, divisor_if_short}.bytes();
+}
+
+bool MemoryShare::is_spent(std::int64_t held_bytes) const {
+  return held_bytes > bytes() || (held_bytes > bytes_if_short() && is_memory_short());
+}
+
+bool is_memory_short(std::int64_t more_bytes) {
+  constexpr std::chrono::milliseconds kBetweenReleases(100);
+  static std::atomic<std::chrono::steady_clock::time_point> next_release;
+  const auto limit = memory_limit();
+  const auto is_short = [&] { return limit && anonymous_memory_bytes() + more_bytes > *limit / 2; };
+  if (!is_short()) return false;
+  const auto now = std::chrono::steady_clock::now();
+  if (now < next_release.load()) return true;
+  next_release = now + kBetweenReleases;
+  release_free_memory();
+  return is_short();
+}
+
+}  // namespace barnabas
